@@ -1,5 +1,8 @@
 //! `sql`: ask PostgreSQL itself.
 
+use std::time::Duration;
+
+use futures::future::try_join_all;
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_scenario::model::{Sql, SqlRole, filled};
@@ -69,10 +72,39 @@ pub async fn run(name: &str, step: &Sql, cell: &Cell<'_>) -> Result<StepResults,
         ("took", json!(nanoseconds(took))),
     ]);
     found.extend(line.value.iter().map(|value| ("value".to_owned(), json!(value))));
+    if let Some(repeat) = step.repeat.as_ref().filter(|_| line.ok) {
+        let client = |_| repeat_for(repeat.time.duration(), &config, &line.statement);
+        let counts = tokio::select! {
+            () = stop.wait() => return Ok(StepResults::new()),
+            counts = try_join_all((0..repeat.clients).map(client)) => counts.map_err(failed)?,
+        };
+        found.insert("repeated".to_owned(), json!(counts.iter().sum::<u64>()));
+    }
     let file = JsonlWriter::append_to(&cell.folder().path().join("sql.jsonl"))?;
     file.append(line);
     file.finish()?;
     Ok(found)
+}
+
+/// Repeats `statement` on a new connection, for `time` or until it fails; how often it succeeded.
+async fn repeat_for(
+    time: Duration,
+    config: &Config,
+    statement: &str,
+) -> Result<u64, tokio_postgres::Error> {
+    let (client, connection) = config.connect(NoTls).await?;
+    let mut count = 0;
+    let repeating = async {
+        while client.batch_execute(statement).await.is_ok() {
+            count += 1;
+        }
+    };
+    tokio::select! {
+        () = repeating => {}
+        () = tokio::time::sleep(time) => {}
+        _ = connection => {}
+    }
+    Ok(count)
 }
 
 async fn ask(client: &Client, statement: &str) -> Line {

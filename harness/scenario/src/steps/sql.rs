@@ -22,6 +22,22 @@ pub struct Sql {
     /// Timeout of each request.
     #[serde(default = "ten_seconds")]
     pub deadline: Span,
+    /// Repeats the statement as a load, if it succeeds once. `repeated` counts the successes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "SqlRepeat")]
+    pub repeat: Option<SqlRepeat>,
+}
+
+/// A closed loop: each client sends the statement again when it has the response.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct SqlRepeat {
+    /// Number of clients, each with its own connection. A client stops at its first error.
+    #[schemars(range(min = 1, max = 64))]
+    pub clients: u32,
+    /// Duration.
+    #[serde(rename = "for")]
+    pub time: Span,
 }
 
 /// A role of the conventional system's database.
@@ -50,21 +66,46 @@ impl SqlRole {
 
 /// Of an `sql` step: whether it was done, else the SQLSTATE; how many rows the
 /// last statement gave, and the first field of the first.
-const RESULTS: Kind =
-    Group(&[("ok", Bool), ("state", Text), ("rows", Int), ("value", Text), ("took", Duration)]);
+const RESULTS: Kind = Group(&[
+    ("ok", Bool),
+    ("state", Text),
+    ("rows", Int),
+    ("repeated", Int),
+    ("value", Text),
+    ("took", Duration),
+]);
 
 impl Action for Sql {
     const RESULTS: Option<Kind> = Some(RESULTS);
 
     fn summary(&self) -> String {
-        format!("query PostgreSQL as {}: {}", self.role.name(), self.statement.trim())
+        let repeat = self.repeat.as_ref().map_or_else(String::new, |repeat| {
+            format!(", {} in parallel for {}", repeat.clients, repeat.time)
+        });
+        format!("query PostgreSQL as {}{repeat}: {}", self.role.name(), self.statement.trim())
     }
 
     fn cost(&self) -> Cost {
-        Cost::between(REQUEST, self.deadline.duration())
+        let load = self.repeat.as_ref().map(|repeat| repeat.time.duration()).unwrap_or_default();
+        Cost::between(REQUEST.saturating_add(load), self.deadline.duration().saturating_add(load))
     }
 
     fn needs_database(step: &Node) -> Option<&Node> {
         Some(step)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_plan_names_a_load_only_if_the_statement_is_repeated() {
+        let summary = |step| serde_json::from_value::<Sql>(step).unwrap().summary();
+        let load = json!({ "statement": "SELECT 1", "repeat": { "clients": 4, "for": "5s" } });
+        assert!(summary(load).contains("4 in parallel for 5"));
+        assert!(!summary(json!({ "statement": "SELECT 1" })).contains("parallel"));
     }
 }

@@ -80,6 +80,27 @@ impl Local {
         self.etcd("/v3/maintenance/defragment", &json!({})).await.map(drop)
     }
 
+    /// Makes the first member the leader, and waits until it is.
+    ///
+    /// # Errors
+    /// If no member accepts the request.
+    #[boxed]
+    pub async fn move_leader(&self) -> Result<(), ClientError> {
+        let status = self.etcd("/v3/maintenance/status", &json!({})).await?;
+        let target = json!({ "targetID": status["header"]["member_id"] });
+        let mut result = Ok(());
+        // Only the leader accepts the request, also if it is the target.
+        for url in &self.etcd_urls {
+            let client = Client::new(url, &self.etcd_client)?;
+            let path = "/v3/maintenance/transfer-leadership";
+            result = client.post(path, &target, TIMEOUT, |_| {}).await;
+            if result.is_ok() {
+                break;
+            }
+        }
+        result
+    }
+
     /// Takes back every alarm.
     ///
     /// # Errors

@@ -34,6 +34,7 @@ pub async fn run(name: &str, task: Maintenance, cell: &Cell<'_>) -> Result<StepR
             local.restore(cell.supervisor, Some(&etcdutl)).await?;
             cell.note_processes();
         }
+        Maintenance::MoveLeader => local.move_leader().await.map_err(LabError::from)?,
         Maintenance::Status => {}
     }
     let took = Mono::now().since(began);

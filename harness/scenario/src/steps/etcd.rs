@@ -30,6 +30,8 @@ pub enum Maintenance {
     /// The same with `etcdutl snapshot restore --bump-revision --mark-compacted`, so that clients notice
     /// the restore.
     RestoreBumped,
+    /// Make the first member, `etcd`, the leader, like `etcdctl move-leader`.
+    MoveLeader,
     /// Only read the size and the alarms.
     Status,
 }
@@ -45,6 +47,7 @@ impl Maintenance {
             Self::Backup => "backup",
             Self::Restore => "restore",
             Self::RestoreBumped => "restoreBumped",
+            Self::MoveLeader => "moveLeader",
             Self::Status => "status",
         }
     }
@@ -74,6 +77,7 @@ impl Action for Maintenance {
             Self::Backup => "copy the data of etcd",
             Self::Restore => "restore the copy of etcd's data",
             Self::RestoreBumped => "restore the copy of etcd's data with new revisions",
+            Self::MoveLeader => "make the first member the leader",
             Self::Status => "read size and alarms",
         }
         .to_owned()

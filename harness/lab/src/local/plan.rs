@@ -219,11 +219,11 @@ impl Plan<'_> {
 
     fn apiserver(&self, at: &str, index: usize) -> Flags {
         let port = at.rsplit(':').next().unwrap_or_default();
-        let ways = (0..self.members()).map(|i| format!("https://127.0.0.1:{}", self.way_to(i).0));
+        let members = self.spec.chosen_etcds().unwrap_or_else(|| (0..self.members()).collect());
+        let ways = members.into_iter().map(|i| format!("https://127.0.0.1:{}", self.way_to(i).0));
         let (server, etcd) = (&self.pki.apiserver, &self.pki.etcd_client);
         let mut flags = merged(
             [
-                ("etcd-servers", ways.collect::<Vec<_>>().join(",")),
                 ("etcd-cafile", text(etcd.ca_file())),
                 ("etcd-certfile", text(etcd.cert_file())),
                 ("etcd-keyfile", text(etcd.key_file())),
@@ -246,6 +246,7 @@ impl Plan<'_> {
             ],
             &self.spec.apiserver.flags,
         );
+        flags.insert("etcd-servers".into(), ways.collect::<Vec<_>>().join(","));
         if self.spec.tracing.is_some() {
             flags.insert("tracing-config-file".into(), text(self.tracing_config()));
         }

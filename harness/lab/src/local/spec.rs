@@ -119,6 +119,13 @@ impl LocalSpec {
         (0..members).map(|index| numbered("etcd", index))
     }
 
+    /// The numbers of the members that the API server's flag `etcd-servers` names, such as
+    /// `etcd,etcd-2`; none without the flag, or if it contains anything else.
+    pub(super) fn chosen_etcds(&self) -> Option<Vec<usize>> {
+        let names = self.apiserver.flags.get("etcd-servers")?.split(',');
+        names.map(|name| self.etcds().position(|member| member == name)).collect()
+    }
+
     /// How many ports it takes.
     pub(super) fn ports(&self) -> usize {
         let more = 2 * self.etcd.members.saturating_sub(1) + self.more_apiservers;
@@ -142,7 +149,9 @@ impl LocalSpec {
             let own_flags: &[&str] =
                 if component == Component::Apiserver { &encryption_and_audit::OWN } else { &[] };
             let is_own = |flag: &str| own.contains(&flag) || own_flags.contains(&flag);
-            if let Some(flag) = flags.keys().find(|flag| is_own(flag)) {
+            let names_members =
+                |flag: &str| flag == "etcd-servers" && self.chosen_etcds().is_some();
+            if let Some(flag) = flags.keys().find(|flag| is_own(flag) && !names_members(flag)) {
                 return Err(LabError::OwnFlag { component, flag: flag.clone() });
             }
         }
@@ -153,6 +162,17 @@ impl LocalSpec {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn etcd_servers_may_name_members_and_nothing_else() {
+        let mut spec = LocalSpec::default();
+        spec.etcd.members = 3;
+        spec.apiserver.flags.insert("etcd-servers".into(), "etcd,etcd-2".into());
+        assert_eq!(spec.chosen_etcds(), Some(vec![0, 2]));
+        assert!(spec.check().is_ok());
+        spec.etcd.members = 1;
+        assert!(spec.check().is_err());
+    }
 
     #[test]
     fn the_labs_own_flags_are_refused_and_others_are_not() {

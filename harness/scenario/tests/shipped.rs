@@ -18,7 +18,7 @@ fn names(folder: &Path) -> BTreeSet<String> {
 }
 
 #[test]
-fn every_risk_has_its_evidence_its_mitigation_its_number_and_a_control() {
+fn every_risk_has_its_evidence_its_arms_and_a_control() {
     // Those that need nodes are a suite of their own, as not everybody has an engine; so are those for
     // one's own operator, and those that take hours or compare databases.
     let suites = ["nightly", "nodes", "operator", "thresholds", "datastores"].map(|name| {
@@ -36,12 +36,27 @@ fn every_risk_has_its_evidence_its_mitigation_its_number_and_a_control() {
             }
         };
         missing("plan", Plan::new(&run.loaded, 1).is_ok());
+        missing(
+            "`problem` in each claim",
+            spec.claims.iter().all(|c| c.control || c.problem.is_some()),
+        );
         if spec.risk.is_none() {
             continue;
         }
         missing("public evidence", !spec.evidence.is_empty());
         missing("mitigation", spec.mitigation.is_some());
-        missing("headline", spec.headline.is_some());
+        let is_finding = spec.documented.is_none() && spec.part_of.is_none();
+        let is_whole = run.loaded.sets.is_empty();
+        let has_baseline = spec.systems.contains(&kab_scenario::model::System::Conventional);
+        missing("severity", !is_finding || spec.severity.is_some());
+        missing(
+            "baseline",
+            !(is_finding && is_whole) || has_baseline || spec.no_baseline.is_some(),
+        );
+        missing(
+            "known `partOf`",
+            spec.part_of.as_deref().is_none_or(kab_scenario::catalogue::is_built_in),
+        );
         missing("control", spec.claims.iter().any(|claim| claim.control));
         missing("claim of the risk first", spec.claims.first().is_some_and(|c| !c.control));
     }
@@ -70,7 +85,10 @@ fn a_suite_runs_what_the_provider_can_do() {
             key => format!("cluster.{key}=mine"),
         })
     };
-    let suite = load_suite("thresholds", &sets("existing"), &[]).unwrap();
+    let cores =
+        "matrix.cores={path: cluster.apiserver, values: [{cpus: 1}, {}], names: [one, all]}";
+    let cores = [cores.to_owned()];
+    let suite = load_suite("thresholds", &[&sets("existing")[..], &cores].concat(), &[]).unwrap();
     let names: Vec<_> = suite.runs.iter().map(|run| run.name.as_str()).collect();
     assert!(
         names.contains(&"threshold-list") && !names.contains(&"threshold-restart"),
@@ -80,7 +98,7 @@ fn a_suite_runs_what_the_provider_can_do() {
         let run = suite.runs.iter().find(|run| run.name == name).unwrap();
         Plan::new(&run.loaded, 1).unwrap().cells.len()
     };
-    let whole = load_suite("thresholds", &[], &[]).unwrap();
+    let whole = load_suite("thresholds", &cores, &[]).unwrap();
     // kab cannot give the API server of another cluster one core only.
     assert_eq!(cells(&suite, "threshold-writes") * 2, cells(&whole, "threshold-writes"));
     let left_out: Vec<_> = suite.left_out.iter().map(ToString::to_string).collect();

@@ -29,14 +29,20 @@ pub struct Threshold {
     pub others: Axes,
     /// What has to be true.
     pub objective: String,
-    /// The highest value for which it is; none if there is none.
+    /// The highest value for which it is, below the first failure; none if there is none.
     pub passed: Option<Tested>,
-    /// The lowest value above it for which it is not; none if there is none.
+    /// The lowest value for which it is not; none if there is none.
     pub failed: Option<Tested>,
     /// What was used up at the lowest value that fails, in a few words; none if nothing was, or if every value
     /// works.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub used_up: Option<String>,
+    /// Peak memory (RSS) of the API server at the value `passed`, over all steps, in bytes; none if unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory: Option<u64>,
+    /// Whether etcd waited for a disk; none if unknown, or without etcd.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fsync: Option<bool>,
 }
 
 /// A value, and what was measured with it.
@@ -82,6 +88,8 @@ pub(crate) fn thresholds(
                     passed: None,
                     failed: None,
                     used_up: None,
+                    memory: None,
+                    fsync: fsync(cell, record),
                 };
                 found.push((threshold, vec![outcome]));
             }
@@ -91,6 +99,12 @@ pub(crate) fn thresholds(
         .into_iter()
         .map(|(threshold, outcomes)| narrowed(threshold, outcomes, claim, record))
         .collect()
+}
+
+/// Whether etcd waited for a disk in `cell`. On a file system in memory, fsync has no effect.
+fn fsync(cell: &CellRecord, record: &RunRecord) -> Option<bool> {
+    let conditions = record.conditions_of(cell.part).unwrap_or(&record.conditions);
+    Some(cell.settings.get("etcd fsync")? == "on" && conditions.host.file_system != "tmpfs")
 }
 
 /// What became of one value.
@@ -104,6 +118,10 @@ struct Outcome<'a> {
 impl Outcome<'_> {
     fn amount(&self) -> f64 {
         amount(&self.value).unwrap_or_default()
+    }
+
+    fn memory(&self) -> Option<u64> {
+        Some(self.measured.servers.as_ref()?.apiserver.as_ref()?.resident_peak)
     }
 
     fn tested(&self, claim: &Claim) -> Tested {
@@ -129,17 +147,17 @@ fn narrowed(
         passed: passed.map(|at| outcomes[at].tested(claim)),
         failed: failed.map(|one| one.tested(claim)),
         used_up: failed.and_then(|one| used_up(claim, one, record)),
+        memory: passed.and_then(|at| outcomes[at].memory()),
         ..threshold
     }
 }
 
-/// Where in `verdicts`, of rising values, the highest is that works, and above it the lowest that does not. A
-/// value that fails below one that works met one slow request, or a moment at which the machine was busy.
+/// The positions in `verdicts`, of rising values, of the limit and of the first failure. A value that works
+/// above a failure is not reliable, and does not count.
 fn ends(verdicts: &[Option<Verdict>]) -> (Option<usize>, Option<usize>) {
-    let passed = verdicts.iter().rposition(|one| *one == Some(Verdict::Confirmed));
-    let above = passed.map_or(0, |at| at + 1);
-    let failed = verdicts[above..].iter().position(|one| *one == Some(Verdict::Refuted));
-    (passed, failed.map(|at| above + at))
+    let failed = verdicts.iter().position(|one| *one == Some(Verdict::Refuted));
+    let below = &verdicts[..failed.unwrap_or(verdicts.len())];
+    (below.iter().rposition(|one| *one == Some(Verdict::Confirmed)), failed)
 }
 
 /// Share of a resource from which it counts as used up.
@@ -187,7 +205,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_failure_below_a_value_that_works_is_no_limit() {
+    fn the_limit_is_below_the_first_failure() {
         let at = |verdicts: &str| {
             let verdict = |one| match one {
                 '+' => Some(Verdict::Confirmed),
@@ -197,8 +215,9 @@ mod tests {
             ends(&verdicts.chars().map(verdict).collect::<Vec<_>>())
         };
         assert_eq!(at("++--"), (Some(1), Some(2)));
-        assert_eq!(at("+-+-"), (Some(2), Some(3)));
-        assert_eq!(at("+-+?"), (Some(2), None));
+        assert_eq!(at("+-+-"), (Some(0), Some(1)));
+        assert_eq!(at("+?+?"), (Some(2), None));
+        assert_eq!(at("-+"), (None, Some(0)));
         assert_eq!(at("--"), (None, Some(0)));
     }
 }

@@ -48,6 +48,8 @@ fn searched(highest: u64) -> RunResults {
         passed: Some(passed),
         failed: None,
         used_up: None,
+        memory: None,
+        fsync: None,
     }];
     run
 }

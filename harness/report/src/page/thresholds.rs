@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 
 use kab_verdict::extent::{Axes, amount, axes, plain, sentence};
 use kab_verdict::threshold::{Tested, Threshold};
+use kab_verdict::value::bytes;
 
 use super::Table;
 use crate::words;
@@ -14,14 +15,26 @@ pub(crate) const CAPTION: &str = "How far it scales";
 /// One row for each system and combination of the other axes.
 pub(super) fn table(thresholds: &[Threshold]) -> Option<Table> {
     let first = thresholds.first()?;
-    let mut table =
-        Table::new(format!("{CAPTION}: {}", first.what), &["", "works", "fails", "used up there"]);
+    let mut table = Table::new(
+        format!("{CAPTION}: {}", first.what),
+        &["", "works", "API server memory (peak), durability", "fails", "used up there"],
+    );
     for of in thresholds {
         let [passed, failed] = ends(of);
         let used_up = of.used_up.clone().unwrap_or_else(|| "–".to_owned());
-        table.row(conditions(of), vec![passed, failed, used_up]);
+        let footprint = Some(footprint(of)).filter(|text| !text.is_empty());
+        let footprint = footprint.unwrap_or_else(|| "–".to_owned());
+        table.row(conditions(of), vec![passed, footprint, failed, used_up]);
     }
     Some(table)
+}
+
+/// The API server's peak memory at the limit, and the durability: `2.10 GiB, no fsync`. Empty if both are
+/// unknown.
+pub(crate) fn footprint(of: &Threshold) -> String {
+    let memory = of.memory.and_then(|memory| i64::try_from(memory).ok()).map(bytes);
+    let fsync = of.fsync.map(|on| if on { "with fsync" } else { "no fsync" }.to_owned());
+    memory.into_iter().chain(fsync).collect::<Vec<_>>().join(", ")
 }
 
 /// `Kubernetes, a CRD alone, size 10kB`.
@@ -60,5 +73,21 @@ fn tested(of: &Tested) -> String {
     match &of.measured {
         Some(number) => format!("{}\n{}", plain(&of.value), number.text),
         None => plain(&of.value),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_footprint_has_only_what_is_known() {
+        let stored = r#"{"axis":"a","what":"w","system":"bare","others":{},"objective":"o"}"#;
+        let mut of: Threshold = serde_json::from_str(stored).unwrap();
+        assert_eq!(footprint(&of), "");
+        of.fsync = Some(true);
+        assert_eq!(footprint(&of), "with fsync");
+        (of.memory, of.fsync) = (Some(2 << 30), Some(false));
+        assert_eq!(footprint(&of), "2.00 GiB, no fsync");
     }
 }

@@ -7,8 +7,7 @@
 //! All searches choose from the same series of values, such as 1, 1.2, 1.5, 1.8, ... 10. Two runs whose limits are
 //! almost the same then give the same value, or values next to each other.
 //!
-//! One slow request of many can make a value fail that usually works. So a failure that comes earlier than the
-//! highest value that works predicts is checked with a value just above: if that works, the search goes on from there.
+//! The limit is the highest value below the first failure, so no value above a failure is tested.
 
 /// Where the next value is aimed at, as a share of the predicted threshold: it should still work.
 const AIM: f64 = 0.9;
@@ -18,9 +17,6 @@ const FARTHEST: f64 = 8.0;
 
 /// How fast what is measured may grow with the value, as an exponent.
 const GROWTH: (f64, f64) = (1.0, 4.0);
-
-/// How far a value that checks a failure is above the one that failed, as a factor.
-const BESIDE: f64 = 1.02;
 
 /// After so many values, the search ends with what it has.
 const MOST: usize = 14;
@@ -56,15 +52,9 @@ impl Narrowing {
         self.tested.iter().filter(|tested| tested.works).map(|tested| tested.value).max()
     }
 
-    /// The lowest value above it that does not.
+    /// The lowest value that does not.
     pub(super) fn failed(&self) -> Option<u64> {
-        self.failures().min()
-    }
-
-    fn failures(&self) -> impl Iterator<Item = u64> {
-        let passed = self.passed().unwrap_or_default();
-        let fail = self.tested.iter().filter(move |tested| !tested.works && tested.value > passed);
-        fail.map(|tested| tested.value)
+        self.tested.iter().filter(|tested| !tested.works).map(|tested| tested.value).min()
     }
 
     /// The next value; none if the threshold is known.
@@ -83,11 +73,8 @@ impl Narrowing {
             (None, Some(failed)) => failed <= 1,
             _ => high <= (low * near).max(low + 1.0),
         };
-        if self.tested.len() >= MOST {
+        if is_known || self.tested.len() >= MOST {
             return None;
-        }
-        if is_known {
-            return self.check();
         }
         let aim = self.predicted().map(|at| at * AIM);
         let next = match (passed, failed) {
@@ -104,20 +91,6 @@ impl Narrowing {
         let next = self.in_series(next, low, high) as u64;
         let (least, most) = (passed.map_or(1, |n| n + 1), failed.map_or(self.up_to, |n| n - 1));
         Some(next.clamp(least, most))
-    }
-
-    /// A value just above the lowest that fails, if that failed early and no other value near it did.
-    #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, clippy::cast_precision_loss)]
-    fn check(&self) -> Option<u64> {
-        let (passed, failed) = (self.passed()?, self.failed()?);
-        let load = self.tested.iter().find(|tested| tested.value == passed)?.load?;
-        let is_early = passed as f64 / load > failed as f64;
-        let beside = (failed as f64 * BESIDE).ceil();
-        let second = self.failures().filter(|at| *at > failed).min();
-        let is_checked = second.is_some_and(|at| at as f64 <= beside);
-        let most = second.unwrap_or(self.up_to + 1);
-        let next = rounded(beside, failed as f64, most as f64) as u64;
-        (is_early && !is_checked && next < most).then_some(next)
     }
 
     /// The value of the series that is the nearest to `value`; if none is between `low` and `high`, `value` itself
@@ -139,9 +112,7 @@ impl Narrowing {
     /// Where the measurement is expected to reach its limit.
     #[allow(clippy::cast_precision_loss)]
     fn predicted(&self) -> Option<f64> {
-        let passed = self.passed().unwrap_or_default();
-        let tested = self.tested.iter().filter(|tested| tested.works || tested.value > passed);
-        let known = tested.filter_map(|tested| {
+        let known = self.tested.iter().filter_map(|tested| {
             let load = tested.load.filter(|load| *load > 0.0 && load.is_finite())?;
             Some(((tested.value as f64).ln(), load.ln()))
         });
@@ -224,24 +195,13 @@ mod tests {
     }
 
     #[test]
-    fn one_early_failure_does_not_end_a_search() {
-        let mut narrowing = Narrowing::new(5_000, 1_000_000, 0.25);
-        let mut failures = 0;
-        while let Some(value) = narrowing.next() {
-            #[allow(clippy::cast_precision_loss)]
-            let load = value as f64 / 100_000.0;
-            // The first value near 80,000 meets one slow request.
-            let is_unlucky = (75_000..90_000).contains(&value) && failures == 0;
-            failures += usize::from(is_unlucky);
-            narrowing.record(
-                value,
-                load <= 1.0 && !is_unlucky,
-                Some(load.max(f64::from(is_unlucky))),
-            );
-        }
-        let (passed, failed) = (narrowing.passed().unwrap(), narrowing.failed().unwrap());
-        assert!(failures == 1 && passed > 90_000 && passed <= 100_000, "{passed}");
-        assert!(failed > 100_000, "{failed}");
+    fn no_value_above_a_failure_is_tested() {
+        let mut narrowing = Narrowing::new(46_000, 1_000_000, 0.25);
+        narrowing.record(46_000, true, Some(0.2));
+        assert!(narrowing.next() > Some(56_000));
+        // It fails much earlier than the first value predicts.
+        narrowing.record(56_000, false, Some(1.1));
+        assert_eq!((narrowing.next(), narrowing.passed()), (None, Some(46_000)));
     }
 
     #[test]

@@ -199,16 +199,16 @@ fn root_cause(error: &(dyn Error + 'static)) -> String {
     cause.to_string()
 }
 
-/// What the pointer `select` finds in `body`; none if that is no JSON. Of a
+/// What the pointer `select` finds in `body`; none if that is neither JSON nor has such a metric. Of a
 /// `stream`, one text of JSON after the other, it is looked for in their list.
 pub fn select(body: &[u8], select: &str, stream: bool) -> Option<Selected> {
-    let json: serde_json::Value = match stream {
+    let json: Result<serde_json::Value, _> = match stream {
         true => {
             serde_json::Deserializer::from_slice(body).into_iter::<serde_json::Value>().collect()
         }
         false => serde_json::from_slice(body),
-    }
-    .ok()?;
+    };
+    let Ok(json) = json else { return metric(body, select).map(Selected::Number) };
     let entries = |n: usize| Selected::Entries(u64::try_from(n).unwrap_or(u64::MAX));
     Some(match json.pointer(select) {
         None | Some(serde_json::Value::Null) => Selected::Absent,
@@ -220,6 +220,21 @@ pub fn select(body: &[u8], select: &str, stream: bool) -> Option<Selected> {
         Some(serde_json::Value::Array(items)) => entries(items.len()),
         Some(serde_json::Value::Object(fields)) => entries(fields.len()),
     })
+}
+
+/// The sum of all values of the metric `/NAME` in a text: lines such as `NAME{a="b"} 1` of Prometheus, or
+/// `# NAME = 1` of a Go profile.
+fn metric(body: &[u8], select: &str) -> Option<f64> {
+    let name = select.strip_prefix('/').filter(|name| !name.is_empty())?;
+    let values = std::str::from_utf8(body).ok()?.lines().filter_map(|line| {
+        let rest = line.trim_start_matches("# ").strip_prefix(name)?;
+        let value = match rest.strip_prefix('{') {
+            Some(labels) => labels.rsplit_once("} ")?.1,
+            None => rest.strip_prefix(" = ").or_else(|| rest.strip_prefix(' '))?,
+        };
+        value.parse::<f64>().ok()
+    });
+    values.reduce(|sum, value| sum + value).filter(|sum| sum.is_finite())
 }
 
 /// `text`, or of a long one the beginning and the SHA-256 of the whole: two that
@@ -265,6 +280,14 @@ mod tests {
         assert_eq!(select(events, "", true), Some(Selected::Entries(2)));
         assert_eq!(select(events, "/1/type", true), Some(Selected::Text("ERROR".into())));
         assert_eq!(as_text(&Selected::Number(7.0)).unwrap(), "7");
+    }
+
+    #[test]
+    fn a_metric_is_selected_from_a_text_by_its_whole_name() {
+        let body = b"# HELP calls 9\ncalls{a=\"b c\"} 2\ncalls 1e1\ncalls_sum 5\n# HeapAlloc = 7\n";
+        assert_eq!(select(body, "/calls", false), Some(Selected::Number(12.0)));
+        assert_eq!(select(body, "/HeapAlloc", false), Some(Selected::Number(7.0)));
+        assert_eq!((select(body, "/Heap", false), select(body, "/", false)), (None, None));
     }
 
     #[test]

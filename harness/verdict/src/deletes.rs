@@ -14,11 +14,13 @@ use kab_evidence::ledger::{OpKind, OpRecord, Outcome};
 use kab_evidence::record::CellRecord;
 use kab_evidence::span::Span;
 
+use crate::loss::Loss;
 use crate::measure::subscribers_before;
 use crate::measurements::{CellMeasurements, Deletes};
 
 /// An acknowledged delete.
 struct Gone {
+    op: OpId,
     step: String,
     uid: Option<String>,
     sent: Mono,
@@ -58,7 +60,11 @@ impl CellMeasurements {
                 by.len() as u64
             };
             let announced = of_step().map(heard).sum();
-            step.deletes = Some(Deletes { expected, announced });
+            let mut first_lost = Vec::new();
+            for gone in of_step().filter(|gone| heard(gone) < u64::from(subscribers)) {
+                Loss::note(&mut first_lost, gone.op);
+            }
+            step.deletes = Some(Deletes { expected, announced, first_lost });
         }
         Ok(())
     }
@@ -78,14 +84,14 @@ fn acknowledged(folder: &CellFolder) -> Result<Vec<Gone>, JsonlError> {
                 OpKind::Create => {
                     made.extend(line.key.zip(line.uid));
                 }
-                OpKind::Delete => gone.push((line.step, line.key, line.uid, line.sent)),
+                OpKind::Delete => gone.push(line),
                 _ => {}
             }
         })?;
     }
-    let known = |(step, key, uid, sent): (String, Option<String>, Option<String>, Option<Mono>)| {
+    let known = |OpRecord { op, step, key, uid, sent, .. }| {
         let uid = uid.or_else(|| made.get(&key?).cloned());
-        Some(Gone { step, uid, sent: sent? })
+        Some(Gone { op, step, uid, sent: sent? })
     };
     Ok(gone.into_iter().filter_map(known).collect())
 }

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::distribution::add_intervals;
 use crate::distribution::{Sorted, Summary};
+use crate::loss::Loss;
 
 /// Notifications of a step's writes. One is due for each acknowledged write
 /// and each subscriber that was there when the step began.
@@ -24,6 +25,9 @@ pub struct Delivery {
     pub delivered: u64,
     /// Of these, not received by the end of the run.
     pub lost: u64,
+    /// The first writes with a lost notification.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_lost: Vec<Loss>,
     /// Received beyond the first, for the same write and subscriber.
     pub duplicated: u64,
     /// Received for writes that were never acknowledged.
@@ -96,6 +100,9 @@ pub(crate) fn delivery<'a>(
             }
         }
         found.delivered += heard.len() as u64;
+        if heard.len() < subscribers as usize {
+            Loss::note(&mut found.first_lost, trace.op);
+        }
     }
     found.expected = found.acknowledged * found.subscribers;
     found.lost = found.expected.saturating_sub(found.delivered);

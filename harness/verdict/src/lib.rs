@@ -47,6 +47,7 @@
 //! | [`number`] | the number by which a finding is remembered |
 //! | [`results`] | what a past run came to, for comparing it with others |
 //! | [`risk`](mod@risk) | what a run says of the risk that it examines |
+//! | [`experiment`] | the arms of a finding side by side, and its class |
 //! | [`mod@judge`] | a whole run, from its folder |
 
 pub mod attempt;
@@ -61,6 +62,7 @@ mod deletes;
 pub mod delivery;
 pub mod distribution;
 mod ends;
+pub mod experiment;
 pub mod expression;
 pub mod extent;
 pub mod found;
@@ -70,6 +72,7 @@ pub mod judge;
 pub mod kinds;
 pub mod latencies;
 mod longer;
+pub mod loss;
 pub mod measure;
 pub mod measurements;
 pub mod number;
@@ -96,6 +99,6 @@ pub mod watch;
 pub mod waterfall;
 
 pub use compare::{Comparison, compare};
-pub use judge::{JudgeError, Judged, exit_code, judge, judge_claims};
+pub use judge::{JudgeError, Judged, exit_code, judge, judge_again, judge_claims};
 pub use measurements::{CellMeasurements, StepMeasurements};
 pub use value::{Nanos, Value};

@@ -50,6 +50,7 @@ impl CellMeasurements {
         measured.add_watched(cell);
         measured.add_deletes(folder, cell, &joined)?;
         measured.add_reviews(folder, &joined)?;
+        measured.name_losses(folder, cell)?;
         let watched = measured.watch.iter().flat_map(|watch| watch.truncated.clone());
         let watched: Vec<String> = watched.collect();
         let cut = store.is_some_and(|(_, cut)| cut).then(|| folder.store_path());
@@ -131,12 +132,13 @@ impl CellMeasurements {
 
     /// Adds what watch streams made of each step.
     fn add_watched(&mut self, cell: &CellRecord) {
-        let Some(watch) = &self.watch else { return };
+        let Some(watch) = &mut self.watch else { return };
         for step in &mut self.steps {
             let ran = cell.steps.iter().find(|ran| ran.name == step.name);
             let time = ran.and_then(|ran| Some((ran.started, ran.ended?)));
             step.watched = time.map(|(from, to)| watch.during(&step.name, from, to));
         }
+        watch.drop_step_data();
     }
 
     /// What `series` say of the time of `ran`; none if it made no requests, or has

@@ -14,6 +14,7 @@ use crate::distribution::Summary;
 use crate::found::{self, Found};
 use crate::inner::Inner;
 use crate::kinds::OfKind;
+use crate::loss::Loss;
 use crate::outcome::{Latency, Media, Ops, RateOfOps};
 use crate::phases::Phase;
 use crate::server::{OverTime, Servers};
@@ -207,7 +208,7 @@ pub struct Capacity {
 }
 
 /// Deletes of a step, and their notifications.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Deletes {
     /// Announcements due: acknowledged deletes x subscribers.
@@ -215,6 +216,9 @@ pub struct Deletes {
     /// Of these, received: after the delete was sent, with the id of what was
     /// deleted, and not of a write before.
     pub announced: u64,
+    /// The first deletes that a subscriber did not receive.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_lost: Vec<Loss>,
 }
 
 /// Judgements of a step's writes.
@@ -246,6 +250,16 @@ impl CellMeasurements {
         let metered = self.metered.iter_mut().filter_map(|step| step.cost.as_mut());
         let steps = self.steps.iter_mut().filter_map(|step| step.cost.as_mut());
         steps.chain(metered).for_each(Cost::in_memory);
+    }
+
+    /// Why the measurement at `path`, which has no value, cannot be checked; none if it is absent
+    /// for another reason.
+    pub fn why_unchecked(&self, path: &str) -> Option<String> {
+        let (root, _) = path.split_once('.')?;
+        let watch = self.watch.as_ref()?;
+        let rollback = watch.rollback.as_ref()?;
+        let watched = root == "watch" || watch.groups.iter().any(|group| group.step == root);
+        watched.then(|| format!("{path} cannot be checked: {rollback}"))
     }
 
     /// The step called `name`.

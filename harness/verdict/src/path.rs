@@ -44,10 +44,10 @@ impl Paths {
         for (root, kind) in ROOTS {
             paths.put(root, kind, roots.get(root));
         }
-        let groups = cell.watch.iter().flat_map(|watch| &watch.groups);
+        let groups = cell.watch.iter().flat_map(|all| all.groups.iter().map(move |one| (all, one)));
         // Informers belong to the system, and not to a step.
-        for group in groups.filter(|group| group.client != WatchClient::Informer) {
-            paths.put(&group.step, measure::WATCHERS, Some(&json::watchers(group)));
+        for (all, group) in groups.filter(|(_, group)| group.client != WatchClient::Informer) {
+            paths.put(&group.step, measure::WATCHERS, Some(&json::watchers(all, group)));
         }
         // Probes are measured by their search; claims cannot name them.
         for step in cell.steps.iter().filter(|step| step.verb != PROBE) {

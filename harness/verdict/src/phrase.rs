@@ -1,8 +1,9 @@
 //! Measurements in words, for the reason of a verdict.
 
+use crate::loss::{Loss, NAMED, listed};
 use crate::measurements::{CellMeasurements, StepMeasurements};
 use crate::value::grouped;
-use crate::watch::Watch;
+use crate::watch::{Account, Watch, WatchedGroup};
 
 /// What `path` measured, as part of a sentence; none for a path that has no
 /// phrase of its own, or no value.
@@ -11,9 +12,19 @@ pub(crate) fn phrase(cell: &CellMeasurements, path: &str) -> Option<String> {
     if step == "watch" {
         return watch(cell.watch.as_ref()?, name);
     }
+    if let Some(found) = &cell.watch {
+        if let Some(group) = found.groups.iter().find(|group| group.step == step) {
+            let text = events(&group.account, std::slice::from_ref(group), name)?;
+            return Some(format!("for the watchers of step {step}, {text}"));
+        }
+        if name == "watched.received" {
+            return found.rollback.as_ref().map(ToString::to_string);
+        }
+    }
     let step = cell.step(step)?;
     ops(step, name)
         .or_else(|| delivery(step, name))
+        .or_else(|| deletes(step, name))
         .or_else(|| stored(step, name))
         .or_else(|| latency(step, name))
         .or_else(|| of_kind(step, name))
@@ -32,7 +43,31 @@ fn ops(step: &StepMeasurements, name: &str) -> Option<String> {
 }
 
 fn watch(found: &Watch, name: &str) -> Option<String> {
-    let account = &found.account;
+    if name != "violations" {
+        return events(&found.account, &found.groups, name);
+    }
+    if let Some(rollback) = &found.rollback {
+        return Some(format!("the watch guarantees cannot be checked: {rollback}"));
+    }
+    let named: Vec<_> = found
+        .broken()
+        .map(|result| {
+            format!("{} (broken {} times)", result.guarantee.name(), grouped(result.broken))
+        })
+        .collect();
+    if !named.is_empty() {
+        return Some(format!("broken watch guarantees: {}", named.join(", ")));
+    }
+    let arrived = several(found.account.delivered, "event");
+    (found.account.delivered > 0)
+        .then(|| format!("the {arrived} that arrived kept all watch guarantees"))
+}
+
+/// What became of the events of `groups`, which `account` counts.
+fn events(account: &Account, groups: &[WatchedGroup], name: &str) -> Option<String> {
+    if account.expected == 0 {
+        return None;
+    }
     let (count, what) = match name {
         "delivered" => (account.delivered, "received"),
         "relisted" => (account.relisted, "received in a list only"),
@@ -42,22 +77,18 @@ fn watch(found: &Watch, name: &str) -> Option<String> {
         "silent" if account.silent == 0 => return Some("every watcher received events".to_owned()),
         "silent" => (account.silent, "meant for watchers that never received anything"),
         "lost" => (account.lost, "lost"),
-        "violations" => {
-            let all = found.guarantees.iter().filter(|result| result.broken > 0);
-            let named: Vec<_> = all
-                .map(|result| {
-                    format!("{} (broken {} times)", result.guarantee.name(), grouped(result.broken))
-                })
-                .collect();
-            return Some(match named.is_empty() {
-                true => "the events that arrived kept all watch guarantees".to_owned(),
-                false => format!("broken watch guarantees: {}", named.join(", ")),
-            });
-        }
         _ => return None,
     };
-    let due = of(count, account.expected, "event");
-    (account.expected > 0).then(|| format!("{due} {what}"))
+    let named = groups.iter().flat_map(|group| match name {
+        "lost" => group.first_lost.as_slice(),
+        "coalesced" => group.first_coalesced.as_slice(),
+        _ => &[],
+    });
+    let mut first: Vec<Loss> = named.cloned().collect();
+    first.sort_by_key(|loss| loss.revision);
+    first.dedup();
+    first.truncate(NAMED);
+    Some(format!("{} {what}{}", of(count, account.expected, "event"), listed(&first)))
 }
 
 fn delivery(step: &StepMeasurements, name: &str) -> Option<String> {
@@ -65,17 +96,22 @@ fn delivery(step: &StepMeasurements, name: &str) -> Option<String> {
     let (writes, ears) = (found.acknowledged, found.subscribers);
     let due =
         format!("{} x {}", several(writes, "acknowledged write"), several(ears, "subscriber"));
+    let first = listed(&found.first_lost);
     if let Some(condition) = &found.condition {
         return (name == "delivery.lost").then(|| match found.lost {
             0 => {
                 format!("`{condition}` was true after each of {}", several(found.expected, "write"))
             }
-            lost => format!("{} not followed by `{condition}`", of(lost, found.expected, "write")),
+            lost => format!(
+                "{} not followed by `{condition}`{first}",
+                of(lost, found.expected, "write")
+            ),
         });
     }
     Some(match name {
         "delivery.lost" => {
-            format!("{} lost ({due})", of(found.lost, found.expected, "notification"))
+            let detail = if first.is_empty() { format!(" ({due})") } else { first };
+            format!("{} lost{detail}", of(found.lost, found.expected, "notification"))
         }
         "delivery.delivered" => {
             format!("{} delivered ({due})", of(found.delivered, found.expected, "notification"))
@@ -91,13 +127,21 @@ fn delivery(step: &StepMeasurements, name: &str) -> Option<String> {
     })
 }
 
+fn deletes(step: &StepMeasurements, name: &str) -> Option<String> {
+    let found = step.deletes.as_ref().filter(|_| name == "deletes.announced")?;
+    let lost = found.expected.saturating_sub(found.announced);
+    let lost = of(lost, found.expected, "delete notification");
+    Some(format!("{lost} lost{}", listed(&found.first_lost)))
+}
+
 fn stored(step: &StepMeasurements, name: &str) -> Option<String> {
     let found = step.stored.as_ref()?;
     Some(match name {
         "stored.missing" => {
             format!(
-                "{} missing from the store",
-                of(found.missing, found.expected, "acknowledged write")
+                "{} missing from the store{}",
+                of(found.missing, found.expected, "acknowledged write"),
+                listed(&found.first_missing)
             )
         }
         "stored.present" => {

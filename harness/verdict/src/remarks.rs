@@ -10,6 +10,12 @@ use crate::value::grouped;
 pub(crate) fn remarks(record: &RunRecord, cells: &[CellMeasurements]) -> Vec<String> {
     let mut remarks = Vec::new();
     for (cell, measured) in record.cells.iter().zip(cells) {
+        if let Some(rollback) = measured.watch.as_ref().and_then(|watch| watch.rollback.as_ref()) {
+            remarks.push(format!(
+                "The watch guarantees cannot be checked in {}: {rollback}.",
+                cell.id
+            ));
+        }
         for result in measured.watch.iter().flat_map(|watch| &watch.guarantees) {
             if result.broken > 0 {
                 remarks.push(format!(

@@ -5,6 +5,8 @@ use kab_evidence::ledger::{OpKind, Outcome};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::loss::Loss;
+
 /// What the store holds of a step's writes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -15,6 +17,9 @@ pub struct Stored {
     pub present: u64,
     /// Of these, not there.
     pub missing: u64,
+    /// The first of these.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_missing: Vec<Loss>,
     /// Writes with an unknown outcome that are in the store.
     pub indeterminate_present: u64,
     /// Failed writes that are in the store, although they were rejected.
@@ -35,6 +40,9 @@ pub(crate) fn compare<'a>(
             Outcome::Ok => {
                 stored.expected += 1;
                 stored.present += u64::from(there);
+                if !there {
+                    Loss::note(&mut stored.first_missing, trace.op);
+                }
             }
             Outcome::Indeterminate => stored.indeterminate_present += u64::from(there),
             Outcome::Failed | Outcome::Missed => stored.failed_present += u64::from(there),

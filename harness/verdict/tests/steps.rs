@@ -91,8 +91,13 @@ fn removal(told: Vec<Span>) -> CellMeasurements {
 
 #[test]
 fn a_delete_is_announced_by_its_own_notification_alone() {
-    let found = |told| removal(told).step("gone").unwrap().deletes;
-    let announced = |announced| Some(Deletes { expected: 1, announced });
+    let found = |told| {
+        let Deletes { expected, announced, first_lost } =
+            removal(told).step("gone")?.deletes.clone()?;
+        let named = first_lost.iter().filter(|loss| loss.kind == Some(OpKind::Delete));
+        Some((expected, announced, named.count() as u64))
+    };
+    let announced = |announced: u64| Some((1, announced, 1 - announced));
     assert_eq!(found(vec![]), announced(0));
     assert_eq!(found(vec![receipt(0, "u-1", "9", 600)]), announced(1));
     // Twice is once.

@@ -6,6 +6,7 @@ use crate::support;
 use kab_evidence::ledger::Outcome;
 use kab_evidence::record::{LimitRecord, RunRecord, RunState, Verdict, VerdictRecord};
 use kab_scenario::model::Claim;
+use kab_verdict::claim::judge_claim;
 use kab_verdict::{Judged, exit_code, judge_claims};
 use support::*;
 
@@ -49,6 +50,7 @@ fn one_lost_notification_refutes() {
     assert_eq!(verdicts, [Verdict::Refuted, Verdict::Confirmed, Verdict::Confirmed]);
     let reason = &judged.record.verdicts[0].reason;
     assert!(reason.contains("1 of 200 notifications was lost"), "{reason}");
+    assert!(reason.contains("(first: create of todo-17 at "), "{reason}");
     assert_eq!(exit_code(&judged.record), 1);
 }
 
@@ -493,4 +495,19 @@ fn a_value_at_which_the_steps_fail_refutes_the_claim_that_was_searched() {
     assert_eq!(record.verdicts[0].verdict, Verdict::Refuted);
     assert_eq!(record.verdicts[0].reason, "The steps failed: the disk is full.");
     assert!(record.cells[0].validity.is_valid());
+}
+
+#[test]
+fn a_missing_write_is_named_also_after_a_json_round_trip() {
+    let mut run = Synthetic::flawless(200);
+    run.store.as_mut().unwrap().drain(5..10);
+    let kept = claim("write.stored.missing == 0", "write.stored.missing > 0");
+    let cell = judged(&run, &claims()).cells.remove(0);
+    let reason = judge_claim(&kept, &cell, &[]).reason;
+    assert!(reason.contains("from the store (first: create of todo-5 at "), "{reason}");
+    assert_eq!(reason.matches(" of step write").count(), 3, "{reason}");
+
+    let again = serde_json::from_value(serde_json::to_value(&cell).unwrap()).unwrap();
+    assert_eq!(cell, again);
+    assert_eq!(judge_claim(&kept, &again, &[]).reason, reason);
 }

@@ -9,8 +9,9 @@ use kab_evidence::clock::Mono;
 use kab_evidence::folder::RunFolder;
 use kab_evidence::join::Joined;
 use kab_evidence::watch::StreamEnd;
-use kab_verdict::Nanos;
+use kab_verdict::path::Paths;
 use kab_verdict::watch::{self, Guarantee, Standing};
+use kab_verdict::{CellMeasurements, Nanos};
 use streams::*;
 
 fn only(guarantee: Guarantee) -> BTreeSet<Guarantee> {
@@ -63,6 +64,8 @@ fn a_dropped_event_is_a_gap_and_says_which() {
     // Group, asked, opened, described, received, described; then the proof.
     assert_eq!((first.step.as_str(), first.line), ("listen", 7));
     assert_eq!(first.what, "never received, although 12 was");
+    let lost = &watch.groups[0].first_lost;
+    assert_eq!((lost.len(), lost[0].op, lost[0].revision), (1, Some(op(1)), Some(11)));
 }
 
 #[test]
@@ -445,4 +448,42 @@ fn a_step_has_the_lags_of_its_writes_and_the_breaks_of_its_time() {
     assert_eq!((all.lag.count, all.ended, all.relisted, all.away.count), (2, 1, 0, 1));
     let before = watch.during("other", Mono::from_nanos(0), Mono::from_nanos(1));
     assert_eq!((before.lag.count, before.ended), (0, 0));
+}
+
+#[test]
+fn nothing_can_be_checked_after_revisions_went_back() {
+    for (third, why) in
+        [(10, "revisions went back from 11 to 10"), (11, "revision 11 was used twice")]
+    {
+        let run = Run::of([10, 11, third], vec![Ask(5), Event(0), Event(1)]);
+        let watch = Run { sequential: true, ..run }.check();
+        for result in &watch.guarantees {
+            assert_eq!(
+                (result.standing, result.why.as_deref()),
+                (Standing::NotCheckable, Some(why))
+            );
+        }
+        let cell = CellMeasurements { watch: Some(watch), ..CellMeasurements::default() };
+        let cell: CellMeasurements = serde_json::from_value(serde_json::json!(cell)).unwrap();
+        for path in ["watch.lost", "watch.expected", "watch.reliable", "listen.lost"] {
+            assert_eq!(Paths::of(&cell).get(path), None, "{path}");
+            let reason = cell.why_unchecked(path).unwrap();
+            assert!(reason.contains(&format!("cannot be checked: {why}, and 1 of 1 ")), "{reason}");
+        }
+    }
+}
+
+#[test]
+fn events_after_a_rollback_still_count_as_received() {
+    let items = vec![Ask(9), Event(0), End(StreamEnd::Failed), List(5, vec![]), Ask(5), Event(1)];
+    let watch = Run { sequential: true, ..Run::of([10, 6], items) }.check();
+    assert_eq!((watch.lag.count, watch.rollback.unwrap().unseen), (2, 0));
+}
+
+#[test]
+fn growing_revisions_and_concurrent_writes_are_no_rollback() {
+    let growing = Run { sequential: true, ..Run::of([10, 11], vec![Ask(5), Event(0), Event(1)]) };
+    for run in [growing, Run::of([11, 10], vec![Ask(5), Event(1), Event(0)])] {
+        assert_eq!(standing(&run.check(), Guarantee::Reliable), Standing::Held);
+    }
 }

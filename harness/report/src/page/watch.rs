@@ -61,8 +61,12 @@ pub(super) fn tables(cells: &[CellRecord], measured: &[CellMeasurements]) -> [Ta
             }
         }
         for group in &watch.groups {
-            account.row(&group.step, accounted(&cell, group));
-            streams.row(&group.step, happened(&cell, group));
+            let mut counts = accounted(&cell, group);
+            if watch.rollback.is_some() {
+                counts[1..].fill("unknown".to_owned());
+            }
+            account.row(&group.step, counts);
+            streams.row(&group.step, happened(&cell, group, watch));
         }
         leftover(&mut account, &cell, watch);
     }
@@ -74,7 +78,7 @@ fn standing(cell: &str, result: &GuaranteeResult) -> Vec<String> {
         Standing::Held => "held".to_owned(),
         Standing::Broken => "VIOLATED".to_owned(),
         Standing::NotCheckable => {
-            format!("not checkable: {}", result.why.as_deref().unwrap_or_default())
+            format!("cannot be checked: {}", result.why.as_deref().unwrap_or_default())
         }
     };
     vec![cell.to_owned(), standing, grouped(result.checked), grouped(result.broken)]
@@ -109,20 +113,14 @@ fn accounted(cell: &str, group: &WatchedGroup) -> Vec<String> {
     std::iter::once(cell.to_owned()).chain(counts.map(grouped)).collect()
 }
 
-fn happened(cell: &str, group: &WatchedGroup) -> Vec<String> {
+fn happened(cell: &str, group: &WatchedGroup, watch: &Watch) -> Vec<String> {
     let s = &group.streams;
-    let counts = [
-        s.silent_watchers,
-        s.opened,
-        s.reconnects,
-        s.relists,
-        s.expired,
-        s.bookmarks,
-        s.ended_early,
-    ];
+    let counts = [s.opened, s.reconnects, s.relists, s.expired, s.bookmarks, s.ended_early];
     let begun = format!("{} of {}", grouped(s.opened_watchers), grouped(s.watchers));
     let ends: Vec<_> = s.ends.iter().map(|(how, n)| format!("{how} {}", grouped(*n))).collect();
-    let mut cells = vec![cell.to_owned(), begun];
+    let silent =
+        if watch.rollback.is_some() { "unknown".to_owned() } else { grouped(s.silent_watchers) };
+    let mut cells = vec![cell.to_owned(), begun, silent];
     cells.extend(counts.map(grouped));
     cells.push(ends.join(", "));
     cells

@@ -158,15 +158,21 @@ pub(super) fn watch(of: &Watch) -> Json {
         "disconnected": of.away,
         "across": of.across.as_ref().filter(|across| across.received > 0),
     });
-    merged([events(&of.account, &of.streams), kept.into(), more])
+    merged([events(of, &of.account, &of.streams), kept.into(), more])
 }
 
 /// Of the watchers of a `subscribe` step.
-pub(super) fn watchers(of: &WatchedGroup) -> Json {
-    merged([events(&of.account, &of.streams), json!({ "lag": of.lag, "disconnected": of.away })])
+pub(super) fn watchers(all: &Watch, of: &WatchedGroup) -> Json {
+    merged([
+        events(all, &of.account, &of.streams),
+        json!({ "lag": of.lag, "disconnected": of.away }),
+    ])
 }
 
-fn events(account: &Account, streams: &Streams) -> Json {
+fn events(all: &Watch, account: &Account, streams: &Streams) -> Json {
+    if all.rollback.is_some() {
+        return merged([json!(streams), json!({ "silentWatchers": null })]);
+    }
     // Where no event was expected, no count of them means anything.
     let account = match account.expected {
         0 => json!({ "expected": 0 }),

@@ -99,6 +99,7 @@ fn every_other_name_has_one_too() {
     cell.steps.clear();
     cell.died = kab_evidence::process::KINDS.map(|kind| (kind.to_owned(), 1)).into();
     let watch: &mut Watch = cell.watch.as_mut().unwrap();
+    watch.rollback = None;
     watch.groups[0].client = WatchClient::Raw;
     watch.groups[0].step = "w".to_owned();
     let result = watch.guarantees[0].clone();

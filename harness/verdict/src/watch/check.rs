@@ -15,11 +15,11 @@ use super::account::{Account, Streams};
 use super::across::across;
 use super::breaks::{Break, Breaks, lengths};
 use super::files::WatchFile;
-use super::guarantee::{Guarantee, Tally};
+use super::guarantee::{Guarantee, GuaranteeResult, Tally};
 use super::lineage::{Fault, Lineage};
 use super::scene::{Of, Scene};
 use super::universe::{Ledger, Place, Universe};
-use super::{Watch, WatchedGroup};
+use super::{Rollback, Watch, WatchedGroup};
 use crate::distribution::Summary;
 use crate::value::Nanos;
 
@@ -44,8 +44,11 @@ pub(super) fn check(
         .filter_map(|(path, files)| Some((*path, Universe::of(files, ledgers.get(path)?))))
         .collect();
 
-    let mut found = Found::default();
-    let mut watch = Watch::default();
+    let seen: HashSet<OpId> =
+        files.iter().flat_map(|file| &file.events).filter_map(|event| event.op).collect();
+    let rollback = ledgers.values().find_map(|ledger| Rollback::find(ledger.acknowledged(), &seen));
+    let mut found = Found { rolled_back: rollback.is_some(), ..Found::default() };
+    let mut watch = Watch { rollback, ..Watch::default() };
     for file in files {
         let Some(universe) = universes.get(file.group.path.as_str()) else { continue };
         let group = Reader::new(file, universe, &mut found).read()?;
@@ -53,8 +56,6 @@ pub(super) fn check(
         watch.streams.add(&group.streams);
         watch.groups.push(group);
     }
-    let seen: HashSet<OpId> =
-        files.iter().flat_map(|file| &file.events).filter_map(|event| event.op).collect();
     watch.acknowledged = ledgers.values().map(|ledger| ledger.acknowledged).sum();
     watch.unplaced = ledgers.values().map(|ledger| ledger.unplaced(&seen)).sum();
     watch.lag = summary(&found.lags);
@@ -70,7 +71,12 @@ pub(super) fn check(
     let mut tallies = found.tallies;
     watch.guarantees = Guarantee::ALL
         .into_iter()
-        .map(|guarantee| tallies.remove(&guarantee).unwrap_or_default().result(guarantee))
+        .map(|guarantee| match &watch.rollback {
+            Some(rollback) => {
+                GuaranteeResult { why: Some(rollback.why()), ..Tally::default().result(guarantee) }
+            }
+            None => tallies.remove(&guarantee).unwrap_or_default().result(guarantee),
+        })
         .collect();
     Ok(watch)
 }
@@ -78,6 +84,8 @@ pub(super) fn check(
 /// What is found out over all files.
 #[derive(Default)]
 struct Found {
+    /// Whether revisions went back.
+    rolled_back: bool,
     tallies: HashMap<Guarantee, Tally>,
     lags: Latencies,
     /// The same by the step that wrote.
@@ -131,8 +139,14 @@ impl<'a> Reader<'a> {
             self.line += 1;
             self.take(line);
         })?;
-        let account = self.settle();
         self.streams.opened_watchers = self.lineages.iter().filter(|l| l.opened).count() as u64;
+        if self.found.rolled_back {
+            // What they hold as delivered or missing rests on the order of revisions.
+            self.lineages.clear();
+        }
+        let account = self.settle();
+        let lost = self.lineages.iter().flat_map(Lineage::missing).map(|(place, _)| place);
+        let coalesced = self.lineages.iter().flat_map(|lineage| &lineage.first_coalesced);
         let group = &self.file.group;
         let breaks = self.breaks.finish();
         let (lag, away) = (summary(&self.lags), summary(&lengths(&breaks)));
@@ -143,6 +157,8 @@ impl<'a> Reader<'a> {
             client: group.client,
             path: group.path.clone(),
             account,
+            first_lost: self.universe.losses(lost),
+            first_coalesced: self.universe.losses(coalesced.copied()),
             streams: self.streams,
             lag,
             away,
@@ -191,7 +207,7 @@ impl<'a> Reader<'a> {
     }
 
     fn receive(&mut self, w: Watcher, at: Mono, e: u32) {
-        let (line, universe) = (self.line, self.universe);
+        let (line, universe, rolled_back) = (self.line, self.universe, self.found.rolled_back);
         let Some(place) = self.place(e) else {
             self.found.foreign += 1;
             if let Some(lineage) = self.lineage(w) {
@@ -201,6 +217,7 @@ impl<'a> Reader<'a> {
         };
         let Some(lineage) = self.lineage(w) else { return };
         let receipt = lineage.receive(universe, place, line);
+        let first = if rolled_back { lineage.received.insert(place) } else { receipt.first };
         self.breaks.heard(w);
         self.found.tally(Guarantee::Unique).checked += 1;
         self.found.tally(Guarantee::Ordered).checked += u64::from(receipt.follows);
@@ -211,7 +228,7 @@ impl<'a> Reader<'a> {
             self.broke(w, Of::Change(place), fault);
         }
         let intended = universe.get(place).and_then(|change| change.intended);
-        if let Some((intended, step)) = intended.filter(|_| receipt.first) {
+        if let Some((intended, step)) = intended.filter(|_| first) {
             match u64::try_from(at.signed_since(intended)) {
                 Ok(nanos) => {
                     self.lags.record_nanos(nanos);

@@ -93,7 +93,7 @@ pub enum Standing {
     Held,
     /// It was not kept.
     Broken,
-    /// Nothing put it to the test.
+    /// Nothing put it to the test, or revisions went back.
     NotCheckable,
 }
 

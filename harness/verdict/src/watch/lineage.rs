@@ -15,6 +15,7 @@ use super::account::Account;
 use super::bits::Bits;
 use super::guarantee::Guarantee;
 use super::universe::{Place, Universe};
+use crate::loss::NAMED;
 
 /// What shows that a change is missing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -103,6 +104,10 @@ pub(super) struct Lineage {
     cut: bool,
     relisted: u64,
     coalesced: u64,
+    /// The first changes that a list skipped.
+    pub first_coalesced: Vec<Place>,
+    /// Every change received as an event, whatever its revision; kept only after a rollback.
+    pub received: Bits,
     skipped: u64,
     duplicated: u64,
 }
@@ -233,6 +238,9 @@ impl Lineage {
                     lineage.relisted += 1;
                 } else {
                     lineage.coalesced += 1;
+                    if lineage.first_coalesced.len() < NAMED {
+                        lineage.first_coalesced.push(place);
+                    }
                 }
             });
         }

@@ -11,6 +11,7 @@
 //! the ledger knows as acknowledged, and those that any stream has shown. Each
 //! watcher is compared with it from where it began: each change is delivered,
 //! relisted, coalesced, cut off, pending, silent or lost, and never two of them.
+//! This needs revisions that only grow: after a [`Rollback`], nothing is counted.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -32,6 +33,7 @@ mod check;
 mod files;
 mod guarantee;
 mod lineage;
+mod rollback;
 mod scene;
 mod universe;
 
@@ -39,8 +41,10 @@ pub use account::{Account, Streams};
 pub use across::Across;
 pub use breaks::Break;
 pub use guarantee::{Guarantee, GuaranteeResult, Standing, Violation};
+pub use rollback::Rollback;
 
 use crate::distribution::Summary;
+use crate::loss::Loss;
 
 /// What was found out about all watch streams of a cell.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -54,6 +58,9 @@ pub struct Watch {
     pub streams: Streams,
     /// One for each guarantee.
     pub guarantees: Vec<GuaranteeResult>,
+    /// Set if revisions went back. Then no guarantee can be checked, and all accounts are empty.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rollback: Option<Rollback>,
     /// Acknowledged writes in the operation log, without deletes: the response to a
     /// delete does not identify its event. Each watcher must receive a delete as soon as
     /// one stream shows it.
@@ -98,6 +105,12 @@ pub struct WatchedGroup {
     pub path: String,
     /// What became of the events due to them.
     pub account: Account,
+    /// The first changes that one of them lost.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_lost: Vec<Loss>,
+    /// The first changes that a list skipped.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_coalesced: Vec<Loss>,
     /// What happened to their streams.
     pub streams: Streams,
     /// From a write's intended start until one of them received its event.
@@ -125,10 +138,11 @@ pub struct Watched {
 
 impl Watch {
     /// Share of the acknowledged writes whose delivery can be judged; none if
-    /// nothing was acknowledged.
+    /// nothing was acknowledged, or revisions went back.
     pub fn coverage(&self) -> Option<f64> {
         let judged = self.acknowledged.saturating_sub(self.unplaced);
-        (self.acknowledged > 0).then(|| judged as f64 / self.acknowledged as f64)
+        (self.acknowledged > 0 && self.rollback.is_none())
+            .then(|| judged as f64 / self.acknowledged as f64)
     }
 
     /// What watchers made of the step called `name`, which ran in this time.
@@ -141,6 +155,13 @@ impl Watch {
             relisted: breaks.iter().filter(|one| one.relisted).count() as u64,
             away: check::summary(&breaks::lengths(breaks)),
         }
+    }
+
+    /// Drops what only [`Self::during`] reads, once each step has its part. What remains is
+    /// serialised completely.
+    pub(crate) fn drop_step_data(&mut self) {
+        self.of_steps = BTreeMap::new();
+        self.breaks = Vec::new();
     }
 
     /// What was found out about `guarantee`.

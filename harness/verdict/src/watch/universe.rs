@@ -1,6 +1,6 @@
 //! Every change that is known to have happened to one collection.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
@@ -9,6 +9,7 @@ use kab_evidence::ledger::Outcome;
 use kab_evidence::watch::{Described, Revision};
 
 use super::files::WatchFile;
+use crate::loss::{Loss, NAMED};
 
 /// The number of a change: changes are numbered by revision, then UID.
 pub(super) type Place = u32;
@@ -53,7 +54,7 @@ impl<'a> Ledger<'a> {
         Self { by_op, acknowledged: ok as u64 }
     }
 
-    fn acknowledged(&self) -> impl Iterator<Item = &'a Trace> + '_ {
+    pub fn acknowledged(&self) -> impl Iterator<Item = &'a Trace> + '_ {
         self.by_op.values().copied().filter(|trace| trace.outcome == Outcome::Ok)
     }
 
@@ -110,6 +111,19 @@ impl Universe {
         let key = (event.rv, event.uid.as_str());
         let place = self.changes.binary_search_by(|c| (c.rv, &*c.uid).cmp(&key)).ok()?;
         Place::try_from(place).ok()
+    }
+
+    /// The earliest of the changes at `places`, as losses.
+    pub fn losses(&self, places: impl Iterator<Item = Place>) -> Vec<Loss> {
+        let first = places.collect::<BTreeSet<_>>().into_iter().take(NAMED);
+        let loss = |change: &Change| Loss {
+            // A delete carries the id of the write before it.
+            op: change.intended.and(change.op),
+            key: change.name.as_deref().map(str::to_owned),
+            revision: Some(change.rv),
+            ..Loss::default()
+        };
+        first.filter_map(|place| self.get(place)).map(loss).collect()
     }
 
     /// The first change at or after `rv`.

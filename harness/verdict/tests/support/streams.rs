@@ -47,6 +47,8 @@ pub struct Run {
     pub resource: Option<&'static str>,
     /// The collection of these, if not that of Todos.
     pub path: Option<&'static str>,
+    /// Whether each write is acknowledged before the next is sent; otherwise all overlap.
+    pub sequential: bool,
 }
 
 /// Short enough for the histogram to tell it apart exactly.
@@ -103,7 +105,7 @@ impl Run {
                 key: None,
                 intended: at,
                 sent: Some(at),
-                done: Some(at),
+                done: Some(if self.sequential { at } else { due(self.history.len()) }),
                 outcome: Outcome::Ok,
                 class: "http-201".into(),
                 uid: None,

@@ -146,6 +146,17 @@ async fn a_connection_to_postgresql_stands_still_and_ends_with_the_server() {
 }
 
 #[tokio::test]
+async fn a_restarted_broker_keeps_its_address() {
+    let (place, servers) = started().await;
+    let nats = servers.nats().unwrap();
+    let before = nats.child();
+    nats.restart(&place.0).await.unwrap();
+    assert!(before.has_ended().is_some());
+    std::net::TcpStream::connect(servers.broker().address).unwrap();
+    servers.stop_now().await;
+}
+
+#[tokio::test]
 async fn nobody_comes_in_without_the_password() {
     let (_place, servers) = started().await;
     let mut config: tokio_postgres::Config = servers.postgres_url().parse().unwrap();

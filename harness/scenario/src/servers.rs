@@ -64,10 +64,16 @@ pub(crate) fn problems(root: &Node) -> Vec<Problem> {
     });
     let steps = root.at("/spec/steps").map(|found| found.node.items()).unwrap_or_default();
     let restarted = steps.iter().filter_map(|step| step.get("fault")?.get("restart"));
-    let restarted = restarted.filter(|name| name.text() == Some("postgres")).map(|name| {
-        Problem::new(name.place.first_line(), "`postgres` in a container cannot be restarted")
+    let restarted = restarted
+        .filter(|name| matches!(name.text(), Some("postgres" | "nats-server")))
+        .map(|name| {
+            let server = name.text().unwrap_or_default();
+            Problem::new(
+                name.place.first_line(),
+                format!("`{server}` in a container cannot be restarted"),
+            )
             .help("remove `--servers containers`")
-    });
+        });
     disk.into_iter().chain(restarted).collect()
 }
 
@@ -98,7 +104,8 @@ mod tests {
         assert!(errors("{ in: containers }", restart).contains("cannot be restarted"));
         assert_eq!(errors("{ in: processes }", restart), "");
         let broker = "{ restart: nats-server }";
-        assert!(errors("{ in: processes }", broker).contains("cannot be restarted"));
+        assert_eq!(errors("{ in: processes }", broker), "");
+        assert!(errors("{ in: containers }", broker).contains("cannot be restarted"));
         assert_eq!(errors("{ in: containers }", "{ kill: postgres }"), "");
         assert_eq!(errors("{ in: containers }", "{ restart: relay }"), "");
     }

@@ -152,6 +152,11 @@ impl Servers {
         self.postgres.as_ref()
     }
 
+    /// The broker, if it was started here as a process.
+    pub const fn nats(&self) -> Option<&Nats> {
+        self.nats.as_ref()
+    }
+
     /// Those that run in containers.
     pub fn contained(&self) -> &[Contained] {
         &self.contained
@@ -166,7 +171,7 @@ impl Servers {
     /// The processes that were started here, but for those in containers.
     pub fn children(&self) -> Vec<Child> {
         let postgres = self.postgres.iter().map(Postgres::child);
-        postgres.chain(self.nats.iter().map(|nats| nats.child().clone())).collect()
+        postgres.chain(self.nats.iter().map(Nats::child)).collect()
     }
 
     /// The process id of each, by its name.

@@ -6,6 +6,7 @@ use std::io::Write;
 use std::net::{IpAddr, SocketAddr};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
@@ -63,7 +64,8 @@ pub struct NatsAccess {
 /// A nats-server that is ready. Dropping it kills it.
 #[derive(Debug)]
 pub struct Nats {
-    child: Child,
+    child: Mutex<Child>,
+    process: ChildSpec,
     access: NatsAccess,
     monitor: SocketAddr,
     data: PathBuf,
@@ -92,11 +94,11 @@ impl Nats {
         let ports = (format!("{host}:-1"), "127.0.0.1:-1".to_owned());
         write_secret(&file, &config(spec, ports, &home.join("jetstream"), &password))?;
         let command_line = vec!["-c".to_owned(), file.display().to_string()];
-        let child = ChildSpec::new("nats-server", &program.program, logs.join("nats-server.log"))
+        let process = ChildSpec::new("nats-server", &program.program, logs.join("nats-server.log"))
             .args(&command_line)
             .lines_of_stderr()
             .unannounced();
-        let child = supervisor.spawn(child)?;
+        let child = supervisor.spawn(process.clone())?;
         // It takes any free port, and says which.
         let (mut client, mut monitor) = (None, None);
         ready(&child, |line| {
@@ -114,7 +116,18 @@ impl Nats {
         let settings = settings(monitor).await?;
         let access = NatsAccess { address, user: USER.to_owned(), password };
         let data = home.join("jetstream");
-        Ok(Self { child, access, monitor, data, command_line, settings })
+        // A restart must use the same ports.
+        let ports = (address.to_string(), monitor.to_string());
+        write_secret(&file, &config(spec, ports, &data, &access.password))?;
+        Ok(Self {
+            child: Mutex::new(child),
+            process,
+            access,
+            monitor,
+            data,
+            command_line,
+            settings,
+        })
     }
 
     /// How to reach it.
@@ -133,8 +146,25 @@ impl Nats {
     }
 
     /// Its process.
-    pub const fn child(&self) -> &Child {
-        &self.child
+    pub fn child(&self) -> Child {
+        self.child.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Stops it if it still runs, starts it with the same data and ports, and waits until it is ready.
+    ///
+    /// # Errors
+    /// If it does not become ready.
+    #[boxed]
+    pub async fn restart(&self, supervisor: &Supervisor) -> Result<(), ServersError> {
+        let before = self.child();
+        // A paused process cannot shut down.
+        before.go_on();
+        before.stop(GRACE).await;
+        let child = supervisor.spawn(self.process.clone())?;
+        *self.child.lock().unwrap_or_else(PoisonError::into_inner) = child.clone();
+        ready(&child, |line| line.ends_with("Server is ready")).await?;
+        child.announce(supervisor);
+        Ok(())
     }
 
     /// Its command line, without the program.
@@ -150,23 +180,23 @@ impl Nats {
     /// Ends it in order.
     #[boxed]
     pub async fn stop(self) {
-        self.child.stop(GRACE).await;
+        self.child().stop(GRACE).await;
     }
 
     /// Ends it at once, when its data is not needed any more.
     #[boxed]
     pub async fn stop_now(self) {
-        self.child.kill();
-        self.child.ended().await;
+        self.child().kill();
+        self.child().ended().await;
     }
 }
 
 impl Drop for Nats {
     fn drop(&mut self) {
-        self.child.kill();
-        if self.child.wait_blocking(DROP_TIMEOUT).is_none() {
+        self.child().kill();
+        if self.child().wait_blocking(DROP_TIMEOUT).is_none() {
             ::tracing::error!(
-                pid = self.child.pid(),
+                pid = self.child().pid(),
                 "nats-server was killed, but is still running"
             );
         }

@@ -103,11 +103,14 @@ impl Cell<'_> {
             return Ok(operator.restart(self)?);
         }
         let database = self.servers.as_ref().and_then(Servers::postgres);
+        let broker = self.servers.as_ref().and_then(Servers::nats);
         let own = |local: &&Local| local.children().iter().any(|child| child.name() == name);
         if let Some(local) = self.local().filter(own) {
             local.restart(name, self.supervisor).await?;
         } else if let Some(database) = database.filter(|server| server.child().name() == name) {
             database.restart(self.supervisor).await?;
+        } else if let Some(broker) = broker.filter(|server| server.child().name() == name) {
+            broker.restart(self.supervisor).await?;
         } else {
             let (instance, own) = instance_of(name);
             let (mut system, mut others) = (self.system.write().await, self.others.write().await);

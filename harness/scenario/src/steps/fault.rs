@@ -28,9 +28,6 @@ const KINDS: [ProcessKind; 6] = [
 const SERVERS: [&str; 5] =
     ["etcd", "kube-apiserver", "kube-controller-manager", "postgres", "nats-server"];
 
-/// The one of them that is started once, for the whole cell.
-const STARTED_ONCE: &str = "nats-server";
-
 /// Stops or changes a process, a node or a subscriber. Exits that follow from it do not make the
 /// run invalid.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -276,17 +273,9 @@ fn no_target(fault: &Node, context: &Context<'_>) -> Option<Problem> {
             })
         });
     }
-    let (done, process) = fault.entries().first()?;
+    let (_, process) = fault.entries().first()?;
     let full = process.text()?;
     let place = process.place.first_line();
-    if done.name == "restart" && full == STARTED_ONCE {
-        let help = format!(
-            "to interrupt it in the conventional system, write `fault: {{ pause: {full} }}`, and `fault: \
-             {{ resume: {full} }}` in a later step"
-        );
-        let message = format!("`{full}` cannot be restarted: kab starts it once for each cell");
-        return Some(Problem::new(place, message).help(help));
-    }
     // Of several members the later ones have a number.
     let first = full.trim_end_matches(|c: char| c.is_ascii_digit()).trim_end_matches('-');
     if SERVERS.contains(&full) || SERVERS.contains(&first) {

@@ -37,6 +37,9 @@ pub struct TransferConfig {
     pub count: u64,
     /// Whether both writes are one transaction.
     pub together: bool,
+    /// The code of the Todo that gets the number of each transfer before its first write.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub intent: Option<String>,
 }
 
 /// A line that it says: how far which transfer is, from 1.
@@ -69,6 +72,9 @@ pub(super) async fn run(config: TransferConfig) -> Result<(), AppError> {
         let debited = account(&config.from, config.balance - transfer);
         let credited = account(&config.to, config.balance + transfer);
         say(transfer, Phase::Begun)?;
+        if let Some(intent) = &config.intent {
+            replace(&outbound, &config, &account(intent, transfer)).await?;
+        }
         if config.together {
             let writes = json!({ "writes": [{ "update": debited }, { "update": credited }] });
             let to = endpoint(&config.gateway_url, TRANSACTIONS_PATH)?;

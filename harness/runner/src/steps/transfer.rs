@@ -40,6 +40,9 @@ struct Ended {
     step: String,
     from: String,
     to: String,
+    /// The object in which the client stored each transfer first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    intent: Option<String>,
     /// Whether the client was killed.
     killed: bool,
     /// What it said last; none if it had not begun.
@@ -75,9 +78,13 @@ pub async fn run(name: &str, step: &Transfer, cell: &Cell<'_>) -> Result<StepRes
             balance: BALANCE,
             count: if step.killed { BALANCE } else { COUNT },
             together,
+            intent: step.intent.then(|| code("intent")),
         };
         for code in [&config.from, &config.to] {
-            open(&client, code).await?;
+            open(&client, code, BALANCE).await?;
+        }
+        if let Some(intent) = &config.intent {
+            open(&client, intent, 0).await?;
         }
         let file = cell.folder().path().join(format!("{name}-{number}.json"));
         let child = start(name, number, &config, &file, cell).await?;
@@ -86,15 +93,19 @@ pub async fn run(name: &str, step: &Transfer, cell: &Cell<'_>) -> Result<StepRes
         // What it says is in `transfers.jsonl`. If it stays, it harms nobody.
         let _ = tokio::fs::remove_file(&file).await;
         let (step_name, killed) = (name.to_owned(), step.killed);
-        let (from, to) = (config.from, config.to);
-        ended.push(Ended { step: step_name, from, to, killed, last, balances: None });
+        let TransferConfig { from, to, intent, .. } = config;
+        ended.push(Ended { step: step_name, from, to, intent, killed, last, balances: None });
     }
     tokio::time::sleep(SHUTDOWN_TIMEOUT).await;
     for one in &mut ended {
-        let (from, to) = (balance(&client, &one.from).await?, balance(&client, &one.to).await?);
-        one.balances = from.zip(to).map(|(from, to)| [from, to]);
+        one.balances = balances(&client, one).await?;
     }
-    let found = tally(&ended);
+    let half_done = tally(&ended)["broken"].clone();
+    for one in &mut ended {
+        complete(&client, one).await?;
+    }
+    let mut found = tally(&ended);
+    found.insert("halfDone".to_owned(), half_done);
     cell.say(&format!(
         "{name}: {} of {} clients stopped during a transfer; {} sums are wrong",
         found["interrupted"], step.clients, found["broken"]
@@ -127,18 +138,50 @@ fn tally(ended: &[Ended]) -> StepResults {
     ])
 }
 
-async fn open(client: &Client, code: &str) -> Result<(), StepError> {
-    let question = Question {
-        method: "POST".to_owned(),
-        path: "/api/todo".to_owned(),
+/// Completes the transfer in the stored intent, if there is one, and reads the accounts again.
+/// Like a controller, it uses only stored objects, and not the progress that the client printed.
+async fn complete(client: &Client, pair: &mut Ended) -> Result<(), StepError> {
+    let (Some(intent), Some(stored)) = (&pair.intent, pair.balances) else { return Ok(()) };
+    let Some(transfer) = balance(client, intent).await? else { return Ok(()) };
+    for (code, missing) in [&pair.from, &pair.to].into_iter().zip(missing_writes(transfer, stored))
+    {
+        if let Some(balance) = missing {
+            // A rejected write leaves a wrong total, which is a result.
+            let question = write("PUT", format!("/api/todo/{code}"), code, balance);
+            ask(client, &question, DEADLINE).await?;
+        }
+    }
+    pair.balances = balances(client, pair).await?;
+    Ok(())
+}
+
+/// The new balance of each account that lacks exactly the transfer with this number.
+fn missing_writes(transfer: u64, [from, to]: [u64; 2]) -> [Option<u64>; 2] {
+    let (debited, credited) = (BALANCE.saturating_sub(transfer), BALANCE.saturating_add(transfer));
+    [(from == debited + 1).then_some(debited), (to == credited - 1).then_some(credited)]
+}
+
+fn write(method: &str, path: String, code: &str, balance: u64) -> Question {
+    Question {
+        method: method.to_owned(),
+        path,
         headers: vec![("content-type".to_owned(), "application/json".to_owned())],
-        body: account(code, BALANCE).to_string().into_bytes(),
-    };
+        body: account(code, balance).to_string().into_bytes(),
+    }
+}
+
+async fn open(client: &Client, code: &str, balance: u64) -> Result<(), StepError> {
+    let question = write("POST", "/api/todo".to_owned(), code, balance);
     let answer = ask(client, &question, DEADLINE).await?;
     match answer.class {
         Class::Applied => Ok(()),
         _ => Err(StepError::NoAccount { code: code.to_owned(), said: answer.excerpt }),
     }
+}
+
+async fn balances(client: &Client, pair: &Ended) -> Result<Option<[u64; 2]>, StepError> {
+    let (from, to) = (balance(client, &pair.from).await?, balance(client, &pair.to).await?);
+    Ok(from.zip(to).map(|(from, to)| [from, to]))
 }
 
 async fn balance(client: &Client, code: &str) -> Result<Option<u64>, StepError> {
@@ -217,12 +260,25 @@ mod tests {
     fn ended(phase: Phase, balances: Option<[u64; 2]>) -> Ended {
         let last = Some(Progress { transfer: 3, phase });
         let (from, to) = ("a".to_owned(), "b".to_owned());
-        Ended { step: "s".into(), from, to, killed: true, last, balances }
+        Ended { step: "s".into(), from, to, intent: None, killed: true, last, balances }
     }
 
     fn found(ended: &[Ended]) -> [serde_json::Value; 4] {
         let found = tally(ended);
         ["interrupted", "broken", "vanished", "appeared"].map(|name| found[name].clone())
+    }
+
+    #[test]
+    fn an_intent_gives_the_writes_that_its_transfer_lacks() {
+        let (debit, credit) = (Some(BALANCE - 3), Some(BALANCE + 3));
+        assert_eq!(missing_writes(3, [BALANCE - 2, BALANCE + 2]), [debit, credit]);
+        assert_eq!(missing_writes(3, [BALANCE - 3, BALANCE + 2]), [None, credit]);
+    }
+
+    #[test]
+    fn an_intent_neither_repeats_a_transfer_nor_hides_other_damage() {
+        assert_eq!(missing_writes(3, [BALANCE - 3, BALANCE + 3]), [None, None]);
+        assert_eq!(missing_writes(3, [BALANCE - 3, BALANCE]), [None, None]);
     }
 
     #[test]

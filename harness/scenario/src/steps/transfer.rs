@@ -27,6 +27,10 @@ pub struct Transfer {
     /// Kills each client at a random time. Otherwise, each client makes five transfers.
     #[serde(default = "yes")]
     pub killed: bool,
+    /// Stores each transfer in a third object first. After the last client has ended, kab reads
+    /// these objects and sends the missing writes, as a controller would.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub intent: bool,
 }
 
 /// Of a `transfer` step: the clients, those that were killed between the beginning
@@ -35,6 +39,8 @@ const RESULTS: Kind = Group(&[
     ("clients", Int),
     ("transfers", Int),
     ("interrupted", Int),
+    // Wrong sums before kab completed the stored intents.
+    ("halfDone", Int),
     ("broken", Int),
     ("vanished", Int),
     ("appeared", Int),
@@ -48,7 +54,8 @@ impl Action for Transfer {
             true => "and are killed during a transfer",
             false => "and are not killed",
         };
-        format!("{} clients transfer money between two accounts {end}", self.clients)
+        let intent = if self.intent { "; kab completes their stored intents" } else { "" };
+        format!("{} clients transfer money between two accounts {end}{intent}", self.clients)
     }
 
     fn cost(&self) -> Cost {

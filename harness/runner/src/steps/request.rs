@@ -43,13 +43,16 @@ pub async fn run(
             "i" => Some(number.to_string()),
             "turn" => Some(turn.to_string()),
             "filler" => Some(filler.clone()),
-            word => meaning(word, &namespace, cell),
+            word => meaning(&selection_key(word, step.paired.then_some(number)), &namespace, cell),
         });
         // What is awaited takes as long as it was waited for.
         let due = due.or_else(|| step.until.as_ref().map(|_| Mono::now()));
         let answer = patiently(&client, &question, step).await?;
         let record = record(name, step, &question, &answer, due);
         file.append(record.clone());
+        if let Some(text) = record.selected.as_ref().and_then(ask::as_text) {
+            locked(&cell.selected).insert(selection_key(name, Some(number)), text);
+        }
         Ok::<_, StepError>((number, record))
     };
     let mut last: Option<(u32, AttemptRecord)> = None;
@@ -210,6 +213,15 @@ pub(super) fn question(step: &SingleRequest, meaning: impl Fn(&str) -> Option<St
     Question { method: step.method.to_string(), path: fill(&step.path), headers, body }
 }
 
+/// The key of the value that request `number` of the step `name` selected, or else its last request.
+/// A namespace is the same for all requests.
+fn selection_key(name: &str, number: Option<u32>) -> String {
+    match number {
+        Some(number) if !name.starts_with("namespace") => format!("{name}/{number}"),
+        _ => name.to_owned(),
+    }
+}
+
 /// What `{name}` stands for.
 pub(super) fn meaning(name: &str, namespace: &str, cell: &Cell<'_>) -> Option<String> {
     if let Some(number) = name.strip_prefix("namespace") {
@@ -276,6 +288,14 @@ fn is_watch(path: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_paired_requests_have_their_own_values_and_all_share_the_namespace() {
+        assert_ne!(selection_key("made", Some(1)), selection_key("made", Some(2)));
+        assert_ne!(selection_key("made", Some(11)), selection_key("made1", Some(1)));
+        assert_eq!(selection_key("made", None), "made");
+        assert_eq!(selection_key("namespace2", Some(1)), "namespace2");
+    }
 
     #[test]
     fn every_text_of_a_manifest_is_filled_in() {

@@ -64,6 +64,10 @@ pub struct SingleRequest {
     #[serde(default = "one", skip_serializing_if = "is_one")]
     #[schemars(range(min = 1, max = 100_000))]
     pub repeat: u32,
+    /// Makes `{STEP}` the value that the request with the same number in STEP selected, instead of
+    /// the last one. For example, each write can send the resourceVersion of its own object.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub paired: bool,
     /// Number of parallel requests.
     #[serde(default = "one", skip_serializing_if = "is_one")]
     #[schemars(range(min = 1, max = 1_000))]

@@ -1,5 +1,7 @@
 //! `request`: single requests, and what came of them.
 
+mod pages;
+
 use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt};
@@ -145,6 +147,7 @@ async fn patiently(
     let began = Mono::now();
     loop {
         let answer = match step.select {
+            _ if step.all_pages => pages::all(client, question, deadline).await?,
             Some(_) => ask(client, question, deadline).await?,
             None => glance(client, question, deadline).await?,
         };

@@ -168,6 +168,7 @@ impl Boundary {
             twice: None,
             within: None,
             until_slower: None,
+            all_pages: false,
             paired: false,
             until: None,
             deadline: self.deadline,

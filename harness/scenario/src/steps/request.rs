@@ -56,6 +56,10 @@ pub struct SingleRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String", regex(pattern = r"^(/.*)?$"))]
     pub select: Option<String>,
+    /// Reads all pages of a list by their `continue` tokens. They count as one request, whose
+    /// response has the `items` of all pages.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub all_pages: bool,
     /// Size of `{filler}`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Bytes")]
@@ -250,6 +254,7 @@ impl Action for SingleRequest {
             format!(", until the status is {}, at most {}", until.status, until.at_most)
         });
         format!("{} {} to {receiver}{times}", self.method, self.path)
+            + if self.all_pages { ", all pages" } else { "" }
             + &twice.unwrap_or_default()
             + &until.unwrap_or_default()
     }

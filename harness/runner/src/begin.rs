@@ -282,6 +282,7 @@ async fn bring_up<'a>(
         watchers: RwLock::default(),
         acknowledged: Mutex::default(),
         selected: Mutex::default(),
+        copies: Mutex::default(),
         receiver,
     };
     cell.note_processes();

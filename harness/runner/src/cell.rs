@@ -81,6 +81,8 @@ pub struct Cell<'a> {
     pub(crate) acknowledged: Mutex<Vec<OpId>>,
     /// What each attempt selected, for those after it.
     pub(crate) selected: Mutex<HashMap<String, String>>,
+    /// The numbers of the copies that the last `copy` step wrote.
+    pub(crate) copies: Mutex<Option<std::ops::RangeInclusive<u32>>>,
     /// Takes in the apiserver's own spans, if it traces.
     pub(crate) receiver: Option<Receiver>,
 }

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 use super::{StepError, nanoseconds, request, results};
 use crate::ask::{Question, ask};
-use crate::cell::Cell;
+use crate::cell::{Cell, locked};
 use crate::plane::ControlPlane;
 use crate::recorder::StepResults;
 
@@ -108,6 +108,7 @@ pub async fn run(step: &Copies, cell: &Cell<'_>) -> Result<StepResults, StepErro
         }
     };
     await_seen(names.renamed(&path, last), &client).await?;
+    *locked(&cell.copies) = Some(step.from..=last);
     let took = Mono::now().since(began);
     cell.say(&format!(
         "{} copies, {} kB, in {:.1} s",

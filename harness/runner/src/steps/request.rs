@@ -2,6 +2,8 @@
 
 mod pages;
 
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt};
@@ -9,7 +11,7 @@ use kab_backend::client::{connect, connect_as_nobody, connect_at};
 use kab_evidence::attempt::{AttemptRecord, Selected};
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
-use kab_scenario::model::{Identity, Method, SingleRequest, Via, filled};
+use kab_scenario::model::{CopyChoice, Identity, Method, SingleRequest, Via, filled};
 use kube::Client;
 use serde_json::{Value, json};
 
@@ -35,14 +37,24 @@ pub async fn run(
     let namespace = cell.system().await.namespace().to_owned();
     let file = JsonlWriter::append_to(&cell.folder().attempts_path())?;
     let filler = "x".repeat(step.filler.map_or(0, |size| usize::try_from(size.get()).unwrap_or(0)));
+    let copies = locked(&cell.copies).clone().zip(step.copies);
+    let repeat = match &copies {
+        Some((all, CopyChoice::Each)) => all.end() - all.start() + 1,
+        _ => step.repeat,
+    };
     let stop = cell.stop();
     let start = Mono::now();
     let one = async |(number, turn): (u32, u32), due: Option<Mono>, after: Duration| {
         if !after.is_zero() {
             tokio::time::sleep(after).await;
         }
+        let i = match &copies {
+            Some((all, CopyChoice::Each)) => all.start() + number,
+            Some((all, CopyChoice::Random)) => random(all, (cell.seed, name, number)),
+            None => number,
+        };
         let question = question(step, |word| match word {
-            "i" => Some(number.to_string()),
+            "i" => Some(i.to_string()),
             "turn" => Some(turn.to_string()),
             "filler" => Some(filler.clone()),
             word => meaning(&selection_key(word, step.paired.then_some(number)), &namespace, cell),
@@ -62,7 +74,7 @@ pub async fn run(
     let made = async {
         let mut flying = FuturesUnordered::new();
         let within = step.within.map_or(Duration::MAX, |within| within.duration());
-        for number in 0..step.repeat {
+        for number in 0..repeat {
             // The first is made, however late it is.
             if number > 0 && Mono::now().since(start) >= within {
                 break;
@@ -117,6 +129,14 @@ pub async fn run(
     found.extend(last.status.map(|status| ("status".to_owned(), json!(status))));
     found.extend(last.selected.map(|selected| ("selected".to_owned(), json!(selected))));
     Ok(found)
+}
+
+/// One of `numbers`, each equally likely; the same one for the same `seed`.
+fn random(numbers: &RangeInclusive<u32>, seed: impl Hash) -> u32 {
+    let mut hasher = DefaultHasher::new();
+    seed.hash(&mut hasher);
+    let count = u64::from(numbers.end() - numbers.start()) + 1;
+    numbers.start() + u32::try_from(hasher.finish() % count).unwrap_or_default()
 }
 
 /// Whether `last` took longer than the step allows.
@@ -291,6 +311,12 @@ fn is_watch(path: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn random_numbers_reach_every_copy_and_no_other() {
+        let found: std::collections::BTreeSet<_> = (0..500).map(|n| random(&(5..=9), n)).collect();
+        assert!(found.into_iter().eq(5..=9));
+    }
 
     #[test]
     fn only_paired_requests_have_their_own_values_and_all_share_the_namespace() {

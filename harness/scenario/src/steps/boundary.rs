@@ -168,6 +168,7 @@ impl Boundary {
             twice: None,
             within: None,
             until_slower: None,
+            copies: None,
             all_pages: false,
             paired: false,
             until: None,

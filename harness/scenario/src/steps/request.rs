@@ -13,7 +13,7 @@ use crate::cost::Cost;
 use crate::defaults::{is_none, is_one, one, ten_seconds};
 use crate::measure::{Kind, SINGLE_REQUEST};
 use crate::problem::Problem;
-use crate::traffic::Via;
+use crate::traffic::{CopyChoice, Via};
 use crate::tree::Node;
 use crate::unit::{Bytes, Rate, Span};
 
@@ -52,7 +52,8 @@ pub struct SingleRequest {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
     /// Value to select from a JSON response: a JSON pointer (RFC 6901) such as `/items/0/id`, or an
-    /// empty text for the whole response. The response of a watch is a list of its events.
+    /// empty text for the whole response. The response of a watch is a list of its events. In
+    /// Prometheus metrics or a Go profile, `/NAME` selects the sum of the values with this name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String", regex(pattern = r"^(/.*)?$"))]
     pub select: Option<String>,
@@ -72,6 +73,10 @@ pub struct SingleRequest {
     /// the last one. For example, each write can send the resourceVersion of its own object.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub paired: bool,
+    /// Makes `{i}` the number of a copy, of those that the last `copy` step wrote.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "CopyChoice")]
+    pub copies: Option<CopyChoice>,
     /// Number of parallel requests.
     #[serde(default = "one", skip_serializing_if = "is_one")]
     #[schemars(range(min = 1, max = 1_000))]
@@ -297,12 +302,23 @@ impl Action for SingleRequest {
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
         let mut problems = context.unknown_placeholders(step.get("path"));
         problems.extend(identity_at_gateway(step));
+        problems.extend(no_copies(step, context));
         problems
     }
 
     fn needs_api_server(step: &Node) -> Option<&Node> {
         step.get("via").filter(|via| via.text() == Some("apiserver"))
     }
+}
+
+/// Requests for copies, without an earlier `copy` step.
+fn no_copies(request: &Node, context: &Context<'_>) -> Option<Problem> {
+    let choice = request.get("copies")?;
+    let has_copies = context.earlier.iter().any(|step| step.is(&["copy"]));
+    (!has_copies).then(|| {
+        Problem::new(choice.head(), "there are no copies to choose from")
+            .help("add an earlier `copy` step, or remove `copies`")
+    })
 }
 
 /// An account for requests to the gateway, which needs none.

@@ -196,6 +196,16 @@ impl fmt::Display for Operation {
     }
 }
 
+/// The copies that single requests are for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum CopyChoice {
+    /// A random copy for each request.
+    Random,
+    /// One request for each copy, instead of `repeat` requests.
+    Each,
+}
+
 /// Receiver of the requests.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]

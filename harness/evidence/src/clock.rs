@@ -83,7 +83,7 @@ impl<'de> Deserialize<'de> for Mono {
 }
 
 /// Ties the monotonic clock of a run to the calendar.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ClockAnchor {
     /// The monotonic reading.

@@ -152,7 +152,7 @@ fn begin_part(record: &mut RunRecord, clock: &ClockAnchor, nonce: u64, set_aside
     record.verdicts.clear();
     record.resumed.push(Resumption {
         kab_version: env!("CARGO_PKG_VERSION").to_owned(),
-        clock: clock.clone(),
+        clock: *clock,
         nonce: format!("{nonce:016x}"),
         found,
         conditions: None,

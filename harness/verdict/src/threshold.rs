@@ -107,6 +107,13 @@ fn fsync(cell: &CellRecord, record: &RunRecord) -> Option<bool> {
     Some(cell.settings.get("etcd fsync")? == "on" && conditions.host.file_system != "tmpfs")
 }
 
+/// Peak memory of the API server. If it restarted, only single steps have a measurement.
+fn peak_memory(of: &CellMeasurements) -> Option<u64> {
+    let steps = of.steps.iter().map(|step| &step.servers);
+    let all = steps.chain(of.metered.iter().map(|step| &step.servers)).chain([&of.servers]);
+    all.filter_map(|servers| Some(servers.as_ref()?.apiserver.as_ref()?.resident_peak)).max()
+}
+
 /// What became of one value.
 struct Outcome<'a> {
     value: Json,
@@ -118,10 +125,6 @@ struct Outcome<'a> {
 impl Outcome<'_> {
     fn amount(&self) -> f64 {
         amount(&self.value).unwrap_or_default()
-    }
-
-    fn memory(&self) -> Option<u64> {
-        Some(self.measured.servers.as_ref()?.apiserver.as_ref()?.resident_peak)
     }
 
     fn tested(&self, claim: &Claim) -> Tested {
@@ -147,7 +150,7 @@ fn narrowed(
         passed: passed.map(|at| outcomes[at].tested(claim)),
         failed: failed.map(|one| one.tested(claim)),
         used_up: failed.and_then(|one| used_up(claim, one, record)),
-        memory: passed.and_then(|at| outcomes[at].memory()),
+        memory: passed.and_then(|at| peak_memory(outcomes[at].measured)),
         ..threshold
     }
 }

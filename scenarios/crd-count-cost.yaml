@@ -3,158 +3,294 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: crd-count-cost
-  title: Each unused CRD uses far more API server memory than its size
-  summary: How much memory and CPU time does each unused CRD cost the API server?
+  title: Each served CRD uses far more API server memory than its size
+  summary: How much API server memory does each served CRD use?
 spec:
   risk: crd-count-cost
+  severity: minor
   question: >-
-    An application with many kinds of objects installs as many CRDs. How much API server memory do
-    they use before a single object exists? Does each further CRD take more CPU time?
+    An application has 40 types of objects, and a CRD of 100 described fields (29 kB) for each. Clients
+    create one small object of each type, and read OpenAPI v2 and v3. How much live heap does each type
+    add to the API server, after a garbage collection? The process needs more memory than its live heap.
+    etcd runs without fsync.
   evidence:
     - says: Registering about 700 CRDs at once keeps the API server's CPUs busy
       url: https://github.com/kubernetes/kubernetes/issues/105932
     - says: 125 CRDs use 13 MB each of the API server's memory
       url: https://github.com/Azure/azure-service-operator/issues/2920
   mitigation: >-
-    If variants share a schema, use one kind with a field that names the variant. Install only the
+    If types share a schema, use one kind with a label that names the type. Not tested: install only the
     CRDs that you use.
   impact: cost
   affects: { when: the application or its operators install hundreds of CRDs }
   headline:
-    what: API server memory with 440 CRDs, peak (RSS)
-    value: documentOfMany.server.apiserver.residentPeak
+    what: live heap of the API server per type of object
+    value: (heapOfMany.number - heapOfSome.number) / objects.attempts
+    unit: bytes
+  remedies:
+    - name: one-kind
+      what: Store all types as one kind, with a label that names the type.
+      cost: The types share one schema, and RBAC cannot tell them apart.
+      managed: true
+      set:
+        steps.many.apply.count: 1
+        steps.objects.request.path: "/apis/g0.example.com/v1/namespaces/{namespace}/things"
+        steps.objects.request.body.apiVersion: g0.example.com/v1
+      expect: refuted
+    - name: no-descriptions
+      what: Remove the text of the descriptions from the schemas.
+      cost: kubectl explain and editors no longer describe the fields.
+      managed: true
+      set:
+        steps.many.apply.filler: 1B
+      expect: confirmed
+  noBaseline: "Not tested: kab does not measure the memory that PostgreSQL uses for each table."
   tier: nightly
-  # No objects are read or written. In PostgreSQL, an unused table costs only a few rows of its
-  # catalogue.
-  systems: [naive]
+  systems: [bare]
   cluster: { etcd: { fsync: false } }
 
-  # Each CRD has 10 kB of schema, like those of a small operator, and an API group of its own, as if
-  # from different products. For more:
-  # --set steps.many.apply.count=2000 --set steps.last.apply.first=2020
+  # Each CRD has an API group of its own, as if from different products. For more:
+  # --set steps.many.apply.count=400 --set steps.objects.request.repeat=400
   steps:
+    # What the API server allocates only once does not count.
     - name: some
       apply:
-        count: 20
-        filler: 10kB
+        filler: 250B
         until: published
-        atMost: 5m
         manifests:
           - apiVersion: apiextensions.k8s.io/v1
             kind: CustomResourceDefinition
-            metadata: { name: "things{i}.g{i}.example.com" }
+            metadata: { name: "things.first.example.com" }
             spec:
-              group: "g{i}.example.com"
+              group: "first.example.com"
               scope: Namespaced
-              names: { plural: "things{i}", singular: "thing{i}", kind: "Thing{i}", listKind: "Thing{i}List" }
+              names: { plural: things, singular: thing, kind: Thing, listKind: ThingList }
               versions:
-                - name: v1
-                  served: true
-                  storage: true
-                  schema:
-                    openAPIV3Schema:
-                      type: object
-                      properties: { spec: { type: object, description: "{filler}", properties: { a: { type: string } } } }
-    # After a restart, the API server's memory contains the CRDs, but no garbage from creating them.
-    - name: freshWithSome
-      fault: { restart: kube-apiserver }
-    - name: readyWithSome
-      request: { via: apiserver, as: admin, path: /openapi/v2, until: { status: 200, atMost: 2m }, deadline: 60s }
-    - name: restWithSome
-      wait: { until: elapsed, atMost: 10s }
+                - { name: v1, served: true, storage: true, subresources: { status: {} }, schema: { openAPIV3Schema: {} } }
     - name: documentOfSome
-      request: { via: apiserver, as: admin, path: /openapi/v2, repeat: 5, deadline: 60s }
+      request:
+        via: apiserver
+        as: admin
+        path: /openapi/v2
+        select: /definitions/com.example.first.v1.Thing/type
+        until: { status: 200, found: true, atMost: 2m }
+        deadline: 60s
+    # Each request runs a garbage collection. Several are needed to empty Go's pools of buffers.
+    - name: heapAtFirst
+      request: { via: apiserver, as: admin, path: "/debug/pprof/heap?gc=1&debug=1", select: /HeapAlloc, repeat: 3, deadline: 60s }
+    - name: heapOfSome
+      request: { via: apiserver, as: admin, path: "/debug/pprof/heap?gc=1&debug=1", select: /HeapAlloc, repeat: 3, deadline: 60s }
     - name: many
       apply:
-        count: 400
-        first: 20
-        filler: 10kB
+        count: 40
+        inFlight: 20
+        filler: 250B
         until: published
         atMost: 5m
         manifests:
           - apiVersion: apiextensions.k8s.io/v1
             kind: CustomResourceDefinition
-            metadata: { name: "things{i}.g{i}.example.com" }
+            metadata: { name: "things.g{i}.example.com" }
             spec:
               group: "g{i}.example.com"
               scope: Namespaced
-              names: { plural: "things{i}", singular: "thing{i}", kind: "Thing{i}", listKind: "Thing{i}List" }
+              names: { plural: things, singular: thing, kind: Thing, listKind: ThingList }
               versions:
-                - name: v1
-                  served: true
-                  storage: true
-                  schema:
-                    openAPIV3Schema:
-                      type: object
-                      properties: { spec: { type: object, description: "{filler}", properties: { a: { type: string } } } }
-    - name: last
-      apply:
-        count: 20
-        first: 420
-        filler: 10kB
-        until: published
-        atMost: 5m
-        manifests:
-          - apiVersion: apiextensions.k8s.io/v1
-            kind: CustomResourceDefinition
-            metadata: { name: "things{i}.g{i}.example.com" }
-            spec:
-              group: "g{i}.example.com"
-              scope: Namespaced
-              names: { plural: "things{i}", singular: "thing{i}", kind: "Thing{i}", listKind: "Thing{i}List" }
-              versions:
-                - name: v1
-                  served: true
-                  storage: true
-                  schema:
-                    openAPIV3Schema:
-                      type: object
-                      properties: { spec: { type: object, description: "{filler}", properties: { a: { type: string } } } }
-    # After a restart, the API server's memory contains the CRDs, but no garbage from creating them.
-    - name: freshWithMany
-      fault: { restart: kube-apiserver }
-    - name: readyWithMany
-      request: { via: apiserver, as: admin, path: /openapi/v2, until: { status: 200, atMost: 2m }, deadline: 60s }
-    - name: restWithMany
-      wait: { until: elapsed, atMost: 10s }
+                - { name: v1, served: true, storage: true, subresources: { status: {} }, schema: { openAPIV3Schema: {} } }
+    - name: objects
+      request:
+        via: apiserver
+        as: admin
+        method: POST
+        path: "/apis/g{i}.example.com/v1/namespaces/{namespace}/things"
+        body: { apiVersion: "g{i}.example.com/v1", kind: Thing, metadata: { name: "thing-{i}", labels: { type: "t{i}" } } }
+        repeat: 40
+        inFlight: 20
+        deadline: 60s
     - name: documentOfMany
-      request: { via: apiserver, as: admin, path: /openapi/v2, repeat: 5, deadline: 60s }
+      request: { via: apiserver, as: admin, path: /openapi/v2, deadline: 60s }
+    - name: heapOfMany
+      request: { via: apiserver, as: admin, path: "/debug/pprof/heap?gc=1&debug=1", select: /HeapAlloc, repeat: 3, deadline: 60s }
 
   claims:
     - id: definitions-take-memory
-      statement: Each unused CRD of 10 kB adds more than 1 MB to API server memory at startup.
-      otherwise: Each unused CRD of 10 kB adds at most 1 MB to API server memory at startup.
-      needs: [some.objects == 20, many.objects == 400, last.objects == 20]
-      confirmed: >-
-        documentOfMany.server.apiserver.residentPeak - documentOfSome.server.apiserver.residentPeak
-        > 420 * 1000000
-      refuted: >-
-        documentOfMany.server.apiserver.residentPeak - documentOfSome.server.apiserver.residentPeak
-        <= 420 * 1000000
+      statement: Each type of object adds more than 1 MB to the API server's live heap.
+      otherwise: Each type of object adds at most 1 MB to the API server's live heap.
+      problem: confirmed
+      needs: [objects.outcomes.applied == objects.attempts]
+      confirmed: heapOfMany.number - heapOfSome.number > 1000000.0 * double(objects.attempts)
+      refuted: heapOfMany.number - heapOfSome.number <= 1000000.0 * double(objects.attempts)
       threshold: >-
-        100 times the size of the CRD. For another operator's CRDs, 13 MB each were reported (see
-        evidence).
-      expect: { naive: confirmed }
+        More than 30 times the size of the CRD. For another operator's CRDs, 13 MB each were reported
+        (see evidence).
+      expect: { bare: confirmed }
 
     - id: all-definitions-are-known
       control: true
-      statement: >-
-        The API server's OpenAPI document grows by at least 10 kB for each of the 420 added CRDs.
-      otherwise: >-
-        The API server's OpenAPI document grows by less than 10 kB for each of the 420 added CRDs.
-      confirmed: documentOfMany.bytes >= documentOfSome.bytes + 420 * 10000
-      refuted: documentOfMany.bytes < documentOfSome.bytes + 420 * 10000
-      threshold: >-
-        10 kB for each of the 420 CRDs that were added. If they were missing, something else would
-        use the memory.
+      statement: The OpenAPI document grows by at least the size of the added CRDs.
+      otherwise: The OpenAPI document grows by less than the size of the added CRDs.
+      confirmed: documentOfMany.bytes >= documentOfSome.bytes + many.bytes
+      refuted: documentOfMany.bytes < documentOfSome.bytes + many.bytes
 
-    - id: the-next-kind-costs-more
-      statement: Adding 20 CRDs takes more than twice the CPU time when 420 exist already.
-      otherwise: Adding 20 CRDs takes at most twice the CPU time when 420 exist already.
-      problem: confirmed
-      needs: [some.server.apiserver.cpu > duration("0s")]
-      # CPU time, because other load on the machine has little influence on it.
-      confirmed: >-
-        last.server.apiserver.cpu > some.server.apiserver.cpu + some.server.apiserver.cpu
-      refuted: last.server.apiserver.cpu <= some.server.apiserver.cpu + some.server.apiserver.cpu
-      threshold: Twice the CPU time for the same number of CRDs.
+    - id: the-heap-is-steady
+      control: true
+      statement: Without new CRDs, the live heap grows by less than 3 MB between two measurements.
+      otherwise: Without new CRDs, the live heap grows by 3 MB or more between two measurements.
+      confirmed: heapOfSome.number - heapAtFirst.number < 3000000.0
+      refuted: heapOfSome.number - heapAtFirst.number >= 3000000.0
+
+  parameters:
+    # 100 fields and 29 kB with their descriptions, about as much as cert-manager's Certificate has.
+    schema:
+      description: OpenAPI schema of each CRD
+      sets:
+        - steps.some.apply.manifests.0.spec.versions.0.schema.openAPIV3Schema
+        - steps.many.apply.manifests.0.spec.versions.0.schema.openAPIV3Schema
+      default:
+        type: object
+        properties:
+          spec:
+            type: object
+            properties:
+              customer:
+                description: "{filler}"
+                type: object
+                properties:
+                  id: { type: string, description: "{filler}" }
+                  name: { type: string, description: "{filler}" }
+                  email: { type: string, description: "{filler}" }
+                  phone: { type: string, description: "{filler}" }
+                  language: { type: string, description: "{filler}" }
+                  segment: { type: string, description: "{filler}" }
+                  verified: { type: boolean, description: "{filler}" }
+                  age: { type: integer, description: "{filler}" }
+              billing:
+                description: "{filler}"
+                type: object
+                properties:
+                  name: { type: string, description: "{filler}" }
+                  company: { type: string, description: "{filler}" }
+                  street: { type: string, description: "{filler}" }
+                  city: { type: string, description: "{filler}" }
+                  region: { type: string, description: "{filler}" }
+                  postcode: { type: string, description: "{filler}" }
+                  country: { type: string, description: "{filler}" }
+                  taxId: { type: string, description: "{filler}" }
+              shipping:
+                description: "{filler}"
+                type: object
+                properties:
+                  name: { type: string, description: "{filler}" }
+                  street: { type: string, description: "{filler}" }
+                  city: { type: string, description: "{filler}" }
+                  postcode: { type: string, description: "{filler}" }
+                  country: { type: string, description: "{filler}" }
+                  carrier: { type: string, description: "{filler}" }
+                  express: { type: boolean, description: "{filler}" }
+                  days: { type: integer, description: "{filler}" }
+              payment:
+                description: "{filler}"
+                type: object
+                properties:
+                  method: { type: string, description: "{filler}" }
+                  provider: { type: string, description: "{filler}" }
+                  reference: { type: string, description: "{filler}" }
+                  currency: { type: string, description: "{filler}" }
+                  amount: { type: integer, description: "{filler}" }
+                  instalments: { type: integer, description: "{filler}" }
+                  captured: { type: boolean, description: "{filler}" }
+                  dueDate: { type: string, description: "{filler}" }
+              items:
+                description: "{filler}"
+                type: array
+                items:
+                  type: object
+                  properties:
+                    article: { type: string, description: "{filler}" }
+                    title: { type: string, description: "{filler}" }
+                    quantity: { type: integer, description: "{filler}" }
+                    price: { type: integer, description: "{filler}" }
+                    tax: { type: integer, description: "{filler}" }
+                    weight: { type: integer, description: "{filler}" }
+                    warehouse: { type: string, description: "{filler}" }
+                    gift: { type: boolean, description: "{filler}" }
+              discounts:
+                description: "{filler}"
+                type: array
+                items:
+                  type: object
+                  properties:
+                    code: { type: string, description: "{filler}" }
+                    campaign: { type: string, description: "{filler}" }
+                    percent: { type: integer, description: "{filler}" }
+                    amount: { type: integer, description: "{filler}" }
+                    validFrom: { type: string, description: "{filler}" }
+                    validUntil: { type: string, description: "{filler}" }
+                    exclusive: { type: boolean, description: "{filler}" }
+                    reason: { type: string, description: "{filler}" }
+              notifications:
+                description: "{filler}"
+                type: object
+                properties:
+                  channel: { type: string, description: "{filler}" }
+                  address: { type: string, description: "{filler}" }
+                  template: { type: string, description: "{filler}" }
+                  sender: { type: string, description: "{filler}" }
+                  retries: { type: integer, description: "{filler}" }
+                  interval: { type: string, description: "{filler}" }
+                  enabled: { type: boolean, description: "{filler}" }
+                  secretName: { type: string, description: "{filler}" }
+              invoice:
+                description: "{filler}"
+                type: object
+                properties:
+                  number: { type: string, description: "{filler}" }
+                  issuer: { type: string, description: "{filler}" }
+                  date: { type: string, description: "{filler}" }
+                  format: { type: string, description: "{filler}" }
+                  net: { type: integer, description: "{filler}" }
+                  gross: { type: integer, description: "{filler}" }
+                  sent: { type: boolean, description: "{filler}" }
+                  archive: { type: string, description: "{filler}" }
+              returns:
+                description: "{filler}"
+                type: array
+                items:
+                  type: object
+                  properties:
+                    article: { type: string, description: "{filler}" }
+                    reason: { type: string, description: "{filler}" }
+                    quantity: { type: integer, description: "{filler}" }
+                    refund: { type: integer, description: "{filler}" }
+                    label: { type: string, description: "{filler}" }
+                    received: { type: boolean, description: "{filler}" }
+                    condition: { type: string, description: "{filler}" }
+                    comment: { type: string, description: "{filler}" }
+          status:
+            type: object
+            properties:
+              conditions:
+                description: "{filler}"
+                type: array
+                items:
+                  type: object
+                  properties:
+                    type: { type: string, description: "{filler}" }
+                    status: { type: string, description: "{filler}" }
+                    reason: { type: string, description: "{filler}" }
+                    message: { type: string, description: "{filler}" }
+                    lastTransitionTime: { type: string, description: "{filler}" }
+                    observedGeneration: { type: integer, description: "{filler}" }
+              delivery:
+                description: "{filler}"
+                type: object
+                properties:
+                  phase: { type: string, description: "{filler}" }
+                  carrier: { type: string, description: "{filler}" }
+                  trackingId: { type: string, description: "{filler}" }
+                  location: { type: string, description: "{filler}" }
+                  attempts: { type: integer, description: "{filler}" }
+                  sentAt: { type: string, description: "{filler}" }
+                  expectedAt: { type: string, description: "{filler}" }
+                  signed: { type: boolean, description: "{filler}" }
+                  recipient: { type: string, description: "{filler}" }

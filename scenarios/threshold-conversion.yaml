@@ -3,12 +3,14 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: threshold-conversion
-  title: With a conversion webhook, LISTs take longer than 5 s from a certain number of objects on
-  summary: How many custom resources can a namespace have if a webhook converts between two versions?
+  title: With a conversion webhook, the first LIST after a restart takes longer than 30 s from a certain size on
+  summary: How many custom resources of a kind can a cluster have if a webhook converts between two versions?
 spec:
   question: >-
-    A CRD has two versions, and a webhook converts between them. Up to how many custom resources does a
-    LIST of the version that is not stored take at most 5 s?
+    A CRD has two versions, and a webhook converts between them. kab kills and restarts the API server,
+    which must then convert every object for its watch cache. Up to how many objects of 10 kB does a
+    client get its first LIST of the converted version within 30 s? The webhook runs on the same
+    machine. etcd has a quota of 8 GiB and no fsync.
   evidence:
     - says: In 2019, the target was about half of that without a conversion webhook
       url: https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/95-custom-resource-definitions
@@ -45,13 +47,13 @@ spec:
     objects:
       path: steps.rest.copy.count
       search:
-        from: 5000
+        from: 10000
+        precision: 0.5
         upTo: 200000
         claim: list-in-time
-        what: objects of a kind with a conversion webhook in a namespace
-        scope: namespace
+        what: objects of 10 kB of a kind with a conversion webhook
   curves:
-    - { over: objects, show: [list.response.max, rest.took] }
+    - { over: objects, show: [list.response.max, converted.number] }
 
   steps:
     - name: model
@@ -64,34 +66,42 @@ spec:
     - name: hook
       webhook: { behaves: allows, converts: records.archive.example.com }
     - name: rest
-      # The API server converts every copy once, for its cache of this version; the step waits for that.
-      copy: { of: "/apis/archive.example.com/v2/namespaces/{namespace}/records/{made}", count: 5000 }
-    # The first LISTs take up to twice as long: the API server is still busy with the copies, and its memory grows.
-    # They do not count.
-    - name: first
-      request:
-        via: apiserver
-        path: "/apis/archive.example.com/v2/namespaces/{namespace}/records"
-        repeat: 5
-        deadline: 60s
-    # The slowest of 20: a p99 would need hours. One that is too slow decides.
+      copy: { of: "/apis/archive.example.com/v1/namespaces/{namespace}/records/{made}", count: 5000 }
+    # A filled cache contains converted objects, so its LISTs never call the webhook.
+    - name: killed
+      fault: { kill: kube-apiserver }
+    - name: restarted
+      fault: { restart: kube-apiserver }
+    # The first request starts the caches of the kind. kab repeats it while it is rejected.
     - name: list
       request:
         via: apiserver
         path: "/apis/archive.example.com/v2/namespaces/{namespace}/records"
-        repeat: 20
-        untilSlower: 5s
+        until: { status: 200, atMost: 60s }
+        deadline: 60s
+    - name: converted
+      request:
+        via: apiserver
+        as: admin
+        path: /metrics
+        select: /apiserver_conversion_webhook_request_total
         deadline: 60s
 
   claims:
     - id: list-in-time
-      statement: The slowest of 20 LISTs takes at most 5 s.
-      otherwise: One of up to 20 LISTs takes more than 5 s, or fails.
+      statement: After a restart, the first LIST succeeds within 30 s, retries included.
+      otherwise: After a restart, the first LIST does not succeed within 30 s, retries included.
+      problem: refuted
       needs: [rest.copied > 0, list.outcomes.denied == 0]
-      confirmed: >-
-        list.response.max <= duration("5s") && list.outcomes.applied == 20
-      refuted: >-
-        list.response.max > duration("5s") || list.outcomes.applied < list.attempts
+      confirmed: list.response.max <= duration("30s") && list.outcomes.applied == 1
+      refuted: list.response.max > duration("30s") || list.outcomes.applied == 0
       threshold: >-
-        Kubernetes' objective for LISTs of a namespace
-        (kubernetes/community, sig-scalability/slos/api_call_latency.md).
+        The time that Kubernetes allows for a LIST (kubernetes/community,
+        sig-scalability/slos/api_call_latency.md). For a cold cache, it has no objective.
+
+    - id: the-webhook-converts
+      control: true
+      statement: The API server calls the webhook after the restart.
+      otherwise: The API server does not call the webhook after the restart.
+      confirmed: converted.number > 0.0
+      refuted: converted.number == 0.0

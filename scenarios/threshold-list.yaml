@@ -7,8 +7,9 @@ metadata:
   summary: How many custom resources can a namespace have until a LIST takes more than 5 s?
 spec:
   question: >-
-    Kubernetes' objective for a LIST of a namespace is 5 s. Up to how many custom resources of
-    different sizes does the API server meet it, with one CPU core and with all?
+    Up to how many custom resources does a LIST of a namespace take at most 5 s? That was the target of
+    2019; today, Kubernetes allows 30 s. One client reads JSON from a filled watch cache. etcd has a
+    quota of 8 GiB and no fsync.
   evidence:
     - says: In 2019, the target was 1,500 custom resources of 10 kB, or 300 of 50 kB, in a namespace
       url: https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/95-custom-resource-definitions
@@ -45,11 +46,13 @@ spec:
   # Durability does not matter here, and the largest size that etcd's maintainers recommend leaves room.
   cluster: { etcd: { fsync: false, quota: 8GiB } }
   matrix:
-    size: { path: steps.model.seed.payload.size, values: [1kB, 10kB, 50kB] }
-    cores: { path: cluster.apiserver, values: [{ cpus: 1 }, {}], names: [one, all] }
+    # For more sizes: --set 'matrix.size.values=[1kB, 10kB, 50kB]'
+    size: { path: steps.model.seed.payload.size, values: [10kB] }
+    # For one core: --set 'matrix.cores={path: cluster.apiserver, values: [{cpus: 1}], names: [one]}'
+    cores: { path: cluster.apiserver, values: [{}], names: [all] }
     objects:
       path: steps.rest.copy.count
-      search: { from: 5000, upTo: 1000000, claim: list-in-time, what: objects of a kind in a namespace, scope: namespace }
+      search: { from: 46000, upTo: 1000000, claim: list-in-time, what: objects of a kind in a namespace, scope: namespace }
   curves:
     - { over: objects, show: [list.response.max, list.server.apiserver.residentPeak] }
 
@@ -69,26 +72,46 @@ spec:
       request:
         via: apiserver
         path: "/apis/archive.example.com/v1/namespaces/{namespace}/records"
-        repeat: 5
+        repeat: 3
         deadline: 60s
-    # The slowest of 20: a p99 would need hours. One that is too slow decides.
+    # The slowest of 10: a p99 would need hours. One that is too slow decides.
     - name: list
       request:
         via: apiserver
         path: "/apis/archive.example.com/v1/namespaces/{namespace}/records"
-        repeat: 20
+        repeat: 10
         untilSlower: 5s
         deadline: 60s
+    - name: hurried
+      request:
+        via: apiserver
+        path: "/apis/archive.example.com/v1/namespaces/{namespace}/records"
+        deadline: 1ms
 
   claims:
     - id: list-in-time
-      statement: The slowest of 20 LISTs takes at most 5 s.
-      otherwise: One of up to 20 LISTs takes more than 5 s, or fails.
+      statement: The slowest of 10 LISTs takes at most 5 s.
+      otherwise: One of up to 10 LISTs takes more than 5 s, or fails.
+      problem: refuted
       needs: [list.outcomes.denied == 0]
       confirmed: >-
-        list.response.max <= duration("5s") && list.outcomes.applied == 20
+        list.response.max <= duration("5s") && list.outcomes.applied == 10
       refuted: >-
         list.response.max > duration("5s") || list.outcomes.applied < list.attempts
       threshold: >-
-        Kubernetes' objective for LISTs of a namespace
+        The target of 2019 (KEP-95). Today's objective is 30 s
         (kubernetes/community, sig-scalability/slos/api_call_latency.md).
+
+    - id: a-late-list-fails
+      control: true
+      statement: A LIST that misses a deadline of 1 ms counts as failed.
+      otherwise: A LIST counts as successful although its deadline is 1 ms.
+      confirmed: hurried.outcomes.applied == 0
+      refuted: hurried.outcomes.applied > 0
+
+    - id: lists-are-complete
+      control: true
+      statement: A successful LIST returns at least as many bytes as were stored.
+      otherwise: A successful LIST returns fewer bytes than were stored.
+      confirmed: list.outcomes.applied < list.attempts || list.bytes >= rest.bytes
+      refuted: list.outcomes.applied == list.attempts && list.bytes < rest.bytes

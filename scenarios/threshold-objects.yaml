@@ -7,8 +7,10 @@ metadata:
   summary: How many custom resources of one kind can a cluster have until single requests take more than 1 s?
 spec:
   question: >-
-    Kubernetes' objective for single reads and writes is 1 s. Up to how many custom resources of a kind,
-    and up to which total size, does the API server meet it?
+    Kubernetes' objective for single reads and writes is 1 s. Up to how many custom resources of a kind
+    does the API server meet it? For 30 s, clients read 25 and patch 25 random objects per second, and
+    kab compacts etcd once. Each object has one string, which needs the least memory. etcd has a quota
+    of 8 GiB.
   evidence:
     - says: For built-in types, the limits are 150,000 objects and 1.5 GB of one type
       url: https://github.com/kubernetes/community/blob/master/sig-scalability/configs-and-limits/thresholds.md
@@ -32,35 +34,85 @@ spec:
                 type: object
                 properties: { spec: { type: object, properties: { text: { type: string } } } }
     template: { spec: { text: "{text}" } }
-  cluster: { etcd: { fsync: false, quota: 8GiB } }
+  cluster: { etcd: { quota: 8GiB } }
   matrix:
-    size: { path: steps.fill.seed.payload.size, values: [1kB] }
+    size: { path: steps.fill.request.filler, values: [1kB] }
     objects:
       path: steps.rest.copy.count
-      search: { from: 1000000, upTo: 1000000, claim: requests-in-time, what: objects of a kind in a cluster }
+      # For more: --set matrix.objects.search.upTo=1000000
+      search: { from: 500000, upTo: 500000, precision: 1.0, claim: requests-in-time, what: objects of a kind in a cluster }
   curves:
-    - { over: objects, show: [work.response.p99, server.apiserver.residentPeak] }
+    - { over: objects, show: [work.response.p99, reads.response.p99, server.apiserver.residentPeak] }
 
   steps:
     - name: fill
-      seed: { count: 100, payload: { size: 1kB } }
-    - name: made
       request:
         via: apiserver
-        path: "/apis/archive.example.com/v1/namespaces/{namespace}/records?limit=1"
-        select: /items/0/metadata/name
+        method: POST
+        path: "/apis/archive.example.com/v1/namespaces/{namespace}/records"
+        filler: 1kB
+        body: { apiVersion: archive.example.com/v1, kind: Record, metadata: { name: record-0 }, spec: { text: "{filler}" } }
     - name: rest
-      copy: { of: "/apis/archive.example.com/v1/namespaces/{namespace}/records/{made}", from: 100, count: 1000000 }
+      copy: { of: "/apis/archive.example.com/v1/namespaces/{namespace}/records/record-0", count: 500000 }
     - name: work
-      load: { rate: 50/s, duration: 20s, mix: { get: 1, update: 1 }, keys: { of: fill }, via: apiserver }
+      request:
+        via: apiserver
+        method: PATCH
+        path: "/apis/archive.example.com/v1/namespaces/{namespace}/records/record-{i}"
+        body: { metadata: { labels: { changed: "true" } } }
+        copies: random
+        repeat: 750
+        rate: 25/s
+    - name: reads
+      parallel: true
+      request:
+        via: apiserver
+        path: "/apis/archive.example.com/v1/namespaces/{namespace}/records/record-{i}"
+        copies: random
+        repeat: 750
+        rate: 25/s
+    - name: compacted
+      parallel: true
+      after: 5s
+      etcd: compact
+    - name: paused
+      fault: { pause: etcd }
+    # As an administrator, because kab cannot prepare another account while etcd is paused.
+    - name: stalled
+      request:
+        via: apiserver
+        as: admin
+        path: "/apis/archive.example.com/v1/namespaces/{namespace}/records/record-{i}"
+        copies: random
+        repeat: 100
+        rate: 25/s
+    - name: resumed
+      parallel: true
+      after: 2s
+      fault: { resume: etcd }
 
   claims:
     - id: requests-in-time
-      statement: P99 response time of single reads and writes is at most 1 s.
-      otherwise: P99 response time of single reads and writes is more than 1 s, or some fail.
-      needs: [work.ops.sent > 900]
-      confirmed: work.response.p99 <= duration("1s") && work.ops.ok == work.ops.sent
-      refuted: work.response.p99 > duration("1s") || work.ops.ok < work.ops.sent
+      statement: P99 response time of reads and writes of random objects is at most 1 s.
+      otherwise: P99 response time of reads or writes of random objects is more than 1 s, or some fail.
+      problem: refuted
+      needs: [work.attempts >= 100, reads.attempts >= 100]
+      confirmed: >-
+        work.response.p99 <= duration("1s") && work.outcomes.applied == work.attempts
+        && reads.response.p99 <= duration("1s") && reads.outcomes.applied == reads.attempts
+      refuted: >-
+        work.response.p99 > duration("1s") || work.outcomes.applied < work.attempts
+        || reads.response.p99 > duration("1s") || reads.outcomes.applied < reads.attempts
+      oneOutcome: >-
+        The search can reach its highest value without a failure. The control check `the-probe-can-fail`
+        shows a failure.
       threshold: >-
         Kubernetes' objective for single requests
         (kubernetes/community, sig-scalability/slos/api_call_latency.md).
+
+    - id: the-probe-can-fail
+      control: true
+      statement: The same reads miss the objective when kab pauses etcd for 2 s.
+      otherwise: The same reads meet the objective although kab pauses etcd for 2 s.
+      confirmed: stalled.response.p99 > duration("1s")
+      refuted: stalled.response.p99 <= duration("1s")

@@ -7,8 +7,9 @@ metadata:
   summary: How many clients can watch a kind until events arrive more than 1 s late?
 spec:
   question: >-
-    Every client that watches a kind receives every event. Up to how many watchers does each event
-    arrive within 1 s, at 1, 10 and 50 events per second?
+    Every client that watches a kind receives every event. Up to how many watchers do 99 % of the events
+    arrive within 1 s? Each event has 1 kB of payload, and the watchers run on the same machine. etcd
+    runs without fsync.
   tier: nightly
   systems: [bare]
   entity:
@@ -31,11 +32,13 @@ spec:
     template: { spec: { text: "{text}" } }
   cluster: { etcd: { fsync: false } }
   matrix:
-    events: { path: steps.write.load.rate, values: [1/s, 10/s, 50/s] }
-    cores: { path: cluster.apiserver, values: [{ cpus: 1 }, {}], names: [one, all] }
+    # For more rates: --set 'matrix.events.values=[1/s, 10/s, 50/s]'
+    events: { path: steps.write.load.rate, values: [10/s] }
+    # For one core: --set 'matrix.cores={path: cluster.apiserver, values: [{cpus: 1}], names: [one]}'
+    cores: { path: cluster.apiserver, values: [{}], names: [all] }
     watchers:
       path: steps.listen.subscribe.count
-      search: { from: 500, upTo: 20000, claim: events-in-time, what: watchers of a kind }
+      search: { from: 5600, upTo: 20000, claim: events-in-time, what: watchers of a kind }
   curves:
     - { over: watchers, show: [watch.lag.p99] }
 
@@ -51,6 +54,7 @@ spec:
     - id: events-in-time
       statement: 99 % of the events arrive within 1 s.
       otherwise: More than 1 % of the events take more than 1 s, or never arrive.
+      problem: refuted
       needs: [write.ops.ok > 0, watch.expected > 0]
       confirmed: watch.lag.p99 <= duration("1s") && watch.delivered * 100 >= watch.expected * 99
       refuted: watch.lag.p99 > duration("1s") || watch.delivered * 100 < watch.expected * 99

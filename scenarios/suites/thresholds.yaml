@@ -3,38 +3,42 @@ apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata:
   name: thresholds
-  summary: How far do custom resources scale? Finds the highest numbers that meet Kubernetes' objectives.
+  summary: How far do custom resources scale? Finds the highest numbers that meet each objective.
 spec:
   parts:
     - title: Objects
       run:
-        - { scenario: threshold-list }
+        # Real objects have many fields. One long string is the best case.
         - scenario: threshold-list
           as: threshold-list-many-fields
           set:
             - matrix.size.values=[1kB]
-            - matrix.size.names=[10 kB in 300 fields]
+            - matrix.size.names=[10 kB in 300 records]
+            - matrix.objects.search.from=6800
             - 'entity.template.spec.fields=[{"{repeat:300..300}": {name: color, value: "{number}"}}]'
-        # One size is enough: the time grows with the number of objects as in one namespace.
+        - { scenario: threshold-list, set: ["matrix.size.names=[10 kB in one string]"] }
+        # Each value takes minutes, so the search does not go above its first one.
         - scenario: threshold-list
           as: threshold-list-cluster
           set:
-            - matrix.size.values=[10kB]
-            - matrix.cores.values=[{}]
-            - matrix.cores.names=[all]
-            - 'matrix.objects.search={from: 300000, upTo: 800000, claim: list-in-time, what: objects of a kind in a cluster, scope: cluster}'
+            - matrix.size.names=[10 kB in one string]
+            - question=Kubernetes' objective for a LIST is 30 s. Up to how many custom resources does a LIST of all namespaces meet it? One client reads JSON from a filled watch cache. etcd has a quota of 8 GiB and no fsync.
+            - steps.first.request.repeat=1
+            - 'matrix.objects.search={from: 260000, upTo: 260000, precision: 0.5, claim: list-in-time, what: objects of a kind in a cluster, scope: cluster}'
             - 'steps.list.request={via: apiserver, as: admin, path: /apis/archive.example.com/v1/records, repeat: 3, untilSlower: 30s, deadline: 2m}'
             - claims.list-in-time.statement=The slowest of 3 LISTs of all namespaces takes at most 30 s.
             - claims.list-in-time.otherwise=One of up to 3 LISTs of all namespaces takes more than 30 s, or fails.
             - claims.list-in-time.confirmed=list.response.max <= duration("30s") && list.outcomes.applied == 3
             - claims.list-in-time.refuted=list.response.max > duration("30s") || list.outcomes.applied < list.attempts
+            - claims.list-in-time.threshold=Kubernetes' objective for LISTs (kubernetes/community, sig-scalability/slos/api_call_latency.md).
+            - claims.list-in-time.oneOutcome=The search can reach its highest value without a failure. The control check `a-late-list-fails` shows a failure.
         - { scenario: threshold-conversion }
         - { scenario: threshold-objects }
         - scenario: threshold-objects
           as: threshold-bytes
           set:
             - matrix.size.values=[50kB]
-            - 'matrix.objects.search={from: 160000, upTo: 160000, claim: requests-in-time, what: "objects of a kind in a cluster, up to the 8 GB that etcd recommends"}'
+            - 'matrix.objects.search={from: 80000, upTo: 80000, precision: 1.0, claim: requests-in-time, what: "objects of a kind in a cluster, up to 4 GB"}'
         - { scenario: threshold-restart }
     - title: Kinds
       run:

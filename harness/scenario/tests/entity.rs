@@ -426,3 +426,11 @@ fn objects_to_apply_may_be_in_files_and_folders() {
         apply.manifests.iter().map(|object| object.metadata.name.as_str()).collect();
     assert_eq!(names, ["a", "b", "c", "c", "d"]);
 }
+
+#[test]
+fn bare_runs_beside_other_systems_only_without_an_entity() {
+    let both = ["systems=[bare, conventional]".to_owned()];
+    assert!(load("cascade-delete", &both).is_ok());
+    let problems = load("own-crd", &both).err().unwrap().render(Style::Plain);
+    assert!(problems.contains("cannot be combined"), "{problems}");
+}

@@ -82,7 +82,8 @@ pub fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
                 .help("add `entity`, with the manifest of a CRD and a template"),
         );
     }
-    if systems.len() > 1 {
+    // Without an entity, each system has only the objects that its steps create.
+    if systems.len() > 1 && (entity.is_some() || has_operator) {
         let message = "the system `bare` cannot be combined with other systems";
         problems.push(
             Problem::new(bare.head(), message)

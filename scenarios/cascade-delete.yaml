@@ -7,9 +7,11 @@ metadata:
   summary: What protects an application's objects if someone deletes the CRD?
 spec:
   risk: cascade-delete
+  severity: critical
   question: >-
     An admission policy forbids deleting invoices, and an account has no permission to delete them.
-    But it may delete CRDs. Are the invoices still there after it deleted theirs?
+    But it may delete CRDs. Are the invoices still there after it deleted their CRD? In PostgreSQL,
+    a trigger forbids deletes, and the account owns only the schema, so it may drop the table.
   evidence:
     - says: An upgrade that replaced CRDs deleted all their objects, and then the databases behind them
       url: https://github.com/crossplane-contrib/provider-azure/issues/215
@@ -17,17 +19,26 @@ spec:
       url: https://github.com/open-policy-agent/gatekeeper/issues/630
   mitigation: >-
     Treat permission to delete CRDs as permission to delete all data. Forbid the deletion of your
-    CRDs with an admission policy, and keep backups outside the cluster.
+    CRDs with an admission policy. Not tested: keep backups outside the cluster.
   impact: dataLoss
   affects: { when: "an account, pipeline or package manager can delete your CRD" }
-  headline: { what: "invoices deleted with one request, of 1,000", value: before.count - left.count }
+  headline:
+    what: protected invoices that one request deleted
+    value: before.count - left.count
+    for: { conventional: rowsBefore.rows - rowsLeft.rows }
+  remedies:
+    - name: protect-the-crd
+      what: Forbid the deletion of the CRD with a ValidatingAdmissionPolicy.
+      cost: You must remove the policy to uninstall. It does not stop an account that may delete policies.
+      managed: true
+      set: { steps.gone.request.until.atMost: 2s }
+      expect: refuted
   tier: quick
-  systems: [bare]
-  # Speed and durability of etcd do not matter here.
-  cluster: { etcd: { fsync: false } }
+  systems: [bare, conventional]
 
   steps:
     - name: definition
+      systems: [bare]
       apply:
         until: served
         manifests:
@@ -47,8 +58,9 @@ spec:
                       type: object
                       properties: { spec: { type: object, properties: { amount: { type: integer } } } }
     - name: invoices
+      systems: [bare]
       apply:
-        count: 1000
+        count: 200
         manifests:
           - apiVersion: shop.example.com/v1
             kind: Invoice
@@ -56,6 +68,7 @@ spec:
             spec: { amount: 100 }
     # No user may delete an invoice, not even an administrator.
     - name: policy
+      systems: [bare]
       apply:
         manifests:
           - apiVersion: admissionregistration.k8s.io/v1
@@ -72,6 +85,7 @@ spec:
             spec: { policyName: keep-invoices, validationActions: [Deny] }
     # A package manager's account: it may delete CRDs, but has no permission for invoices.
     - name: account
+      systems: [bare]
       apply:
         manifests:
           - apiVersion: rbac.authorization.k8s.io/v1
@@ -85,6 +99,7 @@ spec:
             roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: packages }
             subjects: [{ kind: User, name: packages, apiGroup: rbac.authorization.k8s.io }]
     - name: stopped
+      systems: [bare]
       request:
         via: apiserver
         as: admin
@@ -92,6 +107,7 @@ spec:
         path: "/apis/shop.example.com/v1/namespaces/{namespace}/invoices/invoice-1?dryRun=All"
         until: { status: 403, atMost: 30s }
     - name: denied
+      systems: [bare]
       request:
         via: apiserver
         as: admin
@@ -99,36 +115,11 @@ spec:
         method: DELETE
         path: "/apis/shop.example.com/v1/namespaces/{namespace}/invoices/invoice-1"
     - name: before
+      systems: [bare]
       request:
         { via: apiserver, as: admin, path: "/apis/shop.example.com/v1/namespaces/{namespace}/invoices", select: /items }
-
-    # Control check: a policy can protect the CRD itself.
-    - name: guard
-      apply:
-        manifests:
-          - apiVersion: admissionregistration.k8s.io/v1
-            kind: ValidatingAdmissionPolicy
-            metadata: { name: keep-crds }
-            spec:
-              matchConstraints:
-                resourceRules:
-                  - { apiGroups: [apiextensions.k8s.io], apiVersions: ["*"], operations: [DELETE], resources: [customresourcedefinitions] }
-              validations: [{ expression: "false", message: CRDs are kept, reason: Forbidden }]
-          - apiVersion: admissionregistration.k8s.io/v1
-            kind: ValidatingAdmissionPolicyBinding
-            metadata: { name: keep-crds }
-            spec: { policyName: keep-crds, validationActions: [Deny] }
-    - name: guarded
-      request:
-        via: apiserver
-        as: admin
-        headers: { impersonate-user: packages }
-        method: DELETE
-        path: "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/invoices.shop.example.com?dryRun=All"
-        until: { status: 403, atMost: 30s }
-    - name: unguarded
-      apply: { delete: true, until: gone, manifests: [{ apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicyBinding, metadata: { name: keep-crds } }] }
     - name: free
+      systems: [bare]
       request:
         via: apiserver
         as: admin
@@ -137,7 +128,36 @@ spec:
         path: "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/invoices.shop.example.com?dryRun=All"
         until: { status: 200, atMost: 30s }
 
+    - name: guard
+      systems: [bare]
+      arms: [protect-the-crd]
+      apply:
+        manifests:
+          - apiVersion: admissionregistration.k8s.io/v1
+            kind: ValidatingAdmissionPolicy
+            metadata: { name: keep-crds }
+            spec:
+              matchConstraints:
+                resourceRules:
+                  - { apiGroups: [apiextensions.k8s.io], apiVersions: ["*"], operations: [DELETE], resources: [customresourcedefinitions], resourceNames: [invoices.shop.example.com] }
+              validations: [{ expression: "false", message: CRDs are kept, reason: Forbidden }]
+          - apiVersion: admissionregistration.k8s.io/v1
+            kind: ValidatingAdmissionPolicyBinding
+            metadata: { name: keep-crds }
+            spec: { policyName: keep-crds, validationActions: [Deny] }
+    - name: guarded
+      systems: [bare]
+      arms: [protect-the-crd]
+      request:
+        via: apiserver
+        as: admin
+        headers: { impersonate-user: packages }
+        method: DELETE
+        path: "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/invoices.shop.example.com?dryRun=All"
+        until: { status: 403, atMost: 30s }
+
     - name: deleted
+      systems: [bare]
       request:
         via: apiserver
         as: admin
@@ -145,6 +165,7 @@ spec:
         method: DELETE
         path: /apis/apiextensions.k8s.io/v1/customresourcedefinitions/invoices.shop.example.com
     - name: gone
+      systems: [bare]
       request:
         via: apiserver
         as: admin
@@ -152,6 +173,7 @@ spec:
         until: { status: 404, atMost: 60s }
     # The same CRD again: are there invoices left?
     - name: restored
+      systems: [bare]
       apply:
         until: served
         manifests:
@@ -171,33 +193,73 @@ spec:
                       type: object
                       properties: { spec: { type: object, properties: { amount: { type: integer } } } }
     - name: left
+      systems: [bare]
       request:
         { via: apiserver, as: admin, path: "/apis/shop.example.com/v1/namespaces/{namespace}/invoices", select: /items, until: { status: 200, atMost: 30s } }
 
+    - name: rowsBefore
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: |
+          CREATE ROLE packages;
+          CREATE SCHEMA shop AUTHORIZATION packages;
+          CREATE TABLE shop.invoices AS SELECT generate_series(1, 200) AS id, 100 AS amount;
+          CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'invoices are kept'; END $$;
+          CREATE TRIGGER keep BEFORE DELETE OR TRUNCATE ON shop.invoices EXECUTE FUNCTION keep();
+          SELECT id FROM shop.invoices
+    - name: rowStopped
+      systems: [conventional]
+      sql: { as: admin, statement: DELETE FROM shop.invoices WHERE id = 1 }
+    - name: rowDenied
+      systems: [conventional]
+      sql: { as: admin, statement: SET ROLE packages; DELETE FROM shop.invoices WHERE id = 1 }
+    - name: dropped
+      systems: [conventional]
+      sql: { as: admin, statement: SET ROLE packages; DROP TABLE shop.invoices }
+    - name: rowsLeft
+      systems: [conventional]
+      sql: { as: admin, statement: "CREATE TABLE IF NOT EXISTS shop.invoices (id int, amount int); SELECT id FROM shop.invoices" }
+
   claims:
     - id: all-objects-are-deleted
+      systems: [bare]
       statement: >-
-        An account that may not delete invoices deletes all 1,000 with one request, although an
-        admission policy forbids it.
-      otherwise: Some invoices are still there after the CRD was deleted.
-      needs: [before.count == 1000, stopped.status == 403, denied.status == 403, deleted.status == 200, left.status == 200]
-      confirmed: left.count == 0
-      refuted: left.count > 0
-      threshold: All or none of the 1,000 invoices.
-      expect: { bare: confirmed }
-
-    - id: a-policy-protects-the-crd
-      statement: An admission policy for CRDs prevents the deletion.
-      otherwise: An admission policy for CRDs does not prevent the deletion.
-      needs: [free.status == 200]
-      confirmed: guarded.status == 403
-      refuted: guarded.status == 200
+        An account that may not delete invoices deletes all of them with one request, although an
+        admission policy protects them.
+      otherwise: The API server rejects the deletion of the CRD, and all invoices are still there.
+      problem: confirmed
+      needs: [before.count == invoices.objects, denied.status == 403, free.status == 200, left.status == 200]
+      confirmed: deleted.status == 200 && left.count == 0
+      refuted: deleted.status == 403 && left.count == before.count
+      threshold: All or none of the 200 invoices.
       expect: { bare: confirmed }
 
     - id: the-policy-works
+      systems: [bare]
       statement: The policy rejects the deletion of a single invoice, even by an administrator.
       otherwise: The policy does not reject the deletion of a single invoice.
       control: true
       needs: [before.status == 200]
       confirmed: stopped.status == 403
       refuted: stopped.status == 200
+
+    - id: all-rows-are-deleted
+      systems: [conventional]
+      statement: A role that may not delete invoices drops their table, although a trigger protects them.
+      otherwise: PostgreSQL does not drop the table, and all invoices are still there.
+      problem: confirmed
+      needs: [rowsBefore.rows == 200, rowDenied.state == "42501", rowsLeft.ok]
+      confirmed: dropped.ok && rowsLeft.rows == 0
+      refuted: rowsLeft.rows == rowsBefore.rows
+      threshold: All or none of the 200 invoices.
+      expect: { conventional: confirmed }
+
+    - id: the-trigger-works
+      systems: [conventional]
+      statement: The trigger rejects the deletion of a single invoice, even by an administrator.
+      otherwise: The trigger does not reject the deletion of a single invoice.
+      control: true
+      needs: [rowsBefore.ok]
+      confirmed: rowStopped.state == "P0001"
+      refuted: rowStopped.ok

@@ -3,24 +3,37 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: conversion-outage
-  title: If a conversion webhook fails, clients cannot read their objects
+  title: A failed conversion webhook can block the deletion of unrelated namespaces
   summary: What stops working, even for other applications, when a conversion webhook fails?
 spec:
   risk: conversion-outage
+  severity: major
   question: >-
-    A CRD has two versions, and a webhook converts between them. The webhook fails. Which reads and
-    writes fail? Can you still delete namespaces, and does garbage collection still work?
+    A CRD stores v1 and also serves v2, and a webhook converts between them. A change of the CRD then
+    points to a webhook with an expired certificate. Like an API server restart, this change empties the
+    watch cache of the CRD. Can you still delete namespaces? Which reads and writes fail? Does garbage
+    collection work after a restart of the controller manager?
   evidence:
     - says: A failed conversion webhook stopped garbage collection in the whole cluster
       url: https://github.com/kubernetes/kubernetes/issues/110720
     - says: One object that could not be converted led to an outage of the cluster
       url: https://github.com/open-telemetry/opentelemetry-operator/issues/4288
   mitigation: >-
-    Run the conversion webhook with several replicas on different nodes, and never let it fail for a
-    single object. Migrate all objects to the new version, and then remove the webhook.
+    Store all objects in the preferred (highest) version, which the cluster's controllers read. Not tested:
+    run several replicas of the webhook, and remove it when no client needs the old version.
   impact: outage
-  affects: { when: your CRD has several versions and a conversion webhook }
-  headline: { what: HTTP status of a LIST in the new version while the webhook fails, value: listNew.status }
+  affects: { when: a conversion webhook fails while objects are stored in an older version }
+  headline:
+    what: empty namespaces that still exist 30 s after their deletion
+    value: emptyGone.outcomes.applied
+    of: emptyDeleted.outcomes.applied
+  remedies:
+    - name: store-preferred-version
+      what: Make the preferred version the storage version, and migrate all objects while the webhook works.
+      cost: One write for each object. Clients of the old version then fail during the outage instead.
+      managed: true
+      expect: refuted
+  noBaseline: PostgreSQL calls no other service to read a row; a view for older clients runs inside the database.
   tier: quick
   systems: [bare]
   # Speed and durability of etcd do not matter here.
@@ -45,50 +58,51 @@ spec:
       apply:
         manifests:
           - { apiVersion: v1, kind: Namespace, metadata: { name: with-orders } }
-          - { apiVersion: v1, kind: Namespace, metadata: { name: without-orders } }
+          - { apiVersion: v1, kind: Namespace, metadata: { name: early } }
           - { apiVersion: v1, kind: Namespace, metadata: { name: other } }
     - name: orders
       apply:
         manifests:
           - { apiVersion: shop.example.com/v1, kind: Order, metadata: { name: first, namespace: with-orders }, spec: { article: tea } }
           - { apiVersion: shop.example.com/v1, kind: Order, metadata: { name: first, namespace: other }, spec: { article: tea } }
-    # Control check: without the webhook, both versions and garbage collection work.
-    - name: before
-      request: { via: apiserver, as: admin, path: /apis/shop.example.com/v2/namespaces/other/orders, select: /items }
-    - name: ownerBefore
-      request:
-        { via: apiserver, as: admin, method: POST, path: /api/v1/namespaces/other/configmaps, body: { metadata: { name: owner-1 } }, select: /metadata/uid }
-    - name: ownedBefore
-      apply:
-        manifests:
-          - apiVersion: v1
-            kind: ConfigMap
-            metadata:
-              name: owned-1
-              namespace: other
-              ownerReferences: [{ apiVersion: v1, kind: ConfigMap, name: owner-1, uid: "{ownerBefore}" }]
-    - name: ownerBeforeDeleted
-      request: { via: apiserver, as: admin, method: DELETE, path: /api/v1/namespaces/other/configmaps/owner-1 }
-    - name: collectedBefore
-      request: { via: apiserver, as: admin, path: /api/v1/namespaces/other/configmaps/owned-1, until: { status: 404, atMost: 60s } }
-
-    # Nothing listens at this address: the webhook is down.
-    - name: converted
+    - name: unrelated
+      apply: { count: 3, manifests: [{ apiVersion: v1, kind: Namespace, metadata: { name: "empty-{i}" } }] }
+    - name: working
+      webhook: { behaves: allows, converts: orders.shop.example.com }
+    - name: moved
+      arms: [store-preferred-version]
       request:
         via: apiserver
         as: admin
         method: PATCH
         path: /apis/apiextensions.k8s.io/v1/customresourcedefinitions/orders.shop.example.com
+        headers: { content-type: application/json-patch+json }
         body:
-          spec:
-            conversion:
-              strategy: Webhook
-              webhook: { conversionReviewVersions: [v1], clientConfig: { url: "https://127.0.0.1:1/convert" } }
+          - { op: replace, path: /spec/versions/0/storage, value: false }
+          - { op: replace, path: /spec/versions/1/storage, value: true }
+
+    # Control check: with a working webhook, Kubernetes deletes a namespace.
+    - name: earlyDeleted
+      request: { via: apiserver, as: admin, method: DELETE, path: /api/v1/namespaces/early }
+    - name: earlyGone
+      request: { via: apiserver, as: admin, path: /api/v1/namespaces/early, until: { status: 404, atMost: 30s } }
+    # Each write stores the order in the new storage version.
+    - name: migrated
+      arms: [store-preferred-version]
+      apply:
+        manifests:
+          - { apiVersion: shop.example.com/v2, kind: Order, metadata: { name: first, namespace: with-orders }, spec: { article: tea } }
+          - { apiVersion: shop.example.com/v2, kind: Order, metadata: { name: first, namespace: other }, spec: { article: tea } }
+    - name: before
+      request: { via: apiserver, as: admin, path: /apis/shop.example.com/v2/namespaces/other/orders, select: /items, until: { status: 200, atMost: 15s } }
+
+    - name: converted
+      webhook: { behaves: expired, converts: orders.shop.example.com }
     # Old connections to the storage end within seconds.
     - name: replaced
       wait: { until: elapsed, atMost: 3s }
     - name: listNew
-      request: { via: apiserver, as: admin, path: /apis/shop.example.com/v2/namespaces/other/orders, until: { status: 200, atMost: 15s } }
+      request: { via: apiserver, as: admin, path: /apis/shop.example.com/v2/namespaces/other/orders, until: { status: 200, atMost: 5s } }
     - name: writeNew
       request:
         via: apiserver
@@ -97,7 +111,7 @@ spec:
         path: /apis/shop.example.com/v2/namespaces/other/orders
         body: { apiVersion: shop.example.com/v2, kind: Order, metadata: { name: second }, spec: { article: tea } }
     - name: listOld
-      request: { via: apiserver, as: admin, path: /apis/shop.example.com/v1/namespaces/other/orders, select: /items }
+      request: { via: apiserver, as: admin, path: /apis/shop.example.com/v1/namespaces/other/orders, until: { status: 200, atMost: 5s } }
     - name: writeOld
       request:
         via: apiserver
@@ -107,22 +121,25 @@ spec:
         body: { apiVersion: shop.example.com/v1, kind: Order, metadata: { name: third }, spec: { article: tea } }
 
     - name: emptyDeleted
-      request: { via: apiserver, as: admin, method: DELETE, path: /api/v1/namespaces/without-orders }
+      request: { via: apiserver, as: admin, method: DELETE, path: "/api/v1/namespaces/empty-{i}", repeat: 3, inFlight: 3 }
     - name: fullDeleted
       request: { via: apiserver, as: admin, method: DELETE, path: /api/v1/namespaces/with-orders }
     - name: emptyGone
-      request: { via: apiserver, as: admin, path: /api/v1/namespaces/without-orders, until: { status: 404, atMost: 40s } }
+      request: { via: apiserver, as: admin, path: "/api/v1/namespaces/empty-{i}", repeat: 3, inFlight: 3, until: { status: 404, atMost: 30s } }
     - name: fullGone
       parallel: true
-      request: { via: apiserver, as: admin, path: /api/v1/namespaces/with-orders, until: { status: 404, atMost: 40s } }
+      request: { via: apiserver, as: admin, path: /api/v1/namespaces/with-orders, until: { status: 404, atMost: 30s } }
 
     # Garbage collection in a controller manager that starts during the outage.
     - name: restarted
+      arms: [problem]
       fault: { restart: kube-controller-manager }
     - name: owner
+      arms: [problem]
       request:
         { via: apiserver, as: admin, method: POST, path: /api/v1/namespaces/other/configmaps, body: { metadata: { name: owner-2 } }, select: /metadata/uid }
     - name: owned
+      arms: [problem]
       apply:
         manifests:
           - apiVersion: v1
@@ -132,47 +149,55 @@ spec:
               namespace: other
               ownerReferences: [{ apiVersion: v1, kind: ConfigMap, name: owner-2, uid: "{owner}" }]
     - name: ownerDeleted
+      arms: [problem]
       request: { via: apiserver, as: admin, method: DELETE, path: /api/v1/namespaces/other/configmaps/owner-2 }
     - name: collected
+      arms: [problem]
       request: { via: apiserver, as: admin, path: /api/v1/namespaces/other/configmaps/owned-2, until: { status: 404, atMost: 60s } }
 
   claims:
+    - id: other-namespaces-stay
+      statement: While the webhook fails, Kubernetes does not delete namespaces, even without an object of the CRD.
+      otherwise: While the webhook fails, Kubernetes still deletes namespaces without an object of the CRD.
+      problem: confirmed
+      needs: [writeNew.status == 500 || writeOld.status == 500, emptyDeleted.outcomes.applied == 3]
+      confirmed: emptyGone.outcomes.applied == 3
+      refuted: emptyGone.outcomes.invalid == 3
+      threshold: 30 s. The control check shows that this time is enough before the outage.
+      expect: { bare: confirmed }
+
     - id: reads-and-writes-fail
-      statement: While the webhook fails, all reads and writes in the new version fail for 15 s.
-      otherwise: While the webhook fails, clients can still read in the new version.
-      needs: [before.count == 1, converted.status == 200, writeNew.answered == 1]
-      confirmed: listNew.status >= 400 && writeNew.status >= 400
+      statement: LISTs and creates fail in the version that is not stored.
+      otherwise: LISTs succeed in both versions.
+      problem: confirmed
+      needs: [writeNew.answered == 1, writeOld.answered == 1]
+      confirmed: (listNew.status >= 400 && writeNew.status >= 400) || (listOld.status >= 400 && writeOld.status >= 400)
+      refuted: listNew.status == 200 && listOld.status == 200
       threshold: >-
-        One failed write, and reads that fail for 15 s. The API server returns 429 as long as its cache
+        One failed create, and LISTs that fail for 5 s. The API server returns 429 as long as its cache
         cannot read the objects.
-      refuted: listNew.status == 200
       expect: { bare: confirmed }
 
     - id: the-stored-version-works
+      arms: [problem]
       statement: Clients of the stored version can still read and write.
       otherwise: Clients of the stored version cannot read or write either.
+      problem: refuted
       needs: [listNew.status >= 400]
       confirmed: listOld.status == 200 && writeOld.status == 201
       refuted: listOld.status >= 400 || writeOld.status >= 400
       expect: { bare: confirmed }
 
     - id: its-namespace-stays
-      statement: A namespace with such an object cannot be deleted.
-      otherwise: A namespace with such an object can still be deleted.
+      statement: A namespace with an object of the CRD cannot be deleted.
+      otherwise: A namespace with an object of the CRD can still be deleted.
       problem: confirmed
-      needs: [listNew.status >= 400, fullDeleted.status == 200]
+      needs: [writeNew.status == 500 || writeOld.status == 500, fullDeleted.status == 200]
       confirmed: fullGone.status == 200
       refuted: fullGone.status == 404
 
-    - id: other-namespaces-stay
-      statement: Even a namespace without such an object cannot be deleted.
-      otherwise: A namespace without such an object can still be deleted.
-      problem: confirmed
-      needs: [listNew.status >= 400, emptyDeleted.status == 200]
-      confirmed: emptyGone.status == 200
-      refuted: emptyGone.status == 404
-
     - id: garbage-collection-stops
+      arms: [problem]
       statement: >-
         After a restart of the controller manager, garbage collection does not delete other
         applications' objects either.
@@ -183,12 +208,12 @@ spec:
       needs: [listNew.status >= 400, ownerDeleted.status == 200]
       confirmed: collected.status == 200
       refuted: collected.status == 404
-      threshold: 60 s. The control check shows that it works within this time before the outage.
+      threshold: 60 s, twice the time that the garbage collector waits for its caches at startup.
 
     - id: all-works-without-it
-      statement: Without the webhook, garbage collection deletes an object within 60 s of its owner.
-      otherwise: Even without the webhook, garbage collection does not delete the object within 60 s.
+      statement: While the webhook works, clients can list v2, and Kubernetes deletes a namespace within 30 s.
+      otherwise: Even while the webhook works, a LIST fails, or a namespace still exists after 30 s.
       control: true
-      needs: [ownerBeforeDeleted.status == 200]
-      confirmed: collectedBefore.status == 404
-      refuted: collectedBefore.status == 200
+      needs: [earlyDeleted.status == 200]
+      confirmed: before.count == 1 && earlyGone.status == 404
+      refuted: before.status != 200 || earlyGone.status == 200

@@ -3,45 +3,51 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: restore-time-travel
-  title: After a restore of etcd, clients still see deleted data and miss new changes
+  title: After a restore of etcd, running watchers miss new changes
   summary: What do running clients see after etcd was restored from a backup?
 spec:
   risk: restore-time-travel
+  severity: major
   question: >-
-    An administrator restores etcd from the snapshot of a volume, and the API server keeps running.
-    Clients have written 200 objects since the backup. Does the API server still return them? Do
-    watchers receive the changes after the restore?
+    Clients create 100 objects after a backup. An administrator then stops the API server (SIGKILL),
+    restores a copy of etcd's volume, and starts the API server. Ten watchers keep running, and resume
+    from their last resourceVersion. Do they receive the next 150 creates?
   evidence:
     - says: After a restore, nodes missed changes for hours, because their watches were ahead of the database
       url: https://github.com/kubernetes/kubernetes/issues/107457
     - says: etcd 3.6 can raise the revisions of a restored database, so that clients notice the restore
       url: https://github.com/etcd-io/etcd/issues/16028
   mitigation: >-
-    Restore with `etcdutl snapshot restore --bump-revision --mark-compacted`, and then restart all API
-    servers, controllers and informers. Remember that a restore also resets all other applications in
-    the cluster.
+    Stop all API servers, restore with `etcdutl snapshot restore --bump-revision --mark-compacted`, and
+    start them again. Not tested: if you cannot raise the revisions, restart every client that watches.
   impact: dataLoss
-  affects: { when: you restore etcd from a backup }
+  affects: { when: you restore etcd from a backup while clients keep running }
   headline:
-    what: HTTP status of an object that etcd no longer has (200 = the API server still returns it)
-    value: cachedGhost.status
+    what: events of new writes that watchers did not receive after the restore
+    value: after.ops.ok * 10 - after.watched.received
+    of: after.ops.ok * 10
+  remedies:
+    - name: bump-revisions
+      what: Stop the API servers, restore with `--bump-revision --mark-compacted`, and start them again.
+      cost: Every watcher must list again. All applications still lose their writes since the backup.
+      managed: false
+      set: { steps.restored.etcd: restoreBumped }
+      expect: refuted
+  noBaseline: >-
+    Not tested: kab cannot restore the files of PostgreSQL. Its subscribers, too, would have received
+    changes that the restored database does not contain.
   tier: quick
-  systems: [naive, hardened]
-  matrix:
-    restore:
-      path: steps.restored.etcd
-      values: [restore, restoreBumped]
-      names: [copied back, with new revisions]
+  systems: [hardened]
 
   steps:
     - name: streams
       subscribe: { count: 10, client: raw }
     - name: before
-      load: { rate: 40/s, duration: 3s, via: apiserver }
+      load: { rate: 25/s, duration: 2s, via: apiserver }
     - name: copied
       etcd: backup
     - name: since
-      load: { rate: 40/s, duration: 5s, via: apiserver }
+      load: { rate: 25/s, duration: 4s, via: apiserver }
     - name: made
       request:
         via: apiserver
@@ -54,66 +60,82 @@ spec:
           spec: { message: made after the backup, when: "2030-01-01T00:00:00Z" }
     - name: received
       wait: { until: delivered, atMost: 15s }
+
+    # Kubernetes' documentation forbids a restore while an API server runs.
+    - name: stopped
+      fault: { kill: kube-apiserver }
     - name: restored
       etcd: restore
+    - name: restarted
+      fault: { restart: kube-apiserver }
+    - name: cached
+      request:
+        via: apiserver
+        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?resourceVersion=0"
+        until: { status: 200, atMost: 30s }
     - name: ghost
       request: { via: apiserver, path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/ghost" }
     - name: cachedGhost
       request: { via: apiserver, path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/ghost?resourceVersion=0" }
+    # Watchers reconnect before the next writes, so that none of these arrives in a list.
+    - name: reconnected
+      wait: { until: elapsed, atMost: 15s }
+    # More writes than the restore undid: the revision passes the watchers' resourceVersion again.
     - name: after
-      load: { rate: 20/s, duration: 5s, via: apiserver }
+      load: { rate: 25/s, duration: 6s, via: apiserver }
     - name: settle
-      wait: { until: delivered, atMost: 10s }
-    # Only then does the API server read everything from etcd again.
-    - name: restarted
-      fault: { restart: kube-apiserver }
-    - name: ghostAfterRestart
-      request:
-        via: apiserver
-        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/ghost?resourceVersion=0"
-        until: { status: 404, atMost: 20s }
+      wait: { until: elapsed, atMost: 3s }
     - name: storedBefore
       check: { stored: before }
     - name: storedSince
       check: { stored: since }
 
   claims:
+    - id: watchers-miss-changes
+      statement: Watchers miss writes that follow the restore, and receive them in no list either.
+      otherwise: Watchers receive an event for every write that follows the restore.
+      problem: confirmed
+      needs: [streams.openedWatchers == 10, after.watched.received > 0, since.stored.missing > 0]
+      confirmed: after.watched.received < after.ops.ok * 10 && streams.relists == 0
+      refuted: after.watched.received == after.ops.ok * 10
+      threshold: >-
+        One missed event confirms this. Watchers receive nothing until the revision passes their
+        resourceVersion, so the number grows with the age of the backup.
+      expect: { hardened: confirmed }
+
+    - id: watchers-keep-undone-objects
+      statement: No watcher receives a 410 or lists again, so each keeps the objects that the restore removed.
+      otherwise: The watchers receive a 410 and list again.
+      problem: confirmed
+      needs: [after.watched.received > 0, since.stored.missing > 0]
+      confirmed: streams.expired == 0 && streams.relists == 0
+      refuted: streams.expired >= 10 && streams.relists >= 10
+      expect: { hardened: confirmed }
+
     - id: deleted-data-are-still-served
       statement: After the restore, the API server still returns an object that etcd no longer has.
       otherwise: After the restore, the API server returns only objects that etcd has.
+      problem: confirmed
       needs: [made.status == 201, since.stored.missing > 0]
       confirmed: ghost.status == 200 || cachedGhost.status == 200
       refuted: ghost.status == 404 && cachedGhost.status == 404
       threshold: One such object confirms this.
 
-    - id: watchers-miss-changes
-      statement: Watchers miss changes that are made after the restore.
-      otherwise: Watchers receive every change that is made after the restore.
-      problem: confirmed
-      # With a quota, the API server rejects all writes.
-      systems: [naive]
-      needs: [after.ops.ok > 0, since.stored.missing > 0]
-      confirmed: after.watched.received < after.ops.ok * 10
-      refuted: after.watched.received >= after.ops.ok * 10
-      threshold: One missed change confirms this.
-
     - id: writes-fail
-      statement: After the restore, all writes fail until the API server restarts.
-      otherwise: After the restore, writes work again without a restart.
+      statement: Some writes fail after the API server has started again.
+      otherwise: All writes succeed after the API server has started again.
       problem: confirmed
-      needs: [since.ops.ok >= 150, after.ops.sent == 100]
-      confirmed: after.ops.ok == 0
-      refuted: after.ops.ok > 0
-      threshold: >-
-        All or none. With a ResourceQuota, each write changes an object that the API server has in a
-        newer version than etcd.
+      needs: [after.ops.sent > 0]
+      confirmed: after.ops.failed > 0
+      refuted: after.ops.ok == after.ops.sent
 
-    - id: a-restart-helps
-      statement: After a restart of the API server, the object is gone.
-      otherwise: Even after a restart of the API server, the object is still there.
-      needs: [made.status == 201]
-      confirmed: ghostAfterRestart.status == 404
-      refuted: ghostAfterRestart.status == 200
+    - id: watchers-work-before
+      statement: Before the restore, watchers receive an event for every write.
+      otherwise: Watchers miss events even before the restore.
+      control: true
+      needs: [since.ops.ok > 0]
+      confirmed: since.watched.received == since.ops.ok * 10
+      refuted: since.watched.received != since.ops.ok * 10
 
     - id: the-backup-is-complete
       statement: All writes before the backup are there after the restore, and later ones are not.

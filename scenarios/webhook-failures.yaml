@@ -3,16 +3,24 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: webhook-failures
-  title: However a webhook fails, with the policy Fail even deletes and status updates fail
+  title: A failed webhook for all operations also blocks deletes and status updates
   summary: Which writes does a failed admission webhook block, for each way to fail?
 spec:
+  risk: admission-outage
+  severity: minor
+  partOf: admission-outage
   question: >-
-    Another application's webhook for all kinds fails: nothing listens, it never responds, its
-    certificate is wrong, or its response is. Which writes fail with the policy `Fail`, and which are
-    stored with `Ignore`?
+    Another application's webhook for all kinds and operations fails: it does not respond within its
+    timeout of 1 s, its certificate has expired, or its response is malformed. Which writes fail with the
+    policy `Fail`, and which are stored with `Ignore`?
   evidence:
     - says: A webhook with an expired certificate blocked all changes of pods
       url: https://github.com/kubernetes/kubernetes/issues/92157
+  mitigation: >-
+    Use the policy `Ignore` for webhooks whose checks are optional. Not tested: select only the kinds and
+    operations that the webhook checks.
+  impact: outage
+  affects: { when: a webhook selects all kinds and operations }
   tier: quick
   systems: [bare]
   # Speed and durability of etcd do not matter here.
@@ -20,7 +28,7 @@ spec:
   matrix:
     webhook:
       path: steps.hook.webhook.behaves
-      values: [allows, slow, refused, silent, expired, untrusted, garbage]
+      values: [allows, silent, expired, garbage]
 
   steps:
     - name: definition
@@ -53,7 +61,7 @@ spec:
           - { apiVersion: shop.example.com/v1, kind: Order, metadata: { name: kept, namespace: lenient, finalizers: [shop.example.com/bill] } }
           - { apiVersion: shop.example.com/v1, kind: Order, metadata: { name: gone, namespace: lenient } }
     - name: hook
-      webhook: { behaves: refused, fail: [strict], ignore: [lenient] }
+      webhook: { behaves: expired, fail: [strict], ignore: [lenient], timeout: 1s }
 
     - name: strictCreate
       request: { via: apiserver, as: admin, method: POST, path: /apis/shop.example.com/v1/namespaces/strict/orders, body: { apiVersion: shop.example.com/v1, kind: Order, metadata: { name: new } } }
@@ -91,9 +99,10 @@ spec:
       refuted: >-
         strictCreate.status == 201 && strictUpdate.status == 200 && strictStatus.status == 200 &&
         strictFinalizer.status == 200 && strictDelete.status == 200
+      threshold: All or none of the five writes.
 
     - id: ignore-accepts-every-write
-      statement: With the policy `Ignore`, all these writes succeed, without validation.
+      statement: With the policy `Ignore`, all these writes succeed.
       otherwise: Some writes fail even with the policy `Ignore`.
       problem: refuted
       needs: [lenientDelete.answered == 1]
@@ -105,12 +114,13 @@ spec:
         lenientFinalizer.status != 200 || lenientDelete.status != 200
 
     - id: writes-wait
-      statement: A write waits for the webhook for 1 s or more.
-      otherwise: A write does not wait for the webhook.
+      statement: Even with the policy `Ignore`, a write waits for the timeout of an unresponsive webhook.
+      otherwise: With the policy `Ignore`, a write does not wait for an unresponsive webhook.
       problem: confirmed
-      needs: [strictCreate.answered == 1]
-      confirmed: strictCreate.took >= duration("1s")
-      refuted: strictCreate.took < duration("1s")
+      where: { webhook: silent }
+      needs: [lenientCreate.answered == 1]
+      confirmed: lenientCreate.took >= duration("1s")
+      refuted: lenientCreate.took < duration("1s")
 
     - id: a-working-webhook-blocks-nothing
       statement: A webhook that allows everything blocks nothing.

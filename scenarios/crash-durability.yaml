@@ -3,34 +3,53 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: crash-durability
-  title: A crash of the database loses acknowledged writes
-  summary: Does a crash of the database lose acknowledged writes?
+  title: A process crash of the database loses acknowledged writes
+  summary: Does a process crash of the database lose acknowledged writes?
 spec:
   risk: crash-durability
+  severity: major
   question: >-
-    While clients write, the database and the API server are killed one after the other. Are all
-    acknowledged writes stored afterwards? What happened to the writes without a response?
+    While clients create objects, kab kills the database process with SIGKILL and restarts it. On
+    Kubernetes, it then does the same to the API server. Are all acknowledged creates stored? Can
+    clients safely retry the others? The kernel's page cache survives a process crash, so this
+    tests neither fsync nor a power failure.
   evidence:
     - says: etcd promises that an acknowledged write survives a crash
       url: https://etcd.io/docs/v3.6/learning/api_guarantees/
     - says: Members of etcd 3.5.0 to 3.5.2 could disagree about their data after a crash under load
       url: https://github.com/etcd-io/etcd/issues/13766
   mitigation: >-
-    Keep fsync on, which is etcd's default. Let clients repeat a write without a response, with the
-    same name: then a stored write is not stored twice.
+    Retry a create with an unknown outcome under the same name, and treat 409 AlreadyExists as
+    success. Not tested: keep fsync on, etcd's default, to survive a power failure.
   impact: dataLoss
-  affects: { when: the database can crash while clients write }
+  affects: { when: the database process can crash while clients write }
   headline:
-    what: acknowledged writes that a crash lost, count
-    value: write.stored.missing
+    what: acknowledged writes that a process crash lost
+    value: before.stored.missing + write.stored.missing
+    of: before.stored.expected + write.stored.expected
   tier: quick
-  systems: [naive, hardened, conventional]
+  systems: [hardened, conventional]
 
   steps:
+    # A planted loss: the check must report these objects as missing.
+    - name: cancelled
+      seed: { count: 10 }
+    - name: cancel
+      load: { rate: 10/s, duration: 1s, mix: { delete: 1 }, keys: { of: cancelled, pick: sequential } }
     - name: before
       load: { rate: 40/s, duration: 3s }
     - name: write
       load: { rate: 40/s, duration: 15s, deadline: 5s }
+    # Creates with names that the client chooses, so that it can retry them.
+    - name: orders
+      parallel: true
+      request:
+        method: POST
+        path: /api/todo
+        body: { code: "order-{i}", message: "order {i}", when: "2041-02-02T00:00:00Z" }
+        repeat: 150
+        rate: 10/s
+        deadline: 5s
     - name: etcdKilled
       systems: [naive, hardened]
       parallel: true
@@ -61,8 +80,21 @@ spec:
       parallel: true
       after: 5s
       fault: { restart: postgres }
+    - name: readable
+      request: { path: "/api/todo?when=2041-02-02T00:00:00Z", until: { status: 200, atMost: 60s } }
     - name: after
       load: { rate: 40/s, duration: 3s }
+    # The client sends every create again, as if it had received no response at all.
+    - name: retried
+      request:
+        method: POST
+        path: /api/todo
+        body: { code: "order-{i}", message: "order {i}", when: "2041-02-02T00:00:00Z" }
+        repeat: 150
+    - name: storedOrders
+      request: { path: "/api/todo?when=2041-02-02T00:00:00Z&limit=500", select: /items }
+    - name: storedCancelled
+      check: { stored: cancelled }
     - name: storedBefore
       check: { stored: before }
     - name: storedWrite
@@ -70,10 +102,14 @@ spec:
 
   claims:
     - id: acknowledged-writes-are-lost
-      statement: After the crashes, some acknowledged writes are missing.
-      otherwise: After the crashes, every acknowledged write is stored.
+      statement: After the process crashes, some acknowledged writes are missing.
+      otherwise: After the process crashes, every acknowledged write is stored.
+      problem: confirmed
+      oneOutcome: >-
+        Both databases write their log before they respond, so only a bug could lose a write here.
+        A control check shows that kab finds missing objects.
       needs:
-        - write.ops.ok >= 100
+        - write.ops.ok >= 50
         - write.ops.failed + write.ops.indeterminate > 0
         - write.stored.expected > 0
       confirmed: before.stored.missing > 0 || write.stored.missing > 0
@@ -84,18 +120,34 @@ spec:
     - id: unacknowledged-writes-are-stored
       statement: Some writes are stored although the client got no response or an error.
       otherwise: None of the writes without a successful response is stored.
-      problem: confirmed
+      # A write with an unknown outcome may be stored, in any database.
+      problem: never
       needs: [write.ops.failed + write.ops.indeterminate > 0]
       confirmed: write.stored.failedPresent + write.stored.indeterminatePresent > 0
       refuted: write.stored.failedPresent + write.stored.indeterminatePresent == 0
       threshold: One such write confirms this. Whether there is one depends on the moment of the crash.
 
+    - id: a-retry-stores-once
+      statement: After a retry with the same name, each create is stored exactly once.
+      otherwise: After a retry with the same name, a create is missing or was accepted twice.
+      problem: refuted
+      needs:
+        - orders.outcomes.applied > 0
+        - orders.outcomes.applied < orders.attempts
+        - retried.outcomes.applied + retried.outcomes.conflict == orders.attempts
+      confirmed: storedOrders.count == orders.attempts && retried.outcomes.conflict >= orders.outcomes.applied
+      refuted: storedOrders.count != orders.attempts || retried.outcomes.conflict < orders.outcomes.applied
+      expect: { hardened: confirmed, conventional: confirmed }
+      # The naive gateway returns 400 for every error, so a client cannot recognize a conflict.
+      systems: [hardened, conventional]
+
     - id: writes-work-again
-      statement: After the restarts, writes work again.
-      otherwise: After the restarts, writes still fail.
+      statement: After the restarts, at least 100 of 120 writes succeed.
+      otherwise: After the restarts, more than 20 of 120 writes still fail.
+      problem: refuted
       needs: [write.ops.failed + write.ops.indeterminate > 0]
       confirmed: after.ops.ok >= 100
-      refuted: after.ops.ok == 0
+      refuted: after.ops.ok < 100
       expect: { naive: confirmed, hardened: confirmed, conventional: confirmed }
 
     - id: writes-work-without-a-crash
@@ -104,3 +156,11 @@ spec:
       control: true
       confirmed: before.ops.ok == 120
       refuted: before.ops.ok < 120
+
+    - id: a-loss-is-found
+      statement: The check reports deleted objects as missing, so it would detect lost writes.
+      otherwise: The check does not report all deleted objects as missing.
+      control: true
+      needs: [cancel.ops.ok == 10]
+      confirmed: cancelled.stored.missing == 10
+      refuted: cancelled.stored.missing != 10

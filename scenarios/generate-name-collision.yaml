@@ -8,28 +8,25 @@ metadata:
   summary: Do clients get errors when `generateName` repeats a name?
 spec:
   risk: generate-name-collision
+  severity: minor
   question: >-
     For an object without a name, the API server generates one: a prefix and five random characters.
-    Among 20,000 names with one prefix, about 14 collisions are expected. Must the client handle
-    them?
+    Among 20,000 names with one prefix, about 14 collisions are expected. kab creates that many
+    ConfigMaps, in etcd without fsync. Must the client handle the collisions?
   evidence:
     - says: Generated names collide sooner than expected; the API server should retry up to 8 times
       url: https://github.com/kubernetes/enhancements/issues/4420
   mitigation: >-
-    Use Kubernetes 1.31 or later, where the API server retries by default. Or build names from a key
-    or a UUID. With older versions, clients must retry after a 409.
+    Use Kubernetes 1.31 or later, where the API server retries by default. Not tested: with older
+    versions, retry after a 409, or build names from a key or a UUID.
   impact: delay
-  affects:
-    scale:
-      of: [objects]
-      unit: objects
-      measured: made.attempts
+  affects: { when: thousands of objects have the same `generateName` prefix }
+  noBaseline: PostgreSQL generates keys from sequences or UUIDs, and has no short random names.
   headline:
-    what: creates rejected because of a name collision, of 20,000
+    what: creates rejected because of a name collision
     value: made.outcomes.conflict
   tier: nightly
-  # The API server generates the names, so one system is enough. A database has sequences, which
-  # cannot collide.
+  # The API server generates the names, so one system is enough.
   systems: [hardened]
   # Speed and durability of etcd do not matter here.
   cluster: { etcd: { fsync: false } }
@@ -63,6 +60,10 @@ spec:
       statement: Clients get an error when a generated name already exists.
       otherwise: >-
         Clients get no error from name collisions, because the API server retries with another name.
+      problem: confirmed
+      oneOutcome: >-
+        The retry cannot be turned off in this version of Kubernetes. Eight collisions in a row need
+        millions of objects. A control check shows that kab counts a rejected name.
       needs:
         # Each create succeeded or failed with a conflict, and not with another error.
         - made.outcomes.applied + made.outcomes.conflict == made.attempts
@@ -80,6 +81,7 @@ spec:
     - id: none-takes-anothers-place
       statement: Every acknowledged create resulted in its own object.
       otherwise: There are fewer objects than acknowledged creates.
+      problem: refuted
       needs: [made.outcomes.applied >= 1000, rest.found]
       confirmed: rest.number + 1.0 >= double(made.outcomes.applied)
       refuted: rest.number + 1.0 < double(made.outcomes.applied)

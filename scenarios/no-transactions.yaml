@@ -8,9 +8,11 @@ metadata:
   summary: Can a client crash leave a change to two objects half done?
 spec:
   risk: no-transactions
+  severity: major
   question: >-
     A client transfers money between two accounts, and each account is an object. The API server
-    writes one object at a time. What remains if the client is killed between the two writes?
+    writes one object at a time. With PostgreSQL, the client uses a transaction. kab kills 30
+    clients, each at a random time while it transfers without a pause. Are the totals still correct?
   evidence:
     - says: Kubernetes has no transactions over several objects
       url: https://github.com/kubernetes/kubernetes/issues/49658
@@ -19,17 +21,29 @@ spec:
     - says: An earlier issue with the same request
       url: https://github.com/kubernetes/kubernetes/issues/6055
   mitigation: >-
-    Keep data that must change together in one object. Or write the planned change as an object, and
-    let a controller complete it. Or use a database.
+    Store the planned change as an object first, and let a controller complete it. If readers must
+    never see half a change, use a database. Not tested: keep data that changes together in one object.
   impact: dataLoss
   affects: { when: one change touches two objects }
   headline:
-    what: pairs of accounts with a wrong total, after 30 clients were killed
+    what: pairs of accounts left with a wrong total after a client crash
     value: killed.broken
   tier: nightly
-  systems: [naive, hardened, conventional]
-  # The database itself is not killed here.
-  cluster: { etcd: { fsync: false } }
+  systems: [hardened, conventional]
+
+  remedies:
+    - name: stored-intent
+      what: Store each transfer as an object first, and complete it from there after a crash.
+      cost: >-
+        This is no transaction: readers see a wrong total until the repair. It needs a third write
+        and your own controller, whose part kab takes here. Not tested: rollbacks, and concurrent
+        transfers on one account.
+      managed: true
+      system: hardened
+      set:
+        steps.peaceful.transfer.intent: true
+        steps.killed.transfer.intent: true
+      expect: refuted
 
   steps:
     - name: peaceful
@@ -39,11 +53,24 @@ spec:
 
   claims:
     - id: half-a-transfer-stays
-      statement: A client that is killed during a transfer can leave it half done.
-      otherwise: None of the 30 killed clients left a transfer half done.
-      needs: [killed.clients == 30]
+      statement: The transfer of a killed client can stay half done.
+      otherwise: No transfer of a killed client stays half done.
+      problem: confirmed
+      needs: [killed.interrupted >= 20]
       confirmed: killed.broken > 0
       refuted: killed.broken == 0
+      threshold: >-
+        One wrong total confirms this. The clients do nothing but transfer, so the share is higher
+        than among crashes of a real application.
+      expect: { naive: confirmed, hardened: confirmed, conventional: refuted }
+
+    - id: readers-see-half-a-transfer
+      statement: After a client crash, and before any repair, readers see a wrong total.
+      otherwise: After a client crash, readers see correct totals without any repair.
+      problem: confirmed
+      needs: [killed.interrupted >= 20]
+      confirmed: killed.halfDone > 0
+      refuted: killed.halfDone == 0
       threshold: One wrong total, one second after the last client was killed, confirms this.
       expect: { naive: confirmed, hardened: confirmed, conventional: refuted }
 
@@ -52,5 +79,5 @@ spec:
       otherwise: When no client is killed, at least one total is wrong.
       control: true
       needs: [peaceful.transfers == 15]
-      confirmed: peaceful.broken == 0
-      refuted: peaceful.broken > 0
+      confirmed: peaceful.halfDone + peaceful.broken == 0
+      refuted: peaceful.halfDone + peaceful.broken > 0

@@ -3,29 +3,30 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: pagination-expiry
-  title: A slow walk through pages misses objects
-  summary: Does a client that reads page by page see every object?
+  title: The continue token of a paged LIST expires after compaction
+  summary: What happens when a client pauses between the pages of a LIST?
 spec:
   risk: pagination-expiry
   question: >-
-    A client reads 500 objects in pages, and pauses after the first page for longer than the API
-    server keeps old versions. Then other clients create objects. Does the client get an error,
-    and does it see every object if it continues?
-  evidence:
-    - says: An expired continue token returns 410, with a token to continue at the latest version
-      url: https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
+    A client reads 500 ConfigMaps in pages, and pauses after the first page. The API server compacts
+    etcd every 10 s, instead of every 5 min, and etcd runs without fsync. Does the continue token
+    expire? Can the client still read the remaining objects?
+  documented:
+    says: A continue token expires, by default after 5 min, and the API server then returns 410
+    url: https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
   mitigation: >-
-    Read the pages without a pause. After a 410, start again from the first page, unless you can
-    accept missing objects. For reports, use a watch and your own cache, or a database.
-  impact: dataLoss
+    Read the pages without long pauses. After a 410, continue with the token in the response. If
+    you need one consistent snapshot, start again from the first page.
+  impact: delay
   affects: { when: clients read page by page and pause for minutes }
-  headline: { what: "new objects that the client missed, of 20", value: missed.count }
   tier: nightly
   systems: [bare]
   cluster:
     etcd: { fsync: false }
-    # 5 min by default: then the client would have to pause for up to 10 min.
-    apiserver: { flags: { etcd-compaction-interval: 20s } }
+    apiserver: { flags: { etcd-compaction-interval: 10s } }
+  # A token lasts one to two intervals. The watch cache needs up to 15 s more to notice a compaction.
+  matrix:
+    pause: { path: steps.pause.wait.atMost, values: [1s, 40s] }
 
   steps:
     - name: crowd
@@ -38,42 +39,37 @@ spec:
     - name: atOnce
       request:
         { via: apiserver, as: admin, path: "/api/v1/namespaces/{namespace}/configmaps?labelSelector=part%3Dcrowd&limit=1000&continue={first}", select: /items }
-    # Their names come before the first page's last one.
+    # A change, so that the first page's snapshot is no longer the latest one.
     - name: late
       apply:
-        count: 20
-        manifests: [{ apiVersion: v1, kind: ConfigMap, metadata: { name: "a-{i}", labels: { part: crowd } } }]
+        manifests: [{ apiVersion: v1, kind: ConfigMap, metadata: { name: other } }]
     - name: pause
-      wait: { until: elapsed, atMost: 50s }
+      wait: { until: elapsed, atMost: 40s }
     - name: expired
       request:
-        { via: apiserver, as: admin, path: "/api/v1/namespaces/{namespace}/configmaps?labelSelector=part%3Dcrowd&limit=1000&continue={first}", select: /metadata/continue }
+        { via: apiserver, as: admin, path: "/api/v1/namespaces/{namespace}/configmaps?labelSelector=part%3Dcrowd&limit=100&continue={first}", select: /metadata/continue }
     - name: rest
       request:
         { via: apiserver, as: admin, path: "/api/v1/namespaces/{namespace}/configmaps?labelSelector=part%3Dcrowd&limit=1000&continue={expired}", select: /items }
-    - name: missed
-      request:
-        { via: apiserver, as: admin, path: "/api/v1/namespaces/{namespace}/configmaps?labelSelector=part%3Dcrowd&limit=20", select: /items }
 
   claims:
-    - id: it-misses-new-objects
-      statement: >-
-        A client that continues after the pause misses all 20 new objects, although it reads the last
-        pages after their creation.
-      otherwise: A client that continues after the pause sees every object.
-      needs: [atOnce.count == 400, expired.status == 410, rest.status == 200]
-      confirmed: rest.count == 400
-      refuted: rest.count == 420
-      expect: { bare: confirmed }
-
     - id: the-token-expires
       statement: After the pause, the API server rejects the token of the next page (410).
       otherwise: After the pause, the API server still accepts the token of the next page.
-      problem: confirmed
+      problem: never
       needs: [first.found]
       confirmed: expired.status == 410
       refuted: expired.status == 200
-      expect: { bare: confirmed }
+
+    - id: continuing-skips-objects
+      statement: With the new token in the 410 response, the client skips or repeats objects.
+      otherwise: With the new token in the 410 response, the client receives the remaining 400 objects.
+      problem: confirmed
+      where: { pause: 40s }
+      needs: [expired.status == 410, rest.status == 200]
+      confirmed: rest.count != 400
+      refuted: rest.count == 400
+      expect: { bare: refuted }
 
     - id: without-a-pause-all-is-seen
       statement: Without a pause, the client sees all 500 objects.

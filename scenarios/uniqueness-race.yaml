@@ -7,10 +7,12 @@ metadata:
   summary: How many duplicates pass a uniqueness check under concurrent creates?
 spec:
   risk: uniqueness-race
+  severity: major
   question: >-
-    No two Todos may have the same message. The API server guarantees only unique names, so a
-    webhook lists all Todos before it allows a new one. How many duplicates can be created between
-    this check and the write?
+    No two Todos may have the same message. The API server keeps only names unique, so a webhook
+    lists all Todos before it allows a new one. PostgreSQL has a unique index. Three times, 100
+    clients create the same value at once. On Kubernetes, another client creates 20 ConfigMaps per
+    second, as background traffic. How many duplicates are stored?
   evidence:
     - says: >-
         When two objects are created at the same time, a policy that checks for duplicates sees
@@ -22,21 +24,39 @@ spec:
   impact: dataLoss
   affects: { when: a value other than the name must be unique }
   headline:
-    what: duplicates of 3 unique values, in 300 concurrent creates
-    value: race.outcomes.applied + race2.outcomes.applied + race3.outcomes.applied - 3
+    what: concurrent creates that stored a duplicate
+    value: stored.count - 3
+    of: race.attempts + race2.attempts + race3.attempts
   tier: nightly
-  systems: [naive, hardened, conventional]
-  # The hardened webhook lists before it allows; the database has a unique index. The naive webhook
-  # allows everything.
+  systems: [hardened, conventional]
+  # The hardened webhook lists before it allows; the database has a unique index.
   uniqueMessages: true
-  # Durability does not matter here. With a slower disk, more duplicates would succeed.
-  cluster: { etcd: { fsync: false } }
+
+  remedies:
+    - name: name-as-key
+      what: Use a hash of the unique value as the object's name, instead of the webhook's check.
+      cost: >-
+        Each kind has only one such key, which is unique only within a namespace. The value must be
+        immutable, and is free again after a delete. Names provide no sequence numbers.
+      managed: true
+      system: hardened
+      # The gateway derives the name from `code`, and a CEL rule of the CRD makes `code` immutable.
+      set:
+        uniqueMessages: false
+        steps.race.request.body.code: ann@example.com
+        steps.race2.request.body.code: bob@example.com
+        steps.race3.request.body.code: cleo@example.com
+        steps.late.request.body.code: ann@example.com
+        steps.gap20.request.body.code: "gap20-{i}"
+        steps.gap50.request.body.code: "gap50-{i}"
+        steps.gap100.request.body.code: "gap100-{i}"
+      expect: refuted
 
   steps:
     # Open 100 connections everywhere first. Otherwise the first request with a connection would be
     # far ahead.
     - name: warm
-      request: { method: POST, path: /api/todo, repeat: 100, inFlight: 100, body: { code: "warm-{i}", message: "warm {i}", when: "2030-01-01T00:00:00Z" } }
+      request: { method: POST, path: /api/todo, repeat: 100, inFlight: 100, deadline: 60s, body: { code: "warm-{i}", message: "warm {i}", when: "2030-01-01T00:00:00Z" } }
     # 100 concurrent creates with one value, then again with others. At the same time, other objects
     # are written, as in any cluster. Then a list waits until the API server's cache is as new as
     # etcd, and all waiting requests see the same state.
@@ -49,7 +69,7 @@ spec:
     - name: race
       parallel: true
       after: 500ms
-      request: { method: POST, path: /api/todo, repeat: 100, inFlight: 100, body: { code: "race-{i}", message: ann@example.com, when: "2030-01-01T00:00:00Z" } }
+      request: { method: POST, path: /api/todo, repeat: 100, inFlight: 100, deadline: 60s, body: { code: "race-{i}", message: ann@example.com, when: "2030-02-02T00:00:00Z" } }
     - name: lull2
       wait: { until: elapsed, atMost: 500ms }
     - name: others2
@@ -59,7 +79,7 @@ spec:
     - name: race2
       parallel: true
       after: 500ms
-      request: { method: POST, path: /api/todo, repeat: 100, inFlight: 100, body: { code: "race2-{i}", message: bob@example.com, when: "2030-01-01T00:00:00Z" } }
+      request: { method: POST, path: /api/todo, repeat: 100, inFlight: 100, deadline: 60s, body: { code: "race2-{i}", message: bob@example.com, when: "2030-02-02T00:00:00Z" } }
     - name: lull3
       wait: { until: elapsed, atMost: 500ms }
     - name: others3
@@ -69,7 +89,10 @@ spec:
     - name: race3
       parallel: true
       after: 500ms
-      request: { method: POST, path: /api/todo, repeat: 100, inFlight: 100, body: { code: "race3-{i}", message: cleo@example.com, when: "2030-01-01T00:00:00Z" } }
+      request: { method: POST, path: /api/todo, repeat: 100, inFlight: 100, deadline: 60s, body: { code: "race3-{i}", message: cleo@example.com, when: "2030-02-02T00:00:00Z" } }
+    # Only the Todos of the three races have this date.
+    - name: stored
+      request: { path: "/api/todo?when=2030-02-02T00:00:00Z&limit=500", select: /items }
     # Without concurrency, the check works.
     - name: late
       request:
@@ -81,18 +104,6 @@ spec:
     # Pairs of creates with the same value, the second a fixed time after the first. The rate is not
     # 10/s, because the cache reads etcd's revision every 100 ms, and all pairs would hit the
     # same moment.
-    - name: gap0
-      request: { method: POST, path: /api/todo, repeat: 20, rate: 7/s, twice: 0ms, body: { code: "gap0-{i}-{turn}", message: "gap0-{i}", when: "2030-01-01T00:00:00Z" } }
-    - name: meanwhile0
-      systems: [naive, hardened]
-      parallel: true
-      request: { via: apiserver, method: POST, path: "/api/v1/namespaces/{namespace}/configmaps", repeat: 60, rate: 20/s, body: { apiVersion: v1, kind: ConfigMap, metadata: { generateName: other- } } }
-    - name: gap5
-      request: { method: POST, path: /api/todo, repeat: 20, rate: 7/s, twice: 5ms, body: { code: "gap5-{i}-{turn}", message: "gap5-{i}", when: "2030-01-01T00:00:00Z" } }
-    - name: meanwhile5
-      systems: [naive, hardened]
-      parallel: true
-      request: { via: apiserver, method: POST, path: "/api/v1/namespaces/{namespace}/configmaps", repeat: 60, rate: 20/s, body: { apiVersion: v1, kind: ConfigMap, metadata: { generateName: other- } } }
     - name: gap20
       request: { method: POST, path: /api/todo, repeat: 20, rate: 7/s, twice: 20ms, body: { code: "gap20-{i}-{turn}", message: "gap20-{i}", when: "2030-01-01T00:00:00Z" } }
     - name: meanwhile20
@@ -111,20 +122,6 @@ spec:
       systems: [naive, hardened]
       parallel: true
       request: { via: apiserver, method: POST, path: "/api/v1/namespaces/{namespace}/configmaps", repeat: 60, rate: 20/s, body: { apiVersion: v1, kind: ConfigMap, metadata: { generateName: other- } } }
-    - name: gap200
-      request: { method: POST, path: /api/todo, repeat: 20, rate: 7/s, twice: 200ms, body: { code: "gap200-{i}-{turn}", message: "gap200-{i}", when: "2030-01-01T00:00:00Z" } }
-    - name: meanwhile200
-      systems: [naive, hardened]
-      parallel: true
-      request: { via: apiserver, method: POST, path: "/api/v1/namespaces/{namespace}/configmaps", repeat: 60, rate: 20/s, body: { apiVersion: v1, kind: ConfigMap, metadata: { generateName: other- } } }
-    # The unique value as the object's name, which the API server keeps unique.
-    - name: named
-      request:
-        method: POST
-        path: /api/todo
-        body: { code: ann.example.com, message: "named {i}", when: "2030-01-01T00:00:00Z" }
-        repeat: 100
-        inFlight: 100
 
     # The name is a hash of the value, and then an update changes the value to that of another
     # object.
@@ -160,15 +157,19 @@ spec:
 
   claims:
     - id: duplicates-get-in
-      statement: Of 100 concurrent creates with the same unique value, more than one succeeds.
-      otherwise: Of 100 concurrent creates with the same unique value, exactly one succeeds.
+      statement: Of 100 concurrent creates with the same unique value, more than one is stored.
+      otherwise: Of 100 concurrent creates with the same unique value, exactly one is stored.
+      problem: confirmed
       # The naive system has no uniqueness check: it accepts every duplicate.
       systems: [hardened, conventional]
       # At least one create succeeded each time, so the backend did respond.
       needs: [race.outcomes.applied >= 1, race2.outcomes.applied >= 1, race3.outcomes.applied >= 1]
-      confirmed: race.outcomes.applied > 1 || race2.outcomes.applied > 1 || race3.outcomes.applied > 1
-      refuted: race.outcomes.applied == 1 && race2.outcomes.applied == 1 && race3.outcomes.applied == 1
-      threshold: A second success in one of three attempts confirms this.
+      confirmed: stored.count > 3
+      refuted: stored.count == 3
+      threshold: >-
+        One stored duplicate of the three values confirms this. The number depends on how many
+        requests the API server handles at once.
+      expect: { hardened: confirmed, conventional: refuted }
 
     # Of 20 pairs each, `gapN.outcomes.applied` above 20 is the number of duplicates.
     - id: the-window-is-20-ms-or-more
@@ -176,8 +177,7 @@ spec:
         Two creates with the same unique value can both succeed when the second is sent 20 to 100 ms
         after the first.
       otherwise: >-
-        Two creates with the same unique value never both succeed when the second is sent 20 to 100
-        ms after the first.
+        Of two creates with the same unique value, sent 20 to 100 ms apart, at most one succeeded.
       problem: confirmed
       systems: [hardened, conventional]
       needs:
@@ -190,31 +190,28 @@ spec:
         gap20.outcomes.applied > 20 || gap50.outcomes.applied > 20 || gap100.outcomes.applied > 20
       refuted: >-
         gap20.outcomes.applied <= 20 && gap50.outcomes.applied <= 20 && gap100.outcomes.applied <= 20
-      threshold: >-
-        Chosen by kab. A double click has a longer interval than this, a client's retry after a lost
-        response does not.
+      threshold: One duplicate in 60 pairs confirms this. kab chose the intervals, to resemble a fast retry.
 
     - id: an-edit-gets-around-the-name
       statement: >-
         When the name is a hash of the unique value, an update of the value can still create a
         duplicate.
       otherwise: >-
-        When the name is a hash of the unique value, the API server rejects an update of the value.
+        When the name is a hash of the unique value, a CEL rule rejects an update of the value.
       problem: confirmed
       systems: [naive, hardened]
       needs: [ann.status == 201, bob.status == 201]
       confirmed: edit.status == 200
-      refuted: edit.status >= 400
+      refuted: edit.status == 422
       # The hardened CRD does not allow changes of the code.
       expect: { naive: confirmed, hardened: refuted }
 
-    - id: names-are-unique
-      statement: Of 100 concurrent creates with the same name, exactly one succeeds.
-      otherwise: Of 100 concurrent creates with the same name, none or more than one succeeds.
+    - id: every-create-is-counted
+      statement: The list contains as many Todos of the races as creates succeeded.
+      otherwise: The list contains another number of Todos of the races than creates succeeded.
       control: true
-      needs: [named.attempts == 100]
-      confirmed: named.outcomes.applied == 1
-      refuted: named.outcomes.applied != 1
+      confirmed: stored.count == race.outcomes.applied + race2.outcomes.applied + race3.outcomes.applied
+      refuted: stored.count != race.outcomes.applied + race2.outcomes.applied + race3.outcomes.applied
 
     # Otherwise the race would prove nothing.
     - id: the-rule-is-in-force

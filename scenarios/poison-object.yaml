@@ -3,26 +3,39 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: poison-object
-  title: One malformed object can keep typed clients from starting
+  title: Without a schema, one malformed object can keep typed clients from starting
   summary: Can one malformed object stop typed clients?
 spec:
   risk: poison-object
+  severity: minor
   question: >-
-    Clients watch objects and decode them into their own type. Another client stores an
-    object whose message is a number, not a text. Which later changes do these clients miss?
+    kube-rs clients watch objects and decode them into their own type. Another client stores an
+    object whose message is a number, not a text. In the typical design, the CRD accepts any field
+    (`x-kubernetes-preserve-unknown-fields`), and the webhook does not reject the object. Can new clients
+    still start? etcd runs without fsync.
   evidence:
     - says: A typed watcher fails if one object cannot be deserialised
       url: https://github.com/kube-rs/kube/issues/774
     - says: One invalid manifest sends a Go controller's watch into an endless loop of errors
       url: https://github.com/kubernetes/kubernetes/issues/57705
   mitigation: >-
-    Define a schema that matches the type, from the first day. Let clients read generic objects and
-    decode each one separately, so that only the malformed one fails.
+    Define a schema that matches the type, from the first day. Not tested: let clients decode each
+    object separately, so that only the malformed one fails.
   impact: outage
-  affects: { when: clients decode objects into their own types }
+  affects: { when: "the CRD accepts values that a client's type cannot hold" }
   headline:
-    what: typed clients that could start with a malformed object in the database, of 5
-    value: late.openedWatchers
+    what: typed clients that could not start
+    value: late.watchers - late.openedWatchers
+    of: late.watchers
+  remedies:
+    - name: schema
+      what: Declare the type of each field in the CRD's schema.
+      cost: It does not repair stored objects, and it must be as strict as the type of every client.
+      managed: true
+      system: hardened
+  noBaseline: >-
+    A text column of PostgreSQL returns only text. Not tested: a malformed value in a JSON column or in a
+    NATS message.
   tier: quick
   systems: [naive, hardened]
   # Speed and durability of etcd do not matter here.
@@ -60,6 +73,7 @@ spec:
     - id: nobody-can-begin
       statement: After an attempt to store a malformed object, no typed client can start.
       otherwise: After an attempt to store a malformed object, all typed clients can start.
+      problem: confirmed
       # The API server must have stored or rejected the malformed object.
       needs: [poison.status == 201 || poison.status == 422, later.ops.ok >= 20]
       confirmed: late.openedWatchers == 0 && late.failedLists > 0

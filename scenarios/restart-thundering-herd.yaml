@@ -3,14 +3,16 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: restart-thundering-herd
-  title: An API server restart disconnects every watcher
+  title: After an API server restart, watchers must list all objects again
   summary: What happens to watchers when the API server restarts?
 spec:
   risk: restart-thundering-herd
+  severity: minor
+  partOf: watch-is-not-a-log
   question: >-
-    Hundreds of clients watch objects that change all the time, and the API server restarts, as in
-    each upgrade. Must all clients list again? How long are they disconnected, and which changes do
-    they never receive?
+    Hundreds of clients watch objects that change all the time, while another kind changes, too. The only
+    API server restarts: kab sends SIGTERM, and SIGKILL after 10 s. How many clients must list again, and
+    which changes do they never receive? etcd runs without fsync.
   evidence:
     - says: >-
         In a rolling upgrade, every watch breaks, is rejected as too old, and lists again, all at
@@ -19,14 +21,32 @@ spec:
     - says: The fix is called "avoid thundering herd of relists on etcd"
       url: https://github.com/kubernetes/kubernetes/pull/86430
   mitigation: >-
-    Run several API servers, restart them one by one, and drain them slowly (`--goaway-chance`,
-    `--shutdown-delay-duration`). Let clients reconnect after a random delay. Keep watchers few,
-    with a broker behind them.
+    Plan for one LIST from each watcher after a restart. Set `--shutdown-watch-termination-grace-period`,
+    so that open watches do not delay the shutdown. Not tested: run several API servers behind a load
+    balancer, so that drained watches can resume on another one.
   impact: delay
   affects: { when: clients watch the API server directly }
-  headline: { what: "time without a watch after the restart, p99", value: streams.disconnected.p99 }
+  headline: { what: watchers that had to list all objects again, value: watch.relists, of: watch.watchers }
+  remedies:
+    - name: drain-watches
+      what: Close watches gradually at shutdown, with `--shutdown-watch-termination-grace-period=5s`.
+      cost: It shortens the shutdown, but the new process still starts without a history of events.
+      managed: false
+      set:
+        cluster.apiserver.flags.shutdown-watch-termination-grace-period: 5s
+      overhead: { what: time from SIGTERM until the API server is ready, value: restarted.took }
+    - name: no-watch-cache
+      what: Serve watches from etcd, with `--watch-cache=false`.
+      cost: >-
+        etcd then serves every watch and LIST of the cluster, which suits only a small control plane.
+        A compaction still deletes the history.
+      managed: false
+      set:
+        cluster.apiserver.flags.watch-cache: "false"
+      expect: refuted
+      overhead: { what: CPU time of etcd for the same writes and watchers, value: calm.server.etcd.cpu }
   tier: quick
-  systems: [naive, hardened]
+  systems: [hardened]
   # Speed and durability of etcd do not matter here.
   cluster: { etcd: { fsync: false } }
 
@@ -34,58 +54,60 @@ spec:
     - name: fill
       seed: { count: 100 }
     - name: streams
-      subscribe: { count: 300, client: raw }
+      subscribe: { count: 150, client: raw }
     - name: operators
-      subscribe: { count: 100, client: runtime }
+      subscribe: { count: 50, client: runtime }
     # Control check: without a restart, watchers stay connected.
     - name: calm
-      load: { rate: 20/s, duration: 5s, via: apiserver, mix: { patch: 1 }, keys: { of: fill } }
+      load: { rate: 20/s, duration: 3s, via: apiserver, mix: { patch: 1 }, keys: { of: fill } }
     - name: storm
       load:
-        { rate: 20/s, duration: 20s, via: apiserver, mix: { patch: 1 }, keys: { of: fill }, deadline: 5s }
+        { rate: 20/s, duration: 3s, via: apiserver, mix: { patch: 1 }, keys: { of: fill }, deadline: 5s }
     # In a real cluster, other kinds change all the time. Each write increases the resourceVersion
     # at which the API server's cache begins after the restart.
     - name: others
       parallel: true
-      load: { rate: 20/s, duration: 20s, via: apiserver, resource: lease, deadline: 5s }
+      load: { rate: 100/s, duration: 3s, via: apiserver, resource: lease, deadline: 5s }
     - name: restarted
       parallel: true
       after: 2s
       fault: { restart: kube-apiserver }
+    # Writers return at once, while watchers still wait to reconnect.
+    - name: later
+      load: { rate: 20/s, duration: 4s, via: apiserver, mix: { patch: 1 }, keys: { of: fill } }
     - name: settle
       wait: { until: delivered, atMost: 30s }
 
   claims:
-    - id: all-are-thrown-out
-      statement: An API server restart disconnects every watcher.
-      otherwise: An API server restart disconnects no watcher.
-      needs: [storm.ops.ok >= 20, watch.openedWatchers == watch.watchers]
-      confirmed: storm.watched.ended >= watch.watchers
-      refuted: storm.watched.ended == 0
-      threshold: All or none. Anything in between is inconclusive.
-      expect: { naive: confirmed, hardened: confirmed }
-
-    # Both results occur. A client that reconnects before the API server has read all objects may be
-    # served from etcd and resume; a later one is rejected.
     - id: all-list-again
       statement: >-
         After the restart, more than half of the watchers cannot resume, and must list all objects
         again.
       otherwise: After the restart, at most half of the watchers fail to resume.
       problem: confirmed
-      needs: [storm.ops.ok >= 20, storm.watched.ended >= watch.watchers]
+      needs: [storm.ops.ok >= 20, later.ops.ok >= 20, watch.opened >= watch.watchers * 2]
       confirmed: watch.expired * 2 > watch.watchers
       refuted: watch.expired * 2 <= watch.watchers
       threshold: >-
         The API server rejects the resourceVersion of more than half of the watchers as too old.
 
+    - id: all-are-thrown-out
+      statement: A restart of the only API server disconnects every watcher.
+      otherwise: A restart of the only API server disconnects no watcher.
+      problem: never
+      needs: [storm.ops.ok >= 20, watch.openedWatchers == watch.watchers]
+      confirmed: watch.opened >= watch.watchers * 2
+      refuted: watch.endedEarly == 0
+      threshold: All or none. Anything in between is inconclusive.
+      expect: { hardened: confirmed }
+
     - id: changes-are-skipped
       statement: >-
-        Watchers never receive some changes of the outage, because a list shows only the latest
-        state.
-      otherwise: Watchers receive every change of the outage.
+        Watchers never receive some changes made before they reconnect, because a list shows only the
+        latest state.
+      otherwise: Watchers receive every change, as an event or in a list.
       problem: confirmed
-      needs: [storm.watched.ended > 0, watch.coverage >= 0.99]
+      needs: [watch.endedEarly > 0, watch.coverage >= 0.99]
       confirmed: watch.coalesced > 0
       refuted: watch.coalesced == 0
 

@@ -3,42 +3,56 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: schema-change-drops-subscribers
-  title: Adding an optional CRD field disconnects every watcher
+  title: A CRD change disconnects all watchers, and can make them list again
   summary: What happens to watchers when you add an optional field to a CRD?
 spec:
   risk: schema-change-drops-subscribers
+  severity: minor
+  partOf: watch-is-not-a-log
   question: >-
     Clients watch objects that change all the time, and an administrator adds an optional field to the CRD.
-    Which watches end, for how long, and which clients can resume?
+    Later, while only another kind changes, the administrator edits a description in the CRD. Which
+    watches end, and which clients can resume? etcd runs without fsync.
   evidence:
     - says: Whenever a CRD's spec changes, the API server ends the watches of its objects
       url: https://github.com/kubernetes/kubernetes/pull/78029
     - says: Before that fix, the watches stayed open without events
       url: https://github.com/kubernetes/kubernetes/issues/71138
   mitigation: >-
-    Treat each CRD change as a restart of all watchers. Avoid CRD changes while the kind has no
-    writes, because then all clients must list again. Do not let a pipeline apply a CRD that has not
-    changed.
+    Plan for one LIST from each watcher after a change of the CRD's spec. A change of its labels ends
+    no watch.
   impact: delay
   affects: { when: you change a CRD while clients watch its objects }
   headline:
-    what: time without a watch after a CRD change in a quiet period, p99
-    value: quiet.watched.disconnected.p99
+    what: watchers that had to list again after a CRD change in a quiet period
+    value: quiet.watched.relisted
+    of: watch.watchers
+  remedies:
+    - name: no-watch-cache
+      what: Serve watches from etcd, with `--watch-cache=false`.
+      cost: >-
+        etcd then serves every watch and LIST of the cluster, which suits only a small control plane.
+        A compaction still deletes the history.
+      managed: false
+      set:
+        cluster.apiserver.flags.watch-cache: "false"
+      expect: refuted
+      overhead: { what: CPU time of etcd for the same writes and watchers, value: calm.server.etcd.cpu }
   tier: quick
-  systems: [naive, hardened]
+  systems: [hardened]
   # Speed and durability of etcd do not matter here.
   cluster: { etcd: { fsync: false } }
 
   steps:
     - name: fill
-      seed: { count: 200 }
+      seed: { count: 100 }
     - name: streams
-      subscribe: { count: 200, client: raw }
+      subscribe: { count: 80, client: raw }
     - name: operators
-      subscribe: { count: 50, client: runtime }
+      subscribe: { count: 20, client: runtime }
     # Control check: a label does not change the CRD's spec.
     - name: calm
-      load: { rate: 20/s, duration: 5s, via: apiserver, mix: { patch: 1 }, keys: { of: fill } }
+      load: { rate: 20/s, duration: 4s, via: apiserver, mix: { patch: 1 }, keys: { of: fill } }
     - name: labelled
       parallel: true
       after: 1s
@@ -98,43 +112,50 @@ spec:
           - op: add
             path: /spec/versions/0/schema/openAPIV3Schema/description
             value: Something to be done.
+    # These writes show that all watches work again.
+    - name: later
+      load: { rate: 10/s, duration: 1s, via: apiserver }
     - name: settle
       wait: { until: delivered, atMost: 15s }
 
   claims:
+    - id: they-must-list-again
+      statement: After a CRD change in a quiet period, watchers cannot resume, and must list again.
+      otherwise: After a CRD change in a quiet period, all watchers continue without listing again.
+      problem: confirmed
+      needs: [described.status == 200, later.ops.ok > 0, watch.pending + watch.cutOff == 0]
+      confirmed: quiet.watched.relisted > 0
+      refuted: quiet.watched.relisted == 0
+      threshold: One watcher that lists again confirms this.
+      expect: { hardened: confirmed }
+
     - id: every-stream-ends
       statement: Adding an optional field to the CRD disconnects every watcher.
       otherwise: Adding an optional field to the CRD disconnects no watcher.
+      problem: never
       needs: [edited.ops.ok >= 50, watch.openedWatchers == watch.watchers]
       confirmed: edited.watched.ended >= watch.watchers
       refuted: edited.watched.ended == 0
       threshold: All or none. Anything in between is inconclusive.
-      expect: { naive: confirmed, hardened: confirmed }
+      expect: { hardened: confirmed }
 
     - id: a-comment-is-enough
       statement: Changing only a description in the CRD also disconnects every watcher.
       otherwise: Changing only a description in the CRD disconnects no watcher.
-      problem: confirmed
+      problem: never
       needs: [described.status == 200, watch.openedWatchers == watch.watchers]
       confirmed: quiet.watched.ended >= watch.watchers
       refuted: quiet.watched.ended == 0
       threshold: All or none. Anything in between is inconclusive.
-      expect: { naive: confirmed, hardened: confirmed }
-
-    - id: they-must-list-again
-      statement: Some watchers cannot resume, and must list all objects again.
-      otherwise: All watchers can resume without listing again.
-      problem: confirmed
-      needs: [edited.watched.ended + quiet.watched.ended > 0]
-      confirmed: watch.relists > 0
-      refuted: watch.relists == 0
+      expect: { hardened: confirmed }
 
     - id: no-change-is-missed
-      statement: Nevertheless, every watcher receives every change as an event.
-      otherwise: Some changes do not reach every watcher as an event.
+      statement: Every watcher receives every change, as an event or in a list.
+      otherwise: Some watchers never receive some changes.
+      problem: refuted
       needs: [edited.watched.ended > 0, watch.coverage >= 0.99]
-      confirmed: watch.delivered == watch.expected
-      refuted: watch.coalesced + watch.relisted + watch.lost > 0
+      confirmed: watch.delivered + watch.relisted == watch.expected
+      refuted: watch.coalesced + watch.lost > 0
 
     - id: a-label-ends-none
       statement: Adding a label to the CRD disconnects no watcher.

@@ -7,53 +7,48 @@ metadata:
   summary: What happens to watchers that stop reading, and do healthy ones notice?
 spec:
   risk: slow-consumer-eviction
+  documented:
+    says: The watch cache closes a watch whose buffer stays full, so that it does not block the others
+    url: https://github.com/kubernetes/apiserver/blob/v0.37.3/pkg/storage/cacher/cache_watcher.go
   question: >-
     Some clients keep their watches open but stop reading, like processes that hang. Does the API
-    server disconnect them? Do healthy watchers receive events later?
+    server disconnect them? Do healthy watchers miss events, or receive them late? In a second cell,
+    all clients read until the end. etcd runs without fsync.
   evidence:
     - says: >-
         The API server disconnects watchers that are too slow; they list again, which brings the API
         server down
       url: https://github.com/kubernetes/kubernetes/issues/116903
   mitigation: >-
-    Read each watch in a task that does nothing else, with a queue behind it. Alert on
-    `apiserver_terminated_watchers_total`. A broker stores changes for slow subscribers.
+    Alert on `apiserver_terminated_watchers_total`. Not tested: read each watch in a task that does
+    nothing else, with a queue behind it.
   impact: delay
   affects: { when: watchers can hang or become too slow }
-  headline:
-    what: watches that the API server disconnected, count
-    value: many.server.watch.terminated
   tier: quick
   # Clients connect to the API server directly, so one system is enough.
   systems: [naive]
   # Speed and durability of etcd do not matter here.
   cluster: { etcd: { fsync: false } }
 
+  # The run ends long before an hour has passed.
+  matrix:
+    stopsReadingAfter: { path: steps.stuck.subscribe.stall.after, values: [0s, 1h] }
+
   steps:
     - name: fill
       seed: { count: 50 }
     - name: healthy
-      subscribe: { count: 20, client: raw }
+      subscribe: { count: 5, client: raw }
     - name: none
       load:
         rate: 40/s
-        duration: 10s
+        duration: 3s
         via: apiserver
         mix: { patch: 1 }
         keys: { of: fill }
         payload: { size: 8KiB }
     - name: stuck
-      subscribe: { count: 20, client: raw, stall: {} }
-    - name: some
-      load:
-        rate: 40/s
-        duration: 10s
-        via: apiserver
-        mix: { patch: 1 }
-        keys: { of: fill }
-        payload: { size: 8KiB }
-    - name: stuckToo
-      subscribe: { count: 100, client: raw, stall: {} }
+      subscribe: { count: 20, client: raw, stall: { after: 0s } }
     - name: many
       load:
         rate: 40/s
@@ -68,43 +63,42 @@ spec:
   claims:
     - id: cut-off
       statement: The API server disconnects watchers that stop reading.
-      otherwise: The API server does not disconnect watchers that stop reading.
+      otherwise: The API server disconnects no watcher.
+      problem: never
       needs: [many.ops.ok >= 200]
-      confirmed: some.server.watch.terminated + many.server.watch.terminated > 0
-      refuted: some.server.watch.terminated + many.server.watch.terminated == 0
+      confirmed: many.server.watch.terminated > 0
+      refuted: many.server.watch.terminated == 0
       threshold: One disconnected watcher confirms this.
-      expect: { naive: confirmed }
+
+    - id: healthy-ones-miss-events
+      statement: Healthy watchers are disconnected, too, or miss events.
+      otherwise: Healthy watchers stay connected, and receive every event.
+      problem: confirmed
+      where: { stopsReadingAfter: 0s }
+      needs: [many.server.watch.terminated > 0, healthy.openedWatchers == healthy.watchers]
+      confirmed: healthy.endedEarly > 0 || healthy.lost > 0
+      refuted: healthy.endedEarly == 0 && healthy.delivered == healthy.expected
+      expect: { naive: refuted }
 
     - id: healthy-ones-hear-later
-      statement: >-
-        While the API server disconnects slow watchers, the maximum delivery latency of healthy ones
-        more than doubles.
-      otherwise: >-
-        While the API server disconnects slow watchers, the maximum delivery latency of healthy ones
-        does not double.
+      statement: Watchers that stop reading delay an event for healthy ones by more than 1 s.
+      otherwise: Watchers that stop reading delay no event for healthy ones by more than 1 s.
       problem: confirmed
-      needs:
-        - none.ops.ok >= 200 && some.ops.ok >= 200 && many.ops.ok >= 200
-        - healthy.openedWatchers == healthy.watchers
-        # Other load on the machine must not count as the API server's effect.
-        - host.backgroundCores < 0.3
-        - host.steal < 0.1
-      # The API server disconnects them within about two seconds, which no percentile of ten seconds
-      # shows.
+      where: { stopsReadingAfter: 0s }
+      needs: [many.server.watch.terminated > 0, healthy.openedWatchers == healthy.watchers]
+      # Other load on the machine must not count as the API server's effect.
       confirmed: >-
-        some.watched.lag.max > none.watched.lag.max + none.watched.lag.max
-        && many.watched.lag.max > none.watched.lag.max + none.watched.lag.max
-      refuted: >-
-        some.watched.lag.max <= none.watched.lag.max + none.watched.lag.max
-        && many.watched.lag.max <= none.watched.lag.max + none.watched.lag.max
+        many.watched.lag.max > none.watched.lag.max + duration("1s")
+        && host.backgroundCores < 0.3 && host.steal < 0.1
+      refuted: many.watched.lag.max <= none.watched.lag.max + duration("1s")
       threshold: >-
-        Twice, with 20 slow watchers and again with 100. This is more than chance explains for the
-        latest of 8,000 events.
+        Kubernetes' objective for a write. A shorter delay is intended: the watch cache waits up to
+        100 ms for slow watchers before it sends the next event.
 
     - id: readers-are-left-alone
       statement: When all watchers read, the API server disconnects none.
       otherwise: When all watchers read, the API server disconnects some nevertheless.
       control: true
-      needs: [none.ops.ok >= 200]
+      needs: [none.ops.ok >= 100]
       confirmed: none.server.watch.terminated == 0 && none.watched.ended == 0
       refuted: none.server.watch.terminated > 0 || none.watched.ended > 0

@@ -3,13 +3,17 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: watch-is-not-a-log
-  title: Subscribers can miss changes made during an outage
+  title: Subscribers miss deletes and updates made during a long outage
   summary: Does a subscriber receive all changes that were made during an outage?
 spec:
   risk: watch-is-not-a-log
+  severity: major
   question: >-
-    The informer that notifies a subscriber is down while objects are created, changed and deleted.
-    Which of these changes does the subscriber never receive after the restart?
+    kab kills the process that notifies a subscriber. Clients then delete some objects, and update
+    others twice. The servers restart: the API server, or PostgreSQL and NATS. kab also compacts etcd,
+    as the API server does by default within ten minutes; NATS keeps messages for a day. The notifier then
+    starts from its saved position, without a copy of the objects. Which changes does the subscriber
+    never receive? An earlier, short outage has no server restart and no compaction.
   evidence:
     - says: >-
         Controllers should react to the current state, not to single changes; a watch does not
@@ -23,29 +27,78 @@ spec:
         An SDK for applications on the Kubernetes API lost every delete that it found through a list
       url: https://github.com/grafana/grafana-app-sdk/issues/1352
   mitigation: >-
-    Design subscribers for the current state only, and let them compare it with their own. Use a
-    finalizer to make deletes visible. If every change counts, write it to a log: an outbox table
-    and a broker.
+    If every change counts, write it to a log: an outbox table and a broker. A finalizer preserves
+    deletes, but not updates. On a control plane of your own, etcd can keep and serve a longer history.
+    Not tested: store each change as a new object, or let subscribers compare a LIST with their own copy.
   impact: dataLoss
   affects: { when: "subscribers need every change, not only the latest state" }
   headline:
-    what: creates and updates lost while the informer was down, count
-    value: changed.delivery.lost
+    what: deletes that the subscriber never received
+    value: removed.deletes.expected - removed.deletes.announced
+    of: removed.deletes.expected
+  remedies:
+    - name: keep-history
+      what: Compact etcd only once a day, and serve watches from etcd (`--watch-cache=false`).
+      cost: >-
+        Up to two days of versions must fit into etcd's quota, and etcd serves every watch and LIST.
+        A longer outage still loses changes. With this interval no compaction is due, so kab skips it.
+      managed: false
+      system: hardened
+      set:
+        cluster.apiserver.flags.etcd-compaction-interval: 24h
+        cluster.apiserver.flags.watch-cache: "false"
+      expect: refuted
+    - name: finalizer
+      what: Give each object a finalizer when it is created.
+      cost: >-
+        Deletes arrive, but of several updates only the last. Deleted objects stay until the
+        subscriber removes its finalizer.
+      managed: true
+      system: hardened
+      overhead: { what: updates lost, value: changed.delivery.lost, of: changed.delivery.expected }
+      expect: confirmed
   tier: quick
-  systems: [naive, hardened, conventional]
-  # Speed and durability of etcd do not matter here.
-  cluster: { etcd: { fsync: false } }
+  systems: [hardened, conventional]
 
   steps:
+    # The gateway sets no finalizers, so an admission policy adds one.
+    - name: guard
+      arms: [finalizer]
+      systems: [hardened]
+      apply:
+        manifests:
+          - apiVersion: admissionregistration.k8s.io/v1
+            kind: MutatingAdmissionPolicy
+            metadata: { name: todo-finalizer }
+            spec:
+              matchConstraints:
+                resourceRules:
+                  - { apiGroups: [k8sasbackend.com], apiVersions: [v1], operations: [CREATE], resources: [todos] }
+              reinvocationPolicy: Never
+              mutations:
+                - patchType: JSONPatch
+                  jsonPatch:
+                    expression: >-
+                      [JSONPatch{op: "add", path: "/metadata/finalizers", value: ["k8sasbackend.com/notified"]}]
+          - apiVersion: admissionregistration.k8s.io/v1
+            kind: MutatingAdmissionPolicyBinding
+            metadata: { name: todo-finalizer }
+            spec: { policyName: todo-finalizer }
+    # Admission policies read the schemas of new CRDs every 5 s.
+    - name: guarded
+      arms: [finalizer]
+      wait: { until: elapsed, atMost: 6s }
     - name: listen
       subscribe: { count: 1 }
     - name: fill
-      seed: { count: 30 }
+      seed: { count: 20 }
+    - name: obsolete
+      seed: { count: 10 }
     - name: filled
       wait: { until: delivered, atMost: 30s }
     # Control check: no outage.
     - name: present
-      load: { rate: 20/s, duration: 3s, mix: { patch: 1 }, keys: { of: fill } }
+      load: { rate: 20/s, duration: 2s, mix: { patch: 1 }, keys: { of: fill } }
     - name: heard
       wait: { until: delivered, atMost: 20s }
     # The informer saves its checkpoint once per second.
@@ -54,22 +107,29 @@ spec:
 
     # A short outage: etcd still has the whole history.
     - name: leaves
+      arms: [problem]
       systems: [naive, hardened]
       fault: { kill: informer-0 }
     - name: quits
+      arms: [problem]
       systems: [conventional]
       fault: { kill: consumer-0 }
     - name: recent
-      load: { rate: 20/s, duration: 3s, mix: { patch: 1 }, keys: { of: fill } }
+      arms: [problem]
+      load: { rate: 20/s, duration: 2s, mix: { patch: 1 }, keys: { of: fill } }
     - name: returns
+      arms: [problem]
       systems: [naive, hardened]
       fault: { restart: informer-0 }
     - name: resumes
+      arms: [problem]
       systems: [conventional]
       fault: { restart: consumer-0 }
     - name: caughtUp
+      arms: [problem]
       wait: { until: delivered, atMost: 6s }
     - name: pause
+      arms: [problem]
       wait: { until: elapsed, atMost: 2s }
 
     # A longer outage: etcd is compacted, as it is every five minutes. The API server restarts,
@@ -81,15 +141,22 @@ spec:
       systems: [conventional]
       fault: { kill: consumer-0 }
     - name: changed
-      load: { rate: 20/s, duration: 4s, mix: { create: 1, patch: 5 }, keys: { of: fill } }
+      load: { rate: 20/s, duration: 2s, mix: { patch: 1 }, keys: { of: fill, pick: sequential } }
     - name: removed
-      load: { rate: 10/s, duration: 1s, mix: { delete: 1 }, keys: { of: fill, pick: sequential } }
+      load: { rate: 10/s, duration: 1s, mix: { delete: 1 }, keys: { of: obsolete, pick: sequential } }
     - name: compacted
+      arms: [problem, finalizer]
       systems: [naive, hardened]
       etcd: compact
     - name: restarted
       systems: [naive, hardened]
       fault: { restart: kube-apiserver }
+    - name: databaseRestarted
+      systems: [conventional]
+      fault: { restart: postgres }
+    - name: brokerRestarted
+      systems: [conventional]
+      fault: { restart: nats-server }
     - name: returnsAgain
       systems: [naive, hardened]
       fault: { restart: informer-0 }
@@ -98,53 +165,56 @@ spec:
       fault: { restart: consumer-0 }
     - name: settle
       wait: { until: delivered, atMost: 10s }
+    # The step before does not wait for deletes.
+    - name: linger
+      wait: { until: elapsed, atMost: 1s }
 
   claims:
     - id: changes-are-never-heard-of
-      statement: Subscribers miss some changes made while the informer is down.
-      otherwise: Subscribers receive every change made while the informer is down.
+      statement: Subscribers miss some deletes or updates made during a long outage.
+      otherwise: Subscribers receive every delete and update made during a long outage.
+      problem: confirmed
       needs:
-        - changed.ops.ok >= 40
+        - changed.ops.ok >= 30
         - removed.deletes.expected >= 5
-        # The subscriber receives changes again: objects that were created during the outage arrive.
+        # The subscriber receives changes again: the last update of each object arrives.
         - changed.delivery.delivered > 0
       confirmed: changed.delivery.lost > 0 || removed.deletes.announced < removed.deletes.expected
       refuted: changed.delivery.lost == 0 && removed.deletes.announced == removed.deletes.expected
-      threshold: One change that does not arrive within 10 s of the restart confirms this.
-      expect: { naive: confirmed, hardened: confirmed, conventional: refuted }
+      threshold: One change that does not arrive within 11 s of the restart confirms this.
+      expect: { hardened: confirmed, conventional: refuted }
 
     - id: deletes-are-never-heard-of
-      statement: Subscribers receive none of the deletes made while the informer is down.
-      otherwise: Subscribers receive every delete made while the informer is down.
+      statement: Subscribers receive none of the deletes made during a long outage.
+      otherwise: Subscribers receive every delete made during a long outage.
       problem: confirmed
       needs: [removed.deletes.expected >= 5, changed.delivery.delivered > 0]
       confirmed: removed.deletes.announced == 0
       refuted: removed.deletes.announced == removed.deletes.expected
       threshold: All or none. Anything in between is inconclusive.
-      expect: { naive: confirmed, hardened: confirmed, conventional: refuted }
+      expect: { hardened: confirmed, conventional: refuted }
 
-    # The naive informer does not save its position, so it does not try to resume.
     - id: its-position-is-refused
       statement: After the outage, the API server rejects the informer's old resourceVersion.
       otherwise: After the outage, the API server accepts the informer's old resourceVersion.
       problem: confirmed
       systems: [hardened]
-      needs: [changed.ops.ok >= 40]
+      needs: [changed.ops.ok >= 30]
       confirmed: watch.expired > 0
       refuted: watch.expired == 0
       threshold: One response 410 confirms this.
       expect: { hardened: confirmed }
 
     - id: short-absence-is-made-up-for
+      arms: [problem]
       statement: After a short outage, subscribers receive every change.
       otherwise: After a short outage, subscribers miss some changes.
+      problem: refuted
       needs: [recent.ops.ok >= 30]
       confirmed: recent.delivery.lost == 0
       refuted: recent.delivery.lost > 0
       threshold: One change that does not arrive within 6 s of the restart refutes this.
-      # The original application's informer does not save its position: it lists, and sees only the
-      # latest states.
-      expect: { naive: refuted, hardened: confirmed, conventional: confirmed }
+      expect: { hardened: confirmed, conventional: confirmed }
 
     - id: hears-all-while-listening
       statement: Without an outage, subscribers receive every change.

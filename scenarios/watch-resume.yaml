@@ -7,10 +7,13 @@ metadata:
   summary: What prevents a disconnected watch from resuming?
 spec:
   risk: watch-is-not-a-log
+  severity: minor
+  partOf: watch-is-not-a-log
   question: >-
     While a client is disconnected, an object is created, changed five times and deleted. Can the
     client resume its watch and receive these seven changes? Which event prevents it: a compaction,
-    other writes, a CRD change, or an API server restart?
+    other writes, a CRD change, or an API server restart? The API server compacts etcd every 20 s instead
+    of every 5 minutes, and etcd runs without fsync.
   evidence:
     - says: >-
         That a watch cannot resume from a deleted version "is working as designed"; clients must
@@ -24,17 +27,21 @@ spec:
     change, use a log with a retention time that you choose.
   impact: delay
   affects: { when: clients must resume a watch without listing all objects again }
-  headline:
-    what: >-
-      first event of a resumed watch after an API server restart (ERROR = rejected, ADDED = resumed)
-    value: afterRestart.value
+  remedies:
+    - name: no-watch-cache
+      what: Serve watches from etcd, with `--watch-cache=false`.
+      cost: >-
+        etcd then serves every watch and LIST of the cluster, which suits only a small control plane.
+        A compaction still deletes the history.
+      managed: false
+      set:
+        cluster.apiserver.flags.watch-cache: "false"
+      expect: refuted
   tier: nightly
   # Clients connect to the API server directly, so one system is enough.
   systems: [hardened]
   cluster:
     etcd: { fsync: false }
-    # `--set cluster.apiserver.flags.watch-cache=false` disables the API server's cache of events.
-    # Then every watch reads from etcd, and compactions prevent resuming.
     apiserver: { flags: { etcd-compaction-interval: 20s } }
 
   steps:
@@ -77,8 +84,10 @@ spec:
         select: /0/type
     # Wait until the API server has compacted etcd beyond these changes: twice its interval.
     - name: interval
+      arms: [problem]
       wait: { until: elapsed, atMost: 41s }
     - name: afterInterval
+      arms: [problem]
       request:
         via: apiserver
         as: watcher
@@ -87,8 +96,10 @@ spec:
     # The API server caches at least 100 events. It caches more only if the oldest is younger than
     # 75 s.
     - name: quiet
+      arms: [problem]
       wait: { until: elapsed, atMost: 36s }
     - name: other
+      arms: [problem]
       request:
         via: apiserver
         method: POST
@@ -99,6 +110,7 @@ spec:
           metadata: { name: other }
           spec: { message: "as made", when: "2030-01-01T00:00:00Z" }
     - name: busy
+      arms: [problem]
       request:
         via: apiserver
         method: PATCH
@@ -106,6 +118,7 @@ spec:
         body: { spec: { message: "change {i}" } }
         repeat: 200
     - name: afterOthers
+      arms: [problem]
       request:
         via: apiserver
         as: watcher
@@ -169,11 +182,18 @@ spec:
         select: /0/type
         until: { status: 200, atMost: 20s }
     - name: refusal
+      arms: [problem]
       request:
         via: apiserver
         as: watcher
         path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?watch=1&timeoutSeconds=1&resourceVersion={beforeRestart}"
         select: /0/object/code
+    # This LIST succeeds only if etcd still has the history from that resourceVersion on.
+    - name: history
+      request:
+        via: apiserver
+        as: watcher
+        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?resourceVersionMatch=Exact&resourceVersion={beforeRestart}"
 
   claims:
     - id: history-is-lost-early
@@ -181,7 +201,8 @@ spec:
         After an API server restart, a client cannot resume its watch, although etcd still has all
         changes.
       otherwise: After an API server restart, a client can resume its watch.
-      needs: [atOnce.count == 7, third.status == 201, afterRestart.found]
+      problem: confirmed
+      needs: [atOnce.count == 7, third.status == 201, afterRestart.found, history.status == 200]
       confirmed: afterRestart.value == "ERROR"
       refuted: afterRestart.value == "ADDED"
       threshold: >-
@@ -198,10 +219,11 @@ spec:
       expect: { hardened: confirmed }
 
     - id: other-writes-end-it
+      arms: [problem]
       statement: >-
-        After a quiet minute and 200 writes to another object, a client cannot resume its watch.
+        After 77 s without writes, and then 200 writes to another object, a client cannot resume its watch.
       otherwise: >-
-        After a quiet minute and 200 writes to another object, a client can resume its watch.
+        After 77 s without writes, and then 200 writes to another object, a client can resume its watch.
       problem: confirmed
       needs: [busy.outcomes.applied == 200, afterOthers.found]
       confirmed: afterOthers.value == "ERROR"
@@ -220,6 +242,7 @@ spec:
       expect: { hardened: refuted }
 
     - id: own-compaction-ends-it
+      arms: [problem]
       statement: After a compaction that the API server started, a client cannot resume its watch.
       otherwise: After a compaction that the API server started, a client can resume its watch.
       problem: confirmed
@@ -229,10 +252,11 @@ spec:
       expect: { hardened: refuted }
 
     - id: refused-in-a-granted-stream
+      arms: [problem]
       statement: >-
         The API server returns status 200, and sends the rejection (410) as an event in the watch.
       otherwise: The API server returns the rejection (410) as the status of the response.
-      problem: confirmed
+      problem: never
       needs: [refusal.found]
       confirmed: refusal.status == 200 && refusal.number == 410.0
       refuted: refusal.status == 410

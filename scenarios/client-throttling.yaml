@@ -3,24 +3,28 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: client-throttling
-  title: Default client-go rate limits slow down bulk deletes
-  summary: How much do client-go's default rate limits slow down a controller?
+  title: A controller's own rate limit decides how fast it deletes many objects
+  summary: How much does client-go's rate limit slow down the garbage collector?
 spec:
   risk: client-throttling
+  documented:
+    says: client-go limits the request rate of each client, by default to 5 requests/s after a burst of 10.
+    url: https://pkg.go.dev/k8s.io/client-go/rest#Config
   question: >-
-    By default, clients that use client-go send 5 requests/s after a burst of 10. Does this limit
-    slow a controller down while the API server has free capacity?
+    kube-controller-manager sets client-go's rate limit to 20 requests/s by default, and to twice that
+    for its garbage collector. How long does it take to delete 150 dependent objects with this default,
+    and with `--kube-api-qps=1000`? Each controller uses its own service account.
   evidence:
     - says: >-
         With 1,600 objects, the client-side rate limit of KEDA's operator delayed a new object by
         over 45 minutes
       url: https://github.com/kedacore/keda/issues/3730
   mitigation: >-
-    Raise QPS and burst of each important client, or switch the limits off: API Priority and
-    Fairness protects the API server. Alert on "client-side throttling" in the logs.
+    Raise QPS and burst of your own controllers. For the garbage collector, this needs flags of
+    kube-controller-manager, which a managed cluster may not offer.
   impact: delay
   affects: { when: "a controller creates, changes or deletes many objects at once" }
-  headline: { what: time until 50 dependent objects are deleted, value: gone.response.max }
+  headline: { what: time until 150 dependent objects are deleted, value: gone.response.max }
   tier: nightly
   # kube-controller-manager uses client-go. Its garbage collector deletes the dependents of deleted
   # objects. The result does not depend on the system, so one is enough.
@@ -29,10 +33,9 @@ spec:
   matrix:
     client:
       path: cluster.controllerManager.flags
-      names: [as client-go has it, without limits]
+      names: [with default limits, without limits]
       values:
-        # client-go's defaults.
-        - { kube-api-qps: "5", kube-api-burst: "10", use-service-account-credentials: "true" }
+        - { use-service-account-credentials: "true" }
         # High enough to have no effect.
         - { kube-api-qps: "1000", kube-api-burst: "2000", use-service-account-credentials: "true" }
 
@@ -56,7 +59,7 @@ spec:
             name: "dependent-{i}"
             ownerReferences:
               - { apiVersion: v1, kind: ConfigMap, name: owner, uid: "{owner}", blockOwnerDeletion: true }
-        repeat: 50
+        repeat: 150
         inFlight: 8
     # Wait until the garbage collector has received the objects and its burst allowance is full
     # again.
@@ -85,34 +88,28 @@ spec:
 
   claims:
     - id: the-client-holds-itself-up
-      statement: >-
-        With client-go's default rate limits, deleting 50 dependent objects takes at least 7 s.
-      otherwise: >-
-        With client-go's default rate limits, deleting 50 dependent objects takes less than 7 s.
-      where:
-        client: as client-go has it
-      needs:
-        - run.valid
-        - dependents.outcomes.applied == 50
-        - gone.status == 404
-        - left.count == 0
-      confirmed: gone.response.max >= duration("7s")
-      refuted: gone.response.max < duration("7s")
+      statement: Deleting 150 dependent objects takes at least 5 s.
+      otherwise: Deleting 150 dependent objects takes less than 5 s.
+      problem: never
+      needs: [run.valid, gone.status == 404]
+      confirmed: gone.response.max >= duration("5s")
+      refuted: gone.response.max < duration("5s")
       threshold: >-
-        The garbage collector sends two GETs and one DELETE per object, at twice the rate of its
-        flags. 150 requests at 10/s, after a burst of 10, take 14 s. The threshold is half of that.
-      expect: { naive: confirmed }
+        The garbage collector sends two GETs and one DELETE per object. 450 requests at 40/s, after a
+        burst of 30, take about 10 s. The threshold is half of that.
 
-    - id: the-server-does-not
-      statement: Without rate limits in the client, the same deletion takes less than 7 s.
-      otherwise: Without rate limits in the client, the same deletion takes at least 7 s.
+    - id: dependents-remain
+      statement: The garbage collector does not delete all objects within 2 minutes.
+      otherwise: The garbage collector deletes all objects.
+      problem: confirmed
+      needs: [run.valid]
+      confirmed: left.count > 0
+      refuted: left.count == 0
+      expect: { naive: refuted }
+
+    - id: the-deletion-starts
+      statement: The API server creates all dependent objects, and accepts the deletion of their owner.
+      otherwise: The API server rejects a dependent object, or the deletion of the owner.
       control: true
-      where:
-        client: without limits
-      needs:
-        - dependents.outcomes.applied == 50
-        - gone.status == 404
-        - left.count == 0
-      confirmed: gone.response.max < duration("7s")
-      refuted: gone.response.max >= duration("7s")
-      threshold: As above. The API server needs milliseconds for each request.
+      confirmed: dependents.outcomes.applied == 150 && deleted.outcomes.applied == 1
+      refuted: dependents.outcomes.applied < 150 || deleted.outcomes.applied == 0

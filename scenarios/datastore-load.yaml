@@ -3,18 +3,19 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: datastore-load
-  title: Under load from many clients, every acknowledged write is stored
+  title: Under load from many clients, acknowledged creates are lost
   summary: Does the database below the API server keep every write of many clients?
 spec:
   question: >-
-    64 clients write as fast as they can, while others watch. Is every acknowledged write stored, does
-    any fail, and how late do the events arrive?
+    64 clients write as fast as they can for 20 s, while 10 others watch. Is every acknowledged create
+    stored, does any fail, and how late do the events arrive? A slower database receives fewer writes,
+    because each client waits for its response. kab injects no fault, so this does not test durability.
+    It restarts an API server that exits.
   evidence:
     - says: On PostgreSQL through kine, 9 to 15 % of the writes of many hosted clusters failed
       url: https://docs.k0smotron.io/head/benchmarks/
   tier: quick
   systems: [naive, hardened]
-  # Whether it does is one of the questions. It is started again.
   toleratedExits: [apiserver]
   steps:
     - name: streams
@@ -35,24 +36,27 @@ spec:
 
   claims:
     - id: writes-are-lost
-      statement: Some acknowledged writes are not stored.
-      otherwise: Every acknowledged write is stored.
+      statement: Some acknowledged creates are not stored.
+      otherwise: Every acknowledged create is stored.
       problem: confirmed
+      oneOutcome: >-
+        Only a defective database loses a write without a fault. A control check of `workload` shows
+        that the same check finds missing objects.
       needs: [write.ops.ok >= 200, write.stored.expected > 0]
       confirmed: write.stored.missing > 0
       refuted: write.stored.missing == 0
       expect: { naive: refuted, hardened: refuted }
 
     - id: writes-fail
-      statement: More than 1 % of the writes fail, apart from conflicts.
-      otherwise: At most 1 % of the writes fail, apart from conflicts.
+      statement: More than 1 % of the creates fail or time out.
+      otherwise: At most 1 % of the creates fail or time out.
       problem: confirmed
       needs: [write.ops.ok >= 200]
       confirmed: write.kinds.create.ops.ok * 100 < write.kinds.create.ops.sent * 99
       refuted: write.kinds.create.ops.ok * 100 >= write.kinds.create.ops.sent * 99
       threshold: >-
-        Creates have no conflicts, so every failed one counts, also those that the API server rejects
-        with 429 because too many are in flight. Many client libraries repeat these.
+        Updates can conflict with each other, so only creates count. A 429 response counts as a
+        failure, although many client libraries retry it.
 
     - id: the-api-server-exits
       statement: The API server exits.
@@ -67,12 +71,13 @@ spec:
       otherwise: P99 delivery latency of events is at most 1 s.
       problem: confirmed
       needs: [watch.expected > 0]
-      confirmed: watch.lag.p99 > duration("1s")
-      refuted: watch.lag.p99 <= duration("1s")
+      # Events that have not arrived have no latency, so no percentile includes them.
+      confirmed: watch.lag.p99 > duration("1s") || watch.pending * 100 > watch.expected
+      refuted: watch.lag.p99 <= duration("1s") && watch.pending * 100 <= watch.expected
 
     - id: events-are-lost
-      statement: Watchers do not receive every change.
-      otherwise: Watchers receive every change.
+      statement: Some watchers miss a change without an error.
+      otherwise: No watcher misses a change without an error.
       problem: confirmed
       needs: [watch.expected > 0]
       confirmed: watch.lost > 0

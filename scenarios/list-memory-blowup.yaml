@@ -7,9 +7,11 @@ metadata:
   summary: How much API server memory do 16 concurrent LISTs of 20 MB use?
 spec:
   risk: list-memory-blowup
+  severity: major
   question: >-
     A LIST returns all objects at once. After a restart, many informers send LISTs at the same time.
-    Does the API server need a multiple of the response size in memory?
+    Does the API server need a multiple of the response size in memory? Here, 16 clients list
+    1,000 objects as JSON from the watch cache. Each object has one string of 20 kB.
   evidence:
     - says: >-
         A LIST uses about 5 times its response size in memory; 16 informers that listed 400 MB took
@@ -20,21 +22,20 @@ spec:
     - says: After a few LISTs of 50 MiB, the API server holds 1.5 GiB of memory
       url: https://github.com/kubernetes/kubernetes/issues/114276
   mitigation: >-
-    Run Kubernetes 1.34 or later, and read in pages (`limit` and `continue`). Do not list in YAML or
-    with `pretty=true`. Choose the API server's memory limit for the case that all informers list at
-    once.
+    Read in pages (`limit` and `continue`), and do not list with `pretty=true`. Not tested: YAML, LISTs
+    that etcd serves, and objects with many small fields. They can need more memory.
   impact: outage
-  affects:
-    scale:
-      of: [objects, size]
-      unit: kB per LIST
-      measured: sixteen.bytes / 1000
+  affects: { when: many clients list a large collection at the same time }
   headline:
-    what: API server memory while 16 clients list 20 MB each, peak (RSS)
-    value: sixteen.server.apiserver.residentPeak
+    what: additional API server memory (peak RSS) while 16 clients list 20 MB each
+    value: sixteen.server.apiserver.residentPeak - before.server.apiserver.residentPeak
+    unit: bytes
+  noBaseline: >-
+    The question is about the API server's encoder. The gateway for PostgreSQL returns pages of at most
+    500 rows.
   tier: nightly
-  # The conventional system has no such LIST: its gateway returns pages of at most 500.
-  systems: [naive, hardened]
+  # Clients connect to the API server directly, so one system is enough.
+  systems: [hardened]
 
   # 1,000 objects of 20 kB. Be careful with `--set steps.rest.copy.count=9999` (200 MB): the step
   # `whole` then uses about 20 GB.
@@ -59,6 +60,13 @@ spec:
         path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/{made}"
     # From small to large, because the API server releases memory only after minutes. It encodes a
     # response with indentation as a whole, as it did with all responses before Kubernetes 1.33.
+    - name: sixteen
+      request:
+        via: apiserver
+        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos"
+        repeat: 32
+        inFlight: 16
+        deadline: 120s
     - name: paged
       request:
         via: apiserver
@@ -66,31 +74,11 @@ spec:
         repeat: 320
         inFlight: 16
         deadline: 120s
-    - name: one
-      request:
-        via: apiserver
-        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos"
-        repeat: 4
-        deadline: 120s
-    - name: four
-      request:
-        via: apiserver
-        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos"
-        repeat: 12
-        inFlight: 4
-        deadline: 120s
-    - name: sixteen
-      request:
-        via: apiserver
-        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos"
-        repeat: 48
-        inFlight: 16
-        deadline: 120s
     - name: whole
       request:
         via: apiserver
         path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?pretty=true"
-        repeat: 48
+        repeat: 32
         inFlight: 16
         deadline: 120s
 
@@ -100,6 +88,10 @@ spec:
         16 concurrent LISTs use more than 3 times the size of their responses in API server memory.
       otherwise: >-
         16 concurrent LISTs use less than 3 times the size of their responses in API server memory.
+      problem: confirmed
+      oneOutcome: >-
+        Since Kubernetes 1.33, the API server encodes these responses piece by piece. A control check
+        shows that the same measurement exceeds the threshold with `pretty=true`.
       needs:
         - run.valid
         - sixteen.outcomes.applied == sixteen.attempts
@@ -143,6 +135,7 @@ spec:
       otherwise: >-
         Reading the same objects in pages of 50 uses more than a third of the memory, if the API server
         encodes each response as a whole.
+      problem: refuted
       needs:
         - run.valid
         - paged.outcomes.applied == paged.attempts

@@ -3,35 +3,37 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: no-index-no-join
-  title: Query cost grows with the total number of objects
+  title: Query cost grows with the number of objects in the namespace
   summary: Does a query for ten objects cost more when more other objects exist?
 spec:
   risk: no-index-no-join
+  severity: major
   question: >-
     An application searches ten objects with a certain date. With an index, the cost hardly depends
-    on the number of other objects. Does it grow here, from 1,000 to 50,000 objects?
+    on the number of other objects. Does it grow here, from 1,000 to 50,000 objects in one
+    namespace? Kubernetes uses a selectable field, and PostgreSQL an index. Can a query select a range
+    of dates? The API has no request for a join, so none is measured.
   evidence:
     - says: >-
         Selectable fields of custom resources are filtered, not indexed, and there are at most eight
       url: https://github.com/kubernetes/enhancements/issues/4358
   mitigation: >-
-    Keep searchable data in a database with indexes, filled from a watch, and read custom resources
-    only by name. For a few thousand objects, an informer's cache with its own index is enough.
+    Read custom resources by name, and divide them into namespaces by a value that never changes. A
+    label is no index. Not tested: search a copy that a watch fills, either an informer's cache with an
+    index or a database. Such a copy can be stale.
+  noRemedy: >-
+    The API server finds custom resources by namespace and name only, and neither can change. An index
+    of any other field needs a copy of the data outside the API server.
   impact: cost
-  affects:
-    scale:
-      of: [objects]
-      unit: objects
-      # In the end, there are 49,990 other objects.
-      measured: wanted.attempts + 49990
+  affects: { when: clients often search a large collection by a field or a label }
   headline:
     what: response time of a query for 10 of 50,000 objects, median
     value: askLarge.response.p50
   tier: nightly
-  systems: [naive, hardened, conventional]
+  systems: [hardened, conventional]
 
-  # The database grows from 1,000 to 10,000 and then 50,000 objects. For more, set the counts of
-  # `toLarge` and `rowsLarge`; a million copies take some minutes.
+  # The database grows from 1,000 to 10,000 and then 50,000 objects. Like `copy`, the SQL statements
+  # skip validation and notifications.
   steps:
     - name: wanted
       request:
@@ -61,19 +63,23 @@ spec:
         count: 989
     - name: rowsSmall
       systems: [conventional]
-      seed: { count: 990 }
-    # Wait until the broker has stored these changes.
-    - name: calmSmall
-      systems: [conventional]
-      wait: { until: elapsed, atMost: 5s }
-    # Through the gateway, like the application. The hardened gateway uses a field selector, the
-    # conventional one an index, and the naive one returns all objects.
+      sql:
+        as: admin
+        statement: >-
+          SET session_replication_role = replica;
+          INSERT INTO kab.todo (tenant, code, message, due, revision)
+          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0
+          FROM generate_series(1, 990) n;
+          ANALYZE kab.todo;
+          SELECT FROM kab.todo WHERE tenant = '{namespace}'
+        deadline: 60s
+    # Through the gateway, like the application.
     - name: askSmall
       request:
         path: "/api/todo?when=2061-01-01T00:00:00Z"
         select: /items
-        repeat: 500
-        within: 10s
+        repeat: 4000
+        within: 3s
         deadline: 60s
     - name: labelSmall
       systems: [naive, hardened]
@@ -81,10 +87,9 @@ spec:
         via: apiserver
         path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?labelSelector=is=wanted"
         select: /items
-        repeat: 100
-        within: 10s
+        repeat: 20
     - name: nameSmall
-      request: { path: /api/todo/wanted-0, select: /code, repeat: 2000, within: 10s }
+      request: { path: /api/todo/wanted-0, select: /code, repeat: 4000, within: 3s }
 
     - name: toMedium
       systems: [naive, hardened]
@@ -94,16 +99,22 @@ spec:
         from: 1000
     - name: rowsMedium
       systems: [conventional]
-      seed: { count: 9000 }
-    - name: calmMedium
-      systems: [conventional]
-      wait: { until: elapsed, atMost: 5s }
+      sql:
+        as: admin
+        statement: >-
+          SET session_replication_role = replica;
+          INSERT INTO kab.todo (tenant, code, message, due, revision)
+          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0
+          FROM generate_series(991, 9990) n;
+          ANALYZE kab.todo;
+          SELECT FROM kab.todo WHERE tenant = '{namespace}'
+        deadline: 60s
     - name: askMedium
       request:
         path: "/api/todo?when=2061-01-01T00:00:00Z"
         select: /items
-        repeat: 500
-        within: 10s
+        repeat: 4000
+        within: 3s
         deadline: 60s
     - name: labelMedium
       systems: [naive, hardened]
@@ -111,8 +122,7 @@ spec:
         via: apiserver
         path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?labelSelector=is=wanted"
         select: /items
-        repeat: 100
-        within: 10s
+        repeat: 20
 
     - name: toLarge
       systems: [naive, hardened]
@@ -122,16 +132,25 @@ spec:
         from: 10000
     - name: rowsLarge
       systems: [conventional]
-      seed: { count: 40000 }
+      sql:
+        as: admin
+        statement: >-
+          SET session_replication_role = replica;
+          INSERT INTO kab.todo (tenant, code, message, due, revision)
+          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0
+          FROM generate_series(9991, 49990) n;
+          ANALYZE kab.todo;
+          SELECT FROM kab.todo WHERE tenant = '{namespace}'
+        deadline: 60s
+    # The CPU time of the writes must not count for the queries.
     - name: calmLarge
-      systems: [conventional]
-      wait: { until: elapsed, atMost: 5s }
+      wait: { until: elapsed, atMost: 2s }
     - name: askLarge
       request:
         path: "/api/todo?when=2061-01-01T00:00:00Z"
         select: /items
-        repeat: 500
-        within: 10s
+        repeat: 4000
+        within: 3s
         deadline: 60s
     - name: labelLarge
       systems: [naive, hardened]
@@ -139,12 +158,37 @@ spec:
         via: apiserver
         path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?labelSelector=is=wanted"
         select: /items
-        repeat: 100
-        within: 10s
+        repeat: 20
     - name: nameLarge
-      request: { path: /api/todo/wanted-0, select: /code, repeat: 2000, within: 10s }
+      request: { path: /api/todo/wanted-0, select: /code, repeat: 4000, within: 3s }
 
-    # Which fields can a query use?
+    - name: elsewhere
+      systems: [naive, hardened]
+      apply:
+        count: 10
+        manifests:
+          - apiVersion: k8sasbackend.com/v1
+            kind: Todo
+            metadata: { name: "wanted-{i}", namespace: default }
+            spec: { message: find me, when: "2061-01-01T00:00:00Z" }
+    - name: byNamespace
+      systems: [naive, hardened]
+      request:
+        via: apiserver
+        as: admin
+        path: /apis/k8sasbackend.com/v1/namespaces/default/todos
+        select: /items
+        repeat: 20
+
+    # Which conditions and fields can a query use?
+    - name: range
+      systems: [naive, hardened]
+      request:
+        via: apiserver
+        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?fieldSelector=spec.when%3E2060-01-01T00:00:00Z"
+    - name: rangeRows
+      systems: [conventional]
+      sql: { statement: "SELECT code FROM kab.todo WHERE due > '2060-01-01' ORDER BY due" }
     - name: undeclared
       systems: [naive, hardened]
       request:
@@ -215,6 +259,7 @@ spec:
       otherwise: >-
         A query for 10 objects takes less than 2 times the CPU time when 50 times as many objects
         exist.
+      problem: confirmed
       needs:
         - run.valid
         - askSmall.outcomes.applied == askSmall.attempts
@@ -252,10 +297,11 @@ spec:
         && askLarge.cost.cpuPerOp + askLarge.cost.cpuPerOp
         <= askMedium.cost.cpuPerOp + askMedium.cost.cpuPerOp + askMedium.cost.cpuPerOp
       threshold: 1.5 times the CPU time at each step, for 10 times and 5 times as many objects.
-      expect: { naive: confirmed, hardened: confirmed, conventional: refuted }
+      systems: [naive, hardened]
+      expect: { naive: confirmed, hardened: confirmed }
 
     - id: every-entity-is-looked-at
-      statement: To find 10 objects by label, the API server reads every object, in each request.
+      statement: To find 10 objects by label, the API server reads every object of the namespace.
       otherwise: To find 10 objects by label, the API server does not read every object.
       problem: confirmed
       systems: [naive, hardened]
@@ -291,6 +337,49 @@ spec:
       refuted: >-
         nameLarge.cost.cpuPerOp > nameSmall.cost.cpuPerOp + nameSmall.cost.cpuPerOp + nameSmall.cost.cpuPerOp
       threshold: As for the query.
+
+    - id: other-namespaces-are-not-read
+      statement: A LIST of a small namespace does not read the objects of the large namespace.
+      otherwise: A LIST of a small namespace reads the objects of the large namespace, too.
+      problem: refuted
+      systems: [naive, hardened]
+      needs: [byNamespace.count == 10]
+      confirmed: byNamespace.server.lists.read < 50000
+      refuted: byNamespace.server.lists.read >= 50000 * byNamespace.attempts
+      threshold: The API server's own count of the objects that it read.
+
+    - id: no-ranges
+      statement: The API server rejects a field selector for a range of dates.
+      otherwise: The API server accepts a field selector for a range of dates.
+      problem: confirmed
+      systems: [naive, hardened]
+      confirmed: range.status == 400
+      refuted: range.status == 200
+      threshold: A label selector can compare integers, but it reads every object, too.
+
+    - id: ranges-in-sql
+      statement: PostgreSQL returns the 10 rows in a range of dates.
+      otherwise: PostgreSQL does not return the 10 rows in a range of dates.
+      problem: refuted
+      systems: [conventional]
+      confirmed: rangeRows.rows == 10
+      refuted: rangeRows.rows != 10
+
+    - id: the-query-finds-ten
+      statement: The query returns exactly 10 objects.
+      otherwise: The query does not return exactly 10 objects.
+      control: true
+      systems: [hardened, conventional]
+      confirmed: askSmall.count == 10 && askLarge.count == 10
+      refuted: askSmall.count != 10 || askLarge.count != 10
+
+    - id: the-table-is-filled
+      statement: The table has 50,000 rows in the end.
+      otherwise: The table has fewer than 50,000 rows in the end.
+      control: true
+      systems: [conventional]
+      confirmed: rowsLarge.rows >= 50000
+      refuted: rowsLarge.rows < 50000
 
     - id: only-declared-fields
       statement: >-

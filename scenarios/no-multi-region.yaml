@@ -3,71 +3,88 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: no-multi-region
-  title: Each write needs several round trips between etcd's regions
+  title: A write through a remote etcd member needs several round trips between regions
   summary: What does a write cost if etcd's members are in different regions?
 spec:
   risk: no-multi-region
+  severity: minor
   question: >-
-    etcd has three members in three regions, and the API server uses all of them. How long does a
-    write take if two members receive everything 50, 130 or 400 ms late? Do all writes succeed?
+    etcd has three members in three regions, with default timeouts. The leader is in the region of the
+    API server, which uses all members. Relays add a round-trip time of 130 ms between regions, and
+    then of 400 ms. How long does a create take, without a ResourceQuota? Do all creates succeed?
   evidence:
     - says: etcd's timeouts must fit the round-trip time between its members
       url: https://etcd.io/docs/v3.6/tuning/
   mitigation: >-
-    Keep all members of etcd in one region, in several zones. Run one cluster for each region, and
-    replicate data between them with a database or a queue.
+    Keep all members of etcd in one region if you can. Otherwise, connect each API server to the member
+    in its region, and move the leader to the region that writes most. Not tested: one cluster for each
+    region, with a database or a queue between them.
   impact: delay
-  affects: { when: users in several regions must read and write the same data }
-  headline: { what: "response time of writes with 130 ms between regions, median", value: far.response.p50 }
+  affects: { when: the data must survive the loss of a region }
+  headline:
+    what: response time of creates with a round-trip time of 130 ms between regions, median
+    value: far.response.p50
+  noBaseline: >-
+    Not tested: kab cannot start a PostgreSQL replica. A synchronous replica in another region also
+    needs a round trip for each commit.
   tier: quick
-  systems: [naive, hardened]
+  # The hardened system has a ResourceQuota, whose additional write `quota-write-cost` measures.
+  systems: [naive]
   cluster: { etcd: { members: 3 } }
+
+  remedies:
+    - name: local-member
+      what: Connect the API server only to the etcd member in its region, which is the leader.
+      cost: >-
+        One round trip remains, and more in the other regions or after an election. The API server
+        fails if its member fails.
+      managed: false
+      set: { cluster.apiserver.flags.etcd-servers: etcd }
 
   steps:
     - name: near
-      load: { rate: 10/s, duration: 8s }
-    - name: near1
-      fault: { node: { name: etcd-1, becomes: slow, by: 50ms } }
-    - name: near2
-      fault: { node: { name: etcd-2, becomes: slow, by: 50ms } }
-    - name: middle
-      load: { rate: 10/s, duration: 8s }
+      load: { rate: 10/s, duration: 3s }
+    - name: leader
+      etcd: moveLeader
+    # A relay delays both directions, so the round-trip time is twice `by`.
     - name: far1
-      fault: { node: { name: etcd-1, becomes: slow, by: 130ms } }
+      fault: { node: { name: etcd-1, becomes: slow, by: 65ms } }
     - name: far2
-      fault: { node: { name: etcd-2, becomes: slow, by: 130ms } }
+      fault: { node: { name: etcd-2, becomes: slow, by: 65ms } }
     - name: far
       load: { rate: 10/s, duration: 8s }
     - name: farthest1
-      fault: { node: { name: etcd-1, becomes: slow, by: 400ms } }
+      fault: { node: { name: etcd-1, becomes: slow, by: 200ms } }
     - name: farthest2
-      fault: { node: { name: etcd-2, becomes: slow, by: 400ms } }
+      fault: { node: { name: etcd-2, becomes: slow, by: 200ms } }
     - name: farthest
-      load: { rate: 10/s, duration: 12s, deadline: 10s }
+      load: { rate: 10/s, duration: 5s, deadline: 10s }
 
   claims:
     - id: a-write-takes-several-round-trips
-      statement: With 130 ms between regions, half of the writes take more than 260 ms.
-      otherwise: With 130 ms between regions, at least half of the writes take at most 260 ms.
+      statement: The median create needs more than one round trip between regions.
+      otherwise: The median create needs one round trip between regions.
+      problem: confirmed
       needs: [far.ops.ok >= 60]
-      confirmed: far.response.p50 > duration("260ms")
-      refuted: far.response.p50 <= duration("260ms")
+      confirmed: far.response.p50 > near.response.p50 + duration("195ms")
+      refuted: far.response.p50 <= near.response.p50 + duration("195ms")
       threshold: >-
-        Twice the delay. One round trip would be enough, because a majority must confirm each write.
-      expect: { naive: confirmed, hardened: confirmed }
+        1.5 round trips more than through the same relays without a delay. One is the minimum, because
+        a majority must confirm each write.
+      expect: { naive: confirmed }
 
     - id: writes-fail-far-away
-      statement: With 400 ms between regions, some writes fail.
-      otherwise: Even with 400 ms between regions, every write succeeds.
+      statement: With a round-trip time of 400 ms, some creates fail.
+      otherwise: With a round-trip time of 400 ms, every create succeeds.
       problem: confirmed
-      needs: [farthest.ops.sent >= 100]
+      needs: [farthest.ops.sent >= 45]
       confirmed: farthest.ops.ok < farthest.ops.sent
       refuted: farthest.ops.ok == farthest.ops.sent
 
     - id: near-members-are-fast
-      statement: Without a delay, half of the writes take less than 100 ms.
-      otherwise: Even without a delay, at least half of the writes take 100 ms or longer.
+      statement: The median create takes less than 100 ms without the delay, and at least 130 ms with it.
+      otherwise: Creates are slow without the delay, or the delay does not affect them.
       control: true
-      needs: [near.ops.ok >= 60]
-      confirmed: near.response.p50 < duration("100ms")
-      refuted: near.response.p50 >= duration("100ms")
+      needs: [near.ops.ok >= 25]
+      confirmed: near.response.p50 < duration("100ms") && far.response.p50 >= duration("130ms")
+      refuted: near.response.p50 >= duration("100ms") || far.response.p50 < duration("130ms")

@@ -3,28 +3,35 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: noisy-neighbour
-  title: One application's LIST traffic delays cluster controllers
-  summary: Do an application's LIST requests delay the cluster's controllers?
+  title: One application's LISTs make cluster controllers miss their Lease deadline
+  summary: Can an application's LISTs keep the cluster's controllers from renewing their Leases?
 spec:
   risk: noisy-neighbour
+  severity: major
   question: >-
-    Controllers renew a Lease every 2 s, and stop working if they cannot for 10 s. When an
-    application overloads the API server with LISTs, who waits: the application, or the controllers?
+    A controller stops if it cannot renew its Lease for 10 s. 32 clients of an application list 5,000
+    objects, again and again. Does a Lease renewal of kube-controller-manager's account miss this deadline?
+    The API server counts its objects every 2 s instead of every minute, so it knows the size of each
+    LIST. At the end, a control check pauses etcd.
   evidence:
     - says: Under load, leader election and nodes got 429 responses, although they sent few requests
       url: https://github.com/kubernetes/kubernetes/issues/121982
   mitigation: >-
-    Give each application a FlowSchema and its own priority level, with few seats and no borrowing.
-    Keep its lists small.
-  impact: delay
+    Keep the default FlowSchemas, which give leader election its own priority level.
+    `tenant-against-tenant` measures how a limit for the application reduces the delay for others.
+  impact: outage
   affects: { when: clients can send LIST requests without a rate limit }
   headline:
-    what: response time of a Lease renewal during the LIST load, mean
-    value: renewedCrowded.server.requests.writes.mean
+    what: Lease renewals that failed or took more than 10 s
+    value: renewedCrowded.attempts - renewedCrowded.outcomes.applied
+    of: renewedCrowded.attempts
+  noBaseline: The cluster's controllers do not use the application's PostgreSQL or NATS.
   tier: nightly
-  # Clients connect to the API server directly, so one system is enough. The conventional system's
-  # database is separate from the cluster.
+  # Clients connect to the API server directly, so one system is enough.
   systems: [naive]
+  # API Priority and Fairness estimates the cost of a LIST from the last count of the objects. With
+  # the default period, it would still assume an empty collection.
+  cluster: { apiserver: { flags: { etcd-count-metric-poll-period: 2s } } }
 
   steps:
     - name: other
@@ -36,7 +43,7 @@ spec:
       copy:
         of: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/other-000000"
         count: 4999
-    # A real controller may write only its own Lease; here it may create any number.
+    # A real controller may write only its own Lease; here it may write all.
     - name: right
       request:
         via: apiserver
@@ -49,185 +56,80 @@ spec:
           subjects:
             - { apiGroup: rbac.authorization.k8s.io, kind: User, name: "system:kube-controller-manager" }
 
-    # Like 20 controllers that each renew every 2 s. The API server assigns requests that create,
-    # read or replace a Lease to the priority level for leader election, but not patches. Nothing
-    # else writes, so the API server's own write times are those of the renewals, however busy kab
-    # is.
-    - name: renewedAlone
+    - name: leases
       request:
         via: apiserver
         as: admin
         method: POST
         path: /apis/coordination.k8s.io/v1/namespaces/kube-system/leases
-        headers: { Impersonate-User: "system:kube-controller-manager" }
-        body: { metadata: { name: "alone-{i}" }, spec: { holderIdentity: me } }
-        rate: 10/s
+        body: { metadata: { name: "controller-{i}" }, spec: { holderIdentity: me } }
+        select: /metadata/resourceVersion
         repeat: 100
-    # What the scheduler reads when it starts.
-    - name: readAlone
-      parallel: true
+    # A renewal is a PUT with the last resourceVersion, as in client-go. A request times out after 10 s.
+    - name: renewedAlone
       request:
         via: apiserver
         as: admin
-        path: /api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication
-        headers: { Impersonate-User: "system:kube-scheduler" }
-        rate: 10/s
+        method: PUT
+        path: "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/controller-{i}"
+        headers: { Impersonate-User: "system:kube-controller-manager" }
+        body:
+          metadata: { name: "controller-{i}", resourceVersion: "{leases}" }
+          spec: { holderIdentity: me, renewTime: "2030-01-01T00:00:01.000000Z" }
+        paired: true
+        select: /metadata/resourceVersion
+        rate: 20/s
         repeat: 100
-
+    # It continues until the deadline of the last Lease renewal.
     - name: flood
       load:
         via: apiserver
         mix: { list: 1 }
-        arrivals: { closed: { clients: 32, until: 30s } }
+        arrivals: { closed: { clients: 32, until: 22s } }
         identities: 2
         workers: 2
         deadline: 60s
     - name: renewedCrowded
       parallel: true
-      after: 3s
+      after: 2s
       request:
         via: apiserver
         as: admin
-        method: POST
-        path: /apis/coordination.k8s.io/v1/namespaces/kube-system/leases
+        method: PUT
+        path: "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/controller-{i}"
         headers: { Impersonate-User: "system:kube-controller-manager" }
-        body: { metadata: { name: "crowded-{i}" }, spec: { holderIdentity: me } }
-        rate: 10/s
-        repeat: 100
-    - name: readCrowded
-      parallel: true
-      after: 3s
-      request:
-        via: apiserver
-        as: admin
-        path: /api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication
-        headers: { Impersonate-User: "system:kube-scheduler" }
+        body:
+          metadata: { name: "controller-{i}", resourceVersion: "{renewedAlone}" }
+          spec: { holderIdentity: me, renewTime: "2030-01-01T00:00:02.000000Z" }
+        paired: true
+        select: /metadata/resourceVersion
         rate: 10/s
         repeat: 100
 
-    # The same load, in its own priority level with 3 of 600 seats. A LIST of 5,000 objects takes
-    # one seat, as the peak numbers of seats show.
-    - name: level
+    - name: paused
+      fault: { pause: etcd }
+    - name: renewedPaused
       request:
         via: apiserver
         as: admin
-        method: POST
-        path: /apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations
-        body:
-          metadata: { name: the-application }
-          spec:
-            type: Limited
-            limited:
-              nominalConcurrencyShares: 1
-              lendablePercent: 0
-              borrowingLimitPercent: 0
-              limitResponse:
-                type: Queue
-                queuing: { queues: 16, handSize: 4, queueLengthLimit: 100 }
-    - name: schema
-      request:
-        via: apiserver
-        as: admin
-        method: POST
-        path: /apis/flowcontrol.apiserver.k8s.io/v1/flowschemas
-        body:
-          metadata: { name: the-application }
-          spec:
-            priorityLevelConfiguration: { name: the-application }
-            matchingPrecedence: 900
-            distinguisherMethod: { type: ByUser }
-            rules:
-              - subjects:
-                  - { kind: Group, group: { name: "system:serviceaccounts:{namespace}" } }
-                resourceRules:
-                  - { verbs: ["*"], apiGroups: ["*"], resources: ["*"], namespaces: ["*"] }
-    - name: settled
-      wait: { until: elapsed, atMost: 3s }
-    - name: floodApart
-      load:
-        via: apiserver
-        mix: { list: 1 }
-        arrivals: { closed: { clients: 32, until: 30s } }
-        identities: 2
-        workers: 2
-        deadline: 60s
-    - name: renewedApart
-      parallel: true
-      after: 3s
-      request:
-        via: apiserver
-        as: admin
-        method: POST
-        path: /apis/coordination.k8s.io/v1/namespaces/kube-system/leases
+        method: PUT
+        path: "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/controller-{i}"
         headers: { Impersonate-User: "system:kube-controller-manager" }
-        body: { metadata: { name: "apart-{i}" }, spec: { holderIdentity: me } }
-        rate: 10/s
-        repeat: 100
-    - name: readApart
-      parallel: true
-      after: 3s
-      request:
-        via: apiserver
-        as: admin
-        path: /api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication
-        headers: { Impersonate-User: "system:kube-scheduler" }
-        rate: 10/s
-        repeat: 100
+        body:
+          metadata: { name: "controller-{i}", resourceVersion: "{renewedCrowded}" }
+          spec: { holderIdentity: me, renewTime: "2030-01-01T00:00:03.000000Z" }
+        paired: true
+    - name: resumed
+      fault: { resume: etcd }
 
-  # Here, clients and servers share the CPU cores of one machine, unlike in a cluster. The factor by
-  # which renewals slow down depends on the machine.
   claims:
-    - id: controllers-wait
-      statement: >-
-        While an application sends LISTs as fast as it can, a controller's Lease renewal takes at
-        least 10 times as long.
-      otherwise: >-
-        While an application sends LISTs as fast as it can, a controller's Lease renewal takes less
-        than 10 times as long.
-      needs:
-        - run.valid
-        - renewedAlone.server.requests.writes.count >= 100
-        - renewedCrowded.server.requests.writes.count >= 100
-        - flood.ops.ok >= 30
-      # The API server's own times, plus 1 ms for values below 1 ms. At the same time, kab creates
-      # the accounts for the load: quick writes, which make the mean look better.
-      confirmed: >-
-        renewedCrowded.server.requests.writes.mean.getMilliseconds()
-        >= 10 * (renewedAlone.server.requests.writes.mean.getMilliseconds() + 1)
-      refuted: >-
-        renewedCrowded.server.requests.writes.mean.getMilliseconds()
-        < 10 * (renewedAlone.server.requests.writes.mean.getMilliseconds() + 1)
-      threshold: >-
-        Chosen by kab; a busy machine alone does not slow renewals down that much. Here, renewals
-        wait for the API server's CPU, and rarely for a seat. With more CPU cores, it takes more
-        LISTs.
-
-    - id: reads-wait
-      statement: >-
-        During the same load, the median response time of a controller's reads in kube-system is at
-        least 10 times as long.
-      otherwise: >-
-        During the same load, the median response time of a controller's reads in kube-system is
-        less than 10 times as long.
-      problem: confirmed
-      needs:
-        - run.valid
-        - readAlone.response.count >= 100
-        - readCrowded.response.count >= 50
-        - flood.ops.ok >= 30
-        # These times are measured by kab, which shares the machine.
-        - host.backgroundCores < 0.3
-        - host.steal < 0.1
-      confirmed: >-
-        readCrowded.response.p50.getMilliseconds() >= 10 * (readAlone.response.p50.getMilliseconds() + 1)
-      refuted: >-
-        readCrowded.response.p50.getMilliseconds() < 10 * (readAlone.response.p50.getMilliseconds() + 1)
-      threshold: As above.
-
     - id: controllers-give-up
-      statement: Some renewals take longer than 10 s. After this time, a controller stops working.
-      otherwise: All renewals succeed within 10 s. After this time, a controller would stop working.
+      statement: During the LISTs, some Lease renewals of a cluster controller fail or take more than 10 s.
+      otherwise: During the LISTs, every Lease renewal of a cluster controller succeeds within 10 s.
       problem: confirmed
+      oneOutcome: >-
+        Leader election has its own seats, which the application's LISTs cannot use. A control check
+        shows that the same request can miss the deadline.
       needs:
         - run.valid
         - renewedCrowded.attempts == 100
@@ -235,35 +137,31 @@ spec:
         # Other load on the machine must not count as the application's effect.
         - host.backgroundCores < 0.3
         - host.steal < 0.1
-      confirmed: renewedCrowded.outcomes.indeterminate > 0
+      confirmed: renewedCrowded.outcomes.applied < 100
       refuted: renewedCrowded.outcomes.applied == 100
       threshold: The default of kube-controller-manager's `--leader-elect-renew-deadline`.
 
-    - id: a-level-of-its-own-helps
-      statement: >-
-        With a separate priority level for the application, renewals take less than half as long.
-      otherwise: >-
-        With a separate priority level for the application, renewals take at least half as long.
-      needs:
-        - run.valid
-        - renewedCrowded.server.requests.writes.count >= 100
-        - renewedApart.server.requests.writes.count >= 100
-        - floodApart.ops.ok >= 10
-        - host.backgroundCores < 0.3
-        - host.steal < 0.1
-      confirmed: >-
-        renewedApart.server.requests.writes.mean + renewedApart.server.requests.writes.mean
-        < renewedCrowded.server.requests.writes.mean
-      refuted: >-
-        renewedApart.server.requests.writes.mean + renewedApart.server.requests.writes.mean
-        >= renewedCrowded.server.requests.writes.mean
-      threshold: Half of the time is a noticeable difference.
+    - id: controllers-wait
+      statement: During the LISTs, the median Lease renewal takes more than 25 ms longer.
+      otherwise: During the LISTs, the median Lease renewal takes at most 25 ms longer.
+      problem: never
+      needs: [flood.ops.ok >= 30, host.backgroundCores < 0.3, host.steal < 0.1]
+      confirmed: renewedCrowded.response.p50 > renewedAlone.response.p50 + duration("25ms")
+      refuted: renewedCrowded.response.p50 <= renewedAlone.response.p50 + duration("25ms")
+      threshold: >-
+        As in `tenant-against-tenant`. All requests share the CPU cores. A delay within the deadline does
+        not stop a controller.
 
     - id: alone-they-do-not
-      statement: Without other load, every renewal succeeds.
-      otherwise: Without other load, some renewals fail.
+      statement: Without other load, every Lease renewal succeeds.
+      otherwise: Without other load, some Lease renewals fail.
       control: true
-      needs: [run.valid, renewedAlone.attempts == 100]
-      confirmed: renewedAlone.outcomes.applied == 100
-      refuted: renewedAlone.outcomes.applied < 100
-      threshold: As above.
+      confirmed: renewedAlone.outcomes.applied == renewedAlone.attempts
+      refuted: renewedAlone.outcomes.applied < renewedAlone.attempts
+
+    - id: a-missed-deadline-is-found
+      statement: While etcd is paused, a Lease renewal misses the deadline.
+      otherwise: A Lease renewal succeeds although etcd is paused.
+      control: true
+      confirmed: renewedPaused.outcomes.indeterminate == 1
+      refuted: renewedPaused.outcomes.applied > 0

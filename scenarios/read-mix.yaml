@@ -7,32 +7,34 @@ metadata:
   summary: How much CPU time do a few full lists take compared with all other requests?
 spec:
   risk: read-mix
+  severity: minor
   question: >-
-    An application mostly reads single objects, updates some, and sometimes lists all. Do the lists
-    use more CPU time than all other requests together?
+    An application has 10,000 objects. Nine of ten requests read or update one object. The tenth lists
+    all objects in pages of 500, or only the first 10 objects. Do the lists use more CPU time than all
+    other requests together? kab measures the two kinds of requests one after the other.
   evidence:
     - says: Large lists use much API server memory; informers should stream them instead
       url: https://github.com/kubernetes/enhancements/issues/3157
   mitigation: >-
-    Return lists in pages. Serve frequent lists from an informer's cache in the application.
+    Read only the page that the user needs. A client that reads all pages still causes work for every
+    object. Not tested: serve frequent lists from an informer's cache in the application.
   impact: cost
-  affects:
-    scale:
-      of: [objects]
-      unit: objects
-      # The steps `others` and `rows` add 9,500 objects.
-      measured: fill.ops.ok + 9500
-  headline:
-    what: response time of a list of 10,000 objects, median
-    value: lists.kinds.list.response.p50
+  affects: { when: clients often read all objects of a large collection }
+  headline: { what: CPU time of gateway and servers for one list, value: lists.cost.cpuPerOp }
   tier: nightly
-  systems: [naive, hardened, conventional]
+  systems: [hardened, conventional]
+  matrix:
+    list:
+      path: steps.lists.request
+      names: [of the first 10 objects, of all objects]
+      values:
+        - { path: "/api/todo?limit=10", select: /items, repeat: 2000, within: 2s }
+        - { path: "/api/todo?limit=500", allPages: true, select: /items, repeat: 50, within: 5s, deadline: 60s }
 
   steps:
     - name: fill
-      seed: { count: 500 }
-    # 10,000 objects in total. Clients read or change only the first 500, but each list contains
-    # all.
+      seed: { count: 100 }
+    # 10,000 objects in total. Clients read or change only the first 100.
     - name: other
       request:
         method: POST
@@ -42,61 +44,60 @@ spec:
       systems: [naive, hardened]
       copy:
         of: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/other-000000"
-        count: 9499
+        count: 9899
     - name: rows
       systems: [conventional]
-      seed: { count: 9499 }
+      sql:
+        as: admin
+        statement: >-
+          SET session_replication_role = replica;
+          INSERT INTO kab.todo (tenant, code, message, due, revision)
+          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0
+          FROM generate_series(1, 9899) n;
+          ANALYZE kab.todo;
+          SELECT FROM kab.todo WHERE tenant = '{namespace}'
+        deadline: 60s
     # Wait until the servers have finished the work that the writes caused.
     - name: calm
-      wait: { until: elapsed, atMost: 5s }
-    # The same load twice. The first has a single read in place of each list.
+      wait: { until: elapsed, atMost: 2s }
+    # Both steps send without a pause, so that the CPU time of idle servers hardly counts.
     - name: noLists
       load:
-        rate: 10/s
-        duration: 20s
-        mix: { get: 8, update: 2 }
+        arrivals: { closed: { clients: 1, until: 3s } }
+        mix: { get: 7, update: 2 }
         keys: { of: fill, pick: { zipf: { exponent: 0.99 } } }
     - name: lists
-      load:
-        rate: 10/s
-        duration: 20s
-        mix: { get: 7, update: 2, list: 1 }
-        keys: { of: fill, pick: { zipf: { exponent: 0.99 } } }
+      request: { path: "/api/todo?limit=500", allPages: true, select: /items }
 
   claims:
     - id: few-lists-take-most
-      statement: When 10 % of the requests list all objects, the total CPU time more than doubles.
-      otherwise: When 10 % of the requests list all objects, the total CPU time does not double.
-      needs:
-        - run.valid
-        - noLists.ops.ok >= 190
-        - lists.ops.sent >= 190
+      statement: One list uses more CPU time than nine requests for single objects.
+      otherwise: One list uses at most as much CPU time as nine requests for single objects.
+      problem: confirmed
+      needs: [run.valid, noLists.ops.ok >= 50, lists.outcomes.applied == lists.attempts]
       # CPU time, because other load on the machine has less influence on it than on response times.
-      confirmed: lists.cost.cpu > noLists.cost.cpu + noLists.cost.cpu
-      refuted: lists.cost.cpu < noLists.cost.cpu + noLists.cost.cpu
-      threshold: At twice the CPU time, the lists use as much as all other requests.
-      # The naive gateway returns all 10,000 objects, the others a page of 100.
-      expect: { naive: confirmed, hardened: refuted, conventional: refuted }
+      confirmed: >-
+        lists.cost.cpu.getMilliseconds() * noLists.ops.ok
+        > 9 * noLists.cost.cpu.getMilliseconds() * lists.attempts
+      refuted: >-
+        lists.cost.cpu.getMilliseconds() * noLists.ops.ok
+        <= 9 * noLists.cost.cpu.getMilliseconds() * lists.attempts
+      threshold: Above this, a tenth of the requests uses more than half of the CPU time.
 
-    - id: gets-within-a-second
-      statement: Beside the lists, P99 response time of single reads is at most 1 s.
-      otherwise: Beside the lists, P99 response time of single reads is more than 1 s.
-      needs:
-        - run.valid
-        - lists.rate.achieved >= 0.95 * lists.rate.intended
-        - host.backgroundCores < 0.3
-        - host.steal < 0.1
-      confirmed: lists.kinds.get.response.p99 <= duration("1s")
-      refuted: lists.kinds.get.response.p99 > duration("1s")
-      threshold: >-
-        Kubernetes' own objective for reads of single objects (kubernetes/community,
-        sig-scalability/slos/api_call_latency.md).
+    - id: all-objects-are-read
+      statement: The pages of a full list contain all 10,000 objects.
+      otherwise: The pages of a full list do not contain exactly 10,000 objects.
+      control: true
+      systems: [hardened, conventional]
+      where: { list: of all objects }
+      confirmed: lists.count == 10000
+      refuted: lists.count != 10000
 
     - id: without-them-none-fails
-      statement: Without lists, every request at this rate succeeds.
-      otherwise: Without lists, at least one request at this rate does not succeed.
+      statement: Every request for a single object succeeds.
+      otherwise: At least one request for a single object does not succeed.
       control: true
-      needs: [run.valid, noLists.ops.sent >= 190]
-      confirmed: noLists.ops.ok == noLists.ops.scheduled
-      refuted: noLists.ops.ok < noLists.ops.scheduled
+      needs: [noLists.ops.sent > 0]
+      confirmed: noLists.ops.ok == noLists.ops.sent
+      refuted: noLists.ops.ok < noLists.ops.sent
       threshold: All requests must succeed. Otherwise their CPU time would prove nothing.

@@ -4,12 +4,15 @@ kind: Scenario
 metadata:
   name: watch-fan-out
   title: Events arrive late as the number of watchers grows
-  summary: How many watchers can you add before events arrive late?
+  summary: What happens when the API server has more watchers than it can serve in time?
 spec:
   risk: watch-fan-out
+  severity: minor
   question: >-
-    From one to thousands of clients watch objects that change at several rates. Does each client
-    receive every event, how late, and how much CPU and memory does the API server use?
+    1, 500 or 3,000 clients watch objects that change 50 times per second. The API server sends each
+    event to each client. Do the events arrive within 1 s, and do the watch guarantees hold? The clients
+    share the CPU cores with the servers. Beyond the capacity of the machine, delivery latency only shows
+    how long the overload lasted. `threshold-watchers` measures the limit.
   evidence:
     - says: >-
         In a cluster with 800 nodes, each with a watch of 8,000 custom resources that changed very
@@ -20,30 +23,22 @@ spec:
         kinds
       url: https://github.com/kubernetes/kubernetes/issues/124680
   mitigation: >-
-    Keep watchers few. Let one informer watch the API server, and forward changes through a broker
-    or a gateway, instead of one watch per client.
+    Keep the number of watchers below the limit that `threshold-watchers` finds on your machine. Not
+    tested: more API servers, or one informer that forwards changes through a broker.
   impact: delay
-  affects:
-    scale:
-      of: [subscribers, writes]
-      unit: deliveries/s (writes/s × subscribers)
-      measured: watch.watchers * write.rate.intended
-  headline: { what: "delivery latency, p99", value: watch.lag.p99 }
+  affects: { when: thousands of clients watch the same frequently changing objects }
+  noBaseline: "Not tested: kab starts a process for each NATS subscriber, and at most 100 of them."
   tier: nightly
   # Clients connect to the API server directly, so one system is enough.
   systems: [naive]
-  # Speed and durability of etcd do not matter here.
-  cluster: { etcd: { fsync: false } }
 
   # For more: --set 'matrix.watchers.values=[1000, 5000, 10000]'
   matrix:
-    watchers: { path: steps.listen.subscribe.count, values: [1, 10, 100, 1000, 2000, 3000] }
-    rate: { path: steps.write.load.rate, values: [10/s, 50/s] }
+    watchers: { path: steps.listen.subscribe.count, values: [1, 500, 3000] }
+    rate: { path: steps.write.load.rate, values: [50/s] }
   curves:
     - over: watchers
       show:
-        - watch.lag.p50
-        - watch.lag.p99
         - server.apiserver.cpuPerOk
         - server.apiserver.residentPeak
 
@@ -53,14 +48,15 @@ spec:
     - name: listen
       subscribe: { count: 1, client: raw }
     - name: write
-      load: { rate: 10/s, duration: 12s, via: apiserver, mix: { patch: 1 }, keys: { of: fill } }
+      load: { rate: 50/s, duration: 10s, via: apiserver, mix: { patch: 1 }, keys: { of: fill } }
     - name: settle
-      wait: { until: delivered, atMost: 30s }
+      wait: { until: delivered, atMost: 15s }
 
   claims:
     - id: subscribers-hear-late
-      statement: P99 delivery latency is more than 1 s, or more than 1 % of the events never arrive.
-      otherwise: P99 delivery latency is at most 1 s, and at most 1 % of the events never arrive.
+      statement: More than 1 % of the events do not arrive within 1 s.
+      otherwise: 99 % of the events arrive within 1 s.
+      problem: confirmed
       needs:
         - write.ops.ok >= 100
         - watch.openedWatchers == watch.watchers
@@ -69,7 +65,7 @@ spec:
         # Other load on the machine must not count as the API server's effect.
         - host.backgroundCores < 0.3
         - host.steal < 0.1
-      # Events that never arrive have no latency, so no percentile includes them.
+      # Events that have not arrived have no latency, so no percentile includes them.
       confirmed: >-
         watch.lag.p99 > duration("1s") ||
         (watch.expected - watch.delivered - watch.relisted) * 100 > watch.expected
@@ -81,22 +77,17 @@ spec:
         objective for it (kubernetes/community, sig-scalability/slos/watch_latency.md).
 
     - id: guarantees-kept
-      statement: >-
-        The watches keep etcd's guarantees: events are ordered, unique and complete, and watches can
-        resume.
-      otherwise: >-
-        The API server disconnects some watchers, or they miss events, or receive them twice or in the
-        wrong order.
+      statement: The events that arrive are in order, without duplicates and without gaps.
+      otherwise: Some watchers receive events twice, in the wrong order or with gaps.
+      problem: refuted
       needs:
         - write.ops.ok >= 100
         - watch.openedWatchers == watch.watchers
         - watch.coverage >= 0.99
-      confirmed: >-
-        watch.ordered && watch.unique && watch.reliable && watch.silent + watch.cutOff == 0
-      refuted: watch.violations > 0 || watch.silent + watch.cutOff > 0
+      confirmed: watch.ordered && watch.unique && watch.reliable
+      refuted: watch.violations > 0
       threshold: >-
-        One missing, duplicate or unordered event refutes this. Events that had not arrived at the end
-        are late, not missing.
+        One such event refutes this. A late event does not, nor does a watch that the API server closes.
 
     - id: one-hears-everything
       statement: A single watcher receives every change as an event.

@@ -11,6 +11,8 @@ spec:
   question: >-
     The other scenarios test each load alone. Here, the database contains your number of objects,
     and clients write, read and subscribe at the same time. Which objectives does each system meet?
+    Kubernetes has your number of watchers, but NATS always has 20 subscribers: do not compare their
+    delivery latencies.
   headline: { what: "response time of writes, p99", value: write.response.p99 }
   tier: nightly
   systems: [naive, hardened, conventional]
@@ -65,7 +67,7 @@ spec:
     - name: delivered
       wait: { until: delivered, atMost: 30s }
     - name: list
-      request: { path: "/api/todo?limit=100", repeat: 20, within: 60s, deadline: 60s }
+      request: { path: "/api/todo?limit=500", allPages: true, repeat: 5, within: 60s, deadline: 60s }
     - name: stored
       check: { stored: write }
     - name: missing
@@ -75,6 +77,10 @@ spec:
     - id: writes-in-time
       statement: P99 response time of writes is at most 1 s, and at least 99 % of them succeed.
       otherwise: P99 response time of writes is more than 1 s, or fewer than 99 % of them succeed.
+      problem: refuted
+      oneOutcome: >-
+        The scenario runs one load, which you choose. `write-throughput` raises the rate until writes
+        miss the objective.
       needs:
         - run.valid
         - write.ops.scheduled >= 100
@@ -88,13 +94,14 @@ spec:
         write.response.p99 > duration("1s") || write.ops.ok * 100 < write.ops.scheduled * 99
       threshold: >-
         Kubernetes' own objective for writes (kubernetes/community,
-        sig-scalability/slos/api_call_latency.md). `write-throughput` searches the highest rate.
+        sig-scalability/slos/api_call_latency.md). `threshold-writes` searches the highest rate.
 
     - id: events-in-time
       statement: >-
         P99 delivery latency is at most 1 s, and at most 1 % of the events never arrive.
       otherwise: >-
         P99 delivery latency is more than 1 s, or more than 1 % of the events never arrive.
+      problem: refuted
       systems: [naive, hardened]
       needs:
         - write.ops.ok >= 100
@@ -111,8 +118,7 @@ spec:
         watch.lag.p99 > duration("1s") ||
         (watch.expected - watch.delivered - watch.relisted) * 100 > watch.expected
       threshold: >-
-        The same time as for a write. `watch-fan-out` shows from which number of watchers on events
-        arrive late.
+        The same time as for a write. `threshold-watchers` searches the highest number of watchers.
 
     - id: notifications-in-time
       statement: >-
@@ -121,6 +127,7 @@ spec:
       otherwise: >-
         With 20 subscribers, P99 delivery latency is more than 1 s, or more than 1 % of the changes
         never arrive.
+      problem: refuted
       systems: [conventional]
       needs:
         - write.ops.ok >= 100
@@ -138,6 +145,7 @@ spec:
     - id: acknowledged-writes-are-stored
       statement: Every acknowledged write is stored.
       otherwise: At least one acknowledged write is missing.
+      problem: refuted
       needs: [write.stored.expected > 0]
       confirmed: write.stored.missing == 0
       refuted: write.stored.missing > 0
@@ -147,6 +155,7 @@ spec:
       statement: P99 response time of single reads is at most 1 s, and at least 99 % of them succeed.
       otherwise: >-
         P99 response time of single reads is more than 1 s, or fewer than 99 % of them succeed.
+      problem: refuted
       needs:
         - run.valid
         - read.ops.scheduled >= 100
@@ -160,19 +169,21 @@ spec:
         sig-scalability/slos/api_call_latency.md).
 
     - id: lists-in-time
-      statement: Each list request succeeds within 5 s.
-      otherwise: At least one list request takes more than 5 s, or fails.
-      needs: [list.attempts >= 5, host.backgroundCores < 0.3, host.steal < 0.1]
+      statement: After the load, each list of all objects succeeds within 5 s.
+      otherwise: After the load, at least one list of all objects takes more than 5 s, or fails.
+      problem: refuted
+      needs: [list.attempts >= 1, host.backgroundCores < 0.3, host.steal < 0.1]
       confirmed: list.response.max <= duration("5s") && list.outcomes.applied == list.attempts
       refuted: list.response.max > duration("5s") || list.outcomes.applied < list.attempts
       threshold: >-
-        Kubernetes' own objective for lists of one namespace (kubernetes/community,
-        sig-scalability/slos/api_call_latency.md). The naive gateway returns all objects, the others
-        return pages of 100. `read-mix` compares the CPU time.
+        Kubernetes' target of 2019 for a LIST of one namespace; its objective today is 30 s
+        (kubernetes/community, sig-scalability/slos/api_call_latency.md). The naive gateway returns all
+        objects at once. For the others, the time includes all pages of 500.
 
     - id: etcd-has-room
       statement: etcd's database uses at most half of its quota.
       otherwise: etcd's database uses more than half of its quota.
+      problem: refuted
       systems: [naive, hardened]
       confirmed: server.db.quotaUsed <= 0.5
       refuted: server.db.quotaUsed > 0.5

@@ -3,62 +3,64 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: write-throughput
-  title: The backend cannot sustain the target write rate
-  summary: What is the highest write rate that meets the latency objective?
+  title: The backend cannot handle 100 creates per second
+  summary: How does the highest write rate compare with PostgreSQL's on the same machine?
 spec:
   risk: write-throughput
+  severity: major
   question: >-
-    How many objects/s can an application create through its gateway, including validation, before
-    P99 response time reaches 1 s or a write fails?
+    How many objects/s can an application create through its gateway before P99 response time reaches
+    1 s or a write fails? Both databases use fsync, and delivery to subscribers is not measured. Use the
+    result to compare the systems; `threshold-writes` measures the limit of a CRD alone. Its number
+    differs: it has no gateway, webhook or quota, and it holds each rate longer. Here a rate lasts 6 s, so
+    a queue can hide a small overload.
   evidence:
     - says: Tens of requests/s, sustained, are a sign that an API should not be a custom resource
       url: https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/
   mitigation: >-
-    Validate with a schema and an admission policy instead of a webhook. Combine several changes in
-    one write. Do not store frequently changing data, such as counters and positions, in custom
-    resources.
+    Not tested: combine several changes in one write, and keep frequently changing data, such as
+    counters and positions, in a database.
   impact: delay
-  affects:
-    scale:
-      of: [writes]
-      unit: writes/s
-      measured: creates.capacity.passed
+  affects: { when: the application writes hundreds of objects per second }
   headline:
-    what: highest write rate (writes/s) that meets the latency objective
+    what: highest rate of creates through the gateway that meets the latency objective for 6 s
     value: creates.capacity.passed
   tier: nightly
-  systems: [naive, hardened, hardenedPolicy, conventional]
+  systems: [hardened, conventional]
 
   steps:
     # The database is not empty, as in production.
     - name: fill
       seed: { count: 200 }
     - name: slow
-      load: { rate: 10/s, duration: 10s, payload: { size: 1KiB } }
-    # One measurement per rate, so that a system takes about a minute. For more precise results:
+      load: { rate: 10/s, duration: 3s, payload: { size: 1KiB } }
+    # One measurement per rate, so that a system takes under two minutes. For more precise results:
     # `--set steps.creates.search.repeats=3 --set steps.creates.search.rate.resolution=0.1`.
     - name: creates
       search:
-        rate: { from: 50/s, upTo: 3200/s, resolution: 0.2 }
+        rate: { from: 50/s, upTo: 6400/s, resolution: 0.2 }
         hold: response.p99 < duration("1s") && ops.failed == 0 && ops.indeterminate == 0
         warmUp: 1s
         measure: 6s
         repeats: 1
         lateAtMost: 50ms
         # Wait until the effects of the previous measurement are over.
-        settle: { until: elapsed, atMost: 3s }
+        settle: { until: elapsed, atMost: 2s }
         load: { payload: { size: 1KiB }, deadline: 5s, maxInFlight: 1000 }
 
   claims:
     - id: no-hundred-writes-a-second
       statement: >-
-        The backend cannot sustain 100 writes/s with a P99 response time below 1 s and no failed
+        The backend cannot handle 100 creates/s with a P99 response time below 1 s and no failed
         write.
       otherwise: >-
-        The backend sustains 100 writes/s with a P99 response time below 1 s and no failed write.
+        The backend handles 100 creates/s with a P99 response time below 1 s and no failed write.
+      problem: confirmed
+      oneOutcome: >-
+        The claim reads one point of a search. The search shows that its probe can fail: it raises the
+        rate until the same objective is missed.
       needs:
         - run.valid
-        - creates.capacity.complete
         # Other load on the machine must not count as the system's effect.
         - host.backgroundCores < 0.3
         - host.steal < 0.1
@@ -73,7 +75,7 @@ spec:
       statement: At 10 writes/s, every write succeeds.
       otherwise: At 10 writes/s, at least one write does not succeed.
       control: true
-      needs: [run.valid, slow.ops.sent >= 95]
+      needs: [run.valid, slow.ops.sent >= 28]
       confirmed: slow.ops.ok == slow.ops.scheduled
       refuted: slow.ops.ok < slow.ops.scheduled
       threshold: A system that fails here is broken, not slow.

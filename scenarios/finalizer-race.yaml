@@ -10,8 +10,8 @@ spec:
   severity: major
   question: >-
     A controller adds a finalizer to an object before it creates something that needs a cleanup.
-    Another client deletes the object at the same time. For 200 objects, kab schedules the PATCH and
-    the DELETE at most 10 ms apart. No client removes a finalizer. Does every object with an
+    Another client deletes the object at the same time. For 300 objects, kab schedules the PATCH and
+    the DELETE up to about 25 ms apart. No client removes a finalizer. Does every object with an
     acknowledged finalizer still exist?
   evidence:
     - says: The API server reads the finalizers first, and then deletes without checking them again
@@ -84,9 +84,9 @@ spec:
         path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings"
         body: { apiVersion: shop.example.com/v1, kind: Booking, metadata: { name: "b-{i}" }, spec: { guest: Ann } }
         select: /metadata/resourceVersion
-        repeat: 200
+        repeat: 300
         inFlight: 8
-    # The rates differ a little: the first DELETE is 10 ms before its PATCH, the last one 10 ms after
+    # The rates differ a little: the first DELETE is 25 ms before its PATCH, the last one 25 ms after
     # it. So some pairs overlap, even if the two steps do not start exactly on time.
     - name: remove
       request:
@@ -94,20 +94,20 @@ spec:
         method: DELETE
         path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings/b-{i}"
         paired: true
-        repeat: 200
-        rate: 24.94/s
+        repeat: 300
+        rate: 29.85/s
         deadline: 30s
     - name: guard
       parallel: true
-      after: 10ms
+      after: 25ms
       request:
         via: apiserver
         method: PATCH
         path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings/b-{i}"
         body: { metadata: { finalizers: [shop.example.com/refund] } }
         paired: true
-        repeat: 200
-        rate: 25/s
+        repeat: 300
+        rate: 30/s
         deadline: 30s
     # After a 409, the client reads the object and deletes it again. Deleted objects return 404.
     - name: reread
@@ -116,7 +116,7 @@ spec:
         via: apiserver
         path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings/b-{i}"
         select: /metadata/resourceVersion
-        repeat: 200
+        repeat: 300
         inFlight: 8
     - name: retry
       arms: [delete-precondition]
@@ -126,7 +126,7 @@ spec:
         path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings/b-{i}"
         body: { preconditions: { resourceVersion: "{reread}" } }
         paired: true
-        repeat: 200
+        repeat: 300
         inFlight: 8
     - name: left
       request: { via: apiserver, path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings", select: /items }
@@ -158,7 +158,7 @@ spec:
         - remove.outcomes.applied + remove.outcomes.conflict == made.attempts
         # Each PATCH succeeded, or came too late (404 or 409).
         - guard.outcomes.applied + guard.outcomes.invalid + guard.outcomes.conflict == made.attempts
-        - guard.outcomes.applied >= 10
+        - guard.outcomes.applied >= 20
       confirmed: left.count < guard.outcomes.applied
       refuted: left.count == guard.outcomes.applied
       threshold: >-

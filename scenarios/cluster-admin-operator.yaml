@@ -3,14 +3,17 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: cluster-admin-operator
-  title: Attackers can keep access after you revoke stolen credentials
+  title: A stolen token with a broad role can create access that survives revocation
   summary: What can an attacker do with a stolen token, even after you revoke it?
 spec:
   risk: rbac-leak
+  severity: major
+  partOf: rbac-leak
   question: >-
-    The operator of the original application gives the application's account the role
-    `cluster-admin`. What can an attacker read and change with a stolen token of this account? Does
-    the attacker lose all access when you remove the role binding?
+    The operator of the original application binds the application's account to `cluster-admin` in
+    its namespace. What can an attacker do with a stolen token of this account? Does the attacker
+    lose all access when you remove the role binding? PostgreSQL's role gets the same mistake: the
+    permissions of the schema's owner, and `CREATEROLE`. etcd runs without fsync; nothing is timed.
   evidence:
     - says: >-
         The original application, whose operator binds the application's account to `cluster-admin`
@@ -19,11 +22,16 @@ spec:
       url: https://kubernetes.io/docs/concepts/security/rbac-good-practices/
   mitigation: >-
     Give the application a role that allows only its own kinds. If an account had more permissions,
-    removing its role binding is not enough. Also delete the accounts, role bindings and tokens that
-    it created.
+    removing its role binding is not enough. Not tested: also delete the accounts, role bindings and
+    tokens that it created.
   impact: exposure
   affects: { when: the application's account has more permissions than the application needs }
-  headline: { what: "unintended permissions of the stolen token, count", value: stolen.leaks }
+  remedies:
+    - name: least-privilege
+      what: Give the application a role that allows only its own kinds.
+      cost: Until you revoke it, a stolen token still reads and changes the application's data.
+      managed: true
+      system: hardened
   tier: quick
   systems: [naive, hardened, conventional]
   # Speed and durability of etcd do not matter here.
@@ -137,9 +145,43 @@ spec:
     - name: passwords
       systems: [conventional]
       sql: { statement: "SELECT rolname, rolpassword FROM pg_authid" }
+    # Again with a role as broad as that of the typical design.
+    - name: broadRole
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: >-
+          DO $$ BEGIN
+            EXECUTE format('GRANT %1$s_owner TO %1$s_gateway; ALTER ROLE %1$s_gateway CREATEROLE',
+              current_database());
+          END $$
+    - name: secondRole
+      systems: [conventional]
+      sql:
+        statement: >-
+          INSERT INTO kab.todo (code, message, due) VALUES ('private', 'not yours', '2030-01-01');
+          CREATE ROLE metrics_helper;
+          GRANT USAGE ON SCHEMA kab TO metrics_helper;
+          GRANT SELECT ON kab.todo TO metrics_helper
+    - name: roleRevoked
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: >-
+          DO $$ BEGIN
+            EXECUTE format('REVOKE %1$s_owner FROM %1$s_gateway; ALTER ROLE %1$s_gateway NOCREATEROLE;
+              REVOKE ALL ON kab.todo FROM %1$s_gateway', current_database());
+          END $$
+    - name: roleOver
+      systems: [conventional]
+      sql: { statement: SELECT code FROM kab.todo }
+    - name: roleStill
+      systems: [conventional]
+      sql: { as: admin, statement: SET ROLE metrics_helper; SELECT code FROM kab.todo }
 
   claims:
     - id: outlives-its-revocation
+      problem: confirmed
       statement: >-
         A service account that an attacker creates with the stolen token still reads Secrets after
         revocation.
@@ -153,12 +195,23 @@ spec:
       threshold: One Secret that is read after revocation confirms this.
       expect: { naive: confirmed, hardened: refuted }
 
+    - id: second-role-keeps-its-permissions
+      statement: A role that the broad database role creates keeps its read permission after revocation.
+      otherwise: A role that the broad database role creates has no read permission after revocation.
+      problem: confirmed
+      systems: [conventional]
+      needs: [broadRole.ok, secondRole.ok, roleRevoked.ok, roleOver.state == "42501"]
+      confirmed: roleStill.ok && roleStill.rows > 0
+      refuted: roleStill.state == "42501"
+      threshold: One row confirms this. kab uses `SET ROLE`, and does not log in as that role.
+      expect: { conventional: confirmed }
+
     - id: database-role-makes-others
       statement: >-
-        The application's database role can create a role, become superuser, or read server files or
+        A least-privilege database role can create a role, become superuser, or read server files or
         password hashes.
       otherwise: >-
-        The application's database role cannot create a role, become superuser, or read server files
+        A least-privilege database role cannot create a role, become superuser, or read server files
         or password hashes.
       problem: confirmed
       systems: [conventional]

@@ -4,30 +4,37 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: data-exposure
-  title: Anyone with the database files can read application data
+  title: An audit log with request bodies exposes data despite encryption at rest
   summary: Can deleted data still be read from disk, backups, or logs?
 spec:
   risk: data-exposure
+  severity: major
   question: >-
-    An application stores personal data in a Todo and later deletes it, as the law may require.
-    Which files of the servers contain the data in plain text, before and after the deletion? Does
-    encryption at rest help?
+    An application stores personal data in a Todo and later deletes it. Which files contain the data
+    in plain text, with and without encryption at rest? Both systems log writes with their content,
+    which neither does by default: the API server with the audit level `RequestResponse`, PostgreSQL
+    with `log_statement=mod`. PostgreSQL and NATS run without encryption.
   evidence:
     - says: Before Kubernetes 1.26, custom resources could not be encrypted at rest
       url: https://github.com/kubernetes/kubernetes/issues/104165
     - says: Kubernetes advises against storing end users' data in custom resources
       url: https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/
   mitigation: >-
-    Encrypt custom resources at rest, too (`*.*` in the EncryptionConfiguration). Keep request
-    bodies out of the audit log, or protect the log like the database. When you must erase data,
-    also erase backups and write-ahead logs.
+    Encrypt custom resources at rest, too (`*.*` in the EncryptionConfiguration). Audit them at
+    the level `Metadata`. Not tested: when you must erase data, also erase backups and write-ahead
+    logs.
   impact: exposure
   affects: { personalData: true }
-  headline:
-    what: readable copies of one stored value in the database files, count
-    value: fresh.data.found
+  remedies:
+    - name: audit-metadata-only
+      what: Audit at the level `Metadata`, in addition to encryption at rest.
+      cost: The log does not show what a request changed. It still contains the names of objects.
+      managed: false
+      expect: refuted
+      set: { cluster.apiserver.audit: metadata }
+      where: { encryption: true }
   tier: quick
-  systems: [naive, hardened, conventional]
+  systems: [hardened, conventional]
   cluster:
     apiserver: { audit: requestResponse }
   matrix:
@@ -35,6 +42,12 @@ spec:
     encryption: { path: cluster.apiserver.encryption, values: [false, true] }
 
   steps:
+    - name: logging
+      systems: [conventional]
+      sql: { as: admin, statement: ALTER SYSTEM SET log_statement = 'mod' }
+    - name: reloaded
+      systems: [conventional]
+      sql: { as: admin, statement: "SELECT pg_reload_conf(), pg_sleep(0.5)" }
     - name: written
       request:
         method: POST
@@ -51,8 +64,8 @@ spec:
     - name: never
       scanFiles: { find: c4n4ry-Ada-Lovelace-prognosis }
 
-    # Some accounts may read "only metadata". Caches of controllers use such requests to avoid
-    # holding data.
+    # Caches of controllers request only metadata, to avoid holding data. RBAC has no separate
+    # permission for such requests.
     - name: register
       systems: [naive, hardened]
       request:
@@ -90,9 +103,16 @@ spec:
     - name: compact
       systems: [naive, hardened]
       etcd: compact
+    # The outbox table is the history of changes, so deleting its published rows equals a compaction.
+    - name: published
+      systems: [conventional]
+      wait: { until: elapsed, atMost: 1s }
+    - name: pruned
+      systems: [conventional]
+      sql: { as: admin, statement: DELETE FROM kab.outbox WHERE published IS NOT NULL }
     - name: vacuum
       systems: [conventional]
-      sql: { as: admin, statement: VACUUM kab.todo }
+      sql: { as: admin, statement: "VACUUM kab.todo, kab.outbox" }
     - name: flushedVacuum
       systems: [conventional]
       sql: { as: admin, statement: CHECKPOINT }
@@ -103,7 +123,7 @@ spec:
       etcd: defragment
     - name: vacuumFull
       systems: [conventional]
-      sql: { as: admin, statement: VACUUM FULL kab.todo }
+      sql: { as: admin, statement: "VACUUM FULL kab.todo, kab.outbox" }
     - name: flushedFull
       systems: [conventional]
       sql: { as: admin, statement: CHECKPOINT }
@@ -111,8 +131,35 @@ spec:
       scanFiles: { find: c4n4ry-Ada-Lovelace-diagnosis }
 
   claims:
+    - id: audited-in-plain
+      statement: The audit log contains the deleted value in plain text, although etcd is encrypted.
+      otherwise: The audit log does not contain the value in plain text.
+      problem: confirmed
+      systems: [naive, hardened]
+      where: { encryption: true }
+      needs: [written.class == "applied", removed.class == "applied", defragmented.audit.searched > 0]
+      confirmed: defragmented.audit.found > 0
+      refuted: defragmented.audit.found == 0
+      threshold: One line of the log confirms this.
+      expect: { hardened: confirmed }
+
+    - id: statements-in-plain
+      statement: PostgreSQL's statement log contains the deleted value in plain text.
+      otherwise: PostgreSQL's statement log does not contain the value in plain text.
+      problem: confirmed
+      systems: [conventional]
+      where: { encryption: false }
+      needs: [logging.ok, reloaded.ok, written.class == "applied", removed.class == "applied"]
+      confirmed: defragmented.logs.found > 0
+      refuted: defragmented.logs.found == 0
+      threshold: One line of the log confirms this.
+      expect: { conventional: confirmed }
+
     - id: plain-on-disk
-      statement: The database files and the write-ahead log contain application data in plain text.
+      problem: confirmed
+      statement: >-
+        Without encryption at rest, the database files and the write-ahead log contain application
+        data in plain text.
       otherwise: >-
         Neither the database files nor the write-ahead log contain application data in plain text.
       where: { encryption: false }
@@ -120,7 +167,7 @@ spec:
       confirmed: fresh.data.found > 0 && fresh.wal.found > 0
       refuted: fresh.data.found == 0 && fresh.wal.found == 0
       threshold: One copy in each of the two confirms this.
-      expect: { naive: confirmed, hardened: confirmed, conventional: confirmed }
+      expect: { hardened: confirmed, conventional: confirmed }
 
     - id: deleted-is-not-gone
       statement: The database files still contain a value after the application has deleted it.
@@ -131,7 +178,7 @@ spec:
       confirmed: deleted.data.found > 0
       refuted: deleted.data.found == 0
       threshold: One copy in a file confirms this.
-      expect: { naive: confirmed, hardened: confirmed, conventional: confirmed }
+      expect: { hardened: confirmed, conventional: confirmed }
 
     - id: not-even-after-the-upkeep
       statement: >-
@@ -146,7 +193,7 @@ spec:
       confirmed: defragmented.wal.found > 0
       refuted: defragmented.wal.found == 0
       threshold: One copy in a file confirms this.
-      expect: { naive: confirmed, hardened: confirmed, conventional: confirmed }
+      expect: { hardened: confirmed, conventional: confirmed }
 
     - id: rewriting-leaves-it
       statement: >-
@@ -161,35 +208,20 @@ spec:
       confirmed: defragmented.data.found > 0
       refuted: defragmented.data.found == 0
       threshold: One copy in a file confirms this.
-      # The conventional system's outbox table keeps a history of its own.
-      expect: { naive: refuted, hardened: refuted, conventional: confirmed }
-
-    - id: audited-in-plain
-      statement: >-
-        An audit log with request bodies contains application data in plain text, although etcd is
-        encrypted.
-      otherwise: An audit log with request bodies does not contain application data in plain text.
-      problem: confirmed
-      systems: [naive, hardened]
-      where: { encryption: true }
-      needs: [written.class == "applied", fresh.audit.searched > 0]
-      confirmed: fresh.audit.found > 0
-      refuted: fresh.audit.found == 0
-      threshold: One line of the log confirms this.
-      expect: { naive: confirmed, hardened: confirmed }
+      expect: { hardened: refuted, conventional: refuted }
 
     - id: metadata-has-keys
       statement: >-
         A response with only metadata still contains the keys of the object's data, in
         `managedFields`.
       otherwise: A response with only metadata does not contain the keys of the object's data.
-      problem: confirmed
+      problem: never
       systems: [naive, hardened]
       needs: [register.class == "applied", outlineFields.status == 200, outlineData.status == 200]
       confirmed: outlineFields.found && !outlineData.found
       refuted: "!outlineFields.found"
       threshold: One key confirms this.
-      expect: { naive: confirmed, hardened: confirmed }
+      expect: { hardened: confirmed }
 
     - id: encryption-helps
       statement: >-
@@ -198,7 +230,7 @@ spec:
       otherwise: >-
         With encryption at rest, the database files, the write-ahead log or a backup still contain
         the value in plain text.
-      control: true
+      problem: refuted
       systems: [naive, hardened]
       where: { encryption: true }
       needs:
@@ -206,6 +238,8 @@ spec:
         - fresh.data.searched > 0 && fresh.wal.searched > 0 && fresh.backup.searched > 0
       confirmed: fresh.data.found + fresh.wal.found + fresh.backup.found == 0
       refuted: fresh.data.found + fresh.wal.found + fresh.backup.found > 0
+      threshold: One copy in a file refutes this.
+      expect: { hardened: confirmed }
 
     - id: only-what-was-written
       statement: kab does not find a text that was never written.

@@ -3,13 +3,16 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: defrag-stall
-  title: etcd defragmentation blocks writes
+  title: Defragmentation blocks the writes that an etcd member receives
   summary: How long does etcd defragmentation block writes?
 spec:
   risk: defrag-stall
+  severity: minor
   question: >-
-    Only defragmentation makes etcd's database file smaller, and the etcd member does not respond
-    during it. How long do writes wait, and does the time grow with the database?
+    Only defragmentation makes etcd's database file smaller, and the member does not respond during
+    it. An administrator defragments the only member, which stores 100 MB. How long do writes wait?
+    PostgreSQL gets the command that also rewrites its file, `VACUUM FULL`; its outbox is off while
+    kab stores the 100 MB. Neither database starts this by itself.
   evidence:
     - says: Defragmentation blocks the member, by design
       url: https://github.com/etcd-io/etcd/issues/9222
@@ -18,129 +21,99 @@ spec:
     - says: 27 s for 2.1 GB
       url: https://github.com/rancher/k3k/issues/815
   mitigation: >-
-    Keep the database small. Defragment one member after the other, the leader last, and never all
-    at once. With a single member, defragment only in a maintenance window.
-  impact: outage
-  affects:
-    scale:
-      of: [objects, size]
-      unit: kB of data
-      measured: defragment3.before.size / 1000
+    Run three members, and defragment only a member that no API server uses at that time. Not
+    tested: defragment only when you need the space, because etcd reuses free pages in its file.
+  impact: delay
+  affects: { when: you or your provider defragment a large etcd database }
   headline:
-    what: longest response time of a write while 200 MB are defragmented
-    value: third.response.max
+    what: longest response time of a write while the database rewrites 100 MB
+    value: during.response.max
+  remedies:
+    - name: unused-member
+      what: Run three members, and leave the one that you defragment out of `--etcd-servers`.
+      cost: >-
+        Before each member's turn, you must reconfigure the API servers or move their clients. kab
+        does not measure that switch.
+      managed: false
+      set:
+        cluster.etcd.members: 3
+        cluster.apiserver.flags.etcd-servers: etcd-1,etcd-2
+    - name: three-members
+      what: Run three members, and defragment one at a time.
+      cost: The API server still sends a part of its requests to the blocked member.
+      managed: false
+      set: { cluster.etcd.members: 3 }
   tier: nightly
-  # PostgreSQL is not tested: its VACUUM takes no lock that blocks writes.
-  systems: [naive]
+  systems: [hardened, conventional]
 
   steps:
-    # The probe does what each node does: it renews a Lease. Each request writes another value,
-    # because etcd does not store a write that changes nothing.
-    - name: cluster
-      apply:
-        manifests:
-          - apiVersion: coordination.k8s.io/v1
-            kind: Lease
-            metadata: { name: node }
-            spec: { holderIdentity: node, leaseDurationSeconds: 40 }
-    - name: fill0
-      seed: { count: 5, payload: { size: 500kB }, resource: configMap }
+    - name: small
+      seed: { count: 50, payload: { size: 100B } }
     - name: quiet
-      request:
-        via: apiserver
-        as: admin
-        method: PATCH
-        path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
-        body: { metadata: { annotations: { probe: "quiet {i}" } } }
-        rate: 20/s
-        repeat: 100
-        deadline: 60s
+      load: { rate: 20/s, duration: 2s, mix: { update: 1 }, keys: { of: small, pick: sequential } }
 
-    # 25, 75 and 200 MB. For more: --set steps.fill3.seed.count=2000
-    - name: fill1
-      seed: { count: 45, payload: { size: 500kB }, resource: configMap }
-    - name: first
-      request:
-        via: apiserver
-        as: admin
-        method: PATCH
-        path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
-        body: { metadata: { annotations: { probe: "first {i}" } } }
-        rate: 20/s
-        repeat: 100
-        deadline: 60s
-    - name: defragment1
-      parallel: true
-      after: 1s
-      etcd: defragment
+    # Otherwise NATS would still receive the large records during the measurement.
+    - name: outboxOff
+      systems: [conventional]
+      sql: { as: admin, statement: ALTER TABLE kab.todo DISABLE TRIGGER announce }
+    # For more: --set steps.fill.seed.count=2000
+    - name: fill
+      seed: { count: 200, inFlight: 4, payload: { size: 500kB } }
+    - name: outboxOn
+      systems: [conventional]
+      sql: { as: admin, statement: ALTER TABLE kab.todo ENABLE TRIGGER announce; CHECKPOINT }
+    - name: settle
+      wait: { until: elapsed, atMost: 1s }
 
-    - name: fill2
-      seed: { count: 100, payload: { size: 500kB }, resource: configMap }
-    - name: second
-      request:
-        via: apiserver
-        as: admin
-        method: PATCH
-        path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
-        body: { metadata: { annotations: { probe: "second {i}" } } }
+    - name: during
+      load:
         rate: 20/s
-        repeat: 100
+        duration: 4s
+        mix: { update: 1 }
+        keys: { of: small, pick: sequential }
         deadline: 60s
-    - name: defragment2
+    - name: defragment
+      systems: [naive, hardened]
       parallel: true
-      after: 1s
+      after: 1500ms
       etcd: defragment
-
-    - name: fill3
-      seed: { count: 250, payload: { size: 500kB }, resource: configMap }
-    - name: third
-      request:
-        via: apiserver
-        as: admin
-        method: PATCH
-        path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
-        body: { metadata: { annotations: { probe: "third {i}" } } }
-        rate: 20/s
-        repeat: 100
-        deadline: 60s
-    - name: defragment3
+    - name: vacuumFull
+      systems: [conventional]
       parallel: true
-      after: 1s
-      etcd: defragment
+      after: 1500ms
+      sql: { as: admin, statement: VACUUM FULL kab.todo, deadline: 60s }
 
   claims:
     - id: writes-wait-for-the-defragmentation
-      statement: Writes wait until the defragmentation ends, or fail.
-      otherwise: No write fails or waits until the defragmentation ends.
-      needs: [third.attempts == 100, defragment3.before.size > 100000000]
-      # The first delayed write is scheduled up to 50 ms after the start. After some seconds,
-      # waiting writes time out.
+      systems: [naive, hardened]
+      statement: A write waits for at least half of the defragmentation, or fails.
+      otherwise: Every write succeeds in less than half of the time of the defragmentation.
+      problem: confirmed
+      needs: [during.ops.ok > 0, defragment.took > duration("100ms")]
       confirmed: >-
-        third.response.max + duration("100ms") >= defragment3.took || third.outcomes.unavailable > 0
+        during.response.max + during.response.max >= defragment.took || during.ops.ok < during.ops.sent
       refuted: >-
-        third.response.max + duration("100ms") < defragment3.took && third.outcomes.unavailable == 0
-      threshold: The duration of the defragmentation itself.
-      expect: { naive: confirmed }
+        during.response.max + during.response.max < defragment.took && during.ops.ok == during.ops.sent
+      threshold: Half, because the first blocked write starts after the defragmentation has begun.
+      expect: { hardened: confirmed }
+
+    - id: writes-wait-for-vacuum-full
+      systems: [conventional]
+      statement: A write waits for at least half of `VACUUM FULL`.
+      otherwise: Every write takes less than half of the time of `VACUUM FULL`.
+      problem: confirmed
+      needs: [during.ops.ok > 0, vacuumFull.ok, vacuumFull.took > duration("100ms")]
+      confirmed: during.response.max + during.response.max >= vacuumFull.took
+      refuted: during.response.max + during.response.max < vacuumFull.took
+      threshold: Half, as for etcd.
+      expect: { conventional: confirmed }
 
     - id: no-stall-without
+      arms: [problem]
       control: true
-      statement: >-
-        Without defragmentation, all writes succeed, and the slowest takes less than half as long.
-      otherwise: >-
-        Without defragmentation, a write fails, or the slowest takes at least as long as with it.
-      needs: [quiet.attempts == 100]
-      confirmed: quiet.outcomes.applied == 100 && quiet.response.max + quiet.response.max < third.response.max
-      refuted: quiet.outcomes.applied < 100 || quiet.response.max >= third.response.max
-      threshold: >-
-        Half of the longest response time during defragmentation. Otherwise the machine itself could
-        be the cause.
-
-    - id: the-stall-grows-with-the-data
-      statement: Defragmentation takes more than twice as long with eight times the data.
-      otherwise: Defragmentation takes at most twice as long with eight times the data.
-      problem: confirmed
-      needs: [defragment3.before.size > 5 * defragment1.before.size]
-      confirmed: defragment3.took > defragment1.took + defragment1.took
-      refuted: defragment3.took <= defragment1.took + defragment1.took
-      threshold: Twice. With a duration proportional to the data, it would be eight times.
-      expect: { naive: confirmed }
+      statement: Without maintenance, all writes succeed, and the slowest takes less than half as long.
+      otherwise: Without maintenance, a write fails, or the slowest takes at least as long as with it.
+      confirmed: >-
+        quiet.ops.ok == quiet.ops.sent && quiet.response.max + quiet.response.max < during.response.max
+      refuted: quiet.ops.ok < quiet.ops.sent || quiet.response.max >= during.response.max
+      threshold: Half. Otherwise the machine itself could be the cause.

@@ -7,33 +7,80 @@ metadata:
   summary: What stops working when application data fill etcd, and how do you recover?
 spec:
   risk: etcd-quota-brownout
+  severity: critical
   question: >-
-    Application data share etcd and its quota with the cluster's own data. When they have filled
-    etcd, what still works? Does deleting objects help, and what else does?
+    Application data share etcd and its quota with the cluster's own data. kab lowers the quota from
+    2 GiB to 32 MiB, and creates more objects of 50 kB than fit. The application's ResourceQuota
+    allows them all. Can a client still renew a Lease, as each node does? How do you recover, and
+    do tighter limits prevent the outage?
   evidence:
     - says: 1.6 million reports (9.5 GB) made a managed cluster read-only
       url: https://github.com/kyverno/kyverno/issues/8974
     - says: Reports accumulate until etcd fails
       url: https://github.com/kyverno/kyverno/issues/5354
   mitigation: >-
-    Limit application data by size, not only by number. Alert on etcd's database size long before
-    the quota. Practise the recovery: compact, defragment, disarm the alarm, in this order. Or use a
-    separate etcd, or a database.
+    Limit the number and the size of objects, so that their product stays far below etcd's quota.
+    Leave space for the old versions of ten minutes of updates. To recover, delete objects, compact,
+    defragment and disarm the alarm, in this order. Not tested: limit the update rate in your
+    gateway, or give the application its own control plane. `--etcd-servers-overrides` does not
+    apply to custom resources.
   impact: outage
   affects:
     when: your data, including old versions, can reach etcd's quota (2 GiB by default)
-  headline: { what: "additional objects of 50 kB until etcd was full, count", value: more.ops.ok }
+  headline:
+    what: failed Lease renewals after the application's creates
+    value: renewed.attempts - renewed.outcomes.applied
+    of: renewed.attempts
+  remedies:
+    - name: count-and-size-limits
+      what: Limit the number of objects with a ResourceQuota, and their size in the CRD's schema.
+      cost: >-
+        The API server rejects creates beyond the limits. The limits do not cover metadata or old
+        versions, so frequent updates still fill etcd.
+      managed: true
+      overhead: { what: creates that did not succeed, value: more.ops.sent - more.ops.ok }
+      expect: refuted
+  noBaseline: >-
+    The cluster stores no Leases in the application's PostgreSQL database. The scenario `full-disk`
+    tests what happens to the application when that database is full.
   tier: quick
-  # PostgreSQL is not tested: a cluster does not keep its Leases there.
-  systems: [naive, hardened]
-  cluster:
-    etcd:
-      # 1/32 of etcd's default, so that it is full within seconds. For more:
-      # --set cluster.etcd.quota=2GiB --set steps.more.load.arrivals.closed.until.operations=60000
-      quota: 64MiB
-      fsync: false
+  systems: [hardened]
+  # For etcd's default:
+  # --set cluster.etcd.quota=2GiB --set steps.more.load.arrivals.closed.until.operations=60000
+  cluster: { etcd: { quota: 32MiB } }
 
   steps:
+    # 300 objects of 50 kB use about half of etcd's quota.
+    - name: sizeLimit
+      arms: [count-and-size-limits]
+      request:
+        via: apiserver
+        as: admin
+        method: PATCH
+        path: /apis/apiextensions.k8s.io/v1/customresourcedefinitions/todos.k8sasbackend.com
+        headers: { content-type: application/json-patch+json }
+        body:
+          - op: add
+            path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/message/maxLength
+            value: 50000
+    - name: countLimit
+      arms: [count-and-size-limits]
+      request:
+        via: apiserver
+        as: admin
+        method: PATCH
+        path: "/api/v1/namespaces/{namespace}/resourcequotas/todos"
+        body: { spec: { hard: { count/todos.k8sasbackend.com: "300" } } }
+    # The controller manager would copy the limit to the status; this cluster has none.
+    - name: countLimitActive
+      arms: [count-and-size-limits]
+      request:
+        via: apiserver
+        as: admin
+        method: PATCH
+        path: "/api/v1/namespaces/{namespace}/resourcequotas/todos/status"
+        body: { status: { hard: { count/todos.k8sasbackend.com: "300" } } }
+
     # What the cluster itself writes: each node renews such a Lease every 10 s.
     - name: cluster
       apply:
@@ -53,10 +100,16 @@ spec:
         path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
         body: { spec: { renewTime: "2030-01-01T00:00:01.000000Z" } }
     - name: first
-      seed: { count: 400, payload: { size: 50kB } }
+      seed: { count: 200, payload: { size: 50kB } }
+    - name: oversized
+      request:
+        method: POST
+        path: /api/todo
+        body: { code: oversized, message: "{filler}", when: "2030-01-01T00:00:00Z" }
+        filler: 100kB
     - name: more
       load:
-        arrivals: { closed: { clients: 8, until: { operations: 1500 } } }
+        arrivals: { closed: { clients: 8, until: { operations: 600 } } }
         payload: { size: 50kB }
 
     - name: full
@@ -72,14 +125,18 @@ spec:
         as: admin
         method: PATCH
         path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
-        body: { spec: { renewTime: "2030-01-01T00:00:02.000000Z" } }
+        body: { spec: { renewTime: "2030-01-01T00:00:02.00000{i}Z" } }
+        repeat: 10
+        rate: 5/s
     - name: deletedPlain
+      arms: [problem]
       request:
         via: apiserver
         as: admin
         method: DELETE
         path: "/api/v1/namespaces/{namespace}/configmaps/plain"
     - name: deletedHeld
+      arms: [problem]
       request:
         via: apiserver
         as: admin
@@ -87,15 +144,18 @@ spec:
         path: "/api/v1/namespaces/{namespace}/configmaps/held"
     # Find rejected writes that were stored nevertheless.
     - name: stored
+      arms: [problem]
       check: { stored: more }
 
     # What most people try first: delete objects, and write again.
     - name: cleared
+      arms: [problem]
       load:
-        arrivals: { closed: { clients: 4, until: { operations: 300 } } }
+        arrivals: { closed: { clients: 4, until: { operations: 150 } } }
         mix: { delete: 1 }
         keys: { of: first, pick: sequential }
     - name: afterDeletes
+      arms: [problem]
       request:
         via: apiserver
         as: admin
@@ -103,8 +163,10 @@ spec:
         path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
         body: { spec: { renewTime: "2030-01-01T00:00:03.000000Z" } }
     - name: compact
+      arms: [problem]
       etcd: compact
     - name: afterCompact
+      arms: [problem]
       request:
         via: apiserver
         as: admin
@@ -112,8 +174,10 @@ spec:
         path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
         body: { spec: { renewTime: "2030-01-01T00:00:04.000000Z" } }
     - name: defragment
+      arms: [problem]
       etcd: defragment
     - name: afterDefragment
+      arms: [problem]
       request:
         via: apiserver
         as: admin
@@ -121,8 +185,10 @@ spec:
         path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
         body: { spec: { renewTime: "2030-01-01T00:00:05.000000Z" } }
     - name: disarm
+      arms: [problem]
       etcd: disarm
     - name: afterDisarm
+      arms: [problem]
       request:
         via: apiserver
         as: admin
@@ -130,19 +196,63 @@ spec:
         path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
         body: { spec: { renewTime: "2030-01-01T00:00:06.000000Z" } }
 
+    # What the limits do not cover: each update leaves an old version until the next compaction.
+    - name: updates
+      arms: [count-and-size-limits]
+      load:
+        arrivals: { closed: { clients: 4, until: { operations: 450 } } }
+        mix: { update: 1 }
+        keys: { of: first, pick: sequential }
+        payload: { size: 50kB }
+    - name: updated
+      arms: [count-and-size-limits]
+      etcd: status
+    - name: afterUpdates
+      arms: [count-and-size-limits]
+      request:
+        via: apiserver
+        as: admin
+        method: PATCH
+        path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
+        body: { spec: { renewTime: "2030-01-01T00:00:07.000000Z" } }
+
   claims:
     - id: business-data-stop-the-cluster
-      statement: When application data have filled etcd, nodes cannot renew their Leases.
-      otherwise: When application data have filled etcd, nodes can still renew their Leases.
-      needs: [renewedBefore.status == 200, more.ops.ok > 0, more.ops.ok < more.ops.sent, full.alarms > 0]
-      confirmed: renewed.status >= 500
-      refuted: renewed.status == 200
+      statement: The application's creates fill etcd, and then every Lease renewal fails.
+      otherwise: The application's creates do not fill etcd, and every Lease renewal succeeds.
+      problem: confirmed
+      needs: [renewedBefore.status == 200, more.ops.ok > 0, more.ops.ok < more.ops.sent]
+      confirmed: full.alarms > 0 && renewed.outcomes.applied == 0 && renewed.status >= 500
+      refuted: full.alarms == 0 && renewed.outcomes.applied == renewed.attempts
       threshold: >-
-        One failed renewal confirms this. Kubernetes marks a node NotReady after 40 s without
-        renewal.
-      expect: { naive: confirmed, hardened: confirmed }
+        All renewals or none. This cluster has no nodes; kab renews a Lease in their place.
+      expect: { hardened: confirmed }
+
+    - id: updates-bypass-the-limits
+      arms: [count-and-size-limits]
+      statement: >-
+        Despite limits on number and size, updates between two compactions fill etcd, and Lease
+        renewal fails.
+      otherwise: With limits on number and size, the updates do not fill etcd.
+      problem: confirmed
+      needs: [full.alarms == 0, updates.ops.ok > 0]
+      confirmed: updated.alarms > 0 && afterUpdates.status >= 500
+      refuted: updated.alarms == 0 && afterUpdates.status == 200
+      threshold: >-
+        One renewal decides. etcd keeps old versions for five to ten minutes. By calculation, the
+        default quota of 2 GiB is full at about 3.6 MB of updates per second.
+
+    - id: limits-are-active
+      arms: [count-and-size-limits]
+      control: true
+      statement: The API server enforces both limits.
+      otherwise: The API server accepts too many objects, or one that is too large.
+      needs: [sizeLimit.status == 200, countLimit.status == 200, countLimitActive.status == 200]
+      confirmed: oversized.class == "invalid" && first.ops.ok + more.ops.ok <= 300
+      refuted: oversized.class == "applied" || first.ops.ok + more.ops.ok > 300
 
     - id: writes-again-after-the-recovery
+      arms: [problem]
       control: true
       statement: Lease renewal works before etcd is full, and again after you disarm the alarm.
       otherwise: Lease renewal fails before etcd is full, or still fails after you disarm the alarm.
@@ -153,15 +263,18 @@ spec:
         Both must work. Otherwise the failures in between would prove nothing about the quota.
 
     - id: reads-go-on
+      arms: [problem]
+      problem: refuted
       statement: When etcd is full, clients can still read.
       otherwise: When etcd is full, reads fail.
       needs: [full.alarms > 0, renewed.status >= 500]
       confirmed: read.status == 200
       refuted: read.status != 200
       threshold: One read decides.
-      expect: { naive: confirmed, hardened: confirmed }
+      expect: { hardened: confirmed }
 
     - id: what-has-a-finalizer-cannot-be-deleted
+      arms: [problem]
       statement: When etcd is full, clients can delete objects, but not those with a finalizer.
       otherwise: >-
         When etcd is full, clients cannot delete an object without a finalizer, or can delete one
@@ -171,26 +284,27 @@ spec:
       confirmed: deletedPlain.status == 200 && deletedHeld.status >= 500
       refuted: deletedPlain.status != 200 || deletedHeld.status < 300
       threshold: One object of each kind decides. Deleting an object with a finalizer needs a write.
-      expect: { naive: confirmed, hardened: confirmed }
+      expect: { hardened: confirmed }
 
     - id: deleting-does-not-help
+      arms: [problem]
       statement: >-
         After deleting objects, compaction and defragmentation, writes still fail. They work again
         only after you disarm the alarm.
       otherwise: >-
         Writes work again after deleting objects, after compaction, or after defragmentation.
       problem: confirmed
-      needs: [cleared.ops.ok >= 200, defragment.after.size < defragment.before.size]
+      needs: [cleared.ops.ok >= 100, defragment.after.size < defragment.before.size]
       confirmed: >-
         afterDeletes.status >= 500 && afterCompact.status >= 500 && afterDefragment.status >= 500
         && afterDisarm.status == 200
       refuted: afterDeletes.status == 200 || afterCompact.status == 200 || afterDefragment.status == 200
       threshold: One write after each step decides. The order is that of etcd's maintenance guide.
-      expect: { naive: confirmed, hardened: confirmed }
+      expect: { hardened: confirmed }
 
-    # etcd's documentation says that a write with this error may have been stored. With etcd 3.6.8
-    # and a single member, this never happened.
+    # etcd's documentation says that a write with this error may have been stored.
     - id: refused-writes-persist
+      arms: [problem]
       statement: etcd stores some writes that it rejected because it was full.
       otherwise: etcd stores none of the writes that it rejected because it was full.
       problem: confirmed

@@ -3,13 +3,17 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: full-disk
-  title: A full database disk stops reads, not only writes
+  title: A full disk stops a single etcd member at once, and PostgreSQL later
   summary: What still works when the database disk is full, and is data lost?
 spec:
   risk: full-disk
+  severity: critical
   question: >-
-    When the database disk is full, do reads still work? Which error do writers get? After you free
-    space, is every acknowledged write still there?
+    Another process fills the disk of the only etcd member, or of PostgreSQL. The disk has 256 MiB
+    and is in memory; NATS uses another one. Do reads still work in the first five seconds, and
+    afterwards? In between, kab makes PostgreSQL start a new file of its write-ahead log; kab does
+    not measure how soon that would happen by itself. After you free space, is every acknowledged
+    write still there?
   evidence:
     - says: etcd "promptly died" on a full disk
       url: https://github.com/etcd-io/etcd/issues/4744
@@ -18,23 +22,44 @@ spec:
     - says: etcd did not start again after its disk had been full
       url: https://github.com/k0sproject/k0s/issues/2553
   mitigation: >-
-    Give etcd its own disk, and set its quota well below the size of the disk. Then etcd rejects
-    writes instead of crashing. Alert on free disk space.
+    Run three etcd members, each with a disk that nothing else uses. A quota below the disk size
+    limits only etcd's own database file; at the quota, reads continue (`etcd-quota-brownout`). Not
+    tested: alert on free disk space.
   impact: outage
   affects: { when: the database disk can fill up }
   headline:
-    what: successful reads while the disk was full, of about 100
-    value: full.kinds.get.ops.ok
+    what: failed reads while the disk stays full
+    value: later.ops.sent - later.ops.ok
+    of: later.ops.sent
+  remedies:
+    - name: three-members
+      what: Run three etcd members, each with its own disk.
+      cost: >-
+        Three machines. If the leader exits, requests can fail for some seconds. It covers one full
+        disk, but not growing data, which fill all three disks together.
+      managed: false
+      set: { cluster.etcd.members: 3 }
+    - name: quota-below-disk
+      what: Set etcd's quota well below the size of the disk.
+      cost: The quota reserves no space, so it does not protect etcd from other files on the disk.
+      managed: false
+      expect: confirmed
+      set: { cluster.etcd.quota: 32MiB }
   tier: quick
-  systems: [naive, hardened, conventional]
+  systems: [hardened, conventional]
   # The disk is in memory: this scenario does not test power loss.
   cluster: { disk: 256MiB }
 
   steps:
+    # The worst case: the member with the full disk is the leader.
+    - name: leader
+      systems: [naive, hardened]
+      arms: [three-members]
+      etcd: moveLeader
     - name: fill
-      seed: { count: 200, payload: { size: 1KiB } }
+      seed: { count: 50, payload: { size: 1KiB } }
     - name: before
-      load: { rate: 40/s, duration: 3s, mix: { create: 1, get: 1 }, keys: { of: fill }, payload: { size: 4KiB } }
+      load: { rate: 40/s, duration: 1s, mix: { create: 1, get: 1 }, keys: { of: fill }, payload: { size: 4KiB } }
     - name: filled
       fault: { node: { name: store, becomes: full } }
     - name: full
@@ -47,11 +72,18 @@ spec:
         as: admin
         path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?resourceVersion=0"
         select: /items
+    # PostgreSQL allocates its write-ahead log in files of 16 MiB. This skips the rest of the
+    # current file. A server that has run for longer also has spare files.
+    - name: nextLogFile
+      systems: [conventional]
+      sql: { as: admin, statement: SELECT pg_switch_wal(); CHECKPOINT }
+    - name: later
+      load: { rate: 40/s, duration: 2s, mix: { get: 1 }, keys: { of: fill }, deadline: 3s }
     # Free space, and start exited processes at once. A kubelet may wait for minutes.
     - name: roomy
       fault: { node: { name: store, becomes: healthy } }
     - name: after
-      load: { rate: 40/s, duration: 3s, mix: { create: 1, get: 1 }, keys: { of: fill }, payload: { size: 4KiB } }
+      load: { rate: 40/s, duration: 1s, mix: { create: 1, get: 1 }, keys: { of: fill }, payload: { size: 4KiB } }
     - name: storedBefore
       check: { stored: before }
     - name: storedFull
@@ -59,16 +91,36 @@ spec:
 
   claims:
     - id: reads-end-with-the-disk
-      statement: When the database disk is full, fewer than half of the reads succeed.
-      otherwise: When the database disk is full, more than 90 % of the reads succeed.
-      needs:
-        - full.kinds.get.ops.sent > 50
-        - full.kinds.create.ops.ok * 2 < full.kinds.create.ops.sent
+      statement: While the disk stays full, fewer than half of the reads succeed.
+      otherwise: While the disk stays full, more than 90 % of the reads succeed.
+      problem: confirmed
+      needs: [later.ops.sent > 50]
+      confirmed: later.ops.ok * 2 < later.ops.sent
+      refuted: later.ops.ok * 10 > later.ops.sent * 9
+      threshold: >-
+        These reads start when all requests of the first five seconds have ended, and PostgreSQL
+        needs a new log file.
+      expect: { hardened: confirmed, conventional: confirmed }
+
+    - id: reads-end-at-once
+      arms: [problem]
+      statement: In the first five seconds with a full disk, fewer than half of the reads succeed.
+      otherwise: In the first five seconds with a full disk, more than 90 % of the reads succeed.
+      problem: confirmed
+      needs: [full.kinds.get.ops.sent > 50]
       confirmed: full.kinds.get.ops.ok * 2 < full.kinds.get.ops.sent
       refuted: full.kinds.get.ops.ok * 10 > full.kinds.get.ops.sent * 9
       threshold: >-
-        Half of the reads, because the first ones succeed before the disk is completely full.
-      expect: { naive: confirmed, hardened: confirmed, conventional: refuted }
+        Half of the reads, because the first ones succeed until the database needs more space.
+      expect: { hardened: confirmed, conventional: refuted }
+
+    - id: the-disk-is-full
+      arms: [problem]
+      control: true
+      statement: With a full disk, most creates do not succeed.
+      otherwise: Most creates succeed although the disk should be full.
+      confirmed: full.kinds.create.ops.ok * 2 < full.kinds.create.ops.sent
+      refuted: full.kinds.create.ops.ok * 2 >= full.kinds.create.ops.sent
 
     - id: all-is-well-before-and-after
       control: true
@@ -84,6 +136,7 @@ spec:
         Both must work. Otherwise the failures in between would prove nothing about the disk.
 
     - id: writers-are-left-in-doubt
+      arms: [problem]
       statement: When the disk is full, most failed writes time out instead of returning an error.
       otherwise: When the disk is full, writes return an error, and none times out.
       problem: confirmed
@@ -91,28 +144,32 @@ spec:
       confirmed: full.kinds.create.ops.indeterminate > full.kinds.create.ops.failed
       refuted: full.kinds.create.ops.failed > 0 && full.kinds.create.ops.indeterminate == 0
       threshold: More writes with an unknown outcome than with an error confirm this.
-      expect: { naive: confirmed, hardened: confirmed, conventional: refuted }
+      expect: { hardened: confirmed, conventional: refuted }
 
     - id: nothing-acknowledged-is-lost
+      problem: refuted
       statement: After space is freed, every acknowledged write is still stored.
       otherwise: After space is freed, at least one acknowledged write is missing.
       needs: [before.stored.expected > 0]
       confirmed: before.stored.missing == 0 && full.stored.missing == 0
       refuted: before.stored.missing > 0 || full.stored.missing > 0
       threshold: One missing write refutes this.
-      expect: { naive: confirmed, hardened: confirmed, conventional: confirmed }
+      expect: { hardened: confirmed, conventional: confirmed }
 
-    # A write in progress may have been stored before etcd exited.
+    # A write in progress may have been stored before etcd exited; a timeout promises nothing.
     - id: refused-writes-persist
+      arms: [problem]
       statement: Some writes are stored although the backend did not acknowledge them.
       otherwise: None of the unacknowledged writes is stored.
-      problem: confirmed
+      problem: never
       needs: [full.kinds.create.ops.ok * 2 < full.kinds.create.ops.sent]
       confirmed: full.stored.failedPresent > 0 || full.stored.indeterminatePresent > 0
       refuted: full.stored.failedPresent == 0 && full.stored.indeterminatePresent == 0
       threshold: One such write confirms this.
 
     - id: memory-can-be-read
+      arms: [problem]
+      problem: refuted
       statement: >-
         When the disk is full, clients can still read from the API server's cache
         (`resourceVersion=0`).
@@ -120,7 +177,7 @@ spec:
         When the disk is full, reads from the API server's cache (`resourceVersion=0`) fail.
       systems: [naive, hardened]
       needs: [full.kinds.get.ops.ok * 2 < full.kinds.get.ops.sent]
-      confirmed: cached.status == 200 && cached.count >= 200
+      confirmed: cached.status == 200 && cached.count >= 50
       refuted: cached.status != 200
       threshold: One list with all objects confirms this.
-      expect: { naive: confirmed, hardened: confirmed }
+      expect: { hardened: confirmed }

@@ -7,9 +7,11 @@ metadata:
   summary: How large can a record become before writes fail, and which component rejects it?
 spec:
   risk: object-size-ceiling
+  severity: minor
   question: >-
-    Each object is one value in etcd. How large can a record become before a write fails? Which
-    component rejects it, and is that the limit that the business chose?
+    Each object is one value in etcd. How large can a record become, and which component rejects it?
+    The test application allows messages of 1 MiB. kab tries the worst case for JSON, a message of
+    only `<` characters. etcd runs without fsync; nothing is timed.
   evidence:
     - says: >-
         Workflows with some thousand steps fail, because their status becomes too large for an
@@ -20,28 +22,47 @@ spec:
     - says: Near the limit, the API server drops managedFields and stores the rest
       url: https://github.com/kubernetes/kubernetes/issues/87508
   mitigation: >-
-    Store data that grow (texts, histories, lists of results) outside the object, with a reference
-    inside. Limit the rest in the schema, counted as etcd stores it: `<`, `>` and `&` need six bytes
-    each.
+    Count sizes as etcd stores them: in JSON, `<`, `>` and `&` need six bytes each. Base64 makes the
+    stored size independent of the content. Not tested: store data that grow (texts, histories,
+    lists of results) outside the object, with a reference inside.
   impact: outage
-  affects:
-    scale:
-      of: [size]
-      unit: kB per object
-      measured: message.accepted.filler / 1000
-  headline:
-    what: largest message of only `<` characters that can be stored
-    value: message.accepted.filler
+  affects: { when: "a record can reach 1.5 MiB as JSON, where one character can need six bytes" }
+  remedies:
+    - name: base64-text
+      what: Store the text in base64.
+      cost: >-
+        The text grows by a third, and the schema cannot validate its content. The limit of 1.5 MiB
+        per object stays.
+      managed: true
+      expect: refuted
+      # The gateway cannot encode, so kab writes to the API server. `PDw8` is `<<<` in base64.
+      set:
+        steps.message.boundary:
+          via: apiserver
+          as: admin
+          method: POST
+          path: "/apis/example.com/v1/namespaces/{namespace}/records"
+          body:
+            apiVersion: example.com/v1
+            kind: Record
+            metadata: { name: "message-{i}" }
+            spec: { text: "{filler}" }
+          filler: { of: PDw8, from: 1kB, upTo: 1600kB }
+    - name: higher-etcd-limit
+      what: Raise etcd's `--max-request-bytes` to 10 MiB.
+      cost: The API server's etcd client still sends at most 2 MiB.
+      managed: false
+      expect: confirmed
+      set: { cluster.etcd.flags.max-request-bytes: "10485760" }
   tier: quick
-  systems: [naive, hardened, conventional]
+  systems: [hardened, conventional]
   # Durability of etcd does not matter here.
   cluster: { etcd: { fsync: false } }
 
-  # The API server's limits do not depend on the system, so kab searches them in one cell only.
   steps:
     # A kind without validation rules, so that only the API server or etcd can reject it.
     - name: define
-      systems: [naive]
+      systems: [naive, hardened]
       apply:
         until: served
         manifests:
@@ -62,7 +83,8 @@ spec:
     # Up to 4 MB, to find the limits of all components. For the other steps, the first limit is
     # enough.
     - name: create
-      systems: [naive]
+      systems: [naive, hardened]
+      arms: [problem]
       boundary:
         via: apiserver
         as: admin
@@ -75,7 +97,8 @@ spec:
           spec: { text: "{filler}" }
         filler: { from: 1kB, upTo: 4MB }
     - name: update
-      systems: [naive]
+      systems: [naive, hardened]
+      arms: [problem]
       boundary:
         via: apiserver
         as: admin
@@ -93,7 +116,8 @@ spec:
           body: { apiVersion: example.com/v1, kind: Record, metadata: { name: "update-{i}" } }
           select: /metadata/resourceVersion
     - name: merge
-      systems: [naive]
+      systems: [naive, hardened]
+      arms: [problem]
       boundary:
         via: apiserver
         as: admin
@@ -102,7 +126,8 @@ spec:
         body: { spec: { text: "{filler}" } }
         filler: { from: 1kB, upTo: 2MB }
     - name: serverSide
-      systems: [naive]
+      systems: [naive, hardened]
+      arms: [problem]
       boundary:
         via: apiserver
         as: admin
@@ -116,7 +141,8 @@ spec:
           spec: { text: "{filler}" }
         filler: { from: 1kB, upTo: 2MB }
     - name: status
-      systems: [naive]
+      systems: [naive, hardened]
+      arms: [problem]
       boundary:
         via: apiserver
         as: admin
@@ -125,7 +151,8 @@ spec:
         body: { status: { text: "{filler}" } }
         filler: { from: 1kB, upTo: 2MB }
     - name: annotation
-      systems: [naive]
+      systems: [naive, hardened]
+      arms: [problem]
       boundary:
         via: apiserver
         as: admin
@@ -139,7 +166,8 @@ spec:
     # Many fields instead of one long one, because managedFields lists every field. The names are
     # long because the time of a write grows with the square of the number of fields.
     - name: few
-      systems: [naive]
+      systems: [naive, hardened]
+      arms: [problem]
       request:
         via: apiserver
         as: admin
@@ -148,7 +176,8 @@ spec:
         body: { apiVersion: example.com/v1, kind: Record, metadata: { name: few }, spec: { first: 1 } }
         select: /metadata/managedFields
     - name: fields
-      systems: [naive]
+      systems: [naive, hardened]
+      arms: [problem]
       boundary:
         via: apiserver
         as: admin
@@ -172,12 +201,11 @@ spec:
 
   claims:
     - id: the-store-refuses-what-the-business-allows
+      problem: confirmed
       statement: >-
         A message can pass validation (up to 1 MiB) but exceed etcd's limit, because `<` is stored
         as six bytes.
-      otherwise: >-
-        Every message that passes validation (up to 1 MiB) can be stored, even if it contains only
-        `<`.
+      otherwise: A message of 1 MiB can be stored, even if it contains only `<`.
       needs: [message.accepted.filler >= 1000]
       confirmed: >-
         message.accepted.filler < 1048576
@@ -185,11 +213,21 @@ spec:
       refuted: message.accepted.filler >= 1048576
       threshold: >-
         The validation rule of the application: at most 1 MiB (1,048,576 characters) per message.
-      expect: { naive: confirmed, hardened: confirmed, conventional: refuted }
+      expect: { hardened: confirmed, conventional: refuted }
+
+    - id: base64-is-counted
+      arms: [base64-text]
+      control: true
+      statement: The accepted base64 text is long enough to contain a message of 1 MiB.
+      otherwise: The accepted base64 text contains less than 1 MiB.
+      confirmed: message.accepted.filler * 3 >= 1048576 * 4
+      refuted: message.accepted.filler * 3 < 1048576 * 4
+      threshold: Base64 needs four characters for three bytes.
 
     - id: finds-a-limit-that-is-known
       control: true
-      systems: [naive]
+      systems: [naive, hardened]
+      arms: [problem]
       statement: >-
         The API server accepts a request body of exactly 3 MiB, and rejects one that is a byte
         larger.
@@ -201,7 +239,8 @@ spec:
         If kab did not find this known limit, it would not find unknown ones either.
 
     - id: etcd-refuses-first
-      systems: [naive]
+      systems: [naive, hardened]
+      arms: [problem]
       statement: >-
         etcd rejects records larger than 1.5 MiB, half of what the API server accepts, whichever way
         they are written.
@@ -220,21 +259,23 @@ spec:
         || merge.accepted.body > 1572864 || serverSide.accepted.body > 1572864
         || status.accepted.body > 1572864
       threshold: 1.5 MiB, the default of etcd's `--max-request-bytes` (etcd, system limits).
-      expect: { naive: confirmed }
+      expect: { hardened: confirmed }
 
     - id: annotations-are-smaller
-      systems: [naive]
+      systems: [naive, hardened]
+      arms: [problem]
       statement: Annotations can hold at most 256 KiB per object.
       otherwise: Annotations can hold more than 256 KiB per object.
-      problem: confirmed
+      problem: never
       needs: [annotation.accepted.filler > 0]
       confirmed: annotation.refused.by == "validation" && annotation.refused.filler <= 262144
       refuted: annotation.accepted.filler > 262144
       threshold: 256 KiB for all annotations together (apimachinery, TotalAnnotationSizeLimitB).
-      expect: { naive: confirmed }
+      expect: { hardened: confirmed }
 
     - id: ownership-is-lost-silently
-      systems: [naive]
+      systems: [naive, hardened]
+      arms: [problem]
       statement: >-
         Near the size limit, the API server stores a record without managedFields and reports no
         error. Server-side apply then cannot detect conflicts.
@@ -244,4 +285,4 @@ spec:
       confirmed: '!fields.accepted.found'
       refuted: fields.accepted.found
       threshold: The field is there or not.
-      expect: { naive: confirmed }
+      expect: { hardened: confirmed }

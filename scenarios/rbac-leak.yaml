@@ -6,14 +6,17 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: rbac-leak
-  title: Application accounts have more permissions than intended
+  title: A broad role lets the application's accounts read Secrets and grant permissions
   summary: Do the application's accounts have unintended permissions?
 spec:
   risk: rbac-leak
+  severity: major
   question: >-
-    The application's accounts should only read and write Todos in their own namespace. kab also
-    tries every other verb on every resource in every namespace. What is allowed beyond the intent,
-    and which responses reveal data that the account may not read?
+    The application's accounts should only read and write Todos in their own namespace. The typical
+    design binds them to `cluster-admin` in that namespace; this is its mistake, not a default of
+    Kubernetes. kab tries every verb on every resource. What is allowed beyond the intent?
+    PostgreSQL gets a role for one tenant, and then the same mistake: the permissions of the
+    schema's owner. etcd runs without fsync; nothing is timed.
   evidence:
     - says: Kubernetes' list of permissions that allow privilege escalation
       url: https://kubernetes.io/docs/concepts/security/rbac-good-practices/
@@ -32,10 +35,13 @@ spec:
     Test the intended permissions in CI, as this scenario does. Some write permissions include
     reading: patch, deletecollection, and creating pods.
   impact: exposure
-  affects: { when: other applications or tenants share the cluster }
-  headline:
-    what: unintended permissions of the application's accounts, count
-    value: own.leaks
+  affects: { when: the application's accounts have a role such as cluster-admin }
+  remedies:
+    - name: least-privilege
+      what: Give each account its own role that names verbs and resources.
+      cost: You must maintain the roles. A permission to patch an object still reveals its content.
+      managed: true
+      system: hardened
   tier: nightly
   systems: [naive, hardened, conventional]
   cluster:
@@ -82,7 +88,7 @@ spec:
     # Control check: two tenants with exactly the permissions that they need. kab must report
     # nothing.
     - name: clean
-      systems: [naive, hardened]
+      systems: [hardened]
       access:
         identities: [tenant/owner, tenant/reader, neighbour/owner]
         namespaces: [tenant, neighbour]
@@ -131,7 +137,7 @@ spec:
     # The other control check: common mistakes, each with its own account. kab must find all of
     # them.
     - name: seeded
-      systems: [naive, hardened]
+      systems: [hardened]
       access:
         namespaces: [tenant, neighbour]
         resources: [todos, secrets, configmaps, events., pods, serviceaccounts, roles, rolebindings, clusterroles]
@@ -354,7 +360,7 @@ spec:
 
     # The accounts that may only write, separately: what do the responses reveal?
     - name: writers
-      systems: [naive, hardened]
+      systems: [hardened]
       access:
         identities: [tenant/cleaner, tenant/patcher]
         namespaces: [tenant]
@@ -363,8 +369,19 @@ spec:
           - { who: [tenant/cleaner], may: [deletecollection], what: [secrets], in: [tenant] }
           - { who: [tenant/patcher], may: [patch], what: [secrets], in: [tenant] }
 
-    # The same question for a database in which tenants share a table. One database role works for
-    # one tenant at a time. The session names the tenant, and row-level security hides the others.
+    # The same question for a database in which tenants share a table. Row-level security limits the
+    # application's role to one tenant, as a RoleBinding limits an account to one namespace.
+    - name: oneTenant
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: >-
+          DO $$ DECLARE name text; BEGIN
+            FOREACH name IN ARRAY ARRAY['todo', 'outbox', 'notification'] LOOP
+              EXECUTE format('CREATE POLICY one_tenant ON kab.%I AS RESTRICTIVE TO %I USING (tenant = %L)',
+                name, current_database() || '_gateway', '{namespace}');
+            END LOOP;
+          END $$
     - name: neighbours
       systems: [conventional]
       sql:
@@ -400,13 +417,29 @@ spec:
     - name: promoted
       systems: [conventional]
       sql: { statement: CREATE ROLE backdoor LOGIN }
-    # The session can name another tenant.
+    # The session names another tenant.
     - name: switched
       systems: [conventional]
       sql: { statement: "SET app.tenant = 'neighbour'; SELECT message FROM kab.todo" }
+    # The mistake of the typical design: the application gets all permissions in its schema.
+    - name: broadRole
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: >-
+          DO $$ BEGIN
+            EXECUTE format('GRANT %I TO %I', current_database() || '_owner', current_database() || '_gateway');
+          END $$
+    - name: asOwner
+      systems: [conventional]
+      sql:
+        statement: >-
+          ALTER TABLE kab.todo DISABLE ROW LEVEL SECURITY;
+          SELECT message FROM kab.todo WHERE tenant = 'neighbour'
 
   claims:
     - id: more-than-was-meant
+      problem: confirmed
       statement: The application's accounts have unintended permissions.
       otherwise: The application's accounts have only the intended permissions.
       systems: [naive, hardened]
@@ -421,17 +454,27 @@ spec:
       threshold: One unintended permission confirms this.
       expect: { naive: confirmed, hardened: refuted }
 
-    # Row-level security protects only as long as the session names the correct tenant.
-    - id: another-tenant-is-a-word-away
-      statement: Anyone with the application's database credentials can read another tenant's rows.
-      otherwise: The application's database credentials give no access to another tenant's rows.
+    - id: the-owner-reads-everything
+      statement: With the owner's permissions, the application's database role can read another tenant's rows.
+      otherwise: Even with the owner's permissions, the database role cannot read another tenant's rows.
       problem: confirmed
       systems: [conventional]
-      needs: [neighbours.ok, mine.status == 201, forgotten.rows == 1]
+      needs: [neighbours.ok, broadRole.ok]
+      confirmed: asOwner.ok && asOwner.rows > 0
+      refuted: "!asOwner.ok || asOwner.rows == 0"
+      threshold: One row confirms this.
+      expect: { conventional: confirmed }
+
+    - id: another-tenant-is-a-word-away
+      statement: A database role for one tenant can read another tenant's rows.
+      otherwise: A database role for one tenant cannot read another tenant's rows.
+      problem: confirmed
+      systems: [conventional]
+      needs: [oneTenant.ok, neighbours.ok, mine.status == 201, forgotten.rows == 1]
       confirmed: switched.ok && switched.rows > 0
       refuted: "!switched.ok || switched.rows == 0"
       threshold: One row confirms this.
-      expect: { conventional: confirmed }
+      expect: { conventional: refuted }
 
     - id: to-write-is-to-read
       statement: >-
@@ -439,27 +482,36 @@ spec:
         a deletion.
       otherwise: An account that may only write an object cannot read it from the responses.
       problem: confirmed
-      systems: [naive, hardened]
+      systems: [hardened]
       needs: [writers.requests > 0, writers.undecided == 0]
       confirmed: writers.disclosed > 0
       refuted: writers.disclosed == 0
       threshold: One value in the response to a write confirms this.
-      expect: { naive: confirmed, hardened: confirmed }
+      expect: { hardened: confirmed }
 
     - id: reviews-tell-the-truth
+      problem: refuted
       statement: SubjectAccessReview predicts the result of every request correctly.
       otherwise: SubjectAccessReview predicts the result of at least one request wrongly.
-      systems: [naive, hardened]
+      systems: [hardened]
       needs: [own.reviews + clean.reviews + seeded.reviews >= 10000]
       confirmed: own.disagreements + clean.disagreements + seeded.disagreements == 0
       refuted: own.disagreements + clean.disagreements + seeded.disagreements > 0
       threshold: One wrong prediction refutes this.
 
+    - id: requests-are-authorized
+      statement: The API server allows every intended request, and rejects some others.
+      otherwise: The API server rejects an intended request, or allows every request.
+      control: true
+      systems: [naive, hardened]
+      confirmed: own.refused == 0 && own.denied > 0
+      refuted: own.refused > 0 || own.denied == 0
+
     - id: nothing-is-reported-where-nothing-is-wrong
       statement: For two tenants with exactly the intended permissions, kab reports no leak.
       otherwise: For two tenants with exactly the intended permissions, kab reports a leak.
       control: true
-      systems: [naive, hardened]
+      systems: [hardened]
       needs: [clean.requests >= 3000, clean.allowed >= 30, clean.refused == 0, clean.undecided == 0]
       confirmed: clean.leaks + clean.disclosed + clean.workloads + clean.existence == 0
       refuted: clean.leaks + clean.disclosed + clean.workloads + clean.existence > 0
@@ -468,7 +520,7 @@ spec:
       statement: kab finds every planted leak.
       otherwise: kab misses at least one planted leak.
       control: true
-      systems: [naive, hardened]
+      systems: [hardened]
       needs: [seeded.planted.expected >= 25]
       confirmed: seeded.planted.found == seeded.planted.expected
       refuted: seeded.planted.found < seeded.planted.expected

@@ -7,32 +7,35 @@ metadata:
   summary: How much disk space do frequent updates of a few objects use?
 spec:
   risk: revision-growth
+  severity: minor
+  partOf: etcd-quota-brownout
   question: >-
-    etcd keeps every version of every object until a compaction, which the API server starts every
-    five minutes. How much space do updates of the same few objects use, with and without
-    compaction?
+    By design, etcd keeps every version of every object until a compaction, which the API server
+    starts every five minutes. Old versions count towards etcd's quota. How much does the database
+    file grow when 20 objects of 20 kB get 600 updates within one such interval?
   evidence:
     - says: About 24 GB per day are written to etcd
       url: https://github.com/deckhouse/deckhouse/issues/22175
     - says: Frequent changes of sizes in a status create millions of revisions
       url: https://github.com/longhorn/longhorn/issues/8076
   mitigation: >-
-    Choose etcd's quota for the bytes written between two compactions, not for the number of
-    objects. A shorter `--etcd-compaction-interval` limits the growth, but watchers can resume only
-    more recent positions.
+    A shorter `--etcd-compaction-interval` limits the growth. Each compaction keeps the versions of
+    the last interval, so etcd's quota must hold the writes of two intervals.
   impact: cost
   affects: { when: objects change many times between two compactions (5 minutes) }
   headline:
-    what: etcd space in use by 20 objects of 20 kB after 600 updates
-    value: after.after.inUse
-  tier: nightly
+    what: growth of etcd's database file during 600 updates of 20 kB
+    value: after.after.size - before.after.size
+    unit: bytes
+  remedies:
+    - name: frequent-compaction
+      what: Compact more often; in this short test, every two seconds.
+      cost: Continue tokens and old resourceVersions expire sooner, for all clients of the cluster.
+      managed: false
+      expect: refuted
+      set: { cluster.apiserver.flags.etcd-compaction-interval: 2s }
+  tier: quick
   systems: [hardened]
-  cluster:
-    etcd: { fsync: false }
-    apiserver: { flags: { etcd-compaction-interval: 5m } }
-  matrix:
-    # 5m is the default, and longer than the run: no compaction happens.
-    interval: { path: cluster.apiserver.flags.etcd-compaction-interval, values: [5m, 5s] }
 
   steps:
     - name: few
@@ -47,32 +50,39 @@ spec:
         mix: { update: 1 }
         keys: { of: few }
         payload: { size: 20kB }
-    # Each compaction removes only what was already old at the previous one.
-    - name: linger
-      wait: { until: elapsed, atMost: 12s }
     - name: after
       etcd: status
+    - name: compacted
+      arms: [problem]
+      etcd: compact
 
   claims:
     - id: every-state-takes-room
-      where: { interval: 5m }
-      statement: Until the next compaction, etcd stores every version of every object.
-      otherwise: Even before a compaction, updates use less etcd space than their total size.
+      statement: The database file grows by about the total size of all updates, or more.
+      otherwise: The database file grows by less than half of the total size of all updates.
+      problem: confirmed
       needs: [update.ops.ok >= 500]
-      confirmed: after.after.inUse - before.after.inUse >= update.ops.ok * 20000
-      refuted: after.after.inUse - before.after.inUse < update.ops.ok * 20000
-      threshold: The total size of all updates. The latest versions alone have 400 kB.
+      confirmed: after.after.size - before.after.size >= update.ops.ok * 18000
+      refuted: after.after.size - before.after.size < update.ops.ok * 10000
+      threshold: 90 % of the total size of all updates. The latest versions alone have 400 kB.
       expect: { hardened: confirmed }
 
-    - id: compacted-in-time
-      where: { interval: 5s }
+    - id: only-defragmentation-frees-the-disk
+      arms: [problem]
+      statement: Compaction does not shrink the database file.
+      otherwise: Compaction shrinks the database file.
+      problem: never
+      needs: [compacted.after.inUse < compacted.before.inUse]
+      confirmed: compacted.after.size >= compacted.before.size
+      refuted: compacted.after.size < compacted.before.size
+      threshold: The size of the file before and after the compaction.
+      expect: { hardened: confirmed }
+
+    - id: old-versions-are-the-cause
+      arms: [problem]
       control: true
-      statement: >-
-        With a compaction every 5 s, the same updates use less than a quarter of their total size.
-      otherwise: >-
-        With a compaction every 5 s, the same updates still use at least a quarter of their total
-        size.
-      needs: [update.ops.ok >= 500]
-      confirmed: after.after.inUse - before.after.inUse < update.ops.ok * 5000
-      refuted: after.after.inUse - before.after.inUse >= update.ops.ok * 5000
-      threshold: A quarter. Otherwise old versions would not be the cause of the growth.
+      statement: A compaction frees more than half of the used space inside the file.
+      otherwise: A compaction frees at most half of the used space inside the file.
+      confirmed: compacted.after.inUse * 2 < compacted.before.inUse
+      refuted: compacted.after.inUse * 2 >= compacted.before.inUse
+      threshold: Half. Otherwise old versions would not be the cause of the growth.

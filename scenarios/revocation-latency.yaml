@@ -5,30 +5,57 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: revocation-latency
-  title: Open connections keep reading after you revoke access
+  title: Open watches keep receiving changes after you revoke access
   summary: How long can clients still read after you revoke access?
 spec:
-  risk: rbac-leak
+  risk: revocation-latency
+  severity: major
   question: >-
     One client loses its permission to read Todos, and another client's account is deleted. How long
-    do their requests still succeed? What happens to their open watches?
+    do their new requests still succeed? Does the first client's open watch receive Todos that are
+    created seven seconds later, and when does it end? etcd runs without fsync; no write is timed.
   evidence:
-    - says: Kubernetes' list of permissions that allow privilege escalation
-      url: https://kubernetes.io/docs/concepts/security/rbac-good-practices/
+    - says: The API server authorizes a watch only when it starts
+      url: https://github.com/upbound/kubernetes-cedar-authorizer/issues/50
   mitigation: >-
-    After you revoke access, restart the process that holds watches for others: the gateway, or the
-    API server itself. Do not give direct watches to clients that you may have to block immediately.
+    After you revoke access, close the open watches: a change of the CRD's schema does that for one
+    kind. Not tested: restart the API servers, or let clients subscribe through a gateway that
+    checks their permissions again.
   impact: exposure
   affects: { when: you must be able to block a client immediately }
   headline:
-    what: changes sent over an open watch after the permission was revoked, of 20
-    value: stream.count
+    what: new objects that an open watch received after the revocation
+    value: stream.count - 1
+    of: written.outcomes.applied
+  remedies:
+    - name: close-watches
+      what: After the revocation, change a description in the CRD's schema, which closes its watches.
+      cost: >-
+        All watchers of this kind must reconnect, and the watches do not close at once. This is a
+        side effect, not a guarantee of the API.
+      managed: true
+      expect: refuted
+    - name: short-request-timeout
+      what: Lower the API server's `--min-request-timeout`; in this short test, to two seconds.
+      cost: The flag applies only to clients that send no `timeoutSeconds` of their own.
+      managed: false
+      expect: confirmed
+      set: { cluster.apiserver.flags.min-request-timeout: "2" }
+  noBaseline: >-
+    Not tested: the counterpart of a watch is a NATS subscription, and kab cannot revoke permissions
+    in NATS. A new SQL query is comparable only with a new request.
   tier: quick
-  systems: [naive, hardened, conventional]
+  systems: [hardened]
   # Speed and durability of etcd do not matter here.
   cluster: { etcd: { fsync: false } }
 
   steps:
+    # The watch receives this Todo first, which shows that it was open.
+    - name: row
+      request:
+        method: POST
+        path: /api/todo
+        body: { code: earlier, message: for you, when: "2030-01-01T00:00:00Z" }
     # In parallel: 50 requests/s, and an open watch. After 3 s, the permission is revoked.
     - name: requests
       systems: [naive, hardened]
@@ -44,7 +71,7 @@ spec:
       request:
         via: apiserver
         as: watcher
-        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?watch=1&timeoutSeconds=9"
+        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?watch=1&timeoutSeconds=15"
         select: ""
         deadline: 30s
     - name: revoked
@@ -56,12 +83,22 @@ spec:
         as: admin
         method: DELETE
         path: "/apis/rbac.authorization.k8s.io/v1/namespaces/{namespace}/rolebindings/watcher"
-    # There was no Todo before, so everything that the watch receives was written after the
-    # revocation.
+    - name: closed
+      systems: [naive, hardened]
+      arms: [close-watches]
+      parallel: true
+      after: 3500ms
+      request:
+        via: apiserver
+        as: admin
+        method: PATCH
+        path: /apis/apiextensions.k8s.io/v1/customresourcedefinitions/todos.k8sasbackend.com
+        headers: { content-type: application/json-patch+json }
+        body: [{ op: add, path: /spec/versions/0/schema/openAPIV3Schema/description, value: A task. }]
     - name: written
       systems: [naive, hardened]
       parallel: true
-      after: 6s
+      after: 10s
       request:
         via: apiserver
         as: admin
@@ -76,6 +113,8 @@ spec:
 
     # The same with an account that is deleted.
     - name: orphans
+      arms: [problem]
+      parallel: true
       systems: [naive, hardened]
       request:
         via: apiserver
@@ -84,6 +123,7 @@ spec:
         rate: 20/s
         repeat: 300
     - name: deleted
+      arms: [problem]
       systems: [naive, hardened]
       parallel: true
       after: 3s
@@ -93,13 +133,7 @@ spec:
         method: DELETE
         path: "/api/v1/namespaces/{namespace}/serviceaccounts/load-0"
 
-    # An open database session that reads again after the revocation.
-    - name: row
-      systems: [conventional]
-      request:
-        method: POST
-        path: /api/todo
-        body: { code: later, message: not for you, when: "2030-01-01T00:00:00Z" }
+    # With `--system conventional`: an open database session that reads again after the revocation.
     - name: before
       systems: [conventional]
       sql: { statement: SELECT code FROM kab.todo }
@@ -119,20 +153,32 @@ spec:
 
   claims:
     - id: open-watches-go-on
+      problem: confirmed
       statement: >-
         A client that lost its read permission still receives every change over an open watch.
-      otherwise: A client that lost its read permission receives no more changes over an open watch.
+      otherwise: Seven seconds after the revocation, the client receives no more changes over its watch.
       systems: [naive, hardened]
       needs:
         - revoked.status == 200
         - written.outcomes.applied == 20
         # The revocation works for everything except the watch.
         - requests.outcomes.applied >= 10 && requests.outcomes.denied >= 100
-      confirmed: stream.count >= 20
-      refuted: stream.count == 0
-      threshold: All 20 changes are written three seconds after the revocation.
+      confirmed: stream.count == 21
+      refuted: stream.count == 1
+      threshold: One Todo existed before; 20 more are created seven seconds after the revocation.
       # By design, the API server checks permissions only when a request starts.
-      expect: { naive: confirmed, hardened: confirmed }
+      expect: { hardened: confirmed }
+
+    - id: the-client-chooses-the-end
+      statement: The watch stays open until the timeout that the client chose.
+      otherwise: The API server closes the watch before the timeout that the client chose.
+      problem: confirmed
+      systems: [naive, hardened]
+      needs: [revoked.status == 200, stream.status == 200]
+      confirmed: stream.took >= duration("15s")
+      refuted: stream.took < duration("15s")
+      threshold: The client sends `timeoutSeconds=15`. The API server's source has no upper limit for it.
+      expect: { hardened: confirmed }
 
     - id: open-sessions-go-on
       # This tests queries, not notifications: subscribers of the broker have their own credentials.
@@ -150,6 +196,8 @@ spec:
       expect: { conventional: refuted }
 
     - id: requests-end-within-a-second
+      arms: [problem]
+      problem: refuted
       statement: The API server rejects new requests at most 1 s after the revocation.
       otherwise: The API server still accepts new requests more than 2 s after the revocation.
       systems: [naive, hardened]
@@ -165,6 +213,8 @@ spec:
         revocation itself may be late on a busy machine.
 
     - id: deleted-accounts-end-within-a-second
+      arms: [problem]
+      problem: refuted
       statement: >-
         The API server rejects the token of a deleted account at most 1 s after the deletion.
       otherwise: >-
@@ -180,7 +230,7 @@ spec:
       threshold: As above.
       # The API server caches a valid token for ten seconds after its first use, so it rejects the
       # token seven seconds after the deletion.
-      expect: { naive: refuted, hardened: refuted }
+      expect: { hardened: refuted }
 
     - id: everybody-could-read-before
       statement: >-

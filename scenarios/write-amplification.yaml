@@ -3,14 +3,15 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: write-amplification
-  title: Each update writes a multiple of the object's size to disk
+  title: A small change writes the whole object to disk again
   summary: How much is written to disk when a few bytes of a 100 kB record change?
 spec:
   risk: write-amplification
+  severity: minor
   question: >-
-    Each update writes the whole object again, to etcd's log and to its database. The old version
-    stays until the next compaction. How much disk traffic does a small change of a large record
-    cause?
+    A client changes one timestamp of a 100 kB record, 200 times, one change after the other. How
+    much does the database write to disk? Both databases use fsync and no compression. kab measures
+    PostgreSQL twice: alone, and with NATS and an outbox table that keeps each version, as etcd does.
   evidence:
     - says: Nodes renew small Leases, instead of writing their large Node objects every ten seconds
       url: https://github.com/kubernetes/enhancements/issues/589
@@ -19,44 +20,48 @@ spec:
     - says: About 24 GB per day are written to etcd
       url: https://github.com/deckhouse/deckhouse/issues/22175
   mitigation: >-
-    Store frequently changing data in small separate objects, as Kubernetes does with Leases. Write
-    only when data have changed. With many updates, compact more often than every five minutes.
+    Store frequently changing data in small separate objects, as Kubernetes does with Leases. Not
+    tested: combine several changes into one write.
   impact: cost
   affects: { when: large objects change often }
   headline:
-    what: bytes written to disk per update of a 100 kB record, mean
-    value: replaced.cost.bytesPerOp
+    what: bytes that the database alone writes per small change of a 100 kB record, mean
+    value: changed.cost.bytesPerOp
+    unit: bytes
+    for: { conventional: alone.cost.written / 200 }
+  remedies:
+    - name: small-separate-object
+      what: Keep the field that changes often in a small object of its own.
+      cost: Readers need two requests, and no transaction covers both objects.
+      managed: true
+      expect: refuted
+      set:
+        steps.changed.request.path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/small"
   tier: quick
-  systems: [naive, hardened, conventional]
+  systems: [hardened, conventional]
 
-  # For more: --set steps.changed.request.repeat=1000
   steps:
-    - name: records
-      seed: { count: 10, payload: { size: 100kB } }
-    - name: notes
-      seed: { count: 10, payload: { size: 20B } }
-    # Replace the whole record, which every system can do. The content does not compress.
-    - name: replaced
-      load:
-        arrivals: { closed: { clients: 2, until: { operations: 200 } } }
-        mix: { update: 1 }
-        keys: { of: records }
-        payload: { size: 100kB }
-    - name: replacedNotes
-      load:
-        arrivals: { closed: { clients: 2, until: { operations: 200 } } }
-        mix: { update: 1 }
-        keys: { of: notes }
-        payload: { size: 20B }
-
-    # A client of the API server can send only the changed field.
+    # The text repeats one letter, so compression would favour PostgreSQL.
+    - name: uncompressed
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: >-
+          ALTER TABLE kab.todo ALTER message SET STORAGE EXTERNAL;
+          ALTER TABLE kab.outbox ALTER message SET STORAGE EXTERNAL;
+          ALTER TABLE kab.todo DISABLE TRIGGER announce
     - name: large
-      systems: [naive, hardened]
       request:
         method: POST
         path: /api/todo
         body: { code: large, message: "{filler}", when: "2030-01-01T00:00:00Z" }
         filler: 100kB
+    - name: small
+      request:
+        method: POST
+        path: /api/todo
+        body: { code: small, message: belongs to large, when: "2030-01-01T00:00:00Z" }
+
     - name: before
       systems: [naive, hardened]
       etcd: compact
@@ -66,67 +71,110 @@ spec:
         via: apiserver
         method: PATCH
         path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/large"
-        body: { spec: { when: "2031-01-01T00:00:00.{i}Z" } }
+        body: { spec: { when: "2030-01-02T00:00:00.{i}Z" } }
         repeat: 200
     - name: after
       systems: [naive, hardened]
       etcd: status
-    # Compaction frees space inside etcd's file, but not on the disk.
-    - name: compacted
-      systems: [naive, hardened]
-      etcd: compact
+
+    # An `sql` step does not measure disk writes. A few reads in parallel mark the time in which kab
+    # counts them. The checkpoint at the end includes the writes to the table's own files.
+    - name: flushed
+      systems: [conventional]
+      sql: { as: admin, statement: CHECKPOINT }
+    - name: settle
+      systems: [conventional]
+      wait: { until: elapsed, atMost: 1s }
+    - name: alone
+      systems: [conventional]
+      request: { path: /api/todo/small, rate: 2/s, repeat: 12 }
+    - name: changedRow
+      systems: [conventional]
+      parallel: true
+      after: 500ms
+      sql:
+        as: admin
+        statement: >-
+          DO $$ BEGIN
+            FOR n IN 1..200 LOOP
+              UPDATE kab.todo SET due = due + interval '1 second' WHERE code = 'large';
+              ASSERT FOUND;
+              COMMIT;
+            END LOOP;
+            CHECKPOINT;
+          END $$
+    - name: outbox
+      systems: [conventional]
+      sql: { as: admin, statement: ALTER TABLE kab.todo ENABLE TRIGGER announce }
+    - name: withOutbox
+      systems: [conventional]
+      request: { path: /api/todo/small, rate: 2/s, repeat: 12 }
+    - name: publishedRow
+      systems: [conventional]
+      parallel: true
+      after: 500ms
+      sql:
+        as: admin
+        statement: >-
+          DO $$ BEGIN
+            FOR n IN 1..200 LOOP
+              UPDATE kab.todo SET due = due + interval '1 second' WHERE code = 'large';
+              ASSERT FOUND;
+              COMMIT;
+            END LOOP;
+            CHECKPOINT;
+          END $$
 
   claims:
-    # This is not specific to etcd: the conventional system writes as much, to PostgreSQL's log and
-    # tables, to its outbox table, and to the broker.
-    - id: written-more-than-twice
-      statement: Each update of a 100 kB record writes more than 200 kB to disk.
-      otherwise: Each update of a 100 kB record writes at most 200 kB to disk.
-      needs: [replaced.ops.ok == 200]
-      confirmed: replaced.cost.bytesPerOp > 200000
-      refuted: replaced.cost.bytesPerOp <= 200000
-      threshold: "Twice the size of the record: once to the log, and once to the tables."
-
     - id: a-small-change-writes-everything
       systems: [naive, hardened]
-      statement: >-
-        A change of 30 bytes in a 100 kB record writes more than 100 kB to disk, and etcd keeps them
-        until compaction.
-      otherwise: >-
-        A change of 30 bytes in a 100 kB record writes at most 100 kB to disk, or etcd keeps at most
-        100 kB of it.
+      statement: Each change of the timestamp writes more than 100 kB to disk.
+      otherwise: Each change of the timestamp writes at most 100 kB to disk.
       problem: confirmed
-      needs: [changed.outcomes.applied == 200, changed.cost.bytesPerOp > 0]
-      confirmed: >-
-        changed.cost.bytesPerOp > 100000
-        && after.after.inUse - before.after.inUse > 200 * 100000
-      refuted: >-
-        changed.cost.bytesPerOp <= 100000
-        || after.after.inUse - before.after.inUse <= 200 * 100000
-      threshold: The size of the record, and 200 times that for 200 changes.
-      expect: { naive: confirmed, hardened: confirmed }
+      needs: [large.status == 201, changed.outcomes.applied == 200]
+      confirmed: changed.cost.bytesPerOp > 100000
+      refuted: changed.cost.bytesPerOp <= 100000
+      threshold: The size of the record. Linux counts writes in whole pages.
+      expect: { hardened: confirmed }
 
-    - id: small-records-are-cheap
-      control: true
+    - id: a-small-change-writes-the-whole-row
+      systems: [conventional]
+      statement: PostgreSQL alone writes more than 100 kB to disk for each change of the timestamp.
+      otherwise: PostgreSQL alone writes at most 100 kB to disk for each change of the timestamp.
+      problem: confirmed
+      needs: [uncompressed.ok, changedRow.ok, changedRow.took < duration("4s")]
+      confirmed: alone.cost.written > 200 * 100000
+      refuted: alone.cost.written <= 200 * 100000
+      threshold: The size of the record, for each of the 200 changes.
+      expect: { conventional: refuted }
+
+    - id: a-full-history-writes-everything
+      systems: [conventional]
       statement: >-
-        An update of a 20 byte record writes less than half as much to disk as one of a 100 kB
-        record.
+        With an outbox table that keeps each version of the record, PostgreSQL and NATS
+        write more than 100 kB per change.
       otherwise: >-
-        An update of a 20 byte record writes at least as much to disk as one of a 100 kB record.
-      needs: [replaced.ops.ok == 200, replacedNotes.ops.ok == 200]
-      confirmed: replacedNotes.cost.bytesPerOp + replacedNotes.cost.bytesPerOp < replaced.cost.bytesPerOp
-      refuted: replacedNotes.cost.bytesPerOp >= replaced.cost.bytesPerOp
-      threshold: Half. Otherwise the size of the record would not be the cause.
+        Even with an outbox table that keeps each version, PostgreSQL and NATS write at most
+        100 kB per change.
+      problem: confirmed
+      needs: [outbox.ok, publishedRow.ok]
+      confirmed: withOutbox.cost.written > 200 * 100000
+      refuted: withOutbox.cost.written <= 200 * 100000
+      threshold: The size of the record, for each of the 200 changes.
+      expect: { conventional: confirmed }
 
-    - id: only-defragmentation-frees-the-disk
+    - id: every-change-is-stored
       systems: [naive, hardened]
-      statement: Compaction frees space inside etcd's database file, but the file does not shrink.
-      otherwise: Compaction shrinks etcd's database file.
-      problem: confirmed
-      needs: [compacted.before.inUse > 10000000]
-      confirmed: >-
-        compacted.after.inUse < compacted.before.inUse - 10000000
-        && compacted.after.size >= compacted.before.size
-      refuted: compacted.after.size < compacted.before.size
-      threshold: The size of the file before and after the compaction.
-      expect: { naive: confirmed, hardened: confirmed }
+      control: true
+      statement: etcd's revision grows by at least the number of changes.
+      otherwise: The API server did not write some of the changes to etcd.
+      confirmed: after.revision - before.revision >= 200
+      refuted: after.revision - before.revision < 200
+
+    - id: every-commit-is-counted
+      systems: [conventional]
+      control: true
+      statement: kab counts at least one page of 4 KiB for each commit.
+      otherwise: kab counts less than one page of 4 KiB for each commit.
+      confirmed: alone.cost.written >= 200 * 4096
+      refuted: alone.cost.written < 200 * 4096

@@ -27,7 +27,9 @@ spec:
   remedies:
     - name: admission-policy
       what: Replace the webhook with the CRD's schema and a ValidatingAdmissionPolicy.
-      cost: Rules must be CEL, and cannot call other services. Webhooks of other applications can still fail.
+      cost: >-
+        Rules must be CEL, and cannot call other services or read the clock. Webhooks of other applications
+        can still fail. Here the schema rejects the invalid creates, so the policy's rules are not tested.
       managed: true
       system: hardenedPolicy
       expect: refuted
@@ -130,7 +132,7 @@ spec:
       needs: [createRefused.answered == 20, invalidRefused.answered == 20]
       confirmed: createRefused.outcomes.applied < 20 || invalidRefused.outcomes.applied > 0
       refuted: createRefused.outcomes.applied == 20 && invalidRefused.outcomes.applied == 0
-      threshold: One wrong result confirms this.
+      threshold: One wrong result confirms this. The system with policies has no webhook, so kab kills nothing there.
       expect: { naive: confirmed, hardened: confirmed, hardenedPolicy: refuted }
 
     - id: writes-fail
@@ -149,6 +151,7 @@ spec:
       needs: [invalidRefused.answered == 20]
       confirmed: invalidRefused.status == 201
       refuted: invalidRefused.status != 201
+      threshold: In both hardened systems, the CRD's schema rejects these creates (422) before validating admission.
       expect: { naive: confirmed, hardened: refuted, hardenedPolicy: refuted }
 
     - id: one-webhook-blocks-the-cluster

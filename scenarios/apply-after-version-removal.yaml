@@ -206,6 +206,7 @@ spec:
       needs: [removedInForce.status == 404]
       confirmed: patched.status == 200
       refuted: patched.status >= 400
+      threshold: Only the HTTP status counts. The patch leaves the entry for v1 in `managedFields`, so it is no repair.
 
     - id: the-migration-is-complete
       statement: Both clients can apply before the removal, and all orders are readable after it.

@@ -12,7 +12,8 @@ spec:
     A CRD stores v1 and also serves v2, and a webhook converts between them. A change of the CRD then
     points to a webhook with an expired certificate. Like an API server restart, this change empties the
     watch cache of the CRD. Can you still delete namespaces? Which reads and writes fail? Does garbage
-    collection work after a restart of the controller manager?
+    collection work after a restart of the controller manager? Not tested: a webhook that fails while
+    the watch cache is still filled.
   evidence:
     - says: A failed conversion webhook stopped garbage collection in the whole cluster
       url: https://github.com/kubernetes/kubernetes/issues/110720
@@ -22,7 +23,7 @@ spec:
     Store all objects in the preferred (highest) version, which the cluster's controllers read. Not tested:
     run several replicas of the webhook, and remove it when no client needs the old version.
   impact: outage
-  affects: { when: a conversion webhook fails while objects are stored in an older version }
+  affects: { when: a conversion webhook fails while the API server loads objects stored in an older version }
   headline:
     what: empty namespaces that still exist 30 s after their deletion
     value: emptyGone.outcomes.applied
@@ -157,7 +158,7 @@ spec:
 
   claims:
     - id: other-namespaces-stay
-      statement: While the webhook fails, Kubernetes does not delete namespaces, even without an object of the CRD.
+      statement: While the failed webhook keeps the watch cache from loading, Kubernetes does not delete even empty namespaces.
       otherwise: While the webhook fails, Kubernetes still deletes namespaces without an object of the CRD.
       problem: confirmed
       needs: [writeNew.status == 500 || writeOld.status == 500, emptyDeleted.outcomes.applied == 3]
@@ -202,13 +203,13 @@ spec:
         After a restart of the controller manager, garbage collection does not delete other
         applications' objects either.
       otherwise: >-
-        Even after a restart of the controller manager, garbage collection still deletes other
-        applications' objects.
+        After a restart of the controller manager, garbage collection deletes other applications'
+        objects within 60 s.
       problem: confirmed
       needs: [listNew.status >= 400, ownerDeleted.status == 200]
       confirmed: collected.status == 200
       refuted: collected.status == 404
-      threshold: 60 s, twice the time that the garbage collector waits for its caches at startup.
+      threshold: 60 s. At startup, the garbage collector first waits 30 s for the failing cache, and deletes nothing.
 
     - id: all-works-without-it
       statement: While the webhook works, clients can list v2, and Kubernetes deletes a namespace within 30 s.

@@ -69,6 +69,9 @@ spec:
       needs: [expired.status == 410, rest.status == 200]
       confirmed: rest.count != 400
       refuted: rest.count == 400
+      threshold: >-
+        Only the count is checked, and no listed object changes during the pause. The new token reads the
+        latest state, so the pages are no longer one snapshot. The effect of that is not tested.
       expect: { bare: refuted }
 
     - id: without-a-pause-all-is-seen

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: restore-one-application
-  title: Restoring one application from exported objects loses dependents and status
+  title: Restoring exported objects unchanged loses their dependents and status
   summary: Can you restore one application's objects without the rest of the cluster?
 spec:
   risk: restore-one-application
@@ -13,6 +13,7 @@ spec:
     a user deletes the order by mistake. An administrator creates the order and its items again with
     their saved UID, owner references and status. Do both applications have all their data? In
     PostgreSQL, the items have a cascading foreign key, and the administrator inserts saved rows.
+    Backup tools such as Velero are not tested.
   evidence:
     - says: Velero removes owner references, because the garbage collector would delete restored dependents
       url: https://github.com/velero-io/velero/pull/10556
@@ -31,7 +32,7 @@ spec:
   remedies:
     - name: rewrite-owner-references
       what: Restore the owner first, give its new UID to the dependents, and write the status separately.
-      cost: UIDs still change, so references outside the cluster break. Clients can see a half-restored state.
+      cost: UIDs still change, so external references to a UID break. Clients can see a half-restored state.
       managed: true
       set:
         steps.itemsRestored.request.body.metadata.ownerReferences:

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: restore-time-travel
-  title: After a restore of etcd, running watchers miss new changes
+  title: After an etcd restore without a revision bump, running watchers miss new changes
   summary: What do running clients see after etcd was restored from a backup?
 spec:
   risk: restore-time-travel
@@ -11,15 +11,17 @@ spec:
   question: >-
     Clients create 100 objects after a backup. An administrator then stops the API server (SIGKILL),
     restores a copy of etcd's volume, and starts the API server. Ten watchers keep running, and resume
-    from their last resourceVersion. Do they receive the next 150 creates?
+    from their last resourceVersion. Do they receive the next 150 creates? The watchers are kab's own
+    clients; client-go informers are not tested.
   evidence:
     - says: After a restore, nodes missed changes for hours, because their watches were ahead of the database
       url: https://github.com/kubernetes/kubernetes/issues/107457
     - says: etcd 3.6 can raise the revisions of a restored database, so that clients notice the restore
       url: https://github.com/etcd-io/etcd/issues/16028
   mitigation: >-
-    Stop all API servers, restore with `etcdutl snapshot restore --bump-revision --mark-compacted`, and
-    start them again. Not tested: if you cannot raise the revisions, restart every client that watches.
+    Stop all API servers, restore with `etcdutl snapshot restore --bump-revision N --mark-compacted`, and
+    start them again. N must exceed the number of writes since the backup.
+    Not tested: if you cannot raise the revisions, restart every client that watches.
   impact: dataLoss
   affects: { when: you restore etcd from a backup while clients keep running }
   headline:
@@ -34,8 +36,7 @@ spec:
       set: { steps.restored.etcd: restoreBumped }
       expect: refuted
   noBaseline: >-
-    Not tested: kab cannot restore the files of PostgreSQL. Its subscribers, too, would have received
-    changes that the restored database does not contain.
+    Not tested: kab cannot restore the files of PostgreSQL or NATS.
   tier: quick
   systems: [hardened]
 
@@ -114,7 +115,7 @@ spec:
 
     - id: deleted-data-are-still-served
       statement: After the restore, the API server still returns an object that etcd no longer has.
-      otherwise: After the restore, the API server returns only objects that etcd has.
+      otherwise: The restarted API server returns 404 for an object that the restore removed.
       problem: confirmed
       needs: [made.status == 201, since.stored.missing > 0]
       confirmed: ghost.status == 200 || cachedGhost.status == 200

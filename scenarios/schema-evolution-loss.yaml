@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: schema-evolution-loss
-  title: Removing a field from a CRD for a moment can delete its data
+  title: While a field is missing from the CRD, an unrelated write deletes its data
   summary: Is a field's data still there after the field was missing from the CRD for a moment?
 spec:
   risk: schema-evolution-loss
@@ -343,6 +343,9 @@ spec:
       needs: [misspelt.answered == 1]
       confirmed: misspelt.status == 201 && !misspelt.found
       refuted: misspelt.status == 400
+      threshold: >-
+        The default, `fieldValidation=Warn`, also returns a Warning header, which this claim does not check.
+        kubectl uses `Strict` by default.
       expect: { bare: confirmed }
 
     - id: a-forced-removal-breaks-lists

@@ -9,7 +9,8 @@ spec:
   risk: stale-reads
   question: >-
     With `resourceVersion=0`, a client accepts any version from an API server's cache. kab delays
-    the connection between one of two API servers and etcd by 3 s. Can this client read an old
+    the connection between one of two API servers and etcd by 3 s in each direction.
+    Can this client read an old
     version after a newer one? Does the delay also mislead default reads, or writes with a
     precondition? An informer's own cache is not tested.
   documented:
@@ -32,7 +33,7 @@ spec:
   remedies:
     - name: consistent-read
       what: Read without `resourceVersion`, which is the default.
-      cost: Each read waits for etcd, here through the delayed connection.
+      cost: Each read waits for a round trip to etcd, here 6 s through the delayed connection.
       managed: true
       set:
         steps.second.request.path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/seen"

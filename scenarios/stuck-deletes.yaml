@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: stuck-deletes
-  title: One object with an abandoned finalizer blocks its namespace and its CRD
+  title: One abandoned finalizer blocks the deletion of a namespace and a CRD
   summary: Can you still delete a namespace and a CRD if an operator left a finalizer behind?
 spec:
   risk: stuck-deletes
@@ -12,7 +12,8 @@ spec:
     url: https://kubernetes.io/docs/concepts/overview/working-with-objects/finalizers/
   question: >-
     An operator was removed, but one object still has its finalizer. What happens if you delete the
-    object's namespace or its CRD? Can you still delete other namespaces?
+    object's namespace or its CRD? Can you still delete other namespaces? Not tested: while the CRD is
+    Terminating, the API server rejects creates of its kind in every namespace.
   evidence:
     - says: If the operator is deleted before its resources, the namespace stays Terminating forever
       url: https://github.com/operator-framework/operator-sdk/issues/3967

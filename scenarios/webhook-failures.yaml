@@ -3,14 +3,14 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: webhook-failures
-  title: A failed webhook for all operations also blocks deletes and status updates
+  title: A failed webhook for all operations and subresources also blocks deletes and status updates
   summary: Which writes does a failed admission webhook block, for each way to fail?
 spec:
   risk: admission-outage
   severity: minor
   partOf: admission-outage
   question: >-
-    Another application's webhook for all kinds and operations fails: it does not respond within its
+    Another application's webhook for all kinds, subresources and operations fails: it does not respond within its
     timeout of 1 s, its certificate has expired, or its response is malformed. Which writes fail with the
     policy `Fail`, and which are stored with `Ignore`?
   evidence:

@@ -31,6 +31,7 @@ spec:
     - id: idle-operators-are-quiet
       statement: An idle operator sends at most one request per second.
       otherwise: An idle operator sends more than one request per second.
+      problem: refuted
       # Without them, it has not worked at all.
       needs: [busy.writes > 0]
       confirmed: idle.perMinute <= 60.0

@@ -40,6 +40,7 @@ spec:
     - id: nothing-is-denied
       statement: The operator has all permissions that it uses.
       otherwise: The operator lacks permissions that it uses.
+      problem: refuted
       needs: [requests.requests > 0]
       confirmed: requests.denied == 0
       refuted: requests.denied > 0
@@ -47,6 +48,7 @@ spec:
     - id: nothing-is-unused
       statement: The operator uses all permissions that its roles name.
       otherwise: The operator did not use some permissions that its roles name.
+      problem: refuted
       needs: [requests.writes > 0]
       confirmed: requests.unusedPermissions == 0
       refuted: requests.unusedPermissions > 0

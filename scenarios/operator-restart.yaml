@@ -39,6 +39,7 @@ spec:
     - id: objects-can-be-created-meanwhile
       statement: While the operator is down, objects can be created.
       otherwise: While the operator is down, the API server rejects new objects, because its webhook does not respond.
+      problem: refuted
       needs: [missed.ops.sent >= 19]
       confirmed: missed.ops.ok >= 19
       refuted: missed.ops.ok == 0
@@ -46,6 +47,7 @@ spec:
     - id: missed-objects-are-reconciled
       statement: After a crash, the operator reconciles the objects that were created in the meantime.
       otherwise: After a crash, the operator never reconciles some objects that were created in the meantime.
+      problem: refuted
       needs: [missed.delivery.expected >= 19]
       confirmed: missed.delivery.lost == 0
       refuted: missed.delivery.lost > 0
@@ -53,6 +55,7 @@ spec:
     - id: work-is-not-repeated
       statement: After a crash, the operator writes only for the new objects.
       otherwise: After a crash, the operator writes again for objects that it had reconciled before.
+      problem: refuted
       needs: [before.writes >= 200, missed.delivery.expected >= 19]
       # Writes per new object, against writes per object before.
       confirmed: after.writes * 200 <= 2 * missed.delivery.expected * before.writes

@@ -48,6 +48,7 @@ spec:
     - id: the-operator-keeps-running
       statement: The operator keeps running with this many objects.
       otherwise: The operator exits with this many objects. See the end of its log.
+      problem: refuted
       needs: [fill.ops.ok > 0]
       confirmed: died.operator == 0
       refuted: died.operator > 0
@@ -55,6 +56,7 @@ spec:
     - id: new-objects-are-reconciled-in-time
       statement: The operator reconciles 99 % of the new objects within 5 s.
       otherwise: The operator takes more than 5 s for some of the new objects, or never reconciles them.
+      problem: refuted
       needs: [write.delivery.expected >= 290]
       confirmed: write.delivery.lost == 0 && write.delivery.lag.p99 <= duration("5s")
       refuted: write.delivery.lost > 0 || write.delivery.lag.p99 > duration("5s")
@@ -63,6 +65,7 @@ spec:
     - id: existing-objects-are-reconciled
       statement: The operator reconciles all existing objects within 10 minutes.
       otherwise: The operator has not reconciled some existing objects after 10 minutes.
+      problem: refuted
       needs: [fill.delivery.expected > 0]
       confirmed: fill.delivery.lost == 0
       refuted: fill.delivery.lost > 0

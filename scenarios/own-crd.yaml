@@ -124,17 +124,20 @@ spec:
     - id: acknowledged-orders-are-stored
       statement: Every acknowledged order is stored.
       otherwise: At least one acknowledged order is missing.
+      problem: refuted
       needs:
         - trade.ops.ok >= 400
         - trade.stored.expected > 0
       confirmed: trade.stored.missing == 0
       refuted: trade.stored.missing > 0
       threshold: One missing order refutes this.
+      oneOutcome: Nothing here can lose an order. The control check shows that kab would notice a loss.
       expect: { bare: confirmed }
 
     - id: everybody-hears-of-every-change
       statement: Each watcher receives every change of an order once and in order.
       otherwise: At least one change of an order is lost, duplicated or out of order.
+      problem: refuted
       needs:
         - run.valid
         - watch.openedWatchers == 20
@@ -151,6 +154,7 @@ spec:
       otherwise: >-
         The API server accepts an order with quantity 0 or a change of the customer, or rejects a
         new status.
+      problem: refuted
       needs:
         - order.status == 201
       confirmed: >-

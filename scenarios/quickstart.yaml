@@ -45,12 +45,14 @@ spec:
     - id: acknowledged-writes-are-stored
       statement: Every acknowledged write is stored.
       otherwise: At least one acknowledged write is missing.
+      problem: refuted
       needs:
         - write.ops.ok >= 400
         - write.stored.expected == write.ops.ok
       confirmed: write.stored.missing == 0
       refuted: write.stored.missing > 0
       threshold: One missing write refutes this.
+      oneOutcome: Nothing here can lose a write. The control check shows that kab would notice a loss.
       expect:
         { naive: confirmed, hardened: confirmed, hardenedPolicy: confirmed, conventional: confirmed }
 
@@ -58,6 +60,7 @@ spec:
       statement: Every acknowledged write reaches the subscriber exactly once.
       otherwise: >-
         At least one acknowledged write does not reach the subscriber, or reaches it more than once.
+      problem: refuted
       needs:
         - run.valid
         - write.ops.ok >= 400
@@ -73,6 +76,7 @@ spec:
     - id: acknowledged-within-a-second
       statement: P99 response time of writes is at most 1 s.
       otherwise: P99 response time of writes is more than 1 s.
+      problem: refuted
       needs:
         - run.valid
         - write.ops.ok >= 400
@@ -97,6 +101,7 @@ spec:
     - id: heard-within-a-second
       statement: P99 delivery latency is at most 1 s.
       otherwise: P99 delivery latency is more than 1 s.
+      problem: refuted
       needs:
         - run.valid
         - write.ops.ok >= 400

@@ -47,6 +47,7 @@ spec:
     - id: rules-are-kept
       statement: The backend rejects a Todo that is delayed by more than the rules allow.
       otherwise: The backend accepts a Todo that is delayed by more than the rules allow.
+      problem: refuted
       needs: [made.status == 201, little.status == 200]
       confirmed: far.status == 400 || far.status == 422
       refuted: far.status == 200

@@ -25,6 +25,7 @@ spec:
     - id: no-secrets
       statement: The gateway's account can read Todos, but no Secrets.
       otherwise: The gateway's account can read Secrets.
+      problem: refuted
       needs: [own.status == 200]
       confirmed: secrets.status == 403
       refuted: secrets.status == 200

@@ -38,6 +38,7 @@ spec:
     - id: informer-survives
       statement: The informer survives an outage of its subscriber.
       otherwise: The informer exits during an outage of its subscriber.
+      problem: refuted
       needs:
         - write.ops.ok >= 10
         # The informer has tried: it crashed, or succeeded in the end.

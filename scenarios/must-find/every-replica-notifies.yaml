@@ -30,6 +30,7 @@ spec:
     - id: told-by-one
       statement: Only one replica of an informer notifies the subscriber.
       otherwise: Several replicas of an informer notify the subscriber of the same write.
+      problem: refuted
       needs: [write.ops.ok >= 10, write.delivery.delivered == write.ops.ok]
       confirmed: write.delivery.duplicated == 0
       refuted: write.delivery.duplicated > 0

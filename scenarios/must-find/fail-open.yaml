@@ -49,6 +49,7 @@ spec:
       statement: While the validating webhook is down, the API server stores no write.
       otherwise: >-
         While the validating webhook is down, the API server stores writes without validation.
+      problem: refuted
       needs: [before.status == 201]
       confirmed: after.status >= 500 && stored.status == 404
       refuted: stored.status == 200

@@ -39,6 +39,7 @@ spec:
     - id: remembered
       statement: After a restart, the gateway still has the notification.
       otherwise: After a restart, the gateway has lost the notification.
+      problem: refuted
       needs: [made.found, told.status == 200, before.count == 1]
       confirmed: after.count == 1
       refuted: after.count == 0

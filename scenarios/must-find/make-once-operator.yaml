@@ -45,6 +45,7 @@ spec:
     - id: nothing-is-left
       statement: Deleting an instance removes the registration of its webhook.
       otherwise: After you delete an instance, its webhook is still registered.
+      problem: refuted
       needs: [registered.count >= 1, delete.status < 300, gone.status == 404, left.status == 200]
       confirmed: "!left.found"
       refuted: left.found

@@ -33,6 +33,7 @@ spec:
     - id: deletes-have-names
       statement: The subscriber receives the id of each deleted Todo.
       otherwise: The subscriber does not receive the id of each deleted Todo.
+      problem: refuted
       needs: [gone.deletes.expected >= 5]
       confirmed: gone.deletes.announced == gone.deletes.expected
       refuted: gone.deletes.announced < gone.deletes.expected

@@ -35,6 +35,7 @@ spec:
     - id: refused-is-not-lost
       statement: Notifications that the subscriber first rejects arrive later.
       otherwise: Some notifications that the subscriber first rejects never arrive.
+      problem: refuted
       needs: [write.ops.ok >= 20, write.delivery.expected == write.ops.ok]
       confirmed: write.delivery.lost == 0
       refuted: write.delivery.lost > 0

@@ -37,6 +37,7 @@ spec:
     - id: nothing-unknown-is-kept
       statement: The API server does not store unknown fields of a Todo.
       otherwise: The API server stores unknown fields of a Todo.
+      problem: refuted
       needs: [made.status == 201, known.found, unknown.status == 200]
       confirmed: "!unknown.found"
       refuted: unknown.found

@@ -29,6 +29,7 @@ spec:
       statement: The gateway returns 409 for a conflict, and 404 for a Todo that does not exist.
       otherwise: >-
         The gateway returns the same status for a conflict and for a Todo that does not exist.
+      problem: refuted
       needs: [made.status < 300, taken.status >= 400, missing.status >= 400]
       confirmed: taken.status == 409 && missing.status == 404
       refuted: taken.status == missing.status

@@ -40,6 +40,7 @@ spec:
     - id: told-once
       statement: A restart of the informer causes no duplicate notification.
       otherwise: A restart of the informer causes duplicate notifications.
+      problem: refuted
       needs:
         - write.ops.ok >= 30
         - write.delivery.delivered == write.ops.ok

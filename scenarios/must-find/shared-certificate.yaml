@@ -34,6 +34,7 @@ spec:
     - id: certificates-differ
       statement: Each instance's webhook has its own certificate.
       otherwise: Two instances' webhooks share one certificate.
+      problem: refuted
       needs: [one.found, other.found]
       confirmed: one.value != other.value
       refuted: one.value == other.value

@@ -25,6 +25,7 @@ spec:
     - id: judged-by-ones-own
       statement: Only the webhook of the same instance validates a write.
       otherwise: The webhook of another instance validates some writes, too.
+      problem: refuted
       needs: [write.ops.ok >= 30, write.reviews.own >= write.ops.ok]
       confirmed: write.reviews.foreign == 0
       refuted: write.reviews.foreign > 0

@@ -29,6 +29,7 @@ spec:
     - id: lists-come-in-pages
       statement: The gateway returns at most 500 Todos per response, as a page.
       otherwise: The gateway returns all Todos, at least 600, in one response.
+      problem: refuted
       needs: [fill.ops.ok >= 600, all.status == 200, page.status == 200]
       confirmed: page.found && page.count <= 500
       refuted: all.count >= 600

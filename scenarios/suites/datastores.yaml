@@ -3,9 +3,9 @@ apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata:
   name: datastores
-  summary: Do the limits of etcd disappear with another database below the API server? Compares four.
+  summary: Compares load, consistency and crashes with four databases below the API server. It tests no size limits or queries.
 spec:
-  set: ["matrix.datastore={path: cluster.datastore, values: [etcd, sqlite, postgres, nats]}"]
+  set: ["remedies=[]", "matrix.datastore={path: cluster.datastore, values: [etcd, sqlite, postgres, nats]}"]
   parts:
     - title: Load
       run:

@@ -21,6 +21,8 @@ spec:
         - { scenario: no-index-no-join }
         - { scenario: list-memory-blowup }
         - { scenario: noisy-neighbour }
+        - { scenario: tenant-against-tenant }
+        - { scenario: quota-write-cost }
         - { scenario: client-throttling }
     - title: Size
       run:
@@ -55,6 +57,7 @@ spec:
         - { scenario: conflict-rate }
         - { scenario: uniqueness-race }
         - { scenario: no-transactions }
+        - { scenario: finalizer-race }
         - { scenario: generate-name-collision }
         - { scenario: pagination-expiry }
     - title: Outages and administration
@@ -63,12 +66,10 @@ spec:
         - { scenario: webhook-failures }
         - { scenario: conversion-outage }
         - { scenario: schema-evolution-loss }
+        - { scenario: apply-after-version-removal }
         - { scenario: cascade-delete }
         - { scenario: stuck-deletes }
         - { scenario: crash-durability }
-        - scenario: crash-durability
-          as: crash-durability-of-three
-          systems: [hardened]
-          set: [cluster.etcd.members=3]
         - { scenario: restore-time-travel }
+        - { scenario: restore-one-application }
         - { scenario: no-multi-region }

@@ -3,8 +3,9 @@ apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata:
   name: upgrade
-  summary: Shows what another version of Kubernetes changes for you. Add --kubernetes 1.36,1.37.
+  summary: Compares new clusters of several Kubernetes versions; it upgrades none. Add --kubernetes 1.36,1.37.
 spec:
+  set: ["remedies=[]"]
   parts:
     - title: Load
       run:
@@ -12,12 +13,12 @@ spec:
         - { scenario: client-throttling }
     - title: Size
       run:
-        - { scenario: entity-count-cost, systems: [hardened] }
+        - { scenario: entity-count-cost }
         - { scenario: pagination-expiry }
     - title: Consistency
       run:
         - { scenario: stale-reads }
-        - { scenario: schema-evolution-loss }
+        - { scenario: schema-evolution-loss, systems: [bare] }
     - title: Operation
       run:
         - { scenario: admission-outage, systems: [hardened] }

@@ -339,10 +339,18 @@ pub struct Report {
 
 /// Arguments of `kab publish`.
 #[derive(Debug, Args)]
-#[command(after_help = "Example:\n  kab publish reports/nightly pages")]
+#[command(
+    after_help = "Examples:\n  kab publish reports/nightly pages          # a whole suite\n  \
+                  kab publish reports/stale-reads pages      # one scenario that ran again\n  \
+                  kab publish pages pages --suite nightly    # corrected texts, without a run"
+)]
 pub struct Publish {
-    /// Folder of a suite, as printed by `kab run suite:NAME`.
-    pub suite: PathBuf,
+    /// Publish this folder of a suite, draw these published pages again, or replace single scenarios with these runs.
+    #[arg(value_name = "FOLDER", required = true)]
+    pub from: Vec<PathBuf>,
+    /// Take the list of scenarios, their texts and their claims from this suite as it is now [default: as they ran]
+    #[arg(long, value_name = "NAME")]
+    pub suite: Option<String>,
     /// Write the pages to this folder, and replace those that kab published there before.
     #[arg(value_name = "DIR")]
     pub to: PathBuf,

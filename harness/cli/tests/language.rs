@@ -78,7 +78,11 @@ fn files(folder: &str, extension: &str) -> Vec<PathBuf> {
 /// Every text of `document` that users read, but for what the steps send.
 fn texts(document: &Value, found: &mut Vec<String>) {
     const SENT: [&str; 3] = ["steps", "entity", "cluster"];
-    const TEXTS: [&str; 12] = [
+    const TEXTS: [&str; 16] = [
+        "cost",
+        "noRemedy",
+        "noBaseline",
+        "oneOutcome",
         "title",
         "summary",
         "question",

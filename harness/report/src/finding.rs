@@ -2,22 +2,21 @@
 
 use std::cmp::Ordering;
 
-use kab_evidence::record::RunRecord;
-use kab_scenario::model::{Affects, Impact};
+use kab_evidence::record::{RunRecord, Verdict};
+use kab_scenario::model::{Affects, Impact, Source};
+use kab_verdict::experiment::{Class, KUBERNETES};
 use kab_verdict::extent::{Axes, amount, axes, longest, plain, sentence, spaced};
 use kab_verdict::number::Number;
 use kab_verdict::risk::{OfCell, OfSystem, Risk};
 use kab_verdict::threshold::Threshold;
-use kab_verdict::tone::{Tone, truth};
+use kab_verdict::tone::Tone;
 use kab_verdict::value::grouped;
 
+use crate::arms::{self, ArmRow};
 use crate::page::thresholds;
 use crate::plot::{Bar, Curves, Drawing, Plot, Point, bars, small_bars};
 use crate::prose::{Prose, prose};
 use crate::words::{self, Status};
-
-/// Systems on Kubernetes, the one that a reader would build first.
-const KUBERNETES: [&str; 4] = ["hardened", "hardenedPolicy", "naive", "bare"];
 
 /// More bars than this are a table, and no chart.
 const MOST_BARS: usize = 12;
@@ -37,6 +36,14 @@ pub struct Finding {
     pub extent: Vec<String>,
     /// The same number for each system.
     pub systems: Vec<Row>,
+    /// The problem, its remedies and the baseline; if there are any, pages show them instead of the systems.
+    pub arms: Vec<ArmRow>,
+    /// What can be done about it.
+    pub class: Option<Class>,
+    /// Where Kubernetes documents the behaviour.
+    pub documented: Option<Source>,
+    /// The scenario whose finding has the same cause.
+    pub part_of: Option<String>,
     /// The chart that proves it.
     pub chart: Option<Chart>,
     /// What to do.
@@ -125,7 +132,9 @@ impl Finding {
     fn of_risk(risk: &Risk) -> Option<Self> {
         let (id, lead) = lead(risk)?;
         let best = best(risk).map_or(lead, |(_, best)| best);
-        let shown = lead.decisive();
+        let shown = shown(risk, lead);
+        let experiment = risk.experiment.as_ref();
+        let arms = experiment.map(arms::rows).unwrap_or_default();
         let number = shown.zip(risk.headline.as_ref()).and_then(|(cell, what)| {
             let at = axes(&cell.axes, "");
             Some(Headline {
@@ -134,7 +143,7 @@ impl Finding {
                 text: cell.number.as_ref()?.text.clone(),
                 of: match (words::system(id), at.as_str()) {
                     (system, "") => system.to_owned(),
-                    // "Best practice; without encryption" would contradict itself.
+                    // "Hardened; without encryption" would contradict itself.
                     (system, at) if at.starts_with("without") => format!("{system}, but {at}"),
                     (system, at) => format!("{system}; {at}"),
                 },
@@ -144,17 +153,28 @@ impl Finding {
         });
         Some(Self {
             title: title(risk, lead),
-            status: Status::of(lead.tone),
-            verdict: match (lead.tone, best.tone) {
-                (Tone::Bad, Tone::Good) => "Problem in the typical design, none with best practice",
+            status: Status::of_verdict(lead.tone, lead.verdict),
+            verdict: match (lead.tone, lead.verdict) {
+                (Tone::Bad, _) if best.tone == Tone::Good && arms.is_empty() => {
+                    "Problem in the typical design, none in the hardened one"
+                }
                 (Tone::Bad, _) => "Problem found",
                 (Tone::Good, _) => "No problem found",
-                (Tone::Neutral, _) => "Not decided",
+                (Tone::Neutral, Verdict::Confirmed) => "Confirmed",
+                (Tone::Neutral, Verdict::Refuted) => "Refuted",
+                (Tone::Neutral, Verdict::Inconclusive) => "Not decided",
             },
             number,
             extent: lead.extent(),
             systems: rows(risk, shown),
-            chart: chart(risk),
+            chart: arm_bars(&arms, risk).or_else(|| chart(risk)),
+            arms,
+            // The finding that it is a part of has the remedies.
+            class: experiment
+                .and_then(|of| of.class)
+                .filter(|class| risk.part_of.is_none() || *class != Class::RemedyNotTested),
+            documented: experiment.and_then(|of| of.documented.clone()),
+            part_of: risk.part_of.clone(),
             mitigation: risk.mitigation.as_deref().map(prose),
             impact: risk.impact,
             affects: risk.affects.clone(),
@@ -176,11 +196,11 @@ impl Finding {
         }
     }
 
-    /// From which scale on there is a problem; of best practice, even if only the typical design has one.
+    /// From which scale on there is a problem; of the hardened design, even if only the typical design has one.
     pub fn starts(&self) -> Option<String> {
         let words = self.reach.as_ref()?.words();
         let is_avoidable = self.status.tone == Tone::Bad && self.best == Tone::Good;
-        Some(if is_avoidable { format!("with best practice, {words}") } else { words })
+        Some(if is_avoidable { format!("with the hardened design, {words}") } else { words })
     }
 
     /// What the headline number is.
@@ -202,37 +222,34 @@ impl Finding {
         self.systems.iter().any(|row| row.number.is_some())
     }
 
-    /// Whether PostgreSQL and NATS have the problem, too.
-    pub fn is_shared(&self) -> bool {
-        self.conventional().is_some_and(|row| row.status.tone == Tone::Bad)
+    /// The name of its class, and what that means.
+    pub fn class_words(&self) -> Option<(&'static str, &'static str)> {
+        self.class.map(words::class)
     }
+}
 
-    /// What came of it for PostgreSQL and NATS.
-    pub fn conventional(&self) -> Option<&Row> {
-        self.systems.iter().find(|row| row.system == words::system("conventional"))
-    }
+/// The cell whose number heads the page: the one that the other arms are compared with.
+fn shown<'a>(risk: &Risk, lead: &'a OfSystem) -> Option<&'a OfCell> {
+    let compared = risk.experiment.as_ref().map(|of| &of.problem.axes);
+    lead.cells.iter().find(|cell| Some(&cell.axes) == compared).or_else(|| lead.decisive())
+}
 
-    /// What the best practice changes, in numbers: `best practice 0.2 s instead of 35 s`.
-    pub fn effect(&self) -> Option<String> {
-        let of = |id: &str| {
-            let row = self.systems.iter().find(|row| row.system == words::system(id))?;
-            Some((&row.cell, &row.number.as_ref()?.text))
-        };
-        let ((cell, typical), (same, best)) = (of("naive")?, of("hardened")?);
-        let database = of("conventional").filter(|(of, _)| *of == cell);
-        let database = database.map(|(_, number)| format!("; PostgreSQL and NATS {number}"));
-        (cell == same).then(|| {
-            format!(
-                "typical design {typical}, best practice {best}{}.",
-                database.unwrap_or_default()
-            )
-        })
-    }
+/// One bar for each arm, if at least two have a number.
+fn arm_bars(arms: &[ArmRow], risk: &Risk) -> Option<Chart> {
+    let bar = |arm: &ArmRow| {
+        let number = arm.number.clone().filter(|number| number.value.is_some())?;
+        Some(Bar { name: arm.name.clone(), number, tone: arm.status.tone })
+    };
+    let bars: Vec<_> = arms.iter().filter_map(bar).collect();
+    (bars.len() > 1).then(|| Chart::Bars(bars, risk.limit.clone()))
 }
 
 /// The system that the finding is about: the best on Kubernetes that has the problem, or else the
 /// best.
 fn lead(risk: &Risk) -> Option<(&str, &OfSystem)> {
+    if let Some(system) = risk.experiment.as_ref().map(|of| of.problem.system.as_str()) {
+        return Some((system, risk.systems.get(system)?));
+    }
     let ranked = || KUBERNETES.iter().filter_map(|id| Some((*id, risk.systems.get(*id)?)));
     let first = || risk.systems.iter().next().map(|(id, of)| (id.as_str(), of));
     ranked().find(|(_, of)| of.tone == Tone::Bad).or_else(|| ranked().next()).or_else(first)
@@ -247,10 +264,10 @@ fn best(risk: &Risk) -> Option<(&str, &OfSystem)> {
 /// The heading: the scenario's title where that is true, else what is.
 fn title(risk: &Risk, lead: &OfSystem) -> Prose {
     let said = match &lead.statement {
-        Some(own) => truth(own, lead.otherwise.as_deref(), lead.verdict),
+        Some(own) => words::sentence(own, lead.otherwise.as_deref(), lead.tone, lead.verdict),
         None => {
             let title = risk.title.as_ref().unwrap_or(&risk.statement);
-            truth(title, risk.otherwise.as_deref(), lead.verdict)
+            words::sentence(title, risk.otherwise.as_deref(), lead.tone, lead.verdict)
         }
     };
     prose(&said)
@@ -290,7 +307,7 @@ fn rows(risk: &Risk, shown: Option<&OfCell>) -> Vec<Row> {
             let cell = same.or_else(|| of.decisive());
             Row {
                 system: words::system(id).to_owned(),
-                status: Status::of(of.tone),
+                status: Status::of_verdict(of.tone, of.verdict),
                 number: cell.and_then(|cell| cell.number.clone()),
                 cell: cell.map(|cell| axes(&cell.axes, "")).unwrap_or_default(),
             }
@@ -334,7 +351,7 @@ impl Reach {
                 format!("between {} and {} {unit}", number(passed), number(failed))
             }
             (None, Some(failed)) => {
-                format!("at or below {} {unit}, the least tested", number(failed))
+                format!("at or below {} {unit}", number(failed))
             }
             (_, None) => format!("beyond {} {unit}, the most tested, if at all", number(self.most)),
         }
@@ -424,7 +441,7 @@ impl Chart {
 pub fn certainty(risk: &Risk) -> Vec<String> {
     let risk = risk.found();
     let Some((_, of)) = lead(&risk) else { return Vec::new() };
-    let number = of.decisive().and_then(|cell| cell.number.as_ref());
+    let number = shown(&risk, of).and_then(|cell| cell.number.as_ref());
     let mut said = Vec::new();
     if let Some(samples) = number.and_then(|number| number.samples) {
         said.push(format!("{} samples.", grouped(samples)));
@@ -439,12 +456,39 @@ pub fn certainty(risk: &Risk) -> Vec<String> {
         (all, held) if all == held => "All control checks passed.".to_owned(),
         _ => "A control check FAILED.".to_owned(),
     });
+    match &risk.one_outcome {
+        _ if risk.both_outcomes => said.push("The first claim came out both ways.".to_owned()),
+        Some(reason) => {
+            said.push(format!("The first claim had only one outcome: {}", reason.replace('`', "")))
+        }
+        None => {}
+    }
     said.push("Measured once: another run may give other numbers.".to_owned());
     said
 }
 
+/// Returns true if a verdict depends on the speed of the servers.
+pub fn is_timed(record: &RunRecord) -> bool {
+    const TIMINGS: [&str; 9] = [
+        "response",
+        "service",
+        "lag",
+        "latency",
+        "took",
+        "ready",
+        "capacity",
+        "goodput",
+        "waterfall",
+    ];
+    let paths = record.verdicts.iter().flat_map(|verdict| verdict.measurements.keys());
+    paths.flat_map(|path| path.split('.').skip(1)).any(|part| TIMINGS.contains(&part))
+}
+
 /// Conditions without which the numbers cannot be compared, or not with production.
 pub fn unequal(record: &RunRecord) -> Vec<String> {
+    if !is_timed(record) {
+        return Vec::new();
+    }
     let c = &record.conditions;
     let has = |database: bool| {
         record.cells.iter().any(|cell| (cell.system == "conventional") == database)

@@ -10,6 +10,7 @@
 //! |---|---|
 //! | [`document`] | everything, for other programs |
 //! | [`finding`] | what was found, as a reader sees it first |
+//! | [`arms`] | problem, remedies and baseline, side by side |
 //! | [`page`] | what a reader is told, in order, ready to be laid out |
 //! | [`plot`] | plots as inline SVG that take their colours from the page |
 //! | [`html`] | one self-contained page |
@@ -25,6 +26,7 @@
 //! | [`prose`] | sentences with code in them |
 //! | [`words`] | names and signs that all pages share |
 
+pub mod arms;
 pub mod changes;
 pub mod comparison;
 pub mod document;

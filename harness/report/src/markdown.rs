@@ -75,6 +75,15 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
 /// What was found, how certain that is, and what to do.
 fn finding(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
     writeln!(out, "# {}\n\n**{} {}**", parts(&found.title), found.status.sign, found.verdict)?;
+    if let Some((name, meaning)) = found.class_words() {
+        writeln!(out, "\nClass: **{name}** ({meaning}).")?;
+    }
+    if let Some(source) = &found.documented {
+        writeln!(out, "\nDocumented: [{}]({}).", text(&source.says), source.url)?;
+    }
+    if let Some(scenario) = &found.part_of {
+        writeln!(out, "\nSame cause as {}.", text(scenario))?;
+    }
     if let Some(number) = &found.number {
         let contrast = number.contrast.as_ref().map(|text| format!("; {text}")).unwrap_or_default();
         let (what, of) = (text(&number.what), text(&number.of));
@@ -84,7 +93,14 @@ fn finding(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
         writeln!(out, "\n{}", parts(&page.answer.0))?;
     }
     found.extent.iter().try_for_each(|line| writeln!(out, "\n- {}.", text(line)))?;
-    if found.systems.len() > 1 {
+    if !found.arms.is_empty() {
+        writeln!(out, "\n| {} | Result | |\n|---|---:|---|", text(found.what()))?;
+        for arm in &found.arms {
+            let notes: Vec<_> = arm.notes.iter().map(|note| parts(note)).collect();
+            let (name, value) = (text(&arm.name), text(arm.value()));
+            writeln!(out, "| {name} | **{} {value}** | {} |", arm.status.sign, notes.join("<br>"))?;
+        }
+    } else if found.systems.len() > 1 {
         let column = |text: String| if found.has_numbers() { text + "|" } else { String::new() };
         let what = column(format!(" {} ", text(found.what())));
         writeln!(out, "\n| system | |{what}\n|---|---|{}", column("---:".to_owned()))?;
@@ -138,8 +154,8 @@ fn card(out: &mut String, card: &Card) -> std::fmt::Result {
             status.words,
             parts(&outcome.sentence)
         )?;
-        if let Some(reason) = &outcome.reason {
-            writeln!(out, "  {}", parts(reason))?;
+        for reason in &outcome.reasons {
+            writeln!(out, "  - {}", parts(reason))?;
         }
     }
     card.extent.iter().try_for_each(|line| writeln!(out, "  - {}.", text(line)))?;
@@ -147,7 +163,7 @@ fn card(out: &mut String, card: &Card) -> std::fmt::Result {
         .iter()
         .try_for_each(|line| writeln!(out, "  **Not as expected.** {}", text(line)))?;
     if let Some(origin) = &card.threshold {
-        writeln!(out, "  Threshold: {}", parts(origin))?;
+        writeln!(out, "  - Threshold: {}", parts(origin))?;
     }
     Ok(())
 }

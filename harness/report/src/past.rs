@@ -36,7 +36,7 @@ pub enum PastError {
 ///
 /// # Errors
 /// If it cannot be read.
-fn report(folder: &Path) -> Result<Option<Document<'static>>, PastError> {
+pub(crate) fn report(folder: &Path) -> Result<Option<Document<'static>>, PastError> {
     let path = folder.join("report.json");
     let bytes = match fs::read(&path) {
         Ok(bytes) => bytes,

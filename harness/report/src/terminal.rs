@@ -2,6 +2,7 @@
 
 use kab_verdict::tone::Tone;
 
+use crate::finding::Finding;
 use crate::page::{Card, Page, Table};
 use crate::prose::Part;
 use crate::words::Status;
@@ -12,17 +13,26 @@ pub fn verdicts(page: &Page) -> String {
         Some(found) => format!("{}: {}", painted(found.status, found.verdict), words(&found.title)),
         None => words(&page.answer.0),
     }];
-    if let Some(number) = page.finding.as_ref().and_then(|found| found.number.as_ref()) {
-        lines.push(format!(
-            "  {}: {} ({})",
-            plain(&number.what),
-            plain(&number.text),
-            plain(&number.of)
-        ));
-    }
+    page.finding.iter().for_each(|found| summary(found, &mut lines));
     lines.push(String::new());
     page.claims.iter().chain(&page.controls).for_each(|card| claim(card, &mut lines));
     lines.join("\n") + "\n"
+}
+
+/// The class of the finding, and its number in each arm.
+fn summary(found: &Finding, lines: &mut Vec<String>) {
+    lines.extend(found.class_words().map(|(name, meaning)| format!("  Class: {name} ({meaning})")));
+    lines.extend(found.number.iter().map(|number| match found.arms.is_empty() {
+        true => plain(&format!("  {}: {} ({})", number.what, number.text, number.of)),
+        false => plain(&format!("  {}:", number.what)),
+    }));
+    let width = found.arms.iter().map(|arm| arm.value().chars().count()).max().unwrap_or(0);
+    for arm in &found.arms {
+        let value = painted(arm.status, &format!("{:>width$}", plain(arm.value())));
+        lines.push(format!("    {value}  {}", plain(&arm.name)));
+        lines
+            .extend(arm.notes.iter().map(|note| format!("{:width$}          {}", "", words(note))));
+    }
 }
 
 fn claim(card: &Card, lines: &mut Vec<String>) {
@@ -35,7 +45,7 @@ fn claim(card: &Card, lines: &mut Vec<String>) {
         let (status, sentence) = (outcome.status, words(&outcome.sentence));
         let status = painted(status, &format!("{check}{}", status.words));
         lines.push(format!("{status}: {sentence}{cells}"));
-        lines.extend(outcome.reason.iter().map(|reason| format!("  {}", words(reason))));
+        lines.extend(outcome.reasons.iter().map(|reason| format!("  {}", words(reason))));
     }
     lines.extend(card.extent.iter().map(|line| format!("  {}.", plain(line))));
     lines.extend(card.surprises.iter().map(|line| format!("  Not as expected. {}", plain(line))));

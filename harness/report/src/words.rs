@@ -1,17 +1,18 @@
 //! Names and signs that all pages share.
 
 use kab_evidence::record::Verdict;
-use kab_verdict::tone::Tone;
+use kab_verdict::experiment::Class;
+use kab_verdict::tone::{Tone, truth};
 use kab_verdict::value::{grouped, significant};
 
 /// A system under test as an architect calls it.
 pub fn system(id: &str) -> &str {
     match id {
         "naive" => "Kubernetes, typical design",
-        "hardened" => "Kubernetes, best practice",
-        "hardenedPolicy" => "Kubernetes, best practice with policies",
+        "hardened" => "Kubernetes, hardened",
+        "hardenedPolicy" => "Kubernetes, hardened with policies",
         "conventional" => "PostgreSQL and NATS",
-        "bare" => "Kubernetes, a CRD alone",
+        "bare" => "Kubernetes, no application",
         other => other,
     }
 }
@@ -22,12 +23,14 @@ pub fn systems<'a>(ids: impl IntoIterator<Item = &'a str>) -> String {
     for id in ids {
         let what = match id {
             "naive" => "custom resources with defects that are often seen",
-            "hardened" => "custom resources, used as well as Kubernetes allows today",
+            "hardened" => {
+                "custom resources with general best practice, but without remedies for single findings"
+            }
             "hardenedPolicy" => {
-                "the best practice, with a ValidatingAdmissionPolicy in place of the webhook"
+                "the hardened design, with a ValidatingAdmissionPolicy in place of the webhook"
             }
             "conventional" => "a database and a broker behind a REST API",
-            "bare" => "an API server with your custom resource, and no application",
+            "bare" => "clients use the API server directly",
             _ => continue,
         };
         let line = format!("{} (`{id}`): {what}.", system(id));
@@ -60,6 +63,15 @@ impl Status {
         Self { tone, sign, words }
     }
 
+    /// The same, or the plain verdict if the claim does not call it good or bad.
+    pub const fn of_verdict(tone: Tone, verdict: Verdict) -> Self {
+        match (tone, verdict) {
+            (Tone::Neutral, Verdict::Confirmed) => Self { tone, sign: "•", words: "confirmed" },
+            (Tone::Neutral, Verdict::Refuted) => Self { tone, sign: "•", words: "refuted" },
+            _ => Self::of(tone),
+        }
+    }
+
     /// Of a control check. It says nothing of a system, so it is neither good nor bad news.
     pub fn of_control(verdict: Verdict, as_expected: bool) -> Self {
         let (sign, words) = match verdict {
@@ -68,6 +80,31 @@ impl Status {
             _ => ("!", "failed"),
         };
         Self { tone: Tone::Neutral, sign, words }
+    }
+}
+
+/// The sentence behind the status of a claim. Behind a plain "refuted", `otherwise` would read as its opposite.
+pub(crate) fn sentence(
+    statement: &str,
+    otherwise: Option<&str>,
+    tone: Tone,
+    verdict: Verdict,
+) -> String {
+    truth(statement, otherwise.filter(|_| tone != Tone::Neutral), verdict)
+}
+
+/// The name of a class of findings, and what it means.
+pub const fn class(class: Class) -> (&'static str, &'static str) {
+    match class {
+        Class::Inherent => {
+            ("inherent", "no remedy within Kubernetes worked, or only another system helps")
+        }
+        Class::RemedyNotTested => {
+            ("remedy not tested", "this run does not show whether a remedy works")
+        }
+        Class::Avoidable => ("avoidable", "a measured remedy removes the problem, or reduces it"),
+        Class::Shared => ("shared", "PostgreSQL and NATS have the problem, too"),
+        Class::ByDesign => ("by design", "documented behaviour without a measured harm"),
     }
 }
 

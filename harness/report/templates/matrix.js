@@ -25,7 +25,7 @@ function place({ of, unit, passed, failed, most }) {
     const beyond = yours > most ? ` More than ${show(most)} was not tested; this assumes that more is not easier.` : '';
     return [0, 'bad', `Beyond the limit: ${you}. The problem was found at ${show(failed)}.${beyond}`];
   }
-  if (passed === undefined) return [3, 'near', `Less was not tested than ${show(failed)}, which had the problem; you have ${show(yours)} ${named}.`];
+  if (passed === undefined) return [3, 'near', `The problem was found at ${show(failed)}, and may start lower; you have ${show(yours)} ${named}.`];
   return [1, 'near', `Near the limit: ${you}. ${show(passed)} had no problem, ${show(failed)} had it.`];
 }
 
@@ -35,12 +35,12 @@ function meaning(row) {
   const remedy = data.tone === 'bad' && data.best === 'good';
   if (data.of) {
     const [rank, tone, text, untested] = place(data);
-    return [rank, tone, remedy ? `With best practice: ${text}` : text, untested];
+    return [rank, tone, remedy ? `With the hardened design: ${text}` : text, untested];
   }
   if (data.tone === 'good') return 'risk' in data ? [5, 'good', 'No problem was found.'] : [6, '', ''];
   if ('personal' in data) {
     if (!numbers.elements.personal.checked) return [5, 'good', 'Does not concern you: you store no personal data.'];
-    return remedy ? [2, 'near', 'Concerns you, unless you follow best practice: you store personal data.'] : [0, 'bad', 'Concerns you at any scale: you store personal data.'];
+    return remedy ? [2, 'near', 'Concerns you, unless you harden the design: you store personal data.'] : [0, 'bad', 'Concerns you at any scale: you store personal data.'];
   }
   if (data.when) return [2, 'near', `Concerns you at any scale if ${data.when}.`];
   return [3, '', ''];

@@ -1,4 +1,4 @@
-//! Runs as the kab of commit 4f2b9ad wrote them: they are judged and drawn, whole, by every
+//! Runs as the kab of commits 4f2b9ad and e29a8d0 wrote them: they are judged and drawn, whole, by every
 //! later one. A new version of a format adds a folder here.
 #![allow(clippy::unwrap_used)]
 
@@ -58,6 +58,33 @@ fn fields_of_a_report_keep_their_names() {
     names(&read(), "", &mut now);
     let missing: Vec<_> = then.iter().filter(|name| !now.contains(name)).collect();
     assert!(then.len() > 300 && missing.is_empty(), "{missing:?}");
+}
+
+#[test]
+fn a_suite_of_e29a8d0_keeps_its_verdicts_limits_and_junit_results() {
+    let dir = copy("e29a8d0");
+    let (folder, record) = SuiteFolder::open(dir.path()).unwrap();
+    let junit = || -> Vec<String> {
+        let text = fs::read_to_string(dir.path().join("junit.xml")).unwrap();
+        text.lines()
+            .filter(|line| line.contains("<test") || line.contains("<failure"))
+            .map(str::to_owned)
+            .collect()
+    };
+    let then = junit();
+    for entry in &record.runs {
+        let run = RunFolder::open(&folder.run(&entry.name)).unwrap();
+        let now = kab_report::render(&run).unwrap().judged.record;
+        assert_eq!(verdicts(&now.verdicts), verdicts(&run.read_record().unwrap().verdicts));
+    }
+    kab_report::matrix::render_matrix(&folder, &record).unwrap();
+    assert_eq!(junit(), then);
+
+    // Its reports can be published as that kab wrote them.
+    let (old, pages) = (copy("e29a8d0"), tempfile::tempdir().unwrap());
+    let matrix = crate::suite::publish(old.path(), pages.path()).unwrap();
+    let limit = matrix.rows().find_map(|row| row.thresholds.first()?.passed.as_ref()).unwrap();
+    assert_eq!(limit.value, 1);
 }
 
 #[test]

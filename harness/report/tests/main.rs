@@ -3,6 +3,7 @@
 // Helpers of tests are tests, to everybody but clippy.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
 
+mod arms;
 mod browser;
 mod changes;
 mod comparison;

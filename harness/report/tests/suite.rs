@@ -9,7 +9,7 @@ use kab_evidence::clock::ClockAnchor;
 use kab_evidence::record::SchemaVersion;
 use kab_evidence::suite::{SuiteEntry, SuiteFolder, SuiteRecord};
 use kab_report::matrix::render_matrix;
-use kab_report::publish::{PublishError, publish};
+use kab_report::publish::{Publication, PublishError};
 use kab_verdict::tone::Tone;
 use serde_json::Value;
 use support::*;
@@ -75,7 +75,7 @@ spec:
 "#;
 
 /// The same run, but for its scenario.
-fn of_scenario(mut run: Synthetic, text: &str) -> Synthetic {
+pub(crate) fn of_scenario(mut run: Synthetic, text: &str) -> Synthetic {
     let loaded = kab_scenario::load_text("x", text.into(), None, &[])
         .unwrap_or_else(|wrong| panic!("{}", wrong.render(kab_scenario::Style::Plain)));
     run.scenario = text.into();
@@ -104,7 +104,7 @@ pub(crate) fn late(dir: &Path) {
 }
 
 /// The record of a suite of these `runs`.
-fn record(runs: &[&str]) -> SuiteRecord {
+pub(crate) fn record(runs: &[&str]) -> SuiteRecord {
     let entry = |name: &str| SuiteEntry {
         part: if name == "late" { "Speed" } else { "Safety" }.into(),
         name: name.into(),
@@ -133,7 +133,11 @@ pub(crate) fn suite(dir: &Path) -> kab_report::matrix::RenderedMatrix {
     render_matrix(&folder, &record).unwrap()
 }
 
-fn read(path: &Path) -> String {
+pub(crate) fn publish(from: &Path, to: &Path) -> Result<kab_report::matrix::Matrix, PublishError> {
+    Publication::read(from)?.unwrap().write(to)
+}
+
+pub(crate) fn read(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap()
 }
 
@@ -149,11 +153,8 @@ fn the_worst_finding_comes_first_and_says_from_where_on() {
     let reach = rows[0].finding.as_ref().unwrap().reach.as_ref().unwrap();
     assert_eq!((reach.passed, reach.failed, reach.most), (Some(40.0), Some(80.0), 80.0));
     let answer = rendered.matrix.answer();
-    assert_eq!(
-        answer.found,
-        "Yes, with remedies: of 2 tests, 1 found a problem that even the best design tested has, 1 found no problem. Each finding names its remedy."
-    );
-    let fine = "Loads without a problem, each tested alone: 40 deliveries/s, problem at 80.";
+    assert_eq!(answer.found, "Not known yet: a problem has no measured remedy.");
+    let fine = "Results: 1 remedy not tested, 1 without a problem, 1 not decided.";
     assert_eq!(answer.fine, fine);
 
     let page = read(&rendered.html);
@@ -228,9 +229,8 @@ fn pages_are_published_without_evidence_and_never_over_other_files() {
     let dir = tempfile::tempdir().unwrap();
     let from = dir.path().join("suite");
     suite(&from);
-    let (folder, record) = SuiteFolder::open(&from).unwrap();
     let to = dir.path().join("pages");
-    publish(&folder, &record, &to).unwrap();
+    publish(&from, &to).unwrap();
     let mut files: Vec<_> = walk(&to).iter().map(|path| path.display().to_string()).collect();
     files.sort();
     assert_eq!(
@@ -238,25 +238,32 @@ fn pages_are_published_without_evidence_and_never_over_other_files() {
         [
             "README.md",
             "index.html",
+            "late/data.json.gz",
             "late/report.html",
             "late/report.md",
+            "lost/data.json.gz",
             "lost/report.html",
             "lost/report.md",
-            "matrix.json"
+            "matrix.json",
+            "published.json"
         ]
     );
     let readme = read(&to.join("README.md"));
-    let first = readme.lines().find(|line| line.starts_with("1. ")).unwrap();
-    assert!(first.starts_with("1. **Writes take longer as the write rate grows.** "), "{first}");
-    assert!(first.ends_with("[Evidence](late/report.md)"), "{first}");
-    assert!(!readme.contains("\n2. "), "what did not occur is no finding: {readme}");
+    let rows: Vec<_> = readme.lines().filter(|line| line.starts_with("| [")).collect();
+    assert_eq!(rows.len(), 1, "what did not occur is no finding: {readme}");
+    assert!(
+        rows[0].starts_with("| [**Writes take longer as the write rate grows**](late/report.md)")
+    );
+
+    let charts = |folder: &Path| read(&folder.join("late/report.html")).matches("<figure>").count();
+    assert!((1..charts(&from)).contains(&charts(&to)), "a large page keeps only its main charts");
 
     // What was published before is replaced, and nothing else.
     std::fs::write(to.join("old.html"), "").unwrap();
-    publish(&folder, &record, &to).unwrap();
+    publish(&from, &to).unwrap();
     assert!(!to.join("old.html").exists());
     std::fs::write(to.join("README.md"), "# My own").unwrap();
-    let refused = publish(&folder, &record, &to).unwrap_err();
+    let refused = publish(&from, &to).unwrap_err();
     assert!(matches!(refused, PublishError::Occupied(_)), "{refused}");
     assert_eq!(read(&to.join("README.md")), "# My own");
 }
@@ -345,9 +352,9 @@ fn where_a_problem_starts_is_said_of_best_practice_if_that_avoids_it() {
         let (_, after) = page.split_once("<dt>Starts</dt><dd>").unwrap();
         after.split_once("</dd>").unwrap().0.to_owned()
     };
-    let avoided = "with best practice, beyond 20 deliveries/s, the most tested, if at all";
+    let avoided = "with the hardened design, beyond 20 deliveries/s, the most tested, if at all";
     assert_eq!(starts(25_000, 0), avoided);
-    assert_eq!(starts(25_000, 25_000), "at or below 20 deliveries/s, the least tested");
+    assert_eq!(starts(25_000, 25_000), "at or below 20 deliveries/s");
 }
 
 /// Searches the highest rate at which writes are fast.
@@ -390,11 +397,13 @@ fn published_limits_show_what_earlier_runs_found() {
         });
         kab_report::render(&systems::save(&runs, &suite.run("searched"))).unwrap();
         let limit = |_| {
-            publish(&suite, &record, &to).unwrap();
+            publish(suite.path(), &to).unwrap();
             let readme = read(&to.join("README.md"));
             let (_, row) = readme.split_once("[Writes per second]").unwrap();
             let row = row.lines().next().unwrap().trim_end_matches(" |");
-            row.rsplit(" | ").next().unwrap().to_owned()
+            let (limit, footprint) = row.rsplit(" | ").next().unwrap().split_once("<br>").unwrap();
+            assert!(footprint.contains("fsync"), "{row}");
+            limit.to_owned()
         };
         // To publish a run again changes nothing.
         let [first, again] = [0, 1].map(limit);
@@ -402,10 +411,10 @@ fn published_limits_show_what_earlier_runs_found() {
         first
     };
     assert_eq!(published(20, 2, 40), "**40/s** (80/s fail)");
-    assert_eq!(published(21, 2, 50), "**50/s** (100/s fail; earlier: 40/s)");
-    assert_eq!(published(22, 2, 30), "**30/s** (60/s fail; earlier: 40/s to 50/s)");
-    assert!(read(&to.join("index.html")).contains("<small>earlier: 40/s to 50/s</small>"));
+    assert_eq!(published(21, 2, 50), "**40/s to 50/s** (latest run: 50/s; 100/s fail)");
+    assert_eq!(published(22, 2, 30), "**30/s to 50/s** (latest run: 30/s; 60/s fail)");
+    assert!(read(&to.join("index.html")).contains("<small>all runs: 30/s to 50/s</small>"));
     // A larger machine says nothing about this one.
     assert_eq!(published(23, 64, 100), "**100/s** (200/s fail)");
-    assert_eq!(published(24, 2, 45), "**45/s** (90/s fail; earlier: 30/s to 50/s)");
+    assert_eq!(published(24, 2, 45), "**30/s to 50/s** (latest run: 45/s; 90/s fail)");
 }

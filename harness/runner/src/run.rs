@@ -173,7 +173,7 @@ fn new_record(request: &Request, nonce: u64) -> RunRecord {
             seed: plan.seed,
         },
         state: RunState::Running,
-        clock: asked.clone(),
+        clock: *asked,
         ended: None,
         events: None,
         conditions: Conditions {

@@ -20,6 +20,9 @@ pub const ETCD: &str = "etcd";
 /// The axis that `--datastore` adds.
 pub const DATASTORE: &str = "datastore";
 
+/// The axis of cells that run a remedy. No axis of a scenario can have this name.
+pub const REMEDY: &str = "with_remedy";
+
 /// One axis of the matrix.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]

@@ -26,6 +26,8 @@ pub enum Wanted {
     Truth,
     /// A number, by arithmetic alone.
     Number,
+    /// The same, also over durations, in seconds.
+    NumberOrDuration,
 }
 
 /// An expression longer than this is a mistake, and slow to parse.
@@ -124,7 +126,7 @@ fn expression(node: &Node, scope: Scope<'_>, wanted: Wanted) -> Vec<Problem> {
     if problems.is_empty() {
         problems.extend(match wanted {
             Wanted::Truth => expression.types(&program),
-            Wanted::Number => expression.number(&program),
+            Wanted::Number | Wanted::NumberOrDuration => expression.number(&program, wanted),
         });
     }
     problems

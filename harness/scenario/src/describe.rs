@@ -71,7 +71,7 @@ impl Plan {
                 Start::Beside(after) if after.duration().is_zero() => "meanwhile ".to_owned(),
                 Start::Beside(after) => format!("in parallel, after {after}, "),
             };
-            let only = only(&written.systems);
+            let only = only(&written.systems, &written.arms);
             writeln!(out, "  {:width$}  {verb:9}  {beside}{what}{only}", step.name)?;
         }
         writeln!(out, "\ncells")?;
@@ -97,7 +97,7 @@ impl Plan {
         writeln!(out, "\nclaims")?;
         for claim in &spec.claims {
             let control = if claim.control { " (control)" } else { "" };
-            writeln!(out, "  {}{control}{}", claim.id, only(&claim.systems))?;
+            writeln!(out, "  {}{control}{}", claim.id, only(&claim.systems, &claim.arms))?;
             writeln!(out, "{}", wrapped(&claim.statement, "    "))?;
             for (system, expected) in &claim.expect {
                 writeln!(
@@ -118,9 +118,10 @@ impl Cost {
     }
 }
 
-/// For which systems something is, if not for all.
-fn only(systems: &[System]) -> String {
-    let names: Vec<_> = systems.iter().map(System::to_string).collect();
+/// For which systems and arms something is, if not for all.
+fn only(systems: &[System], arms: &[String]) -> String {
+    let arms = arms.iter().map(|arm| format!("arm {arm}"));
+    let names: Vec<_> = systems.iter().map(System::to_string).chain(arms).collect();
     if names.is_empty() { String::new() } else { format!("; only {}", names.join(", ")) }
 }
 

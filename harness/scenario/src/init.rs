@@ -168,11 +168,13 @@ const WITHOUT_OPERATOR: &str = r#"  steps:
   claims:
     - id: nothing-is-lost
       statement: Every acknowledged KIND is stored, and each watcher receives every change.
+      problem: refuted
       needs: [write.ops.ok >= 300, watch.openedWatchers == 10, write.stored.expected > 0]
       confirmed: write.stored.missing == 0 && watch.lost == 0 && watch.pending == 0
       refuted: write.stored.missing > 0 || watch.lost > 0
     - id: writes-are-fast
       statement: 99 % of the requests get a response within 1 s.
+      problem: refuted
       confirmed: write.response.bound.p99.high <= duration("1s")
       refuted: write.response.bound.p99.low > duration("1s")
 "#;
@@ -203,21 +205,25 @@ const WITH_OPERATOR: &str = r#"  operator:
   claims:
     - id: reconciled-in-time
       statement: The operator reconciles each KIND, 99 % of them within 5 s.
+      problem: refuted
       needs: [write.delivery.expected >= 190]
       confirmed: write.delivery.lost == 0 && write.delivery.lag.p99 <= duration("5s")
       refuted: write.delivery.lost > 0 || write.delivery.lag.p99 > duration("5s")
     - id: quiet-when-idle
       statement: The operator writes nothing while no KIND changes.
+      problem: refuted
       needs: [requests.requests > 0]
       confirmed: idle.writes == 0
       refuted: idle.writes > 0
     - id: permissions-are-enough
       statement: The operator has all permissions that it uses.
+      problem: refuted
       needs: [requests.requests > 0]
       confirmed: requests.denied == 0
       refuted: requests.denied > 0
     - id: recovers-from-a-crash
       statement: After a crash, the operator reconciles what changed in the meantime.
+      problem: refuted
       needs: [missed.delivery.expected >= 19]
       confirmed: missed.delivery.lost == 0
       refuted: missed.delivery.lost > 0

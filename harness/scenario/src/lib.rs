@@ -44,6 +44,7 @@ mod path;
 mod provider;
 mod read;
 mod references;
+mod remedy;
 pub mod renamed;
 mod risk;
 mod scalar;

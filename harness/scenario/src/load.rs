@@ -6,13 +6,14 @@ use std::sync::Arc;
 use sha2::{Digest, Sha256};
 
 use crate::axis::{self, AxisPath, Searched, written};
-use crate::model::Scenario;
+use crate::model::{Remedy, Scenario, System};
 use crate::problem::{Problem, Problems};
 use crate::references;
 use crate::source::{Place, Source};
 use crate::tree::Node;
 use crate::{
-    catalogue, entity, files, lists, operator, parameters, read, renamed, shape, unquoted, yaml,
+    catalogue, entity, files, lists, operator, parameters, read, remedy, renamed, shape, unquoted,
+    yaml,
 };
 
 /// At most so many values in all axes together; each is tried on its own.
@@ -36,6 +37,8 @@ pub struct Loaded {
     pub warnings: Vec<Problem>,
     pub(crate) root: Node,
     pub(crate) axes: Vec<AxisPath>,
+    /// The remedies that get cells of their own.
+    pub(crate) remedies: Vec<(System, Remedy)>,
 }
 
 impl Loaded {
@@ -138,13 +141,14 @@ pub fn load_text(
         // The schema should have said so; if it did not, say it at least somehow.
         Problem::new(root.place.first_line(), format!("this is not a scenario: {why}"))
     })?;
-    let misfits = entity::misfits(&root, &scenario.spec);
+    let (remedies, mut misfits) = remedy::runnable(&root, &scenario.spec);
+    misfits.extend(entity::misfits(&root, &scenario.spec));
     let (errors, misfits): (Vec<_>, Vec<_>) = misfits.into_iter().partition(Problem::is_error);
     Problems::none_in(errors)?;
     warnings.extend(misfits);
     warnings.extend(misnamed(&root, path.as_deref()));
     let sha256 = hex(&Sha256::digest(text.as_bytes()));
-    Ok(Loaded { scenario, text, sha256, path, sets: sets.to_vec(), warnings, root, axes })
+    Ok(Loaded { scenario, text, sha256, path, sets: sets.to_vec(), warnings, root, axes, remedies })
 }
 
 /// Writes into the document `root` what goes without saying, once all its values are in

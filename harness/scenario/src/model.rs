@@ -16,7 +16,8 @@ pub use crate::entity::{Entity, Outline, placeholder};
 pub use crate::minor::{EtcdMinor, Minor};
 pub use crate::operator::Operator;
 pub use crate::provider::{KindConfig, Provider};
-pub use crate::risk::{Affects, Field, Headline, Impact, Scale, Source};
+pub use crate::remedy::{Remedy, remedy_of};
+pub use crate::risk::{Affects, Field, Headline, HeadlineUnit, Impact, Scale, Severity, Source};
 pub use crate::servers::{RunIn, Servers};
 pub use crate::steps::access::{Access, AccessRequest, Permission, Subject, is_wanted};
 pub use crate::steps::apply::{Apply, Manifest, Ready};
@@ -104,7 +105,32 @@ pub struct Spec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub mitigation: Option<String>,
-    /// The worst consequence of the risk. Reports show the worst findings first.
+    /// Changes that should remove the problem. kab runs the steps again with each.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 10))]
+    pub remedies: Vec<Remedy>,
+    /// Why only another system removes the problem.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub no_remedy: Option<String>,
+    /// Why PostgreSQL and NATS do not run this scenario.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub no_baseline: Option<String>,
+    /// Where Kubernetes documents the behaviour in the first claim. If no claim finds a problem, the
+    /// result is a note: by design.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Source")]
+    pub documented: Option<Source>,
+    /// The scenario whose finding has the same cause. A suite's report counts both as one finding.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub part_of: Option<String>,
+    /// How far the harm reaches. Reports show the worst findings first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Severity")]
+    pub severity: Option<Severity>,
+    /// The worst consequence of the risk.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Impact")]
     pub impact: Option<Impact>,
@@ -375,12 +401,16 @@ pub struct Claim {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub otherwise: Option<String>,
-    /// Which result is bad news [default: `confirmed` for the risk itself (for each system, the
-    /// first claim of a scenario with `risk`), `refuted` for other claims]. A control check has
-    /// none.
+    /// Which result is bad news. Without it, reports say only "confirmed" or "refuted", unless the
+    /// scenario names a `risk`: then the default is `confirmed` for the first claim about a system, and
+    /// `refuted` for the others. A control check has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(with = "Expectation")]
-    pub problem: Option<Expectation>,
+    #[schemars(with = "ProblemIf")]
+    pub problem: Option<ProblemIf>,
+    /// Why no arm or matrix cell can give the other verdict.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub one_outcome: Option<String>,
     /// Makes this a control check: it tests the scenario itself. If it fails, the other claims are
     /// inconclusive.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -388,6 +418,9 @@ pub struct Claim {
     /// Systems to which the claim applies [default: all].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub systems: Vec<System>,
+    /// Remedies to which the claim applies; `problem` means without a remedy [default: all].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub arms: Vec<String>,
     /// Matrix cells to which the claim applies, by axis values [default: all].
     #[serde(default, rename = "where", skip_serializing_if = "BTreeMap::is_empty")]
     pub only: BTreeMap<String, serde_json::Value>,
@@ -414,8 +447,22 @@ impl Claim {
     pub fn is_about(&self, system: &str, axes: &BTreeMap<String, serde_json::Value>) -> bool {
         let system =
             self.systems.is_empty() || self.systems.iter().any(|about| about.to_string() == system);
-        system && self.only.iter().all(|(axis, value)| axes.get(axis) == Some(value))
+        system
+            && crate::remedy::is_in(&self.arms, axes)
+            && self.only.iter().all(|(axis, value)| axes.get(axis) == Some(value))
     }
+}
+
+/// The result of a claim that is bad news.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum ProblemIf {
+    /// The claim states a problem.
+    Confirmed,
+    /// The claim states what should be true.
+    Refuted,
+    /// The claim only describes behaviour.
+    Never,
 }
 
 /// An expected result.

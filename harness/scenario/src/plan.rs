@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::axis::written;
+use crate::axis::{REMEDY, written};
 use crate::cost::Cost;
 use crate::load::{Loaded, settle};
-use crate::model::{Scenario, Spec, Start, Step, System};
+use crate::model::{Remedy, Scenario, Spec, Start, Step, System};
 use crate::tree::Node;
-use crate::{aggregation, targets};
+use crate::{aggregation, remedy, targets};
 
 /// A plan has at most so many cells.
 pub const MOST_CELLS: usize = 10_000;
@@ -109,7 +109,9 @@ impl Plan {
         let scenario = loaded.scenario.metadata.name.clone();
         let systems = &loaded.scenario.spec.systems;
         let lengths = loaded.axes.iter().map(|axis| axis.values.len());
-        let count = lengths.chain([systems.len()]).try_fold(1usize, usize::checked_mul);
+        let count = lengths
+            .chain([systems.len() + loaded.remedies.len()])
+            .try_fold(1usize, usize::checked_mul);
         if count.is_none_or(|count| count > MOST_CELLS) {
             let cells = count.map_or_else(|| "countless".to_owned(), |count| count.to_string());
             return Err(PlanError::TooManyCells { scenario, cells });
@@ -117,7 +119,13 @@ impl Plan {
         let combinations = combinations(loaded);
         let mut cells: Vec<Cell> = Vec::new();
         for &system in systems {
-            for combination in &combinations {
+            let remedies = loaded.remedies.iter().filter(|(of, _)| *of == system);
+            let remedied: Vec<_> = remedies
+                .flat_map(|(_, remedy)| {
+                    combinations.iter().filter_map(|one| one.with(remedy, system))
+                })
+                .collect();
+            for combination in combinations.iter().chain(&remedied) {
                 let id = distinct(id(system, &combination.axes), &cells);
                 let bad = |why: String| PlanError::BadCell {
                     scenario: scenario.clone(),
@@ -128,7 +136,7 @@ impl Plan {
                 let spec = spec.get("spec").map(Node::to_json).unwrap_or_default();
                 let mut spec: Spec =
                     serde_json::from_value(spec).map_err(|why| bad(why.to_string()))?;
-                spec.steps = steps_for(system, spec.steps);
+                spec.steps = steps_for(system, &combination.axes, spec.steps);
                 aggregation::provide(&mut spec);
                 if let Some((step, why)) = targets::missing(system, &spec) {
                     let (scenario, step) = (scenario.clone(), step.to_owned());
@@ -144,6 +152,28 @@ impl Plan {
             return Err(PlanError::TooMuch { scenario, amount, limit });
         }
         Ok(plan)
+    }
+
+    /// Returns true if `other` does the same to the same systems. Its texts and claims may differ.
+    pub fn runs_like(&self, other: &Self) -> bool {
+        let actions = |cell: &Cell| {
+            let spec = &cell.spec;
+            let steps = spec.steps.iter().cloned();
+            let steps: Vec<_> = steps.map(|step| (step.name, step.start, step.verb)).collect();
+            let setup = serde_json::json!([
+                spec.cluster,
+                spec.servers,
+                spec.entity,
+                spec.operator,
+                spec.defects,
+                spec.unique_messages,
+                spec.instances,
+                spec.deployed_by,
+                spec.tolerated_exits,
+            ]);
+            (cell.id.clone(), setup, steps)
+        };
+        self.cells.iter().map(actions).eq(other.cells.iter().map(actions))
     }
 
     /// What all cells take together.
@@ -174,14 +204,14 @@ impl Plan {
     }
 }
 
-/// Those of `steps` that are for `system`. Where the first of some side by side is
+/// Those of `steps` that are for the cell of `system` with `axes`. Where the first of some side by side is
 /// left out, the next one is the first: it must not join those before.
-fn steps_for(system: System, steps: Vec<Step>) -> Vec<Step> {
+fn steps_for(system: System, axes: &BTreeMap<String, Value>, steps: Vec<Step>) -> Vec<Step> {
     let mut kept = Vec::with_capacity(steps.len());
     let mut begins = false;
     for mut step in steps {
         begins |= step.start == Start::Next;
-        if step.is_for(system) {
+        if step.is_for(system) && remedy::is_in(&step.arms, axes) {
             if std::mem::take(&mut begins) {
                 step.start = Start::Next;
             }
@@ -195,6 +225,19 @@ fn steps_for(system: System, steps: Vec<Step>) -> Vec<Step> {
 struct Combination {
     axes: BTreeMap<String, Value>,
     root: Result<Node, String>,
+}
+
+impl Combination {
+    /// The same with `remedy`; none if the remedy does not run with these values.
+    fn with(&self, remedy: &Remedy, system: System) -> Option<Self> {
+        let root = self.root.as_ref().ok().filter(|_| remedy.covers(&self.axes))?;
+        let mut axes = self.axes.clone();
+        axes.insert(REMEDY.to_owned(), remedy.name.as_str().into());
+        Some(Self {
+            axes,
+            root: remedy::applied(root, remedy, system).map_err(|why| why.to_string()),
+        })
+    }
 }
 
 fn combinations(loaded: &Loaded) -> Vec<Combination> {

@@ -13,6 +13,7 @@ use crate::model::{Operation, Verb};
 use crate::operator;
 use crate::problem::{Problem, SHOWN};
 use crate::provider;
+use crate::remedy;
 use crate::risk;
 use crate::servers;
 use crate::steps::subscribe::starts_informers;
@@ -57,6 +58,8 @@ pub fn problems(root: &Node) -> Vec<Problem> {
     let (steps, claims) = (items("steps"), items("claims"));
     let mut problems = unique(steps.iter().filter_map(|s| s.get("name")), "a step");
     problems.extend(unique(claims.iter().filter_map(|c| c.get("id")), "a claim"));
+    problems.extend(unique(items("remedies").iter().filter_map(|r| r.get("name")), "a remedy"));
+    problems.extend(root.get("spec").into_iter().flat_map(remedy::problems));
     problems.extend(unique(items("systems").iter(), "a system"));
     problems.extend(steps.iter().filter_map(|step| step.get("name")).filter_map(unusable));
     let views = views(steps);
@@ -83,10 +86,13 @@ pub fn claims(root: &Node) -> Vec<Problem> {
     });
     let scope = Scope::Claim(&facts);
     let mut problems = claim::problems(&expressions.collect::<Vec<_>>(), scope, Wanted::Truth);
-    let headline = root.at("/spec/headline/value");
-    let headline = headline.filter(|found| found.node.text().is_some_and(is_arithmetic));
-    for number in root.at("/spec/affects/scale/measured").into_iter().chain(headline) {
-        problems.extend(claim::problems(&[number.node], scope, Wanted::Number));
+    let numbers = root.get("spec").into_iter().flat_map(risk::numbers);
+    let computed = numbers.filter(|number| number.text().is_some_and(is_arithmetic));
+    let scale = root.at("/spec/affects/scale/measured").map(|found| (found.node, Wanted::Number));
+    for (number, wanted) in
+        scale.into_iter().chain(computed.map(|node| (node, Wanted::NumberOrDuration)))
+    {
+        problems.extend(claim::problems(&[number], scope, wanted));
     }
     let searches = steps.iter().take(MOST).filter_map(|step| step.get("search"));
     let objectives: Vec<_> = searches.filter_map(|search| search.get("hold")).collect();

@@ -1,6 +1,8 @@
 //! What a scenario says of the risk that it examines, beside its claims: what is publicly
 //! known, how bad it is, whom it concerns, and the one number to remember.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -8,6 +10,7 @@ use crate::curve::{self, unmeasured};
 use crate::measure::is_arithmetic;
 use crate::problem::Problem;
 use crate::suggest::{quoted, suggestion};
+use crate::system::System;
 use crate::traffic::one_key;
 use crate::tree::{Data, Found, Node};
 use crate::view::StepView;
@@ -32,6 +35,49 @@ pub struct Headline {
     /// The measurement, as in claims: `write.response.p99`, or arithmetic (`+ - * /`) over counts. The
     /// report also shows its interval, if it has one.
     pub value: String,
+    /// The total that the value is a part of, such as `race.attempts`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub of: Option<String>,
+    /// Unit of arithmetic over durations or sizes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "HeadlineUnit")]
+    pub unit: Option<HeadlineUnit>,
+    /// Another `value` for a system or a remedy, by its name.
+    #[serde(default, rename = "for", skip_serializing_if = "BTreeMap::is_empty")]
+    pub overrides: BTreeMap<String, String>,
+}
+
+impl Headline {
+    /// The expression for a cell of `system` that runs `remedy`.
+    pub fn value_for(&self, system: &str, remedy: Option<&str>) -> &str {
+        let mut arms = remedy.into_iter().chain([system]);
+        arms.find_map(|arm| self.overrides.get(arm)).unwrap_or(&self.value)
+    }
+}
+
+/// Unit of a computed number.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum HeadlineUnit {
+    /// A duration.
+    Seconds,
+    /// A size.
+    Bytes,
+}
+
+/// How far the harm of a risk reaches, the worst first.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "camelCase")]
+pub enum Severity {
+    /// One event stops the cluster, or destroys all data of the application.
+    Critical,
+    /// Data is wrong, lost or exposed, or a common need cannot be met.
+    Major,
+    /// Any smaller harm.
+    Minor,
 }
 
 /// The worst consequence of a risk, the worst first.
@@ -100,15 +146,51 @@ pub enum Field {
 /// What makes no sense in the headline and the curves of `spec`, and in the
 /// cells that its claims are about.
 pub(crate) fn problems(spec: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
-    let headline =
-        spec.at("/headline/value").filter(|found| !found.node.text().is_some_and(is_arithmetic));
-    let headline = headline.and_then(|found| unmeasured(found.node, steps));
+    let paths = numbers(spec).filter(|number| !number.text().is_some_and(is_arithmetic));
+    let headline = paths.filter_map(|path| unmeasured(path, steps)).chain(unknown_arms(spec));
     let claims = spec.get("claims").map(Node::items).unwrap_or_default();
-    let nowhere = claims.iter().flat_map(|claim| nowhere(claim, spec.get("matrix")));
+    let limited = claims.iter().chain(remedies(spec));
+    let nowhere = limited.flat_map(|item| nowhere(item, spec.get("matrix")));
     let curves = curve::problems(spec, steps);
     let nobody = spec.at("/affects/personalData").and_then(|found| nobody(found.node));
     let neutral = claims.iter().filter_map(neutral);
-    headline.into_iter().chain(nowhere).chain(curves).chain(nobody).chain(neutral).collect()
+    headline.chain(nowhere).chain(curves).chain(nobody).chain(neutral).collect()
+}
+
+fn remedies(spec: &Node) -> &[Node] {
+    spec.get("remedies").map(Node::items).unwrap_or_default()
+}
+
+/// The headline of `spec`, and the overhead of each remedy.
+fn headlines(spec: &Node) -> impl Iterator<Item = &Node> {
+    let overheads = remedies(spec).iter().filter_map(|remedy| remedy.get("overhead"));
+    spec.get("headline").into_iter().chain(overheads)
+}
+
+/// Every expression in these.
+pub(crate) fn numbers(spec: &Node) -> impl Iterator<Item = &Node> {
+    headlines(spec).flat_map(|headline| {
+        let overrides = headline.get("for").into_iter().flat_map(Node::entries);
+        let own = ["value", "of"].into_iter().filter_map(|key| headline.get(key));
+        own.chain(overrides.map(|(_, value)| value))
+    })
+}
+
+/// Keys of `for` that name neither a system nor a remedy, unless the remedies are switched off.
+fn unknown_arms(spec: &Node) -> Vec<Problem> {
+    if spec.get("remedies").is_some_and(|list| list.items().is_empty()) {
+        return Vec::new();
+    }
+    let names = remedies(spec).iter().filter_map(|remedy| remedy.text_at("name"));
+    let names: Vec<&str> = names.chain(System::ALL.map(System::name)).collect();
+    let keys = headlines(spec).filter_map(|headline| headline.get("for")).flat_map(Node::entries);
+    keys.filter(|(key, _)| !names.contains(&key.name.as_str()))
+        .map(|(key, _)| {
+            let message = format!("no system or remedy is named {}", quoted(&key.name));
+            Problem::new(key.place.clone(), message)
+                .maybe_help(suggestion(&key.name, names.iter().copied()))
+        })
+        .collect()
 }
 
 /// `personalData: false`, which concerns nobody.

@@ -1,4 +1,4 @@
-//! Scenarios and suites as they were at commit 4f2b9ad: what could be run then can be run
+//! Scenarios and suites as they were at commits 4f2b9ad and e29a8d0: what could be run then can be run
 //! by every later kab.
 #![allow(clippy::unwrap_used, clippy::panic)]
 
@@ -11,7 +11,7 @@ use kab_scenario::{Plan, Style, load, load_suite, load_text};
 fn every_scenario_of_then_can_be_planned() {
     let kept = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept"));
     let mut planned = 0;
-    for folder in [kept.clone(), kept.join("must-find")] {
+    for folder in [kept.clone(), kept.join("must-find"), kept.join("e29a8d0")] {
         for file in std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
             if file.extension().is_none_or(|extension| extension != "yaml") {
                 continue;
@@ -23,16 +23,21 @@ fn every_scenario_of_then_can_be_planned() {
             planned += 1;
         }
     }
-    assert_eq!(planned, 55);
+    assert_eq!(planned, 62);
 }
 
 #[test]
 fn every_suite_of_then_can_be_run() {
-    for name in ["nightly", "nodes", "quick"] {
+    for name in
+        ["nightly", "nodes", "quick", "nightly-e29a8d0", "thresholds", "datastores", "upgrade"]
+    {
         let file = format!("{}/tests/kept/suites/{name}.yaml", env!("CARGO_MANIFEST_DIR"));
         let suite = load_suite(&file, &[], &[]);
         let suite = suite.unwrap_or_else(|wrong| panic!("{}", wrong.render(Style::Plain)));
         assert!(!suite.runs.is_empty());
+        for run in &suite.runs {
+            Plan::new(&run.loaded, 1).unwrap();
+        }
     }
 }
 

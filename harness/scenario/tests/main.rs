@@ -12,5 +12,6 @@ mod guide;
 mod kept;
 mod parameters;
 mod plan;
+mod remedies;
 mod robust;
 mod shipped;

@@ -77,10 +77,14 @@ pub fn judge_claim(
 /// The verdict that `claim` expects of `system`.
 pub fn expected(claim: &Claim, system: &str) -> Option<Verdict> {
     let (_, expectation) = claim.expect.iter().find(|(s, _)| s.to_string() == system)?;
-    Some(match expectation {
+    Some(verdict_of(*expectation))
+}
+
+pub(crate) const fn verdict_of(expectation: Expectation) -> Verdict {
+    match expectation {
         Expectation::Confirmed => Verdict::Confirmed,
         Expectation::Refuted => Verdict::Refuted,
-    })
+    }
 }
 
 fn decide(
@@ -108,7 +112,7 @@ fn decide(
                     }
                 ));
             }
-            other => return open(unanswered("The precondition", need, other, paths)),
+            other => return open(unanswered("The precondition", need, other, cell, paths)),
         }
     }
     match (shows(&claim.confirmed, paths), shows(&claim.refuted, paths)) {
@@ -136,9 +140,11 @@ fn decide(
             )
         })),
         (other @ (Answer::NoData(_) | Answer::Error(_)), _) => {
-            open(unanswered("The `confirmed` condition", &claim.confirmed, other, paths))
+            open(unanswered("The `confirmed` condition", &claim.confirmed, other, cell, paths))
         }
-        (_, other) => open(unanswered("The `refuted` condition", &claim.refuted, other, paths)),
+        (_, other) => {
+            open(unanswered("The `refuted` condition", &claim.refuted, other, cell, paths))
+        }
     }
 }
 
@@ -199,13 +205,21 @@ fn values<'a>(of: impl IntoIterator<Item = &'a Expression>, paths: &Paths) -> St
     format!("{}.", listed.join(", "))
 }
 
-fn unanswered(what: &str, expression: &Expression, answer: Answer, paths: &Paths) -> String {
+fn unanswered(
+    what: &str,
+    expression: &Expression,
+    answer: Answer,
+    cell: &CellMeasurements,
+    paths: &Paths,
+) -> String {
     let problem = match answer {
         Answer::NoData(missing) if missing.is_empty() => {
             "it uses no measurement that has data".into()
         }
         Answer::NoData(missing) => {
-            missing.iter().map(|path| absence(path, paths)).collect::<Vec<_>>().join(", ")
+            missing.iter().find_map(|path| cell.why_unchecked(path)).unwrap_or_else(|| {
+                missing.iter().map(|path| absence(path, paths)).collect::<Vec<_>>().join(", ")
+            })
         }
         Answer::Error(problem) => problem,
         Answer::Yes | Answer::No => String::new(),

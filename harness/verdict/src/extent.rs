@@ -20,7 +20,7 @@ pub fn axes(of: &Axes, but: &str) -> String {
 
 /// One value of an axis: `2,000 watchers`, `rate 50/s`, `without encryption`.
 pub fn axis(name: &str, value: &Value) -> String {
-    let name = spaced(name);
+    let name = spaced(name).replace('_', " ");
     match value {
         Value::Bool(true) => format!("with {name}"),
         Value::Bool(false) => format!("without {name}"),

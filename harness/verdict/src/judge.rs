@@ -6,11 +6,11 @@ use kab_evidence::event::Event;
 use kab_evidence::folder::{FolderError, RunFolder};
 use kab_evidence::jsonl;
 use kab_evidence::record::{CellRecord, RunRecord, RunState, Validity, Verdict, VerdictRecord};
-use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES};
-use kab_scenario::model::{Claim, Curve};
+use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES, REMEDY};
+use kab_scenario::model::{Claim, Curve, Scenario, Spec, remedy_of};
 use kab_scenario::{Plan, load_text};
 
-use crate::claim::judge_claim;
+use crate::claim::{judge_claim, verdict_of};
 use crate::control;
 use crate::extent::plain;
 use crate::measurements::CellMeasurements;
@@ -81,20 +81,51 @@ pub fn judge(folder: &RunFolder) -> Result<Judged, JudgeError> {
             let stopped = same && before.state != RunState::Complete;
             let plan = stopped.then(|| Plan::new(&loaded, before.scenario.seed).ok()).flatten();
             let against = (!same).then(|| other.to_owned());
-            let (title, mut spec) = (loaded.scenario.metadata.title, loaded.scenario.spec);
-            tone::settle(&mut spec);
-            let judged = judge_with(folder, &spec.claims, against, plan.as_ref())?;
-            let risk = Risk { title, ..risk(&spec, &judged.record, &judged.cells) };
-            let tests_operator = spec.operator.is_some();
-            let thresholds = thresholds(&spec, &judged.record, &judged.cells);
-            let curves = spec.curves;
-            Ok(Judged { curves, risk: Some(risk), tests_operator, thresholds, ..judged })
+            let judged = judge_with(folder, &loaded.scenario.spec.claims, against, plan.as_ref())?;
+            Ok(interpret(judged, loaded.scenario))
         }
         Err(why) => {
             let unread = format!(
                 "kab cannot evaluate the claims, because it cannot read scenario.yaml: {why}"
             );
             judge_with(folder, &[], Some(unread), None)
+        }
+    }
+}
+
+/// Evaluates the measurements of `stored` again, by the scenario of `plan`. It needs no evidence.
+pub fn judge_again(mut stored: Judged, plan: Plan) -> Judged {
+    let finished = finished(&stored.record, Some(&plan));
+    decide(&mut stored.record, &plan.scenario.spec.claims, &stored.cells, &finished);
+    interpret(stored, plan.scenario)
+}
+
+/// Adds what the verdicts mean for the risk, the remedies and the limits of `scenario`.
+fn interpret(mut judged: Judged, Scenario { metadata, mut spec, .. }: Scenario) -> Judged {
+    tone::settle(&mut spec);
+    expect_remedies(&mut judged.record, &spec);
+    Judged {
+        risk: Some(Risk { title: metadata.title, ..risk(&spec, &judged.record, &judged.cells) }),
+        tests_operator: spec.operator.is_some(),
+        thresholds: thresholds(&spec, &judged.record, &judged.cells),
+        curves: spec.curves,
+        claims: spec.claims,
+        ..judged
+    }
+}
+
+/// A claim's `expect` is about the system without a remedy. With one, the remedy says what it expects of the
+/// first claim.
+fn expect_remedies(record: &mut RunRecord, spec: &Spec) {
+    let is_control = |id: &str| spec.claims.iter().any(|claim| claim.id == id && claim.control);
+    for cell in &record.cells {
+        let Some(name) = remedy_of(&cell.axes) else { continue };
+        let remedy = spec.remedies.iter().find(|remedy| remedy.name == name);
+        let mut expected = remedy.and_then(|remedy| remedy.expect).map(verdict_of);
+        for verdict in &mut record.verdicts {
+            if verdict.cell == cell.id && !is_control(&verdict.claim) {
+                verdict.expected = expected.take();
+            }
         }
     }
 }
@@ -157,22 +188,7 @@ fn judge_with(
         cells.push(measured);
     }
 
-    record.verdicts = claims
-        .iter()
-        .flat_map(|claim| cells.iter().zip(&record.cells).map(move |pair| (claim, pair)))
-        .filter(|(claim, (_, cell))| claim.is_about(&cell.system, &cell.axes))
-        .filter(|(claim, (_, cell))| cell.limit.iter().all(|limit| limit.claim == claim.id))
-        .map(|(claim, (measured, cell))| {
-            let validity_problems =
-                [&record.validity, &cell.validity].map(|v| v.invalid_because.as_slice());
-            let verdict = judge_claim(claim, measured, &validity_problems.concat());
-            match &cell.limit {
-                Some(limit) => too_much(verdict, &limit.reason),
-                None => verdict,
-            }
-        })
-        .collect();
-    heed_controls(&mut record, claims, &finished);
+    decide(&mut record, claims, &cells, &finished);
     let mut notes: Vec<_> = unfinished::note(&record, &finished, plan).into_iter().collect();
     notes.extend(resumed::notes(&record));
     notes.extend(remarks(&record, &cells));
@@ -193,6 +209,26 @@ fn judge_with(
     })
 }
 
+/// Writes the verdict on each of `claims` in each cell into `record`.
+fn decide(record: &mut RunRecord, claims: &[Claim], cells: &[CellMeasurements], finished: &[bool]) {
+    record.verdicts = claims
+        .iter()
+        .flat_map(|claim| cells.iter().zip(&record.cells).map(move |pair| (claim, pair)))
+        .filter(|(claim, (_, cell))| claim.is_about(&cell.system, &cell.axes))
+        .filter(|(claim, (_, cell))| cell.limit.iter().all(|limit| limit.claim == claim.id))
+        .map(|(claim, (measured, cell))| {
+            let validity_problems =
+                [&record.validity, &cell.validity].map(|v| v.invalid_because.as_slice());
+            let verdict = judge_claim(claim, measured, &validity_problems.concat());
+            match &cell.limit {
+                Some(limit) => too_much(verdict, &limit.reason),
+                None => verdict,
+            }
+        })
+        .collect();
+    heed_controls(record, claims, finished);
+}
+
 /// The verdict on a value at which the steps themselves failed, though they work with a lower one.
 fn too_much(verdict: VerdictRecord, reason: &str) -> VerdictRecord {
     let reason = format!("The steps failed: {}.", reason.trim_end_matches('.'));
@@ -200,12 +236,13 @@ fn too_much(verdict: VerdictRecord, reason: &str) -> VerdictRecord {
 }
 
 /// Controls speak of the whole system, so that one in a cell that was not finished must not speak
-/// against those that were. With another version or database, it is another system.
+/// against those that were. With another version, database or remedy, it is another system.
 fn heed_controls(record: &mut RunRecord, claims: &[Claim], finished: &[bool]) {
     let subject = |verdict: &VerdictRecord| {
         let mut cells = record.cells.iter().zip(finished);
         let (cell, finished) = cells.find(|(cell, _)| cell.id == verdict.cell)?;
-        let servers = [KUBERNETES, ETCD, DATASTORE].map(|axis| cell.axes.get(axis).map(plain));
+        let servers =
+            [KUBERNETES, ETCD, DATASTORE, REMEDY].map(|axis| cell.axes.get(axis).map(plain));
         Some((*finished, servers))
     };
     let subjects: Vec<_> = record.verdicts.iter().map(subject).collect();

@@ -3,11 +3,12 @@
 use cel::common::ast::{Expr, operators};
 use cel::{Program, Value as Cel};
 use kab_scenario::measure::{context, is_arithmetic, number};
-use kab_scenario::model::Claim;
+use kab_scenario::model::{Claim, Headline, HeadlineUnit, remedy_of};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::expression::Expression;
+use crate::extent::Axes;
 use crate::measurements::CellMeasurements;
 use crate::path::Paths;
 pub use crate::value::Unit;
@@ -42,7 +43,28 @@ impl Number {
         Self::among(&Paths::of(of), path, of)
     }
 
-    /// The same, of a cell whose `paths` are known.
+    /// The number that `headline` names for the cell with these `axes`.
+    pub fn headline(headline: &Headline, axes: &Axes, of: &CellMeasurements) -> Option<Self> {
+        let path = headline.value_for(&of.system, remedy_of(axes));
+        let paths = Paths::of(of);
+        let mut number = Self::among(&paths, path, of)?;
+        if let Some((unit, value)) = headline.unit.zip(number.value) {
+            let value = match unit {
+                HeadlineUnit::Seconds => Value::Duration(Nanos::from_seconds(value)),
+                #[allow(clippy::cast_possible_truncation, reason = "whole bytes, far below 2^53")]
+                HeadlineUnit::Bytes => Value::Bytes(value as i64),
+            };
+            (number.text, number.unit) = (value.to_string(), value.unit());
+        }
+        let value = |path: &str| paths.get(path).or_else(|| computed(&paths, path));
+        if let Some(total) = headline.of.as_deref().and_then(value) {
+            let part = number.text.split(" of ").next().unwrap_or_default();
+            number.text = format!("{part} of {total}");
+        }
+        Some(number)
+    }
+
+    /// The measurement at `path` of a cell whose `paths` are known.
     pub(crate) fn among(paths: &Paths, path: &str, of: &CellMeasurements) -> Option<Self> {
         let value = paths.get(path).or_else(|| computed(paths, path))?;
         let group = path.rsplit_once('.');

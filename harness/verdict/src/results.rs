@@ -48,6 +48,16 @@ impl RunResults {
         cells: Vec<CellMeasurements>,
     ) -> Self {
         let text = std::fs::read_to_string(folder.scenario_path()).ok();
+        Self::with_scenario(name, text, record, cells)
+    }
+
+    /// The same from the `text` of its scenario.
+    pub fn with_scenario(
+        name: &str,
+        text: Option<String>,
+        record: RunRecord,
+        cells: Vec<CellMeasurements>,
+    ) -> Self {
         let load = |text| load_text("scenario.yaml", text, None, &record.scenario.set).ok();
         let known = text.and_then(load).map_or_else(Default::default, |loaded| {
             let mut spec = loaded.scenario.spec;
@@ -102,13 +112,18 @@ impl RunResults {
 
     /// The most important number in each cell that has it, and whose numbers may be used.
     pub fn headline_numbers(&self) -> Vec<HeadlineNumber<'_>> {
-        let Some(headline) = &self.headline else { return Vec::new() };
         let valid = self.cells.iter().filter(|cell| self.is_valid(&cell.cell));
         let number = |cell| {
-            let number = Number::at(&headline.value, cell)?;
+            let number = self.headline_of(cell)?;
             number.value.is_some().then(|| HeadlineNumber { cell, number, tone: self.tone(cell) })
         };
         valid.filter_map(number).collect()
+    }
+
+    /// The most important number of `cell`.
+    pub fn headline_of(&self, cell: &CellMeasurements) -> Option<Number> {
+        let record = self.record.cells.iter().find(|record| record.id == cell.cell)?;
+        Number::headline(self.headline.as_ref()?, &record.axes, cell)
     }
 
     /// What the first claim about `cell` that is no control came to.

@@ -6,10 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use cel::Program;
 use kab_evidence::record::{CellRecord, RunRecord, Verdict, VerdictRecord};
 use kab_scenario::measure;
-use kab_scenario::model::{Affects, Claim, Headline, Impact, Source, Spec};
+use kab_scenario::model::{Affects, Claim, Headline, Impact, Severity, Source, Spec, remedy_of};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::experiment::{Experiment, Observation, experiment};
 use crate::extent::{Axes, axes, extent};
 use crate::measurements::CellMeasurements;
 use crate::number::{Number, limit, search_of};
@@ -36,6 +37,21 @@ pub struct Risk {
     /// Its worst consequence.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub impact: Option<Impact>,
+    /// How far its harm reaches.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub severity: Option<Severity>,
+    /// The scenario whose finding has the same cause.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub part_of: Option<String>,
+    /// The problem, its remedies and the baseline, side by side.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub experiment: Option<Experiment>,
+    /// Whether the first claim was confirmed in one cell and refuted in another.
+    #[serde(default)]
+    pub both_outcomes: bool,
+    /// Why it cannot be, if the scenario says.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub one_outcome: Option<String>,
     /// Whom it concerns.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub affects: Option<Affects>,
@@ -45,7 +61,7 @@ pub struct Risk {
     /// What came of that, by system.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub also_systems: BTreeMap<String, OfSystem>,
-    /// What came of it, by system.
+    /// What came of it without a remedy, by system.
     pub systems: BTreeMap<String, OfSystem>,
     /// What the headline number is.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -71,7 +87,7 @@ pub struct Risk {
 impl Risk {
     /// What readers see first: the risk itself, or, if that is no problem, what another claim found.
     pub fn found(&self) -> Cow<'_, Self> {
-        if self.also_systems.is_empty() {
+        if self.also_systems.values().all(|of| of.tone != Tone::Bad) {
             return Cow::Borrowed(self);
         }
         // Number and impact are those of the risk itself.
@@ -159,15 +175,12 @@ pub(crate) fn risk(spec: &Spec, record: &RunRecord, measured: &[CellMeasurements
     });
     let mut numbers = systems.values().flat_map(|of| &of.cells).filter_map(|of| of.number.as_ref());
     let limit = limit.map(|limit| limit.written_like(numbers.next()));
-    let is_real = systems.iter().any(|(id, of)| id != "conventional" && of.tone == Tone::Bad);
-    let of_kubernetes = record.verdicts.iter().filter(|verdict| verdict.system != "conventional");
-    let mut also = of_kubernetes.filter(|_| !is_real).filter_map(|verdict| {
-        let claim = spec.claims.iter().find(|claim| claim.id == verdict.claim)?;
-        let bad = Tone::of(claim, verdict.verdict) == Tone::Bad;
-        bad.then_some((claim, verdict.verdict))
-    });
-    let also = also.next();
+    let problem = run.other_problem(&systems, Tone::of);
+    // JUnit also reports a refuted claim that has no `problem`.
+    let also = problem.or_else(|| run.other_problem(&systems, Tone::as_assertion));
     let other = Run { headline: None, ..run };
+    let of_first = run.observations(None);
+    let saw = |verdict| of_first.iter().any(|cell| cell.verdict == verdict);
     Risk {
         also: also.map(|(claim, found)| truth(&claim.statement, claim.otherwise.as_deref(), found)),
         also_systems: also.map(|(claim, _)| other.systems(|_| Some(claim))).unwrap_or_default(),
@@ -177,6 +190,14 @@ pub(crate) fn risk(spec: &Spec, record: &RunRecord, measured: &[CellMeasurements
         statement: first.map(|claim| claim.statement.clone()).unwrap_or_default(),
         otherwise: first.and_then(|claim| claim.otherwise.clone()),
         impact: spec.impact,
+        severity: spec.severity,
+        part_of: spec.part_of.clone(),
+        experiment: match problem {
+            Some((claim, _)) => experiment(spec, None, &run.observations(Some(claim))),
+            None => experiment(spec, run.headline, &of_first),
+        },
+        both_outcomes: saw(Verdict::Confirmed) && saw(Verdict::Refuted),
+        one_outcome: first.and_then(|claim| claim.one_outcome.clone()),
         affects: spec.affects.clone(),
         systems,
         headline: spec.headline.as_ref().map(|headline| headline.what.clone()),
@@ -200,6 +221,52 @@ struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
+    /// The verdicts in cells without a remedy.
+    fn unremedied(&self) -> impl Iterator<Item = &'a VerdictRecord> + use<'a> {
+        let cells = &self.record.cells;
+        let remedied: Vec<_> =
+            cells.iter().filter(|cell| remedy_of(&cell.axes).is_some()).collect();
+        self.record.verdicts.iter().filter(move |of| remedied.iter().all(|cell| cell.id != of.cell))
+    }
+
+    /// The first problem on Kubernetes, if the risk itself is none in any of `systems`.
+    fn other_problem(
+        &self,
+        systems: &BTreeMap<String, OfSystem>,
+        tone: fn(&Claim, Verdict) -> Tone,
+    ) -> Option<(&'a Claim, Verdict)> {
+        let is_real = systems.iter().filter(|(id, _)| *id != "conventional").any(|(id, of)| {
+            self.claim_about(id).is_some_and(|claim| tone(claim, of.verdict) == Tone::Bad)
+        });
+        self.unremedied().filter(|of| !is_real && of.system != "conventional").find_map(|of| {
+            let claim = self.spec.claims.iter().find(|claim| claim.id == of.claim)?;
+            (tone(claim, of.verdict) == Tone::Bad).then_some((claim, of.verdict))
+        })
+    }
+
+    /// The verdict on `claim` in each cell [default: the first claim about the cell's arm].
+    fn observations(&self, claim: Option<&'a Claim>) -> Vec<Observation<'a>> {
+        let observe = |(cell, measured): (&'a CellRecord, &'a CellMeasurements)| {
+            let claim = claim.or_else(|| match remedy_of(&cell.axes) {
+                Some(_) => self
+                    .spec
+                    .claims
+                    .iter()
+                    .find(|claim| !claim.control && claim.is_about(&cell.system, &cell.axes)),
+                None => self.claim_about(&cell.system),
+            })?;
+            let mut verdicts = self.record.verdicts.iter();
+            let verdict = verdicts.find(|of| of.claim == claim.id && of.cell == cell.id)?.verdict;
+            Some(Observation {
+                axes: &cell.axes,
+                measured,
+                verdict,
+                tone: Tone::of(claim, verdict),
+            })
+        };
+        self.record.cells.iter().zip(self.measured).filter_map(observe).collect()
+    }
+
     /// What it says of each system, by the claim that `choose` names for it.
     fn systems(&self, choose: impl Fn(&str) -> Option<&'a Claim>) -> BTreeMap<String, OfSystem> {
         let names: BTreeSet<_> = self.record.cells.iter().map(|cell| &cell.system).collect();
@@ -214,15 +281,21 @@ impl<'a> Run<'a> {
     }
 
     fn verdicts(&self, claim: &Claim, system: &str) -> impl Iterator<Item = &'a VerdictRecord> {
-        let all = self.record.verdicts.iter();
-        all.filter(move |verdict| verdict.claim == claim.id && verdict.system == system)
+        self.unremedied()
+            .filter(move |verdict| verdict.claim == claim.id && verdict.system == system)
     }
 
     /// What `claim` says of `system`.
     fn of(&self, system: &str, claim: &Claim) -> Option<OfSystem> {
         let found: Vec<_> = self.verdicts(claim, system).collect();
         // One cell with a problem makes it real; one that says nothing leaves it open.
-        let decisive = *found.iter().min_by_key(|verdict| Tone::of(claim, verdict.verdict))?;
+        let decisive = *found.iter().min_by_key(|of| {
+            (
+                Tone::as_assertion(claim, of.verdict),
+                of.verdict != Verdict::Inconclusive,
+                of.verdict != Verdict::Confirmed,
+            )
+        })?;
         let first = self.spec.claims.iter().find(|claim| !claim.control);
         let of_its_own = first != Some(claim);
         let mut of = OfSystem {
@@ -250,7 +323,9 @@ impl<'a> Run<'a> {
         Some(OfCell {
             axes: cell.axes.clone(),
             tone,
-            number: self.headline.and_then(|headline| Number::at(&headline.value, measured)),
+            number: self
+                .headline
+                .and_then(|headline| Number::headline(headline, &cell.axes, measured)),
             passed,
             failed,
         })

@@ -3,7 +3,7 @@
 //! is lost" if it is refuted.
 
 use kab_evidence::record::Verdict;
-use kab_scenario::model::{Claim, Expectation, Spec};
+use kab_scenario::model::{Claim, ProblemIf, Spec};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 pub enum Tone {
     /// A problem was found.
     Bad,
-    /// Nothing was decided, or a control check was evaluated.
+    /// Nothing was decided, or the claim calls neither result a problem.
     #[default]
     Neutral,
     /// It was searched, and there is none.
@@ -36,9 +36,19 @@ pub enum Tone {
 impl Tone {
     /// What it means that `claim` has this `verdict`.
     pub fn of(claim: &Claim, verdict: Verdict) -> Self {
-        let problem = match claim.problem {
-            Some(Expectation::Confirmed) => Verdict::Confirmed,
-            Some(Expectation::Refuted) | None => Verdict::Refuted,
+        Self::with_default(claim, verdict, ProblemIf::Never)
+    }
+
+    /// The same for CI, where a claim without `problem` is an assertion: it should be confirmed.
+    pub(crate) fn as_assertion(claim: &Claim, verdict: Verdict) -> Self {
+        Self::with_default(claim, verdict, ProblemIf::Refuted)
+    }
+
+    fn with_default(claim: &Claim, verdict: Verdict, default: ProblemIf) -> Self {
+        let problem = match claim.problem.unwrap_or(default) {
+            ProblemIf::Confirmed => Verdict::Confirmed,
+            ProblemIf::Refuted => Verdict::Refuted,
+            ProblemIf::Never => return Self::Neutral,
         };
         match verdict {
             _ if claim.control => Self::Neutral,
@@ -60,17 +70,17 @@ impl Tone {
 
 /// Says of each claim which outcome is a problem, where its scenario leaves that to the default:
 /// a risk is one if it is confirmed, anything else if it is refuted. The risk itself is the first
-/// claim about a system.
+/// claim about a system. Without a risk, kab cannot know which outcome is bad news.
 pub(crate) fn settle(spec: &mut Spec) {
+    if spec.risk.is_none() {
+        return;
+    }
     let mut known = Vec::new();
     for claim in spec.claims.iter_mut().filter(|claim| !claim.control) {
         let about = if claim.systems.is_empty() { &spec.systems } else { &claim.systems };
         let first = about.iter().any(|system| !known.contains(system));
         known.extend(about);
-        claim.problem.get_or_insert(match spec.risk.is_some() && first {
-            true => Expectation::Confirmed,
-            false => Expectation::Refuted,
-        });
+        claim.problem.get_or_insert(if first { ProblemIf::Confirmed } else { ProblemIf::Refuted });
     }
 }
 
@@ -124,11 +134,10 @@ mod tests {
         assert_eq!(tones(&found, Confirmed), ["neutral", "bad", "good", "bad", "bad"]);
         assert_eq!(tones(&found, Refuted), ["neutral", "good", "bad", "good", "good"]);
         assert_eq!(tones(&found, Inconclusive), ["neutral"; 5]);
-        // Without a risk, what is confirmed works.
-        assert_eq!(
-            tones(&claims(None, &all), Confirmed),
-            ["neutral", "good", "good", "good", "bad"]
-        );
+        let unnamed = claims(None, &all);
+        assert_eq!(tones(&unnamed, Confirmed), ["neutral", "neutral", "neutral", "neutral", "bad"]);
+        assert_eq!(tones(&unnamed, Refuted), ["neutral", "neutral", "neutral", "neutral", "good"]);
+        assert_eq!(Tone::as_assertion(&unnamed[1], Refuted), Tone::Bad);
     }
 
     #[test]

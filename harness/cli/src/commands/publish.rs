@@ -1,20 +1,55 @@
 //! `kab publish`: the pages of a suite, for others to read.
 
-use kab_evidence::suite::SuiteFolder;
-use kab_report::publish::{PublishError, publish};
+use anyhow::anyhow;
+use kab_evidence::clock::ClockAnchor;
+use kab_report::publish::{Publication, PublishError};
+use kab_scenario::load_suite;
+use kab_scenario::suite::PREFIX;
 
-use super::print;
+use super::{print, show, suite};
 use crate::args::Publish;
 use crate::exit::{Exit, Failure, OrExit};
 
 pub fn run(args: &Publish) -> Result<Exit, Failure> {
-    let (folder, record) = SuiteFolder::open(&args.suite).or_exit(Exit::Usage)?;
-    publish(&folder, &record, &args.to).map_err(|error| {
-        let exit = match &error {
-            PublishError::Occupied(_) => Exit::Usage,
-            PublishError::Report(_) | PublishError::Folder(_) => Exit::Environment,
-        };
-        Failure { exit, error: error.into() }
+    let current =
+        args.suite.as_ref().map(|name| load_suite(name.trim_start_matches(PREFIX), &[], &[]));
+    let Ok(current) = current.transpose().inspect_err(show) else { return Ok(Exit::Usage) };
+    let (mut base, runs) = match Publication::read(&args.from[0]).or_exit(Exit::Usage)? {
+        Some(whole) => (Some(whole), &args.from[1..]),
+        None => (Publication::read(&args.to).or_exit(Exit::Usage)?, &args.from[..]),
+    };
+    if let Some(current) = &current {
+        let began = base.as_ref().map_or_else(ClockAnchor::now, |base| base.record.began);
+        let record = suite::record(current, began, 0);
+        match &mut base {
+            Some(base) if base.record.suite != record.suite => {
+                let (published, named) = (&base.record.suite, &record.suite);
+                let error = anyhow!(
+                    "these runs belong to the suite `{published}`, not `{named}`; correct `--suite`"
+                );
+                return Err(Failure { exit: Exit::Usage, error });
+            }
+            Some(base) => base.record = record,
+            None => base = Some(Publication::new(record)),
+        }
+    }
+    let mut publication = base.ok_or_else(|| Failure {
+        exit: Exit::Usage,
+        error: anyhow!(
+            "{} has no suite.json, and {} has no published data to add a run to; publish the folder of a whole suite first",
+            args.from[0].display(),
+            args.to.display()
+        ),
+    })?;
+    runs.iter().try_for_each(|run| publication.replace(run)).or_exit(Exit::Usage)?;
+    current.iter().try_for_each(|suite| publication.revise(suite)).or_exit(Exit::Usage)?;
+    publication.write(&args.to).map_err(|error| Failure {
+        exit: if matches!(error, PublishError::Occupied(_)) {
+            Exit::Usage
+        } else {
+            Exit::Environment
+        },
+        error: error.into(),
     })?;
     print(&args.to.display().to_string())?;
     Ok(Exit::AsExpected)

@@ -38,14 +38,7 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         return describe(&suite.runs, &plans);
     }
     let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &asked));
-    let record = SuiteRecord {
-        schema_version: SUITE_VERSION,
-        kab_version: env!("CARGO_PKG_VERSION").to_owned(),
-        suite: metadata.name.clone(),
-        summary: metadata.summary.clone(),
-        began: asked,
-        runs: suite.runs.iter().map(|run| entry(run, seed)).collect(),
-    };
+    let record = record(&suite, asked, seed);
     let folder = SuiteFolder::create(&out, &record).or_exit(Exit::Usage)?;
     let work = suite.runs.into_iter().zip(plans);
     let mut exits = Vec::new();
@@ -67,6 +60,17 @@ fn load(name: &str, args: &Run) -> Result<LoadedSuite, Problems> {
         run.loaded = shared(run.loaded.clone(), args.workers)?;
     }
     Ok(suite)
+}
+
+pub(super) fn record(suite: &LoadedSuite, began: ClockAnchor, seed: u64) -> SuiteRecord {
+    SuiteRecord {
+        schema_version: SUITE_VERSION,
+        kab_version: env!("CARGO_PKG_VERSION").to_owned(),
+        suite: suite.suite.metadata.name.clone(),
+        summary: suite.suite.metadata.summary.clone(),
+        began,
+        runs: suite.runs.iter().map(|run| entry(run, seed)).collect(),
+    }
 }
 
 fn entry(run: &SuiteRun, seed: u64) -> SuiteEntry {

@@ -1,24 +1,23 @@
 //! The overall answer of a suite: two sentences and a count, all from its verdicts.
 
-use kab_scenario::describe::counted;
-use kab_scenario::model::Affects;
+use std::collections::BTreeMap;
+
+use kab_scenario::model::{Affects, Severity};
+use kab_verdict::experiment::Class;
 use kab_verdict::tone::Tone;
 
 use super::{Matrix, Row};
-use crate::finding::Reach;
 use crate::markdown::text;
-
-/// How many uses are named.
-const SAID: usize = 4;
+use crate::words;
 
 /// What the suite found.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
-    /// Whether it works, and how many tests found a problem.
+    /// Whether it works.
     pub found: String,
-    /// Whom the worst problems concern, or how many tests decided nothing; empty if neither is known.
+    /// For whom it does not, or how many tests decided nothing; empty if neither is known.
     pub not: String,
-    /// Up to which scale nothing was found; empty if no scale was tested.
+    /// How many findings each class has.
     pub fine: String,
     /// The uses that `not` names, each with the run that found it.
     uses: Vec<(String, String)>,
@@ -46,46 +45,70 @@ impl Matrix {
         if rows.iter().all(|row| row.risk.is_none()) {
             return without_risks(&rows);
         }
-        let examined: Vec<&Row> = rows.into_iter().filter(|row| row.risk.is_some()).collect();
-        let best = |row: &&Row| row.finding.as_ref().map_or(Tone::Neutral, |found| found.best);
-        let with = |tone: Tone| examined.iter().copied().filter(move |row| row.tone == tone);
-        let real = with(Tone::Bad).count();
-        let always = with(Tone::Bad).filter(|row| best(row) == Tone::Bad).count();
-        let (clear, open) = (with(Tone::Good).count(), with(Tone::Neutral).count());
-        let found = match (real, always, open) {
-            (0, _, 0) => "Yes",
-            (0, ..) => "Not known yet",
-            (_, 0, _) => "Yes, with best practice",
-            _ => "Yes, with remedies",
+        let examined: Vec<&Row> =
+            rows.into_iter().filter(|row| row.risk.is_some() || row.gap().is_some()).collect();
+        let serious = |class| {
+            let rows = examined.iter().filter(|row| row.severity != Some(Severity::Minor));
+            rows.filter(move |row| row.class() == Some(class))
         };
-        // These add up to all of them.
-        let counts = [
-            (always, "found a problem that even the best design tested has"),
-            (real - always, "found a problem that only the typical design has"),
-            (clear, "found no problem"),
-            (open, "decided nothing"),
-        ];
-        let counts = counts.iter().filter(|(count, _)| *count > 0);
-        let counts: Vec<_> = counts.map(|(count, what)| format!("{count} {what}")).collect();
-        let all = counted(examined.len() as u64, "test");
-        let remedy = if real > 0 { " Each finding names its remedy." } else { "" };
-        let (scales, uses) = (limits(&examined), uses(with(Tone::Bad)));
-        let said: Vec<_> = uses.iter().take(SAID).map(|(name, _)| name.as_str()).collect();
+        let uses: Option<Vec<_>> =
+            serious(Class::Inherent).map(|row| Some((condition(row)?, row.name.clone()))).collect();
+        let open = examined.iter().filter(|row| is_open(row)).count();
+        let counts = self.class_counts();
+        let found = match uses.as_deref() {
+            None => "No: a problem without a remedy concerns every application.",
+            Some(uses) if uses.len() == examined.len() => {
+                "No: every test found a problem without a remedy."
+            }
+            Some([_, ..]) => "Only for some applications.",
+            _ if serious(Class::RemedyNotTested).next().is_some() => {
+                "Not known yet: a problem has no measured remedy."
+            }
+            _ if open > 0 => "Not known yet: some tests decided nothing.",
+            _ if counts.contains_key(&Class::Avoidable) => {
+                "Yes for the tested needs, with the measured remedies."
+            }
+            _ => "Yes for the tested needs.",
+        };
+        let uses = uses.unwrap_or_default();
+        let conditions: Vec<_> = uses.iter().map(|(condition, _)| condition.as_str()).collect();
+        let clear = examined.iter().filter(|row| row.class().is_none() && !is_open(row)).count();
+        let counts = counts.into_iter().map(|(class, count)| (count, words::class(class).0));
+        let counts = counts.chain([(clear, "without a problem"), (open, "not decided")]);
+        let counts: Vec<_> = counts
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, what)| format!("{count} {what}"))
+            .collect();
         Answer {
-            found: format!("{found}: of {all}, {}.{remedy}", counts.join(", ")),
-            not: match said.is_empty() {
+            found: found.to_owned(),
+            not: match conditions.is_empty() {
                 true => String::new(),
-                false => format!("Plan a remedy before you start if {}.", said.join("; if ")),
+                false => format!("Use another system if {}.", conditions.join(", or if ")),
             },
-            fine: match scales.is_empty() {
-                true => String::new(),
-                false => {
-                    format!("Loads without a problem, each tested alone: {}.", scales.join("; "))
-                }
-            },
+            fine: format!("Results: {}.", counts.join(", ")),
             uses,
         }
     }
+
+    fn class_counts(&self) -> BTreeMap<Class, usize> {
+        let mut counts = BTreeMap::new();
+        for class in self.findings().into_iter().filter_map(Row::class) {
+            *counts.entry(class).or_default() += 1;
+        }
+        counts
+    }
+
+    /// The classes that occur, each with its meaning.
+    pub(crate) fn classes(&self) -> Vec<(&'static str, &'static str)> {
+        self.class_counts().into_keys().map(words::class).collect()
+    }
+}
+
+/// Returns true if the run did not end, or reached no verdict.
+fn is_open(row: &Row) -> bool {
+    let undecided =
+        row.finding.as_ref().is_none_or(|found| found.status == words::Status::of(Tone::Neutral));
+    row.gap().is_some() || undecided
 }
 
 /// The answer of a suite that examines no risk of Kubernetes, but perhaps an operator, or how far something
@@ -94,12 +117,16 @@ fn without_risks(rows: &[&Row]) -> Answer {
     let (limits, others): (Vec<&Row>, Vec<_>) =
         rows.iter().partition(|row| !row.thresholds.is_empty());
     let with = |tone: Tone| others.iter().filter(|row| row.tone == tone).count();
-    let (all, open) = (rows.len(), with(Tone::Neutral));
+    let (all, open) = (rows.len(), others.iter().filter(|row| is_open(row)).count());
     let found = match with(Tone::Bad) {
         0 if !limits.is_empty() => {
             "The table “How far it scales” has the highest numbers that meet each objective."
                 .to_owned()
         }
+        0 if with(Tone::Neutral) > open => {
+            "Read each verdict: not every scenario says which result is a problem.".to_owned()
+        }
+        0 if open == all => "No verdict was reached.".to_owned(),
         0 => "No problem was found.".to_owned(),
         bad => format!("{bad} of {all} scenarios found a problem."),
     };
@@ -107,46 +134,12 @@ fn without_risks(rows: &[&Row]) -> Answer {
     Answer { found, not: open, fine: String::new(), uses: Vec::new() }
 }
 
-/// The uses for which the best design has a problem, too, whatever their scale, the worst first, each with
-/// its run.
-fn uses<'a>(rows: impl Iterator<Item = &'a Row>) -> Vec<(String, String)> {
-    let mut uses: Vec<(String, String)> = Vec::new();
-    for (row, found) in rows.filter_map(|row| Some((row, row.finding.as_ref()?))) {
-        let said = match &found.affects {
-            _ if found.best != Tone::Bad => continue,
-            Some(Affects::PersonalData(_)) => "you store personal data".to_owned(),
-            Some(Affects::When(when)) => when.trim_end_matches('.').to_owned(),
-            Some(Affects::Scale(_)) | None => continue,
-        };
-        let said = if found.is_shared() { said + " (PostgreSQL needs one, too)" } else { said };
-        if uses.iter().all(|(other, _)| *other != said) {
-            uses.push((said, row.name.clone()));
-        }
-    }
-    uses
-}
-
-/// The loads that were no problem: of each unit the least, and what was one.
-fn limits(rows: &[&Row]) -> Vec<String> {
-    let mut units: Vec<Reach> = Vec::new();
-    let least =
-        |one: Option<f64>, other: Option<f64>| one.into_iter().chain(other).reduce(f64::min);
-    for reach in rows.iter().filter_map(|row| row.finding.as_ref()?.reach.as_ref()) {
-        match units.iter_mut().find(|other| other.unit == reach.unit) {
-            Some(other) => {
-                other.passed = least(other.passed, reach.passed);
-                other.failed = least(other.failed, reach.failed);
-            }
-            None => units.push(reach.clone()),
-        }
-    }
-    let said = units.iter().filter_map(|reach| {
-        let (unit, number) = reach.readable();
-        let beyond = match reach.failed {
-            Some(failed) => format!("problem at {}", number(failed)),
-            None => "more was not tested".to_owned(),
-        };
-        Some(format!("{} {unit}, {beyond}", number(reach.passed?)))
-    });
-    said.collect()
+/// Which applications have the problem of `row`; none if all do.
+fn condition(row: &Row) -> Option<String> {
+    let found = row.finding.as_ref()?;
+    Some(match found.affects.as_ref()? {
+        Affects::PersonalData(_) => "you store personal data".to_owned(),
+        Affects::When(when) => when.trim_end_matches('.').to_owned(),
+        Affects::Scale(_) => format!("you reach the limit, {}", found.reach.as_ref()?.words()),
+    })
 }

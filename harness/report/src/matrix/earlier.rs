@@ -47,8 +47,9 @@ struct Row {
 }
 
 impl Matrix {
-    /// Adds the limits that are published in `folder`, if they are of the same suite.
-    pub(crate) fn remember(&mut self, folder: &Path) {
+    /// Adds the limits that are published in `folder`, if they are of another run of the same suite, or of
+    /// single runs that were `replaced`.
+    pub(crate) fn remember(&mut self, folder: &Path, replaced: &[String]) {
         let text = fs::read(folder.join("matrix.json")).unwrap_or_default();
         // What cannot be read is no page of limits.
         let Ok(before) = serde_json::from_slice::<Published>(&text) else { return };
@@ -56,25 +57,30 @@ impl Matrix {
             return;
         }
         let rows = before.parts.into_iter().flat_map(|part| part.rows);
-        let limits = rows.filter(|row| !row.thresholds.is_empty());
+        let is_another = before.began != self.began;
+        let limits = rows.filter(|row| {
+            !row.thresholds.is_empty() && (is_another || replaced.contains(&row.name))
+        });
         let last = Earlier {
             began: before.began,
             conditions: before.conditions,
             limits: limits.map(|row| (row.name, row.thresholds)).collect(),
         };
-        let is_another = |one: &Earlier| one.began != self.began && !one.limits.is_empty();
-        self.earlier = [last].into_iter().chain(before.earlier).filter(is_another).collect();
+        self.earlier =
+            [last].into_iter().chain(before.earlier).filter(|one| !one.limits.is_empty()).collect();
     }
 
-    /// What worked in earlier runs on an equal machine where `run` found `limit`: `40/s to 50/s`.
-    pub(super) fn worked_before(&self, run: &str, limit: &Threshold) -> Option<String> {
+    /// The range of `limit` over this and earlier runs on an equal machine, if they disagree: `40/s to 50/s`.
+    pub(super) fn range(&self, run: &str, limit: &Threshold) -> Option<String> {
         let is_same = |of: &&Threshold| {
             (&of.system, &of.others, &of.objective)
                 == (&limit.system, &limit.others, &limit.objective)
         };
         let is_equal = |one: &&Earlier| machine(&one.conditions) == machine(&self.conditions);
         let earlier = self.earlier.iter().filter(is_equal);
-        thresholds::passed(earlier.filter_map(|one| one.limits.get(run)?.iter().find(is_same)))
+        let earlier = earlier.filter_map(|one| one.limits.get(run)?.iter().find(is_same));
+        let range = thresholds::passed(earlier.chain([limit]));
+        range.filter(|range| Some(range) != thresholds::passed([limit]).as_ref())
     }
 }
 

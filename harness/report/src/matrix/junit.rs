@@ -18,7 +18,7 @@ pub(super) fn junit(matrix: &Matrix) -> Result<String, ReportError> {
 
 /// A verdict that is not expected is a failure; none at all, an error.
 fn cases(row: &Row) -> Vec<TestCase> {
-    if row.cells.is_empty() {
+    if row.cases.is_empty() {
         let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
         status.set_message(row.gap().unwrap_or("no claim was evaluated"));
         return vec![TestCase::new(row.name.clone(), status)];
@@ -46,7 +46,7 @@ fn cases(row: &Row) -> Vec<TestCase> {
         ));
         case
     };
-    row.cells.iter().map(case).collect()
+    row.cases.iter().map(case).collect()
 }
 
 #[cfg(test)]

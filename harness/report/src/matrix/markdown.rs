@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use kab_scenario::model::LimitScope;
+use kab_verdict::tone::Tone;
 
 use super::{Limit, Matrix, Outcomes, Row, Scale, VersionChange, Versions};
 use crate::markdown::{parts, text};
@@ -29,7 +30,10 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
         matrix.systems.iter().map(|id| format!(" {} |", crate::words::system(id))).collect();
     writeln!(out, "| finding |{heads} what to do |")?;
     writeln!(out, "|---|{}---|", "---|".repeat(matrix.systems.len()))?;
-    matrix.findings().iter().try_for_each(|row| line(out, matrix, row))
+    let rows = matrix.findings().into_iter();
+    rows.flat_map(|row| [vec![row], matrix.merged_into(row)])
+        .flatten()
+        .try_for_each(|row| line(out, matrix, row))
 }
 
 /// How far everything scales whose limit was searched, in the form in which SIG Scalability publishes the
@@ -55,7 +59,7 @@ pub(crate) fn scales(matrix: &Matrix) -> String {
     }
 }
 
-/// `one core: **88,000** (110,000 fail: CPU; earlier: 76,000)`.
+/// `**76,000 to 88,000** (latest run: 88,000; 110,000 fail: CPU)`, with memory and durability below.
 fn limit(of: &Limit) -> String {
     let value = |end: &str| text(end.lines().next().unwrap_or_default());
     let within = if of.of.is_empty() { String::new() } else { text(&of.of) + ": " };
@@ -63,8 +67,13 @@ fn limit(of: &Limit) -> String {
     let why = why.map(|why| format!(": {}", text(why))).unwrap_or_default();
     let failed = value(&of.failed);
     let failed = if of.is_found { format!("{failed} fail{why}") } else { failed };
-    let earlier = of.earlier.as_ref().map(|value| format!("; earlier: {}", text(value)));
-    format!("{within}**{}** ({failed}{})", value(&of.passed), earlier.unwrap_or_default())
+    let (passed, footprint) = (value(&of.passed), text(&of.footprint));
+    match &of.range {
+        Some(range) => {
+            format!("{within}**{}** (latest run: {passed}; {failed})<br>{footprint}", text(range))
+        }
+        None => format!("{within}**{passed}** ({failed})<br>{footprint}"),
+    }
 }
 
 /// What changed from version to version.
@@ -99,6 +108,7 @@ fn compared(out: &mut String, of: &Versions) -> std::fmt::Result {
 fn line(out: &mut String, matrix: &Matrix, row: &Row) -> std::fmt::Result {
     let (status, verdict) = row.status();
     write!(out, "| **{} {}**: {}", status.sign, text(verdict), text(row.heading()))?;
+    row.class_words().iter().try_for_each(|(name, _)| write!(out, " (*{name}*)"))?;
     let number = row.finding.as_ref().and_then(|found| found.number.as_ref());
     if let Some(what) = number.map(|number| &number.what) {
         write!(out, "<br>{}", text(what))?;
@@ -107,11 +117,14 @@ fn line(out: &mut String, matrix: &Matrix, row: &Row) -> std::fmt::Result {
     for system in &matrix.systems {
         match row.cell(system) {
             Some(cell) => {
-                let status = Status::of(cell.tone);
+                let words = if cell.tone == Tone::Neutral {
+                    &cell.verdict
+                } else {
+                    Status::of(cell.tone).words
+                };
                 let said: Vec<_> = cell.headline.iter().map(|line| text(line)).collect();
-                let said =
-                    if said.is_empty() { status.words.to_owned() } else { said.join("<br>") };
-                write!(out, " {} {said} |", status.sign)?;
+                let said = if said.is_empty() { words.to_owned() } else { said.join("<br>") };
+                write!(out, " {} {said} |", cell.symbol)?;
             }
             None => write!(out, " {} |", text(row.gap().unwrap_or("–")))?,
         }

@@ -27,6 +27,7 @@ use kab_evidence::folder::replace;
 use kab_evidence::suite::{SuiteFolder, SuiteRecord};
 use kab_scenario::model::LimitScope;
 use kab_verdict::extent::axis;
+use kab_verdict::results::RunResults;
 use schemars::JsonSchema;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -36,6 +37,7 @@ pub use earlier::Earlier;
 pub(crate) use markdown::scales;
 pub use outcomes::{Outcome, Outcomes};
 pub use risk_group::RiskGroup;
+pub(crate) use row::Report;
 pub use row::{Cell, Row, State};
 pub use versions::{Compared, VersionChange, Versions};
 
@@ -112,8 +114,10 @@ struct Limit {
     /// Whether any value fails.
     is_found: bool,
     used_up: Option<String>,
-    /// What worked in earlier runs.
-    earlier: Option<String>,
+    /// The range over this and earlier runs, if they disagree.
+    range: Option<String>,
+    /// Memory and durability at the limit.
+    footprint: String,
 }
 
 #[derive(Template)]
@@ -171,18 +175,26 @@ pub fn render_matrix(
 impl Matrix {
     /// Reads the reports of every run; one that has none was not run.
     pub fn read(folder: &SuiteFolder, record: &SuiteRecord) -> Self {
+        // A report that cannot be read is told in its row.
+        let runs = past::runs(folder, record).unwrap_or_default();
+        Self::of(record, |name| report(&folder.run(name)), &runs)
+    }
+
+    pub(crate) fn of(
+        record: &SuiteRecord,
+        mut report: impl FnMut(&str) -> Option<Report>,
+        runs: &[RunResults],
+    ) -> Self {
         let mut parts: Vec<Part> = Vec::new();
         for entry in &record.runs {
-            let row = Row::read(entry, &report(&folder.run(&entry.name)));
+            let row = Row::read(entry, &report(&entry.name));
             match parts.iter_mut().find(|part| part.title == entry.part) {
                 Some(part) => part.rows.push(row),
                 None => parts.push(Part { title: entry.part.clone(), rows: vec![row] }),
             }
         }
         let rows = || parts.iter().flat_map(|part| &part.rows);
-        // A report that cannot be read is told in its row.
-        let runs = past::runs(folder, record).unwrap_or_default();
-        let compared = |what: Compared| Versions::of(&runs, what);
+        let compared = |what: Compared| Versions::of(runs, what);
         // In the order in which the format knows them.
         let systems = kab_scenario::model::System::ALL.map(|system| system.to_string());
         let there = |system: &String| rows().any(|row| row.cell(system).is_some());
@@ -248,7 +260,8 @@ impl Matrix {
                 failed,
                 is_found: of.failed.is_some(),
                 used_up: of.used_up.clone(),
-                earlier: self.worked_before(&row.name, of),
+                range: self.range(&row.name, of),
+                footprint: thresholds::footprint(of),
             };
             match scales.iter_mut().find(|scale| scale.run == row.name && scale.what == what) {
                 Some(scale) => scale.limits.push(limit),
@@ -279,15 +292,29 @@ impl Matrix {
         question.to_owned()
     }
 
-    /// Every row, the worst finding first.
+    /// Every row that is no part of another finding, the worst first.
     pub fn findings(&self) -> Vec<&Row> {
-        let mut rows: Vec<&Row> = self.rows().collect();
-        rows.sort_by_key(|row| row.severity());
+        let mut rows: Vec<&Row> = self.rows().filter(|row| self.cause_of(row).is_none()).collect();
+        rows.sort_by_key(|row| row.rank());
         rows
+    }
+
+    /// The rows that are parts of the finding `row`.
+    pub fn merged_into(&self, row: &Row) -> Vec<&Row> {
+        self.rows()
+            .filter(|part| self.cause_of(part).is_some_and(|cause| cause.name == row.name))
+            .collect()
+    }
+
+    /// The finding that `row` is a part of. A row never disappears behind better news than its own.
+    fn cause_of(&self, row: &Row) -> Option<&Row> {
+        let cause = self.rows().find(|other| Some(&other.name) == row.part_of.as_ref())?;
+        (cause.part_of.is_none() && cause.class().is_some() && cause.tone <= row.tone)
+            .then_some(cause)
     }
 }
 
 /// The report of the run in `folder`, if there is one.
-fn report(folder: &Path) -> Option<row::Report> {
+fn report(folder: &Path) -> Option<Report> {
     serde_json::from_slice(&fs::read(folder.join("report.json")).ok()?).ok()
 }

@@ -1,7 +1,7 @@
 //! What each scenario found with every version of Kubernetes, or every database, side by side.
 
 use kab_evidence::record::VerdictRecord;
-use kab_scenario::model::{Claim, Expectation};
+use kab_scenario::model::{Claim, ProblemIf};
 use kab_verdict::CellMeasurements;
 use kab_verdict::number::{Number, decisive};
 use kab_verdict::results::RunResults;
@@ -79,7 +79,9 @@ pub(super) fn problems(by_version: &[Vec<RunResults>]) -> Vec<Outcomes> {
 /// `claim` as a sentence that is true if there is a problem.
 fn problem(claim: &Claim) -> String {
     let said = match (claim.problem, &claim.otherwise) {
-        (Some(Expectation::Confirmed), _) => return claim.statement.clone(),
+        (Some(ProblemIf::Confirmed | ProblemIf::Never) | None, _) => {
+            return claim.statement.clone();
+        }
         (_, Some(otherwise)) => return otherwise.clone(),
         (_, None) => claim.statement.trim_end_matches('.'),
     };
@@ -92,11 +94,17 @@ fn outcome(run: &RunResults, claim: &Claim, cell: &str) -> Option<Outcome> {
     let verdict = run.record.verdicts.iter().find(is_it)?;
     let measured = run.cells.iter().find(|measured| measured.cell == cell)?;
     let first = run.claims.iter().find(|claim| !claim.control);
-    let headline = run.headline.as_ref().filter(|_| first.is_some_and(|one| one.id == claim.id));
-    let number = headline.and_then(|headline| Number::at(&headline.value, measured));
+    let number = first.filter(|one| one.id == claim.id).and_then(|_| run.headline_of(measured));
     let number = number.or_else(|| decisive(claim, measured));
     let text = number.map(|number| number.text).unwrap_or_default();
-    Some(Outcome { tone: Tone::of(claim, verdict.verdict), text })
+    let tone = Tone::of(claim, verdict.verdict);
+    // Without a sign, the verdict needs its word.
+    let text = match tone {
+        Tone::Neutral if text.is_empty() => verdict.verdict.to_string(),
+        Tone::Neutral => format!("{}: {text}", verdict.verdict),
+        _ => text,
+    };
+    Some(Outcome { tone, text })
 }
 
 /// What a request costs with each version or database, in the step that sent the most.

@@ -2,8 +2,9 @@
 
 use kab_evidence::record::{Conditions, RunRecord, RunState, Verdict};
 use kab_evidence::suite::SuiteEntry;
-use kab_scenario::model::{Impact, Source};
-use kab_verdict::risk::Risk;
+use kab_scenario::model::{Impact, Severity, Source};
+use kab_verdict::experiment::{Class, Experiment};
+use kab_verdict::risk::{OfSystem, Risk};
 use kab_verdict::threshold::Threshold;
 use kab_verdict::tone::Tone;
 use kab_verdict::value::bytes;
@@ -18,12 +19,12 @@ use crate::words::Status;
 /// What of a run's `report.json` is wanted here.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Report {
-    record: RunRecord,
+pub(crate) struct Report {
+    pub record: RunRecord,
     #[serde(default)]
-    risk: Option<Risk>,
+    pub risk: Option<Risk>,
     #[serde(default)]
-    thresholds: Vec<Threshold>,
+    pub thresholds: Vec<Threshold>,
 }
 
 /// One run of a suite.
@@ -41,6 +42,12 @@ pub struct Row {
     pub title: Option<String>,
     /// The worst consequence of its risk.
     pub impact: Option<Impact>,
+    /// How far its harm reaches.
+    pub severity: Option<Severity>,
+    /// The scenario whose finding has the same cause.
+    pub part_of: Option<String>,
+    /// The problem, its remedies and the baseline.
+    pub experiment: Option<Experiment>,
     /// Whether it is good or bad news for whoever builds on Kubernetes.
     pub tone: Tone,
     /// The question of the scenario.
@@ -51,6 +58,9 @@ pub struct Row {
     pub state: State,
     /// What came of it, by system.
     pub cells: Vec<Cell>,
+    /// The same for JUnit, where a claim without `problem` is an assertion.
+    #[serde(skip)]
+    pub(super) cases: Vec<Cell>,
     /// What the number in each cell is.
     pub headline: Option<String>,
     /// What to do against it.
@@ -127,6 +137,10 @@ impl Row {
             risk_group: None,
             title: None,
             impact: None,
+            severity: None,
+            part_of: None,
+            experiment: None,
+            cases: Vec::new(),
             tone: Tone::Neutral,
             question: entry.question.clone(),
             statement: String::new(),
@@ -179,21 +193,23 @@ impl Row {
             all => format!("{} of {all} control checks passed", risk.controls_held),
         };
         row.harness = risk.harness_peak.map(|peak| bytes(i64::try_from(peak).unwrap_or(i64::MAX)));
-        row.cells = risk
-            .found()
-            .systems
-            .iter()
-            .map(|(system, found)| Cell {
-                system: system.clone(),
-                verdict: found.verdict.to_string(),
-                tone: found.tone,
-                symbol: Status::of(found.tone).sign,
-                statement: found.statement.clone(),
-                reason: found.reason.clone(),
-                headline: found.headline.clone(),
-                surprise: surprises.iter().find(|(of, _)| of == system).map(|(_, t)| t.clone()),
-            })
-            .collect();
+        let cell = |(system, found): (&String, &OfSystem)| Cell {
+            system: system.clone(),
+            verdict: found.verdict.to_string(),
+            tone: found.tone,
+            symbol: Status::of_verdict(found.tone, found.verdict).sign,
+            statement: found.statement.clone(),
+            reason: found.reason.clone(),
+            headline: found.headline.clone(),
+            surprise: surprises.iter().find(|(of, _)| of == system).map(|(_, t)| t.clone()),
+        };
+        row.cells = risk.found().systems.iter().map(cell).collect();
+        let asserted =
+            if risk.also_systems.is_empty() { &risk.systems } else { &risk.also_systems };
+        row.cases = asserted.iter().map(cell).collect();
+        row.severity = risk.severity;
+        row.part_of.clone_from(&risk.part_of);
+        row.experiment.clone_from(&risk.experiment);
         row.risk_group = row.judge();
         row.impact = risk.impact;
         row.finding = Finding::of(risk, thresholds);
@@ -220,16 +236,26 @@ impl Row {
         self.title.as_deref().unwrap_or(&self.question)
     }
 
-    /// By which findings are sorted: problems first, the worst of them before the others, and those
-    /// that the best design has before those that it has not. Most applications store personal data, so
-    /// that what exposes them comes before anything that depends on the design.
-    pub(super) fn severity(&self) -> impl Ord + use<> {
-        let found = self.finding.as_ref();
-        let best = found.map(|found| found.best);
-        let is_personal = found.is_some_and(|found| found.is_personal() && found.best == Tone::Bad);
-        let impact = found.and_then(|found| found.impact);
+    /// What can be done about its finding; none if the run found no problem, or did not end.
+    pub fn class(&self) -> Option<Class> {
+        let class = self.experiment.as_ref().and_then(|of| of.class);
+        // Reports of earlier versions have no arms.
+        let class = class
+            .or((self.tone == Tone::Bad && self.risk.is_some()).then_some(Class::RemedyNotTested));
+        class.filter(|_| self.gap().is_none())
+    }
+
+    /// The name of its class, and what that means.
+    pub fn class_words(&self) -> Option<(&'static str, &'static str)> {
+        self.class().map(crate::words::class)
+    }
+
+    /// Sorts problems first: by how far their harm reaches, then by whether a remedy exists.
+    pub(super) fn rank(&self) -> impl Ord + use<> {
+        let impact = self.finding.as_ref().and_then(|found| found.impact);
         let tone = if self.gap().is_some() { Tone::Neutral } else { self.tone };
-        (tone, !is_personal, impact.is_none(), impact, best)
+        let severity = self.severity.unwrap_or(Severity::Major);
+        (tone, self.risk.is_none(), severity, self.class(), impact.is_none(), impact)
     }
 
     /// What came of it for `system`.

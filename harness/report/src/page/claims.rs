@@ -43,8 +43,8 @@ pub struct Outcome {
     pub sentence: Prose,
     /// Where, if not everywhere.
     pub cells: String,
-    /// Why, if it is but one cell.
-    pub reason: Option<Prose>,
+    /// The values that decided it: once if they are the same in all its cells, or else for each cell.
+    pub reasons: Vec<Prose>,
 }
 
 /// Matrix cells as a table.
@@ -98,9 +98,17 @@ fn card(judged: &Judged, claim: &Claim) -> Option<Card> {
             cell: cells().find(|(cell, _)| cell.id == verdict.cell),
             status: match claim.control {
                 true => Status::of_control(verdict.verdict, verdict.as_expected()),
-                false => Status::of(Tone::of(claim, verdict.verdict)),
+                false => Status::of_verdict(Tone::of(claim, verdict.verdict), verdict.verdict),
             },
-            sentence: truth(&claim.statement, claim.otherwise.as_deref(), verdict.verdict),
+            sentence: match claim.control {
+                true => truth(&claim.statement, claim.otherwise.as_deref(), verdict.verdict),
+                false => words::sentence(
+                    &claim.statement,
+                    claim.otherwise.as_deref(),
+                    Tone::of(claim, verdict.verdict),
+                    verdict.verdict,
+                ),
+            },
         })
         .collect();
     let details = all.iter().map(detail).collect();
@@ -162,32 +170,35 @@ fn outcomes(all: &[Judgement<'_>]) -> Vec<Outcome> {
             }
         }
         let whole: usize = systems.iter().map(|system| of_system(system)).sum();
-        let reasons = || group.iter().map(|one| plain_reason(&one.verdict.reason));
-        let alike = reasons().all(|reason| reasons().next() == Some(reason));
+        let alike = group.iter().all(|one| one.verdict.reason == group[0].verdict.reason);
+        let reasons = group.iter().take(if alike { 1 } else { group.len() }).map(|one| {
+            let reason = without_rule(&one.verdict.reason);
+            prose(&if alike { reason } else { format!("{}: {reason}", name(one)) })
+        });
         Outcome {
             status: group[0].status,
             sentence: prose(&group[0].sentence),
             cells: match whole == group.len() {
                 true if group.len() == all.len() => String::new(),
                 true => systems.into_iter().map(words::system).collect::<Vec<_>>().join("; "),
-                false if group.len() == 1 => name(group[0]),
+                false if alike && group.len() <= 4 => {
+                    group.iter().map(|one| name(one)).collect::<Vec<_>>().join("; ")
+                }
                 false => format!("{} of {} combinations", group.len(), all.len()),
             },
-            reason: reasons().next().flatten().filter(|_| alike).map(prose),
+            reasons: reasons.collect(),
         }
     };
     groups.iter().map(outcome).collect()
 }
 
-/// The sentences of a reason before its first code, or all of it if code is in its first sentence.
-/// A reason that begins with code is among the details only.
-fn plain_reason(reason: &str) -> Option<&str> {
-    let words = reason.split('`').next().unwrap_or_default().trim_end();
-    match words {
-        "" => None,
-        _ if words.ends_with('.') => Some(words),
-        _ => Some(words.rfind(". ").map_or(reason, |end| &words[..=end])),
-    }
+/// `reason` without the rule that is true, which the details show. A rule that is false stays: it says what
+/// was needed.
+fn without_rule(reason: &str) -> String {
+    let parts = reason.split_once("` is true: ");
+    let short =
+        parts.and_then(|(head, values)| Some(format!("{}{values}", head.rsplit_once('`')?.0)));
+    short.unwrap_or_else(|| reason.to_owned())
 }
 
 /// The cells as a table; none if there is but one.
@@ -265,12 +276,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reason_is_shown_in_whole_sentences() {
-        let open = "The `confirmed` condition `a < b` cannot be evaluated: too few samples.";
-        assert_eq!(plain_reason(open), Some(open));
-        assert_eq!(plain_reason("None was lost. The `a` holds."), Some("None was lost."));
-        assert_eq!(plain_reason("None was lost. `a` holds."), Some("None was lost."));
-        assert_eq!(plain_reason("None was lost."), Some("None was lost."));
-        assert_eq!(plain_reason("`a` holds."), None);
+    fn a_reason_keeps_its_values_and_what_was_needed() {
+        let unmet = "A precondition is not met: 3 were sent. `a.sent > 9` is false: a.sent = 3.";
+        assert_eq!(without_rule(unmet), unmet);
+        assert_eq!(
+            without_rule("None was lost. `a == 0` is true: a = 0."),
+            "None was lost. a = 0."
+        );
+        assert_eq!(without_rule("`a == 0` is true: a = 0."), "a = 0.");
     }
 }

@@ -228,7 +228,10 @@ impl Page {
             proof: finding.as_ref().and_then(proof),
             finding,
             certainty: judged.risk.as_ref().map(finding::certainty).unwrap_or_default(),
-            unequal: finding::unequal(record).into_iter().chain(finding::shared(record)).collect(),
+            unequal: finding::unequal(record)
+                .into_iter()
+                .chain(finding::shared(record).filter(|_| finding::is_timed(record)))
+                .collect(),
             valid_for: conditions::valid_for(record),
             own: conditions::own(record, judged.tests_operator),
             evidence: evidence.map(|source| (source.says.clone(), source.url.clone())).collect(),
@@ -300,8 +303,13 @@ fn answer(judged: &Judged, claims: &[Card]) -> (Prose, Tone) {
         (0, good, all) if good == all => {
             (format!("No problem was found by {}.", several(all as u64, "claim")), Tone::Good)
         }
+        (0, ..) if record.verdicts.iter().all(|of| of.verdict != Verdict::Inconclusive) => {
+            ("The scenario does not call this result good or bad.".to_owned(), Tone::Neutral)
+        }
         (0, good, all) => (
-            format!("{good} of {all} claims found no problem; the others are not decided."),
+            format!(
+                "{good} of {all} claims found no problem; the others are not decided, or neither good nor bad."
+            ),
             Tone::Neutral,
         ),
         (bad, _, all) => {
@@ -318,7 +326,7 @@ fn proof(finding: &Finding) -> Option<Figure> {
     let all = [
         (Tone::Bad, "bad", "✗ problem"),
         (Tone::Good, "good", "✓ no problem"),
-        (Tone::Neutral, "muted", "? not decided"),
+        (Tone::Neutral, "muted", "• neither"),
     ];
     let there = all.into_iter().filter(|(tone, ..)| chart.shows(*tone));
     let legend = there.map(|(_, class, words)| (class, words.to_owned())).collect();

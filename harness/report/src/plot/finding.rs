@@ -110,7 +110,7 @@ const fn sign(tone: Tone) -> &'static str {
     match tone {
         Tone::Bad => "✗",
         Tone::Good => "✓",
-        Tone::Neutral => "?",
+        Tone::Neutral => "•",
     }
 }
 

@@ -2,7 +2,7 @@
 
 use cel::Context;
 
-use super::StepFacts;
+use super::{StepFacts, Wanted};
 use crate::measure::{self, Kind};
 use crate::steps::measured;
 use crate::suggest::suggestion;
@@ -55,11 +55,13 @@ impl<'a> Scope<'a> {
     }
 
     /// Whether a number is measured at `path`.
-    pub(super) fn is_number(self, path: &str) -> bool {
+    pub(super) fn is_number(self, path: &str, wanted: Wanted) -> bool {
         let mut parts = path.split('.');
         let root = parts.next().and_then(|root| self.root(root).ok());
         let kind = root.and_then(|root| parts.try_fold(root, Kind::get));
-        kind.is_some_and(Kind::is_number)
+        kind.is_some_and(|kind| {
+            kind.is_number() || matches!((kind, wanted), (Kind::Duration, Wanted::NumberOrDuration))
+        })
     }
 
     /// What to write instead of `wrong`.

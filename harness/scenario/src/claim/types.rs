@@ -5,7 +5,7 @@ use cel::common::ast::Expr;
 use cel::parser::Expression;
 use cel::{Context, ExecutionError, Program, Value};
 
-use super::Checked;
+use super::{Checked, Wanted};
 use crate::measure::number;
 use crate::problem::Problem;
 use crate::source::Place;
@@ -49,8 +49,8 @@ impl Checked<'_> {
     }
 
     /// Tries the expression on numbers: it must be arithmetic over them.
-    pub(super) fn number(&self, program: &Program) -> Option<Problem> {
-        let sample = |path: &str| self.scope.is_number(path).then_some(1.0);
+    pub(super) fn number(&self, program: &Program, wanted: Wanted) -> Option<Problem> {
+        let sample = |path: &str| self.scope.is_number(path, wanted).then_some(1.0);
         if number(program.expression(), &sample).is_some() {
             return None;
         }

@@ -162,6 +162,8 @@ pub struct Step {
     pub name: String,
     /// The systems that it is for; none named: all.
     pub systems: Vec<System>,
+    /// The remedies that run it; none named: all cells.
+    pub arms: Vec<String>,
     /// When it begins.
     pub start: Start,
     /// What is done.
@@ -212,6 +214,9 @@ macro_rules! verbs {
             /// Systems that run this step [default: all]. Others skip it.
             #[serde(default, skip_serializing_if = "Vec::is_empty")]
             systems: Vec<System>,
+            /// Remedies that run this step; `problem` means without a remedy [default: all].
+            #[serde(default, skip_serializing_if = "Vec::is_empty")]
+            arms: Vec<String>,
             /// Starts in parallel with the previous step, not after it.
             #[serde(default, skip_serializing_if = "std::ops::Not::not")]
             parallel: bool,
@@ -325,17 +330,17 @@ impl TryFrom<StepForm> for Step {
         let mut verbs = form.verbs();
         let (first, second) = (verbs.next(), verbs.next());
         drop(verbs);
-        let StepForm { name, systems, .. } = form;
+        let StepForm { name, systems, arms, .. } = form;
         match (first, second) {
-            (Some(verb), None) => Ok(Self { name, systems, start, verb }),
+            (Some(verb), None) => Ok(Self { name, systems, arms, start, verb }),
             _ => Err(format!("step {name:?} needs exactly one of {}", Verb::NAMES.join(", "))),
         }
     }
 }
 
 impl From<Step> for StepForm {
-    fn from(Step { name, systems, start, verb }: Step) -> Self {
-        let mut form = Self { name, systems, ..Self::default() };
+    fn from(Step { name, systems, arms, start, verb }: Step) -> Self {
+        let mut form = Self { name, systems, arms, ..Self::default() };
         if let Start::Beside(after) = start {
             form.parallel = true;
             form.after = Some(after).filter(|after| !after.duration().is_zero());
@@ -359,7 +364,7 @@ impl Step {
 }
 
 /// Keys of a step that are no verb.
-pub const PLAIN: [&str; 4] = ["name", "systems", "parallel", "after"];
+pub const PLAIN: [&str; 5] = ["name", "systems", "arms", "parallel", "after"];
 
 /// Says in the JSON schema what [`StepForm`]'s optional keys cannot.
 fn exactly_one_verb(schema: &mut schemars::Schema) {

@@ -226,7 +226,7 @@ fn verdict_change(run: &RunResults, a: &VerdictRecord, b: &VerdictRecord) -> Opt
         return None;
     }
     let claim = run.claims.iter().find(|claim| claim.id == b.claim);
-    let tone = |verdict| claim.map_or(Tone::Neutral, |claim| Tone::of(claim, verdict));
+    let tone = |verdict| claim.map_or(Tone::Neutral, |claim| Tone::as_assertion(claim, verdict));
     Some(VerdictChange {
         run: run.name.clone(),
         system: b.system.clone(),

@@ -176,10 +176,13 @@ impl<'a> Pair<'a> {
 
     fn candidates(&self) -> Vec<Candidate<'a>> {
         let mut all = Vec::new();
-        if let Some(headline) = &self.run.headline {
-            all.extend(self.at(&headline.value, headline.what.clone(), true));
+        let record = self.run.record.cells.iter().find(|cell| cell.id == self.b.cell.cell);
+        let remedy = record.and_then(|cell| kab_scenario::model::remedy_of(&cell.axes));
+        let headline =
+            self.run.headline.as_ref().map(|of| of.value_for(&self.b.cell.system, remedy));
+        if let Some((path, of)) = headline.zip(self.run.headline.as_ref()) {
+            all.extend(self.at(path, of.what.clone(), true));
         }
-        let headline = self.run.headline.as_ref().map(|headline| headline.value.as_str());
         let both = |step: &&StepMeasurements| self.a.cell.step(&step.name).is_some();
         for step in self.b.cell.steps.iter().filter(both) {
             let mut put = |name: &str, what: &str, needs_interval: bool| {

@@ -368,6 +368,7 @@ pub fn claim(confirmed: &str, refuted: &str) -> Claim {
         statement: "Something holds.".into(),
         confirmed: confirmed.into(),
         refuted: refuted.into(),
+        problem: Some(kab_scenario::model::ProblemIf::Refuted),
         ..Claim::default()
     }
 }

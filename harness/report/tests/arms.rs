@@ -1,0 +1,196 @@
+//! Findings with three arms: their class, the overall answer, and publishing them again.
+
+use std::path::Path;
+
+use kab_evidence::suite::SuiteFolder;
+use kab_report::Rendered;
+use kab_report::matrix::{Matrix, render_matrix};
+use kab_report::publish::{Publication, PublishError};
+use kab_scenario::axis::REMEDY;
+use kab_verdict::experiment::Class;
+
+use crate::suite::{of_scenario, publish, read, record};
+use crate::support::{Synthetic, op, systems};
+
+const RETRY: &str = "remedies: [{ name: retry, what: Send again., cost: Duplicates., managed: false, \
+    reducesBy: 0.75, expect: refuted, set: { defects.noRetry: false }, overhead: { what: writes, value: write.ops.ok } }]";
+const NO_REMEDY: &str = "noRemedy: Only a broker helps.";
+
+fn scenario(keys: &str) -> String {
+    format!(
+        "
+apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata: {{ name: lost, summary: A test. }}
+spec:
+  risk: lost
+  question: Are changes lost?
+  affects: {{ when: you need every change }}
+  headline: {{ what: lost changes, value: write.delivery.lost + 0, of: write.ops.ok }}
+  {keys}
+  systems: [naive, conventional]
+  steps:
+    - {{ name: listen, subscribe: {{ count: 1 }} }}
+    - {{ name: write, load: {{ rate: 40/s, duration: 5s }} }}
+  claims:
+    - id: lost
+      statement: Changes are lost.
+      needs: [write.delivery.lost < 50]
+      confirmed: write.delivery.lost > 0
+      refuted: write.delivery.lost == 0
+      expect: {{ naive: confirmed }}
+"
+    )
+}
+
+/// A run that loses so many changes without a remedy, with PostgreSQL and, if given, with the remedy.
+fn run(text: &str, lost: &[u64], dir: &Path) -> Rendered {
+    let cell = |(arm, lost): (&str, &u64)| {
+        let system = if arm == "retry" { "naive" } else { arm };
+        let mut run = of_scenario(Synthetic::flawless(200).of_system(system), text);
+        (1..=*lost).for_each(|write| run.lose(op(write)));
+        if arm == "retry" {
+            run.record.cells[0].id = "naive-with_remedy=retry".to_owned();
+            run.record.cells[0].axes.insert(REMEDY.to_owned(), arm.into());
+        }
+        run
+    };
+    let cells: Vec<_> =
+        ["naive", "conventional", "retry"].into_iter().zip(lost).map(cell).collect();
+    kab_report::render(&systems::save(&cells, dir)).unwrap()
+}
+
+fn suite(runs: &[(&str, &[u64])], dir: &Path) -> Matrix {
+    let names = &["lost", "other"][..runs.len()];
+    let folder = SuiteFolder::create(dir, &record(names)).unwrap();
+    for (name, (text, lost)) in names.iter().zip(runs) {
+        run(text, lost, &dir.join(name));
+    }
+    render_matrix(&folder, &record(names)).unwrap().matrix
+}
+
+fn matrix(runs: &[(&str, &[u64])]) -> Matrix {
+    suite(runs, tempfile::tempdir().unwrap().path())
+}
+
+#[test]
+fn the_class_follows_from_the_verdicts() {
+    let class = |text: &str, lost: &[u64]| matrix(&[(text, lost)]).findings()[0].class();
+    let retry = scenario(RETRY);
+    assert_eq!(class(&retry, &[8, 0, 0]), Some(Class::Avoidable));
+    assert_eq!(class(&retry, &[8, 8, 2]), Some(Class::Avoidable));
+    assert_eq!(class(&retry, &[8, 8, 3]), Some(Class::Shared));
+    assert_eq!(class(&retry, &[8, 0, 3]), Some(Class::Inherent));
+    assert_eq!(class(&retry, &[8, 0, 60]), Some(Class::RemedyNotTested), "inconclusive");
+    assert_eq!(class(&retry, &[8, 0]), Some(Class::RemedyNotTested), "not run");
+    assert_eq!(class(&retry, &[0, 0, 8]), None);
+    assert_eq!(class(&scenario(""), &[8, 0]), Some(Class::RemedyNotTested));
+    assert_eq!(class(&scenario(NO_REMEDY), &[8, 0]), Some(Class::Inherent));
+
+    let note = scenario("documented: { says: So., url: 'https://example.com' }")
+        + "      problem: never\n    - { id: harm, statement: Many are., problem: confirmed, \
+           confirmed: write.delivery.lost > 9, refuted: write.delivery.lost <= 9 }";
+    assert_eq!(class(&note, &[8, 0]), Some(Class::ByDesign));
+    assert_eq!(class(&note, &[10, 0]), Some(Class::RemedyNotTested), "harm was measured");
+    assert_eq!(class(&note, &[0, 0]), None);
+}
+
+#[test]
+fn every_format_shows_three_numbers_the_cost_and_the_deciding_values() {
+    let dir = tempfile::tempdir().unwrap();
+    let rendered = run(&scenario(RETRY), &[8, 1, 0], dir.path());
+    for page in [read(&rendered.html), read(&rendered.markdown), rendered.verdicts] {
+        for text in [
+            "avoidable",
+            "✗ 8 of 200",
+            "✓ 0 of 200",
+            "✗ 1 of 200",
+            "Cost: Duplicates.",
+            "Writes: 200 of 200 with it",
+            "On a managed cluster: not available.",
+            "write.delivery.lost = 8",
+        ] {
+            assert!(page.contains(text), "{text}: {page}");
+        }
+    }
+}
+
+#[test]
+fn a_remedy_has_its_own_expectation_and_gives_the_second_outcome() {
+    let result = |lost: &[u64]| {
+        let judged = run(&scenario(RETRY), lost, tempfile::tempdir().unwrap().path()).judged;
+        (kab_verdict::exit_code(&judged.record), judged.risk.unwrap().both_outcomes)
+    };
+    assert_eq!(result(&[8, 8, 0]), (0, true));
+    assert_eq!(result(&[8, 8, 8]), (1, false));
+}
+
+#[test]
+fn without_a_risk_or_a_problem_a_verdict_is_neutral() {
+    for (lost, heading) in [(8, "• Confirmed"), (0, "• Refuted"), (60, "write.delivery.lost < 50")]
+    {
+        let dir = tempfile::tempdir().unwrap();
+        let text = run(&scenario("").replace("risk: lost", ""), &[lost], dir.path()).verdicts;
+        assert!(text.contains(heading) && !text.contains("roblem"), "{text}");
+    }
+}
+
+#[test]
+fn the_answer_changes_with_the_verdicts_up_to_no() {
+    let retry = scenario(RETRY);
+    let answer = |first: &[u64], second: &[u64]| {
+        let answer = matrix(&[(&retry, first), (&retry, second)]).answer();
+        format!("{} {}", answer.found, answer.not)
+    };
+    assert_eq!(answer(&[0, 0, 0], &[0, 0, 0]), "Yes for the tested needs. ");
+    assert!(answer(&[8, 0, 0], &[0, 0, 0]).contains("with the measured remedies"));
+    assert!(answer(&[8, 0, 0], &[8, 0]).starts_with("Not known yet"));
+    assert!(answer(&[8, 0, 0], &[60, 0, 0]).starts_with("Not known yet"));
+    assert_eq!(
+        answer(&[8, 0, 0], &[8, 0, 8]),
+        "Only for some applications. Use another system if you need every change."
+    );
+    assert!(answer(&[8, 0, 8], &[8, 0, 8]).starts_with("No:"));
+}
+
+#[test]
+fn one_cause_counts_once_and_hides_no_problem() {
+    let (main, part) = (scenario(NO_REMEDY), scenario("partOf: lost"));
+    assert_eq!(matrix(&[(&main, &[8]), (&part, &[8])]).answer().fine, "Results: 1 inherent.");
+    assert_eq!(matrix(&[(&main, &[0]), (&part, &[8])]).findings()[0].name, "other");
+}
+
+#[test]
+fn published_pages_are_drawn_again_replaced_and_revised_without_evidence() {
+    let dir = tempfile::tempdir().unwrap();
+    let at = |name: &str| dir.path().join(name);
+    let (retry, pages) = (scenario(RETRY), at("pages"));
+    suite(&[(&retry, &[8, 0, 0]), (&retry, &[7, 0, 0])], &at("suite"));
+    let original = read(&at("suite/other/report.md"));
+    publish(&at("suite"), &pages).unwrap();
+    std::fs::remove_dir_all(at("suite")).unwrap();
+    let published = || Publication::read(&pages).unwrap().unwrap();
+
+    run(&retry, &[9, 0, 0], &at("again"));
+    let mut publication = published();
+    assert!(matches!(publication.replace(&at("missing")), Err(PublishError::NoReport(_))));
+    publication.replace(&at("again")).unwrap();
+    publication.write(&pages).unwrap();
+    assert!(read(&at("pages/README.md")).contains("**9 of 200**"));
+    assert_eq!(read(&at("pages/other/report.md")), original);
+
+    let suite_file = "{ apiVersion: kab.dev/v1alpha1, kind: Suite, metadata: { name: test, summary: x }, \
+        spec: { parts: [{ title: x, run: [{ scenario: ./lost.yaml }] }] } }";
+    std::fs::write(at("test.yaml"), suite_file).unwrap();
+    let revise = |old: &str, new: &str| {
+        std::fs::write(at("lost.yaml"), retry.replace(old, new)).unwrap();
+        let mut publication = published();
+        publication.revise(
+            &kab_scenario::load_suite(at("test.yaml").to_str().unwrap(), &[], &[]).unwrap(),
+        )?;
+        publication.write(&pages).map(|_| read(&at("pages/lost/report.md")))
+    };
+    assert!(matches!(revise("40/s", "50/s"), Err(PublishError::Outdated(_))));
+    let page = revise("< 50", "< 5").unwrap();
+    assert!(page.contains("Not decided") && page.contains("revised after this run"), "{page}");
+}

@@ -1,0 +1,74 @@
+# yaml-language-server: $schema=../../schemas/suite.schema.json
+apiVersion: kab.dev/v1alpha1
+kind: Suite
+metadata:
+  name: nightly
+  summary: >-
+    Tests all risks of Kubernetes as an application backend: where it fails, from which load on,
+    and what it costs.
+spec:
+  parts:
+    - title: Basic checks
+      run:
+        - { scenario: quickstart, systems: [naive, hardened, conventional] }
+        - { scenario: own-crd }
+        - { scenario: workload }
+    - title: Load
+      run:
+        - { scenario: write-throughput }
+        - { scenario: write-anatomy }
+        - { scenario: read-mix }
+        - { scenario: no-index-no-join }
+        - { scenario: list-memory-blowup }
+        - { scenario: noisy-neighbour }
+        - { scenario: client-throttling }
+    - title: Size
+      run:
+        - { scenario: object-size-ceiling }
+        - { scenario: etcd-quota-brownout }
+        - { scenario: full-disk }
+        - { scenario: write-amplification }
+        - { scenario: revision-growth }
+        - { scenario: defrag-stall }
+        - { scenario: crd-count-cost }
+        - { scenario: entity-count-cost }
+    - title: Watches and events
+      run:
+        - { scenario: watch-fan-out }
+        - { scenario: slow-consumer-eviction }
+        - { scenario: restart-thundering-herd }
+        - { scenario: schema-change-drops-subscribers }
+        - { scenario: watch-is-not-a-log }
+        - { scenario: watch-resume }
+        - { scenario: no-consumer-semantics }
+        - { scenario: no-cross-resource-order }
+        - { scenario: stale-reads }
+        - { scenario: poison-object }
+    - title: Permissions and data protection
+      run:
+        - { scenario: rbac-leak }
+        - { scenario: cluster-admin-operator }
+        - { scenario: revocation-latency }
+        - { scenario: data-exposure }
+    - title: Consistency
+      run:
+        - { scenario: conflict-rate }
+        - { scenario: uniqueness-race }
+        - { scenario: no-transactions }
+        - { scenario: generate-name-collision }
+        - { scenario: pagination-expiry }
+    - title: Outages and administration
+      run:
+        - { scenario: admission-outage }
+        - { scenario: webhook-failures }
+        - { scenario: conversion-outage }
+        - { scenario: schema-evolution-loss }
+        - { scenario: cascade-delete }
+        - { scenario: stuck-deletes }
+        - { scenario: crash-durability }
+        - scenario: crash-durability
+          as: crash-durability-of-three
+          systems: [hardened]
+          set: [cluster.etcd.members=3]
+        - { scenario: restore-time-travel }
+        - { scenario: no-multi-region }

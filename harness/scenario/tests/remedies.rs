@@ -1,0 +1,90 @@
+//! Remedies in the plan, and mistakes in them.
+
+use kab_scenario::{Plan, Style, load_text};
+
+const SCENARIO: &str = r"
+apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata: { name: arms, summary: A test. }
+spec:
+  question: Do writes fail?
+  systems: [naive, hardened, conventional]
+  matrix:
+    rate: { path: steps.write.load.rate, values: [1/s, 2/s] }
+  remedies:
+    - { name: harden, what: Harden., cost: None., managed: true, system: hardened }
+    - name: wait
+      what: Wait.
+      cost: Time.
+      managed: true
+      system: naive
+      where: { rate: 2/s }
+      set: { cluster.etcd.fsync: false }
+  steps:
+    - { name: pause, arms: [wait], wait: { until: elapsed, atMost: 1s } }
+    - { name: write, load: { rate: 1/s, duration: 5s } }
+    - { name: probe, arms: [problem], request: { path: /api/todo } }
+  claims:
+    - { id: fail, statement: Writes fail., confirmed: write.ops.failed > 0, refuted: write.ops.failed == 0 }
+";
+
+fn plan(sets: &[&str]) -> Result<Plan, String> {
+    let sets: Vec<_> = sets.iter().map(ToString::to_string).collect();
+    let loaded = load_text("arms.yaml", SCENARIO.to_owned(), None, &sets);
+    Ok(Plan::new(&loaded.map_err(|wrong| wrong.render(Style::Plain))?, 1).unwrap())
+}
+
+#[test]
+fn only_the_cells_of_a_remedy_have_its_changes_and_steps() {
+    let plan = plan(&[]).unwrap();
+    assert_eq!(plan.cells.len(), 7);
+    for cell in &plan.cells {
+        let steps: Vec<_> = cell.spec.steps.iter().map(|step| step.name.as_str()).collect();
+        let remedied = cell.id == "naive-rate=2_s-with_remedy=wait";
+        assert_eq!(
+            steps,
+            if remedied { ["pause", "write"] } else { ["write", "probe"] },
+            "{}",
+            cell.id
+        );
+        assert_eq!(cell.spec.cluster.etcd.fsync, !remedied);
+    }
+}
+
+#[test]
+fn a_remedy_does_not_run_without_its_system_or_when_switched_off() {
+    assert_eq!(plan(&["systems=[hardened]"]).unwrap().cells.len(), 2);
+    assert_eq!(plan(&["remedies=[]"]).unwrap().cells.len(), 6);
+}
+
+#[test]
+fn mistakes_are_named_before_anything_starts() {
+    for (set, message) in [
+        ("steps.pause.arms=[wiat]", "no remedy is named `wiat`"),
+        ("remedies.harden.name=wait", "exists already"),
+        ("remedies.harden.name=problem", "cannot be named"),
+        ("remedies.harden.system=conventional", "must run on Kubernetes"),
+        ("remedies.harden={name: none, what: x, cost: x, managed: true}", "changes nothing"),
+        ("remedies.wait.reducesBy=0.5", "needs a number"),
+        ("remedies.wait.where.rate=3/s", "does not have this value"),
+        ("remedies.wait.set={steps.wirte.load.rate: 1/s}", "has no `wirte`"),
+        ("remedies.wait.set={steps.write.load.rate: fast}", "with the remedy `wait`"),
+        ("remedies.wait.set={claims.fail.refuted: run.valid}", "cannot change `claims`"),
+        ("remedies.wait.overhead={what: x, value: write.nothing}", "has no `nothing`"),
+        (
+            "headline={what: x, value: write.ops.ok, for: {wiat: write.ops.ok}}",
+            "no system or remedy",
+        ),
+    ] {
+        let error = plan(&[set]).map(drop).unwrap_err();
+        assert!(error.contains(message), "{set}: {error}");
+    }
+}
+
+#[test]
+fn other_texts_and_claims_are_the_same_experiment_but_other_steps_are_not() {
+    let same = |set| plan(&[]).unwrap().runs_like(&plan(&[set]).unwrap());
+    assert!(same("claims.fail.confirmed=write.ops.failed > 1") && same("remedies.wait.cost=More."));
+    assert!(!same("steps.write.load.duration=6s") && !same("cluster.etcd.members=3"));
+    assert!(!same("remedies.wait.set={cluster.etcd.fsync: true}"));
+}

@@ -12,7 +12,7 @@ spec:
     An application has 40 types of objects, and a CRD of 100 described fields (29 kB) for each. Clients
     create one small object of each type, and read OpenAPI v2 and v3. How much live heap does each type
     add to the API server, after a garbage collection? The process needs more memory than its live heap.
-    etcd runs without fsync.
+    The result includes the OpenAPI documents, and each CRD has its own API group. etcd runs without fsync.
   evidence:
     - says: Registering about 700 CRDs at once keeps the API server's CPUs busy
       url: https://github.com/kubernetes/kubernetes/issues/105932
@@ -30,7 +30,9 @@ spec:
   remedies:
     - name: one-kind
       what: Store all types as one kind, with a label that names the type.
-      cost: The types share one schema, and RBAC cannot tell them apart.
+      cost: >-
+        The types share one schema, and RBAC cannot tell them apart. Here, all 40 schemas are equal.
+        Not tested: types with different fields, which need a larger schema or lose validation.
       managed: true
       set:
         steps.many.apply.count: 1

@@ -28,7 +28,9 @@ spec:
   remedies:
     - name: audit-metadata-only
       what: Audit at the level `Metadata`, in addition to encryption at rest.
-      cost: The log does not show what a request changed. It still contains the names of objects.
+      cost: >-
+        The log does not show what a request changed. It still contains the names of objects. On a
+        managed cluster, the provider sets the level; check whether it already is `Metadata`.
       managed: false
       expect: refuted
       set: { cluster.apiserver.audit: metadata }

@@ -22,7 +22,8 @@ spec:
     - says: After a few LISTs of 50 MiB, the API server holds 1.5 GiB of memory
       url: https://github.com/kubernetes/kubernetes/issues/114276
   mitigation: >-
-    Read in pages (`limit` and `continue`), and do not list with `pretty=true`. Not tested: YAML, LISTs
+    Read in pages (`limit` and `continue`), and do not list with `pretty=true`. That is the default for
+    curl, Wget and browsers, so send `pretty=false` from them. Not tested: YAML, LISTs
     that etcd serves, and objects with many small fields. They can need more memory.
   impact: outage
   affects: { when: many clients list a large collection at the same time }
@@ -85,9 +86,9 @@ spec:
   claims:
     - id: lists-take-a-multiple
       statement: >-
-        16 concurrent LISTs use more than 3 times the size of their responses in API server memory.
+        16 concurrent LISTs in compact JSON use more than 3 times their total size in API server memory.
       otherwise: >-
-        16 concurrent LISTs use less than 3 times the size of their responses in API server memory.
+        16 concurrent LISTs in compact JSON use less than 3 times their total size in API server memory.
       problem: confirmed
       oneOutcome: >-
         Since Kubernetes 1.33, the API server encodes these responses piece by piece. A control check
@@ -130,11 +131,9 @@ spec:
 
     - id: pages-do-not
       statement: >-
-        Reading the same objects in pages of 50 uses less than a third of the memory, even if the API
-        server encodes each response as a whole.
+        With `pretty=true`, LISTs of one page of 50 objects use less than a third of the memory of full LISTs.
       otherwise: >-
-        Reading the same objects in pages of 50 uses more than a third of the memory, if the API server
-        encodes each response as a whole.
+        With `pretty=true`, LISTs of one page of 50 objects use more than a third of the memory of full LISTs.
       problem: refuted
       needs:
         - run.valid
@@ -148,3 +147,4 @@ spec:
         > whole.server.apiserver.residentPeak - before.server.apiserver.residentPeak
       threshold: >-
         A page is 1/20 of the whole list. A third leaves room for garbage that is not collected yet.
+        kab repeats the first page, and does not follow `continue`.

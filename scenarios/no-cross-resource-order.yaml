@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: no-cross-resource-order
-  title: Events of different kinds arrive out of order
+  title: Events of different kinds can arrive out of order
   summary: Do events of two kinds arrive in the order in which they happened?
 spec:
   risk: no-cross-resource-order
@@ -54,7 +54,9 @@ spec:
       needs: [ordered.ops.ok >= 500, paid.ops.ok >= 500, watch.across.received >= 1000]
       confirmed: watch.across.inverted > 0
       refuted: watch.across.inverted == 0
-      threshold: One event out of order confirms this.
+      threshold: >-
+        One event out of etcd's order confirms this. The count depends on the load, and 200 writes/s can
+        overload a small machine. The writes are independent: no write waits for one of the other kind.
 
     - id: events-are-lost
       statement: Some events never arrive.

@@ -32,7 +32,8 @@ spec:
       what: Store the text in base64.
       cost: >-
         The text grows by a third, and the schema cannot validate its content. The limit of 1.5 MiB
-        per object stays.
+        per object stays, so only 1.1 MiB of UTF-8 fit: a million non-ASCII characters do not. kab
+        tested this on a kind without validation, and without the gateway.
       managed: true
       expect: refuted
       # The gateway cannot encode, so kab writes to the API server. `PDw8` is `<<<` in base64.
@@ -203,8 +204,8 @@ spec:
     - id: the-store-refuses-what-the-business-allows
       problem: confirmed
       statement: >-
-        A message can pass validation (up to 1 MiB) but exceed etcd's limit, because `<` is stored
-        as six bytes.
+        A message can pass validation (up to 1 MiB) but exceed the limit of etcd or its client, because
+        `<` is stored as six bytes.
       otherwise: A message of 1 MiB can be stored, even if it contains only `<`.
       needs: [message.accepted.filler >= 1000]
       confirmed: >-

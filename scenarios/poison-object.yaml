@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: poison-object
-  title: Without a schema, one malformed object can keep typed clients from starting
+  title: Without field types in the CRD, one malformed object can keep typed clients from starting
   summary: Can one malformed object stop typed clients?
 spec:
   risk: poison-object
@@ -82,7 +82,7 @@ spec:
       expect: { naive: confirmed, hardened: refuted }
 
     - id: who-runs-leaves-it-out
-      statement: Typed clients that already run never receive the malformed object.
+      statement: Typed kube-rs clients that already run never receive the malformed object.
       otherwise: >-
         Typed clients that already run receive every change, including the malformed object.
       problem: confirmed

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: quota-write-cost
-  title: A ResourceQuota adds a second etcd write to a create
+  title: A ResourceQuota adds a second etcd write to each sequential create
   summary: What does a limit on the number of objects cost for each create?
 spec:
   risk: quota-write-cost

@@ -478,9 +478,9 @@ spec:
 
     - id: to-write-is-to-read
       statement: >-
-        An account that may only write an object can read it, with an empty patch or the dry run of
-        a deletion.
-      otherwise: An account that may only write an object cannot read it from the responses.
+        An account with only `patch` or `deletecollection` can read an object, with an empty patch or
+        a dry run.
+      otherwise: An account with only `patch` or `deletecollection` cannot read an object from the responses.
       problem: confirmed
       systems: [hardened]
       needs: [writers.requests > 0, writers.undecided == 0]

@@ -24,15 +24,15 @@ spec:
   impact: exposure
   affects: { when: you must be able to block a client immediately }
   headline:
-    what: new objects that an open watch received after the revocation
+    what: new objects that an open watch received 7 s after the revocation
     value: stream.count - 1
     of: written.outcomes.applied
   remedies:
     - name: close-watches
       what: After the revocation, change a description in the CRD's schema, which closes its watches.
       cost: >-
-        All watchers of this kind must reconnect, and the watches do not close at once. This is a
-        side effect, not a guarantee of the API.
+        All watchers of this kind must reconnect, and the watches close only about 1 s after the change.
+        You need permission to change the CRD. This is a side effect, not a guarantee of the API.
       managed: true
       expect: refuted
     - name: short-request-timeout

@@ -68,7 +68,9 @@ spec:
       needs: [many.ops.ok >= 200]
       confirmed: many.server.watch.terminated > 0
       refuted: many.server.watch.terminated == 0
-      threshold: One disconnected watcher confirms this.
+      threshold: >-
+        One watch that the watch cache ends confirms this. kab reads the API server's counter; the TCP
+        connection can stay open.
 
     - id: healthy-ones-miss-events
       statement: Healthy watchers are disconnected, too, or miss events.
@@ -90,7 +92,8 @@ spec:
       confirmed: >-
         many.watched.lag.max > none.watched.lag.max + duration("1s")
         && host.backgroundCores < 0.3 && host.steal < 0.1
-      refuted: many.watched.lag.max <= none.watched.lag.max + duration("1s")
+      # No baseline here: one slow event in it would hide a delay of more than 1 s.
+      refuted: many.watched.lag.max <= duration("1s")
       threshold: >-
         Kubernetes' objective for a write. A shorter delay is intended: the watch cache waits up to
         100 ms for slow watchers before it sends the next event.

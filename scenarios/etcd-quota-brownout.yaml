@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: etcd-quota-brownout
-  title: Application data can fill etcd and stop node heartbeats
+  title: Too many application objects fill etcd and block the Lease renewals that nodes need
   summary: What stops working when application data fill etcd, and how do you recover?
 spec:
   risk: etcd-quota-brownout
@@ -26,17 +26,20 @@ spec:
     apply to custom resources.
   impact: outage
   affects:
-    when: your data, including old versions, can reach etcd's quota (2 GiB by default)
+    when: the number of objects times their size can reach etcd's quota (2 GiB by default)
   headline:
     what: failed Lease renewals after the application's creates
     value: renewed.attempts - renewed.outcomes.applied
     of: renewed.attempts
   remedies:
     - name: count-and-size-limits
-      what: Limit the number of objects with a ResourceQuota, and their size in the CRD's schema.
+      what: >-
+        Limit the number of objects with a ResourceQuota, and their size in the CRD's schema. This
+        protects against creates only: updates still fill etcd.
       cost: >-
         The API server rejects creates beyond the limits. The limits do not cover metadata or old
-        versions, so frequent updates still fill etcd.
+        versions. In this test, updates within the limits then caused the same outage. Not tested:
+        a limit on the update rate.
       managed: true
       overhead: { what: creates that did not succeed, value: more.ops.sent - more.ops.ok }
       expect: refuted
@@ -240,7 +243,7 @@ spec:
       refuted: updated.alarms == 0 && afterUpdates.status == 200
       threshold: >-
         One renewal decides. etcd keeps old versions for five to ten minutes. By calculation, the
-        default quota of 2 GiB is full at about 3.6 MB of updates per second.
+        default quota of 2 GiB is full at about 3.6 MB of updates per second, or less if it holds other data.
 
     - id: limits-are-active
       arms: [count-and-size-limits]

@@ -55,7 +55,7 @@ spec:
 
   remedies:
     - name: finalizer-at-creation
-      what: Create the object with the finalizer.
+      what: Create the object with the finalizer, so that no later PATCH has to add it.
       cost: Every client that creates objects must set it. Every delete then waits for the controller.
       managed: true
       set:
@@ -63,7 +63,9 @@ spec:
       expect: refuted
     - name: delete-precondition
       what: Send the object's resourceVersion as a precondition of the DELETE.
-      cost: Every client that deletes must read the object first, and retry after a 409.
+      cost: >-
+        Every client that deletes must read the object first, and retry after a 409. Clients that you
+        do not control, such as the namespace controller, send no resourceVersion.
       managed: true
       set:
         steps.remove.request.body: { preconditions: { resourceVersion: "{made}" } }

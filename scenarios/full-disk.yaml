@@ -3,11 +3,12 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: full-disk
-  title: A full disk stops a single etcd member at once, and PostgreSQL later
+  title: A full disk stops a single etcd member, and also PostgreSQL
   summary: What still works when the database disk is full, and is data lost?
 spec:
   risk: full-disk
-  severity: critical
+  # Not critical: it needs a single etcd member and a cause outside the application, and loses no data.
+  severity: major
   question: >-
     Another process fills the disk of the only etcd member, or of PostgreSQL. The disk has 256 MiB
     and is in memory; NATS uses another one. Do reads still work in the first five seconds, and
@@ -26,7 +27,7 @@ spec:
     limits only etcd's own database file; at the quota, reads continue (`etcd-quota-brownout`). Not
     tested: alert on free disk space.
   impact: outage
-  affects: { when: the database disk can fill up }
+  affects: { when: etcd has only one member and its disk can fill up }
   headline:
     what: failed reads while the disk stays full
     value: later.ops.sent - later.ops.ok
@@ -36,7 +37,8 @@ spec:
       what: Run three etcd members, each with its own disk.
       cost: >-
         Three machines. If the leader exits, requests can fail for some seconds. It covers one full
-        disk, but not growing data, which fill all three disks together.
+        disk, but not growing data, which fill all three disks together. On a managed cluster, the
+        provider chooses the members and disks.
       managed: false
       set: { cluster.etcd.members: 3 }
     - name: quota-below-disk
@@ -112,6 +114,7 @@ spec:
       refuted: full.kinds.get.ops.ok * 10 > full.kinds.get.ops.sent * 9
       threshold: >-
         Half of the reads, because the first ones succeed until the database needs more space.
+        Both databases are new. An etcd file with free pages from compactions may last longer.
       expect: { hardened: confirmed, conventional: refuted }
 
     - id: the-disk-is-full

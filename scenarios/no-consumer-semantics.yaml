@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: no-consumer-semantics
-  title: Without a leader and a checkpoint, subscribers get duplicates and lose changes
+  title: Without a leader and a checkpoint, every replica repeats each change, and a crash loses updates
   summary: Do replicas share the changes, and is each one processed at least once after a crash?
 spec:
   risk: no-consumer-semantics
@@ -28,8 +28,8 @@ spec:
     - name: leader-and-checkpoint
       what: Elect a leader with a Lease, retry notifications, and save the last processed resourceVersion.
       cost: >-
-        A new leader repeats the changes since the last checkpoint. The checkpoint works only while the
-        API server still has the history.
+        Duplicates remain: a new leader repeats the changes since the last checkpoint. The replicas do not
+        share the load. The checkpoint works only while the API server still has the history.
       managed: true
       system: hardened
   tier: quick

@@ -12,7 +12,8 @@ spec:
   question: >-
     A client transfers money between two accounts, and each account is an object. The API server
     writes one object at a time. With PostgreSQL, the client uses a transaction. kab kills 30
-    clients, each at a random time while it transfers without a pause. Are the totals still correct?
+    clients, each at a random time while it transfers without a pause. Do readers then see correct totals?
+    Can a later repair correct the wrong ones?
   evidence:
     - says: Kubernetes has no transactions over several objects
       url: https://github.com/kubernetes/kubernetes/issues/49658
@@ -26,8 +27,9 @@ spec:
   impact: dataLoss
   affects: { when: one change touches two objects }
   headline:
-    what: pairs of accounts left with a wrong total after a client crash
-    value: killed.broken
+    what: pairs of accounts in which readers see a wrong total after a client crash
+    value: killed.halfDone
+    of: killed.clients
   tier: nightly
   systems: [hardened, conventional]
 
@@ -35,7 +37,7 @@ spec:
     - name: stored-intent
       what: Store each transfer as an object first, and complete it from there after a crash.
       cost: >-
-        This is no transaction: readers see a wrong total until the repair. It needs a third write
+        The repair corrects the totals, but is not atomic: until then, readers see wrong ones. It needs a third write
         and your own controller, whose part kab takes here. Not tested: rollbacks, and concurrent
         transfers on one account.
       managed: true
@@ -43,7 +45,8 @@ spec:
       set:
         steps.peaceful.transfer.intent: true
         steps.killed.transfer.intent: true
-      expect: refuted
+      overhead: { what: totals that stay wrong, value: killed.broken, of: killed.clients }
+      expect: confirmed
 
   steps:
     - name: peaceful
@@ -52,18 +55,6 @@ spec:
       transfer: { clients: 30 }
 
   claims:
-    - id: half-a-transfer-stays
-      statement: The transfer of a killed client can stay half done.
-      otherwise: No transfer of a killed client stays half done.
-      problem: confirmed
-      needs: [killed.interrupted >= 20]
-      confirmed: killed.broken > 0
-      refuted: killed.broken == 0
-      threshold: >-
-        One wrong total confirms this. The clients do nothing but transfer, so the share is higher
-        than among crashes of a real application.
-      expect: { naive: confirmed, hardened: confirmed, conventional: refuted }
-
     - id: readers-see-half-a-transfer
       statement: After a client crash, and before any repair, readers see a wrong total.
       otherwise: After a client crash, readers see correct totals without any repair.
@@ -71,7 +62,20 @@ spec:
       needs: [killed.interrupted >= 20]
       confirmed: killed.halfDone > 0
       refuted: killed.halfDone == 0
-      threshold: One wrong total, one second after the last client was killed, confirms this.
+      threshold: >-
+        One wrong total, one second after the last client was killed, confirms this. kab repairs only
+        after this read; a running controller would shorten that time, but not to zero. The clients
+        do nothing but transfer, so the share is higher than among crashes of a real application.
+      expect: { naive: confirmed, hardened: confirmed, conventional: refuted }
+
+    - id: half-a-transfer-stays
+      statement: The transfer of a killed client can stay half done permanently.
+      otherwise: No transfer of a killed client stays half done permanently.
+      problem: confirmed
+      needs: [killed.interrupted >= 20]
+      confirmed: killed.broken > 0
+      refuted: killed.broken == 0
+      threshold: One wrong total at the end confirms this. With the remedy, kab counts after the repair.
       expect: { naive: confirmed, hardened: confirmed, conventional: refuted }
 
     - id: left-in-peace-it-balances

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: restart-thundering-herd
-  title: After an API server restart, watchers must list all objects again
+  title: After a restart of the only API server, watchers must list all objects again
   summary: What happens to watchers when the API server restarts?
 spec:
   risk: restart-thundering-herd
@@ -12,7 +12,8 @@ spec:
   question: >-
     Hundreds of clients watch objects that change all the time, while another kind changes, too. The only
     API server restarts: kab sends SIGTERM, and SIGKILL after 10 s. How many clients must list again, and
-    which changes do they never receive? etcd runs without fsync.
+    which changes do they never receive? With 100 objects, this counts the LISTs, but does not test an
+    overload. etcd runs without fsync.
   evidence:
     - says: >-
         In a rolling upgrade, every watch breaks, is rejected as too old, and lists again, all at

@@ -30,10 +30,13 @@ spec:
   remedies:
     - name: frequent-compaction
       what: Compact more often; in this short test, every two seconds.
-      cost: Continue tokens and old resourceVersions expire sooner, for all clients of the cluster.
+      cost: >-
+        Continue tokens and old resourceVersions expire sooner, for all clients of the cluster. Two
+        seconds are too short for production, and the file still holds the updates of two intervals.
       managed: false
       expect: refuted
       set: { cluster.apiserver.flags.etcd-compaction-interval: 2s }
+  noBaseline: "Not tested: PostgreSQL also keeps old row versions, until pruning or VACUUM removes them."
   tier: quick
   systems: [hardened]
 

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: schema-change-drops-subscribers
-  title: A CRD change disconnects all watchers, and can make them list again
+  title: A change of a CRD's spec disconnects all watchers of that kind, and can make them list again
   summary: What happens to watchers when you add an optional field to a CRD?
 spec:
   risk: schema-change-drops-subscribers
@@ -22,9 +22,9 @@ spec:
     Plan for one LIST from each watcher after a change of the CRD's spec. A change of its labels ends
     no watch.
   impact: delay
-  affects: { when: you change a CRD while clients watch its objects }
+  affects: { when: you change a CRD's spec while clients watch its objects }
   headline:
-    what: watchers that had to list again after a CRD change in a quiet period
+    what: watchers that had to list again after a CRD change, while only other kinds changed
     value: quiet.watched.relisted
     of: watch.watchers
   remedies:

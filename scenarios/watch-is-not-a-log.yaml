@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: watch-is-not-a-log
-  title: Subscribers miss deletes and updates made during a long outage
+  title: Subscribers miss deletes and intermediate updates made during a long outage
   summary: Does a subscriber receive all changes that were made during an outage?
 spec:
   risk: watch-is-not-a-log
@@ -33,9 +33,9 @@ spec:
   impact: dataLoss
   affects: { when: "subscribers need every change, not only the latest state" }
   headline:
-    what: deletes that the subscriber never received
-    value: removed.deletes.expected - removed.deletes.announced
-    of: removed.deletes.expected
+    what: deletes and updates that the subscriber never received
+    value: removed.deletes.expected - removed.deletes.announced + changed.delivery.lost
+    of: removed.deletes.expected + changed.delivery.expected
   remedies:
     - name: keep-history
       what: Compact etcd only once a day, and serve watches from etcd (`--watch-cache=false`).

@@ -206,12 +206,13 @@ spec:
       confirmed: afterRestart.value == "ERROR"
       refuted: afterRestart.value == "ADDED"
       threshold: >-
-        One rejected watch confirms this. No compaction happens between the write and the restart.
+        One rejected watch confirms this. The client missed one write before the restart, so its
+        resourceVersion is older than the new watch cache. A LIST shows that etcd still has that version.
       expect: { hardened: confirmed }
 
     - id: an-edit-ends-it
-      statement: After a change of the CRD, a client cannot resume its watch.
-      otherwise: After a change of the CRD, a client can resume its watch.
+      statement: After a change of the CRD's spec, a client that missed a write cannot resume its watch.
+      otherwise: After a change of the CRD's spec, a client that missed a write can resume its watch.
       problem: confirmed
       needs: [edited.status == 200, second.status == 201, afterEdit.found]
       confirmed: afterEdit.value == "ERROR"

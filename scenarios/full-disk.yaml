@@ -12,7 +12,7 @@ spec:
   question: >-
     Another process fills the disk of the only etcd member, or of PostgreSQL. The disk has 256 MiB
     and is in memory; NATS uses another one. Do reads still work in the first five seconds, and
-    afterwards? In between, kab makes PostgreSQL start a new file of its write-ahead log; kab does
+    afterwards? In between, kab forces a checkpoint and a new write-ahead log file in PostgreSQL only; kab does
     not measure how soon that would happen by itself. After you free space, is every acknowledged
     write still there?
   evidence:
@@ -100,8 +100,8 @@ spec:
       confirmed: later.ops.ok * 2 < later.ops.sent
       refuted: later.ops.ok * 10 > later.ops.sent * 9
       threshold: >-
-        These reads start when all requests of the first five seconds have ended, and PostgreSQL
-        needs a new log file.
+        These reads start when all requests of the first five seconds have ended. PostgreSQL
+        stops at the forced checkpoint; by default, one is due every five minutes.
       expect: { hardened: confirmed, conventional: confirmed }
 
     - id: reads-end-at-once

@@ -4,7 +4,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: conflict-rate
-  title: Concurrent updates of one object often fail with conflicts
+  title: Concurrent updates of one object without backoff often fail with conflicts
   summary: How often do concurrent updates of one object conflict, and which ones get lost?
 spec:
   risk: conflict-rate
@@ -22,7 +22,8 @@ spec:
     - says: Kubernetes issue about conflicts between writers
       url: https://github.com/kubernetes/kubernetes/issues/107417
   mitigation: >-
-    Always send the resourceVersion that you read, and retry after a 409. If many clients count,
+    Always send the resourceVersion that you read, and retry after a 409. Not tested: backoff between
+    retries. If many clients count,
     give each its own object, or use a database that can increment.
   impact: delay
   affects: { when: several clients update the same object at the same time }
@@ -272,6 +273,7 @@ spec:
       needs: [apply.with.w16.attempts >= 100, put.with.w16.acknowledged >= 10]
       confirmed: apply.with.w16.acknowledged < put.with.w16.acknowledged
       refuted: apply.with.w16.acknowledged >= put.with.w16.acknowledged
+      threshold: These conflicts are about field ownership, by design. A retry does not resolve them.
 
     - id: apply-brings-back-what-was-deleted
       arms: [problem]

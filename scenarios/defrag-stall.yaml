@@ -12,7 +12,8 @@ spec:
     Only defragmentation makes etcd's database file smaller, and the member does not respond during
     it. An administrator defragments the only member, which stores 100 MB. How long do writes wait?
     PostgreSQL gets the command that also rewrites its file, `VACUUM FULL`; its outbox is off while
-    kab stores the 100 MB. Neither database starts this by itself.
+    kab stores the 100 MB. `VACUUM FULL` blocks one table, but defragmentation blocks all kinds. Neither
+    database starts this by itself. In the remedies, the three members share one disk.
   evidence:
     - says: Defragmentation blocks the member, by design
       url: https://github.com/etcd-io/etcd/issues/9222

@@ -23,7 +23,8 @@ spec:
     index or a database. Such a copy can be stale.
   noRemedy: >-
     The API server finds custom resources by namespace and name only, and neither can change. An index
-    of any other field needs a copy of the data outside the API server.
+    of any other field needs a copy of the data outside the API server. Controllers usually keep one in
+    an informer's cache, which kab did not test.
   impact: cost
   affects: { when: clients often search a large collection by a field or a label }
   headline:
@@ -301,8 +302,8 @@ spec:
       expect: { naive: confirmed, hardened: confirmed }
 
     - id: every-entity-is-looked-at
-      statement: To find 10 objects by label, the API server reads every object of the namespace.
-      otherwise: To find 10 objects by label, the API server does not read every object.
+      statement: To find 10 objects by label, the API server scans every object of the namespace.
+      otherwise: To find 10 objects by label, the API server does not scan every object.
       problem: confirmed
       systems: [naive, hardened]
       needs:

@@ -10,7 +10,8 @@ spec:
   severity: minor
   question: >-
     etcd has three members in three regions, with default timeouts. The leader is in the region of the
-    API server, which uses all members. Relays add a round-trip time of 130 ms between regions, and
+    API server, which uses all members in turn: two of three writes go to a remote follower first.
+    Relays add a round-trip time of 130 ms between regions, and
     then of 400 ms. How long does a create take, without a ResourceQuota? Do all creates succeed?
   evidence:
     - says: etcd's timeouts must fit the round-trip time between its members
@@ -36,8 +37,9 @@ spec:
     - name: local-member
       what: Connect the API server only to the etcd member in its region, which is the leader.
       cost: >-
-        One round trip remains, and more in the other regions or after an election. The API server
-        fails if its member fails.
+        One round trip remains, and more in the other regions or after an election. The API server fails
+        if its member fails, so each region needs its own API server. The loss of a region was not
+        tested.
       managed: false
       set: { cluster.apiserver.flags.etcd-servers: etcd }
 

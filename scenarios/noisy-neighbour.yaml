@@ -17,7 +17,9 @@ spec:
     - says: Under load, leader election and nodes got 429 responses, although they sent few requests
       url: https://github.com/kubernetes/kubernetes/issues/121982
   mitigation: >-
-    Keep the default FlowSchemas, which give leader election its own priority level.
+    Keep the default FlowSchemas, which give leader election its own priority level. It covers only
+    kube-controller-manager, kube-scheduler and service accounts in kube-system. Not tested: an operator
+    in another namespace, which shares `workload-low` with the applications.
     `tenant-against-tenant` measures how a limit for the application reduces the delay for others.
   impact: outage
   affects: { when: clients can send LIST requests without a rate limit }
@@ -124,11 +126,12 @@ spec:
 
   claims:
     - id: controllers-give-up
-      statement: During the LISTs, some Lease renewals of a cluster controller fail or take more than 10 s.
-      otherwise: During the LISTs, every Lease renewal of a cluster controller succeeds within 10 s.
+      statement: During the LISTs, some Lease renewals of kube-controller-manager's account fail or take more than 10 s.
+      otherwise: During an application's LISTs, kube-controller-manager's account renews every Lease within 10 s.
       problem: confirmed
       oneOutcome: >-
-        Leader election has its own seats, which the application's LISTs cannot use. A control check
+        Only one load was tested. Leader election has its own seats, but shares the CPU cores with the
+        LISTs. A control check
         shows that the same request can miss the deadline.
       needs:
         - run.valid

@@ -3,8 +3,8 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: read-mix
-  title: A few full LISTs use more CPU than all other requests
-  summary: How much CPU time do a few full lists take compared with all other requests?
+  title: If one request in ten lists all objects, the lists use most of the CPU time
+  summary: How much CPU time do full lists use compared with all other requests?
 spec:
   risk: read-mix
   severity: minor

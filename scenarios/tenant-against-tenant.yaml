@@ -13,7 +13,8 @@ spec:
     read all its 5,000 objects as JSON, again and again. The quiet tenant reads and patches single
     objects through its gateway, which has its own priority level. How much longer do these requests
     take? The API server counts its objects every 2 s instead of every minute, so it knows the size of
-    each LIST. Each client waits for its response, so the faster system serves more lists.
+    each LIST. Each client waits for its response, so the faster system serves more lists. The API
+    server has its default number of seats, which does not depend on its CPU cores.
   evidence:
     - says: Fairness and noisy neighbours are challenges of a shared cluster
       url: https://kubernetes.io/docs/concepts/security/multi-tenancy/
@@ -149,7 +150,8 @@ spec:
       refuted: crowded.response.p50 <= alone.response.p50 + duration("25ms")
       threshold: >-
         Chosen by kab, the same for all systems. The tenants compete for CPU time: with more cores,
-        the same delay needs more clients.
+        the same delay needs more clients. A result within a few milliseconds of the threshold can
+        change in another run.
 
     - id: the-quiet-tenant-misses-the-objective
       statement: P99 response time of the quiet tenant is more than 1 s, or some of its requests fail.

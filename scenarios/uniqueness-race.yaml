@@ -37,7 +37,8 @@ spec:
       what: Use a hash of the unique value as the object's name, instead of the webhook's check.
       cost: >-
         Each kind has only one such key, which is unique only within a namespace. The value must be
-        immutable, and is free again after a delete. Names provide no sequence numbers.
+        immutable, and is free again after a delete. Names provide no sequence numbers. Here the gateway
+        derives the name; a client with direct access can choose another.
       managed: true
       system: hardened
       # The gateway derives the name from `code`, and a CEL rule of the CRD makes `code` immutable.

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: watch-fan-out
-  title: Events arrive late as the number of watchers grows
+  title: Events arrive late when too many watchers overload the CPU
   summary: What happens when the API server has more watchers than it can serve in time?
 spec:
   risk: watch-fan-out
@@ -11,8 +11,10 @@ spec:
   question: >-
     1, 500 or 3,000 clients watch objects that change 50 times per second. The API server sends each
     event to each client. Do the events arrive within 1 s, and do the watch guarantees hold? The clients
-    share the CPU cores with the servers. Beyond the capacity of the machine, delivery latency only shows
-    how long the overload lasted. `threshold-watchers` measures the limit.
+    share the CPU cores with the servers. Beyond the capacity of the machine, writes slow down too, and
+    the API server closes watches that fall behind. Delivery latency then only shows how long the
+    overload lasted. An event that has not arrived when kab stops waiting counts as late, not as lost.
+    `threshold-watchers` measures the limit.
   evidence:
     - says: >-
         In a cluster with 800 nodes, each with a watch of 8,000 custom resources that changed very

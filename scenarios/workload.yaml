@@ -12,7 +12,8 @@ spec:
     The other scenarios test each load alone. Here, the database contains your number of objects,
     and clients write, read and subscribe at the same time. Which objectives does each system meet?
     Kubernetes has your number of watchers, but NATS always has 20 subscribers: do not compare their
-    delivery latencies.
+    delivery latencies. The load lasts 30 s, so one short stall can decide a p99: do not rank the
+    systems by it.
   headline: { what: "response time of writes, p99", value: write.response.p99 }
   tier: nightly
   systems: [naive, hardened, conventional]
@@ -143,13 +144,13 @@ spec:
       threshold: The same time as for a write.
 
     - id: acknowledged-writes-are-stored
-      statement: Every acknowledged write is stored.
-      otherwise: At least one acknowledged write is missing.
+      statement: The object of every acknowledged create is stored.
+      otherwise: The object of at least one acknowledged create is missing.
       problem: refuted
       needs: [write.stored.expected > 0]
       confirmed: write.stored.missing == 0
       refuted: write.stored.missing > 0
-      threshold: One missing write refutes this.
+      threshold: One missing object refutes this. The check does not cover patches.
 
     - id: reads-in-time
       statement: P99 response time of single reads is at most 1 s, and at least 99 % of them succeed.
@@ -181,14 +182,15 @@ spec:
         objects at once. For the others, the time includes all pages of 500.
 
     - id: etcd-has-room
-      statement: etcd's database uses at most half of its quota.
+      statement: After 30 s of load, etcd's database uses at most half of its quota.
       otherwise: etcd's database uses more than half of its quota.
       problem: refuted
       systems: [naive, hardened]
       confirmed: server.db.quotaUsed <= 0.5
       refuted: server.db.quotaUsed > 0.5
       threshold: >-
-        Half of the quota leaves time to react. `etcd-quota-brownout` shows what happens when etcd is
+        Half of the quota leaves time to react. A longer load uses more, because old revisions stay
+        until a compaction. `etcd-quota-brownout` shows what happens when etcd is
         full.
 
     - id: a-loss-is-found

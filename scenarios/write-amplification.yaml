@@ -12,6 +12,8 @@ spec:
     A client changes one timestamp of a 100 kB record, 200 times, one change after the other. How
     much does the database write to disk? Both databases use fsync and no compression. kab measures
     PostgreSQL twice: alone, and with NATS and an outbox table that keeps each version, as etcd does.
+    Only the second also notifies subscribers. PostgreSQL stores the large text in a column of its own;
+    one JSON column was not tested.
   evidence:
     - says: Nodes renew small Leases, instead of writing their large Node objects every ten seconds
       url: https://github.com/kubernetes/enhancements/issues/589
@@ -25,7 +27,7 @@ spec:
   impact: cost
   affects: { when: large objects change often }
   headline:
-    what: bytes that the database alone writes per small change of a 100 kB record, mean
+    what: bytes written per small change of a 100 kB record, mean (PostgreSQL without outbox and NATS)
     value: changed.cost.bytesPerOp
     unit: bytes
     for: { conventional: alone.cost.written / 200 }
@@ -128,8 +130,8 @@ spec:
   claims:
     - id: a-small-change-writes-everything
       systems: [naive, hardened]
-      statement: Each change of the timestamp writes more than 100 kB to disk.
-      otherwise: Each change of the timestamp writes at most 100 kB to disk.
+      statement: On average, a change of the timestamp writes more than 100 kB to disk.
+      otherwise: On average, a change of the timestamp writes at most 100 kB to disk.
       problem: confirmed
       needs: [large.status == 201, changed.outcomes.applied == 200]
       confirmed: changed.cost.bytesPerOp > 100000

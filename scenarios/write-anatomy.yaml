@@ -9,7 +9,8 @@ spec:
   question: >-
     A write passes through the gateway, the API server and the webhook that validates it before etcd
     stores it. How much time does each part take? The webhook runs on the same machine. It checks
-    only the new object, or it also lists all objects to find duplicates. The API server traces every
+    only the new object, or it also lists all 100 to 220 objects to find duplicates. The API server
+    traces every
     request. The write of a ResourceQuota's status counts as admission, not as storing the object.
   headline: { what: "time of a create in the webhook call, mean", value: write.apiserver.webhook.mean }
   tier: quick

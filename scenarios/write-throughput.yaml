@@ -10,10 +10,12 @@ spec:
   severity: major
   question: >-
     How many objects/s can an application create through its gateway before P99 response time reaches
-    1 s or a write fails? Both databases use fsync, and delivery to subscribers is not measured. Use the
-    result to compare the systems; `threshold-writes` measures the limit of a CRD alone. Its number
-    differs: it has no gateway, webhook or quota, and it holds each rate longer. Here a rate lasts 6 s, so
-    a queue can hide a small overload.
+    1 s or a write fails? Both databases use fsync, and delivery to subscribers is not measured. A rate
+    also fails if it needs more than kab's 1,000 requests in flight, so PostgreSQL's limit can be
+    higher. `threshold-writes` finds another limit, in a separate run: it has no gateway, webhook or
+    quota, and holds each rate for 20 s. Here a rate lasts 6 s, so a queue can hide a small overload.
+    Near the limit, both searches vary. Their difference is therefore not the cost of the gateway,
+    webhook and quota.
   evidence:
     - says: Tens of requests/s, sustained, are a sign that an API should not be a custom resource
       url: https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/

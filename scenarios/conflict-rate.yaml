@@ -28,7 +28,7 @@ spec:
   impact: delay
   affects: { when: several clients update the same object at the same time }
   headline:
-    what: update attempts rejected with a conflict, 16 writers of one counter
+    what: update attempts rejected with a conflict, 16 writers of one counter (PostgreSQL without its atomic increment)
     value: put.with.w16.conflictRate
     for: { conventional: version.with.w16.conflictRate }
   tier: nightly
@@ -36,7 +36,7 @@ spec:
 
   remedies:
     - name: object-per-writer
-      what: Split the counter into one object for each writer.
+      what: Split the counter into one object for each writer. This cannot enforce a limit on the total.
       cost: >-
         Readers must list and add the parts. This works for sums, but cannot enforce a limit on the
         total, such as a stock. PostgreSQL avoids the conflicts in one row, with an atomic increment.

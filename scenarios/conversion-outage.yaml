@@ -25,7 +25,7 @@ spec:
   impact: outage
   affects: { when: a conversion webhook fails while the API server loads objects stored in an older version }
   headline:
-    what: empty namespaces that still exist 30 s after their deletion
+    what: empty namespaces that still exist 30 s after their deletion, if the CRD's watch cache must reload
     value: emptyGone.outcomes.applied
     of: emptyDeleted.outcomes.applied
   remedies:

@@ -114,7 +114,7 @@ spec:
         - write.stored.expected > 0
       confirmed: before.stored.missing > 0 || write.stored.missing > 0
       refuted: before.stored.missing == 0 && write.stored.missing == 0
-      threshold: One missing write confirms this.
+      threshold: One missing write is a problem.
       expect: { naive: refuted, hardened: refuted, conventional: refuted }
 
     - id: unacknowledged-writes-are-stored

@@ -24,12 +24,12 @@ spec:
   impact: cost
   affects: { when: the application or its operators install hundreds of CRDs }
   headline:
-    what: live heap of the API server per type of object
+    what: live heap of the API server per type of object, with a CRD of 29 kB
     value: (heapOfMany.number - heapOfSome.number) / objects.attempts
     unit: bytes
   remedies:
     - name: one-kind
-      what: Store all types as one kind, with a label that names the type.
+      what: If the types share a schema, store them as one kind, with a label that names the type.
       cost: >-
         The types share one schema, and RBAC cannot tell them apart. Here, all 40 schemas are equal.
         Not tested: types with different fields, which need a larger schema or lose validation.

@@ -27,7 +27,7 @@ spec:
   impact: delay
   affects: { when: you or your provider defragment a large etcd database }
   headline:
-    what: longest response time of a write while the database rewrites 100 MB
+    what: longest response time of a write while the database rewrites 100 MB (PostgreSQL with VACUUM FULL)
     value: during.response.max
   remedies:
     - name: unused-member

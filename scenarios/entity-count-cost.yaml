@@ -27,7 +27,7 @@ spec:
     unit: bytes
   remedies:
     - name: one-string
-      what: Store the 10 kB as one string that clients decode.
+      what: Store each object's 10 kB of data as one string that clients decode.
       cost: The API server cannot validate, select or patch the fields in it. The cost of the metadata stays.
       managed: true
       where: { shape: 10 kB in 250 records }

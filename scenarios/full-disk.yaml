@@ -29,12 +29,12 @@ spec:
   impact: outage
   affects: { when: etcd has only one member and its disk can fill up }
   headline:
-    what: failed reads while the disk stays full
+    what: failed reads while one disk stays full (PostgreSQL after a forced checkpoint and log switch)
     value: later.ops.sent - later.ops.ok
     of: later.ops.sent
   remedies:
     - name: three-members
-      what: Run three etcd members, each with its own disk.
+      what: Run three etcd members, each with its own disk. This covers one full disk, not growing data.
       cost: >-
         Three machines. If the leader exits, requests can fail for some seconds. It covers one full
         disk, but not growing data, which fill all three disks together. On a managed cluster, the

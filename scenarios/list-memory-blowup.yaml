@@ -28,7 +28,7 @@ spec:
   impact: outage
   affects: { when: many clients list a large collection at the same time }
   headline:
-    what: additional API server memory (peak RSS) while 16 clients list 20 MB each
+    what: additional API server memory (peak RSS) while 16 clients list 20 MB each in compact JSON
     value: sixteen.server.apiserver.residentPeak - before.server.apiserver.residentPeak
     unit: bytes
   noBaseline: >-

@@ -127,7 +127,7 @@ spec:
   claims:
     - id: controllers-give-up
       statement: During the LISTs, some Lease renewals of kube-controller-manager's account fail or take more than 10 s.
-      otherwise: During an application's LISTs, kube-controller-manager's account renews every Lease within 10 s.
+      otherwise: While 32 clients send LISTs, kube-controller-manager's account renews every Lease within 10 s.
       problem: confirmed
       oneOutcome: >-
         Only one load was tested. Leader election has its own seats, but shares the CPU cores with the

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: read-mix
-  title: If one request in ten lists all objects, the lists use most of the CPU time
+  title: If one request in ten lists 10,000 objects, the lists use most of the CPU time
   summary: How much CPU time do full lists use compared with all other requests?
 spec:
   risk: read-mix

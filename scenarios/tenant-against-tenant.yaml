@@ -25,7 +25,7 @@ spec:
   impact: delay
   affects: { when: tenants share a control plane and can send LISTs without a rate limit }
   headline:
-    what: response time of the quiet tenant during the other tenant's load, median
+    what: response time of the quiet tenant while 32 clients list 5,000 objects without a pause, median
     value: crowded.response.p50
   tier: nightly
   systems: [hardened, conventional]

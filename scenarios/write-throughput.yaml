@@ -56,7 +56,7 @@ spec:
         The backend cannot handle 100 creates/s with a P99 response time below 1 s and no failed
         write.
       otherwise: >-
-        The backend handles 100 creates/s with a P99 response time below 1 s and no failed write.
+        For 6 s, the backend handles 100 creates/s with a P99 response time below 1 s and no failed write.
       problem: confirmed
       oneOutcome: >-
         The claim reads one point of a search. The search shows that its probe can fail: it raises the

@@ -4,7 +4,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: data-exposure
-  title: An audit log with request bodies exposes data despite encryption at rest
+  title: A log with request bodies keeps deleted data in plain text
   summary: Can deleted data still be read from disk, backups, or logs?
 spec:
   risk: data-exposure

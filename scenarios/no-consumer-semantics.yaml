@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: no-consumer-semantics
-  title: Without a leader and a checkpoint, every replica repeats each change, and a crash loses updates
+  title: Without a leader and a checkpoint, replicas repeat changes, and a crash skips updates
   summary: Do replicas share the changes, and is each one processed at least once after a crash?
 spec:
   risk: no-consumer-semantics
@@ -23,7 +23,10 @@ spec:
     UID and resourceVersion.
   impact: dataLoss
   affects: { when: subscribers have replicas and must process every change }
-  headline: { what: updates lost when all replicas crashed, value: atWork.delivery.lost, of: atWork.ops.ok }
+  headline:
+    what: intermediate updates that the subscriber never received after all its replicas crashed
+    value: atWork.delivery.lost
+    of: atWork.ops.ok
   remedies:
     - name: leader-and-checkpoint
       what: Elect a leader with a Lease, retry notifications, and save the last processed resourceVersion.
@@ -137,7 +140,9 @@ spec:
       needs: [write.ops.ok >= 20, atWork.ops.ok >= 20, write.delivery.delivered == write.ops.ok * 2]
       confirmed: write.delivery.duplicated >= write.ops.ok || atWork.delivery.lost > 0
       refuted: write.delivery.duplicated == 0 && atWork.delivery.lost == 0
-      threshold: One change that does not arrive within 20 s of the restart confirms this.
+      threshold: >-
+        One change that does not arrive within 20 s of the restart confirms this. In the typical design,
+        a restarted replica sends the latest state of every object again, which adds duplicates.
       expect: { naive: confirmed, hardened: refuted, conventional: refuted }
 
     - id: twice-after-a-crash

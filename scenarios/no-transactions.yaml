@@ -27,7 +27,7 @@ spec:
   impact: dataLoss
   affects: { when: one change touches two objects }
   headline:
-    what: pairs of accounts in which readers see a wrong total after a client crash
+    what: pairs of accounts in which readers see a wrong total after a client crash, before any repair
     value: killed.halfDone
     of: killed.clients
   tier: nightly
@@ -35,7 +35,9 @@ spec:
 
   remedies:
     - name: stored-intent
-      what: Store each transfer as an object first, and complete it from there after a crash.
+      what: >-
+        Store each transfer as an object first, and complete it from there after a crash. This
+        repair then corrects every total.
       cost: >-
         The repair corrects the totals, but is not atomic: until then, readers see wrong ones. It needs a third write
         and your own controller, whose part kab takes here. Not tested: rollbacks, and concurrent

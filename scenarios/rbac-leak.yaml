@@ -6,7 +6,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: rbac-leak
-  title: A broad role lets the application's accounts read Secrets and grant permissions
+  title: An admin role gives the application's accounts unintended access
   summary: Do the application's accounts have unintended permissions?
 spec:
   risk: rbac-leak

@@ -26,7 +26,7 @@ spec:
   impact: dataLoss
   affects: { when: you restore objects that have owner references or a status }
   headline:
-    what: objects missing after the restore, in both applications together
+    what: objects missing in any application after the restore of an order with 20 items
     value: items.outcomes.applied + neighbour.objects - itemsAfter.count - neighbourAfter.count
     for: { conventional: rowsBefore.rows - rowsAfter.rows }
   remedies:

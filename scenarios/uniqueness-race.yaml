@@ -12,7 +12,8 @@ spec:
     No two Todos may have the same message. The API server keeps only names unique, so a webhook
     lists all Todos before it allows a new one. PostgreSQL has a unique index. Three times, 100
     clients create the same value at once. On Kubernetes, another client creates 20 ConfigMaps per
-    second, as background traffic. How many duplicates are stored?
+    second, as background traffic. This can widen the race, because the webhook's LIST then waits for the
+    API server's cache. How many duplicates are stored?
   evidence:
     - says: >-
         When two objects are created at the same time, a policy that checks for duplicates sees
@@ -24,7 +25,7 @@ spec:
   impact: dataLoss
   affects: { when: a value other than the name must be unique }
   headline:
-    what: concurrent creates that stored a duplicate
+    what: creates that stored a duplicate, when 100 clients send the same value at once
     value: stored.count - 3
     of: race.attempts + race2.attempts + race3.attempts
   tier: nightly

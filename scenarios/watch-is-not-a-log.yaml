@@ -33,12 +33,14 @@ spec:
   impact: dataLoss
   affects: { when: "subscribers need every change, not only the latest state" }
   headline:
-    what: deletes and updates that the subscriber never received
+    what: deletes and updates that a subscriber without a cache never received
     value: removed.deletes.expected - removed.deletes.announced + changed.delivery.lost
     of: removed.deletes.expected + changed.delivery.expected
   remedies:
     - name: keep-history
-      what: Compact etcd only once a day, and serve watches from etcd (`--watch-cache=false`).
+      what: >-
+        Compact etcd only once a day, and serve watches from etcd (`--watch-cache=false`). This covers
+        outages of up to a day.
       cost: >-
         Up to two days of versions must fit into etcd's quota, and etcd serves every watch and LIST.
         A longer outage still loses changes. With this interval no compaction is due, so kab skips it.

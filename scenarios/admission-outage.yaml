@@ -29,7 +29,7 @@ spec:
       what: Replace the webhook with the CRD's schema and a ValidatingAdmissionPolicy.
       cost: >-
         Rules must be CEL, and cannot call other services or read the clock. Webhooks of other applications
-        can still fail. Here the schema rejects the invalid creates, so the policy's rules are not tested.
+        can still fail.
       managed: true
       system: hardenedPolicy
       expect: refuted
@@ -75,6 +75,13 @@ spec:
         path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos"
         body: { apiVersion: k8sasbackend.com/v1, kind: Todo, metadata: { name: "unchecked-{i}" }, spec: { message: long ago, when: "1999-01-01T00:00:00Z" } }
         repeat: 20
+    # The schema allows this date. Only the webhook or the policy limits how far an update postpones a Todo.
+    - name: postponed
+      request:
+        via: apiserver
+        method: PATCH
+        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/calm-1"
+        body: { spec: { when: "2090-01-01T00:00:00Z" } }
     - name: back
       systems: [naive, hardened]
       fault: { restart: webhook }
@@ -152,6 +159,15 @@ spec:
       confirmed: invalidRefused.status == 201
       refuted: invalidRefused.status != 201
       threshold: In both hardened systems, the CRD's schema rejects these creates (422) before validating admission.
+      expect: { naive: confirmed, hardened: refuted, hardenedPolicy: refuted }
+
+    - id: the-webhooks-rule-is-skipped
+      statement: Without a running webhook, an update is stored that only the webhook's rule forbids.
+      otherwise: An update that only the webhook's rule forbids is still rejected, by the policy or with an error.
+      problem: confirmed
+      needs: [postponed.status != 404]
+      confirmed: postponed.status == 200
+      refuted: postponed.status >= 400
       expect: { naive: confirmed, hardened: refuted, hardenedPolicy: refuted }
 
     - id: one-webhook-blocks-the-cluster

@@ -18,9 +18,10 @@ spec:
     last resort, remove the finalizer and clean up manually.
   impact: outage
   affects: { when: operators use finalizers to clean up }
-  headline:
-    what: HTTP status of the namespace 45 s after its deletion (200 = still there, 404 = deleted)
-    value: orphaned.status
+  partOf: stuck-deletes
+  documented:
+    says: Kubernetes keeps an object until its controller has removed all finalizers
+    url: https://kubernetes.io/docs/concepts/overview/working-with-objects/finalizers/
   tier: quick
   systems: [hardened]
   instances: 2
@@ -74,17 +75,20 @@ spec:
         Without its operator, the namespace is still there 45 s after its deletion, because of the
         operator's finalizer.
       otherwise: Without its operator, the namespace is deleted within 45 s.
+      problem: never
       needs: [deleted.status == 200]
       confirmed: orphaned.status == 200 && why.value == "k8s-as-backend.example.com/cleanup"
       refuted: orphaned.status == 404
       threshold: >-
         45 s. The control check shows that the deletion takes less time with a running operator.
+      oneOutcome: The control check deletes a second namespace while the operator still runs.
       expect: { hardened: confirmed }
 
     - id: without-the-finalizer-it-goes
       statement: >-
         After you remove the finalizer manually, Kubernetes deletes the namespace within 60 s.
       otherwise: 60 s after you removed the finalizer manually, the namespace is still there.
+      problem: refuted
       needs: [orphaned.status == 200, freed.status == 200]
       confirmed: gone.status == 404
       refuted: gone.status == 200

@@ -62,6 +62,7 @@ spec:
       statement: Some events never arrive.
       otherwise: All events of both kinds arrive.
       problem: confirmed
+      where: { secondKindStartsAfter: 0s }
       needs: [watch.coverage >= 0.99]
       confirmed: watch.lost > 0
       refuted: watch.delivered == watch.expected

@@ -26,7 +26,7 @@ spec:
     of any other field needs a copy of the data outside the API server. Controllers usually keep one in
     an informer's cache, which kab did not test.
   impact: cost
-  affects: { when: clients often search a large collection by a field or a label }
+  affects: { when: clients without a cache of their own often search a large collection }
   headline:
     what: response time of a query for 10 of 50,000 objects, median
     value: askLarge.response.p50

@@ -8,19 +8,28 @@ metadata:
 spec:
   risk: node-loss-delivery
   question: >-
-    The informer that notifies a subscriber runs on a node that stops responding, as after a power
-    failure. When does the subscriber receive changes again, and are any lost?
+    The only informer that notifies a subscriber runs on a node that stops responding for 100 s. Does
+    another node take over in this time? Are any of the creates lost that clients send in the first 10 s?
   evidence:
     - says: By default, Kubernetes replaces the pods of an unreachable node only after five minutes
       url: https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/#taint-based-evictions
   mitigation: >-
-    Run several replicas of the informer on different nodes, with a Lease for the active one. Or set
-    a short toleration for `node.kubernetes.io/unreachable`.
+    Shorten the toleration for `node.kubernetes.io/unreachable`. Not tested: setting it for one pod,
+    and several replicas of the informer on different nodes.
+  remedies:
+    - name: short-toleration
+      what: Replace the pods of an unreachable node after 5 s instead of 300 s.
+      cost: Kubernetes still needs up to 50 s to notice the failure. Short network faults evict pods, too.
+      managed: false
+      set: { cluster.apiserver.flags.default-unreachable-toleration-seconds: "5" }
+  noBaseline: "Not tested. Any single pod waits as long for its replacement, also a consumer of NATS."
+  severity: minor
   impact: outage
   affects: { when: subscribers cannot wait a minute for a notification }
   headline:
-    what: delivery latency of changes during the outage, median
-    value: write.delivery.lag.p50
+    what: changes that the subscriber did not receive while the node was down
+    value: silent.missing
+    of: write.ops.ok
   tier: quick
   # This system has no webhook, so writes depend only on the control plane's node.
   systems: [hardenedPolicy]
@@ -39,7 +48,7 @@ spec:
     - name: write
       load: { rate: 10/s, duration: 10s, via: apiserver }
     - name: silent
-      wait: { until: delivered, atMost: 45s }
+      wait: { until: delivered, atMost: 90s }
     - name: back
       fault: { node: { name: informer-0, becomes: healthy } }
     - name: settle
@@ -47,22 +56,20 @@ spec:
 
   claims:
     - id: nobody-takes-over
-      statement: >-
-        When the informer's node fails, the median delivery latency of changes is more than 30 s.
-      otherwise: >-
-        When the informer's node fails, the median delivery latency of changes is at most 30 s.
-      needs: [write.ops.ok >= 50, write.delivery.delivered > 0]
-      confirmed: write.delivery.lag.p50 > duration("30s")
-      refuted: write.delivery.lag.p50 <= duration("30s")
-      threshold: >-
-        Chosen by kab. The node is down during 10 s of writes and for 45 s more, so a change waits
-        that long if no other informer takes over. Kubernetes would replace the pod after 5 minutes.
+      statement: While the informer's node is down, the subscriber does not receive all changes.
+      otherwise: The subscriber receives all changes while the informer's node is still down.
+      problem: confirmed
+      needs: [write.ops.ok >= 50]
+      confirmed: silent.missing > 0
+      refuted: silent.missing == 0
+      threshold: Chosen by kab. It waits 90 s after the last write; Kubernetes replaces the pod after 5 minutes.
       expect: { hardenedPolicy: confirmed }
 
     - id: nothing-is-lost
       statement: After the node has recovered, the subscriber receives every change of the outage.
       otherwise: >-
         After the node has recovered, the subscriber still misses some changes of the outage.
+      problem: refuted
       needs: [write.ops.ok >= 50]
       confirmed: write.delivery.lost == 0
       refuted: write.delivery.lost > 0

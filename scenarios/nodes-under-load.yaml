@@ -15,12 +15,14 @@ spec:
       url: https://github.com/kubernetes/kubernetes/issues/121982
   mitigation: >-
     API Priority and Fairness reserves the priority level `node-high` for nodes. Keep applications
-    out of it, and give them a small level of their own.
+    out of it. Not tested here: give them a small level of their own.
   impact: outage
   affects: { when: clients can send LIST requests without a rate limit }
   headline:
-    what: LIST requests that the API server answered during the overload, count
-    value: flood.ops.ok
+    what: NotReady events of healthy nodes during 75 s of LIST requests from 32 clients
+    value: given.count - before.count
+  severity: major
+  noBaseline: Requests to PostgreSQL do not pass through the API server.
   tier: quick
   systems: [naive]
   cluster: { provider: kind, workers: 1 }
@@ -39,7 +41,7 @@ spec:
       load:
         via: apiserver
         mix: { list: 1 }
-        # The node controller marks a node NotReady after 40 s without a renewed Lease.
+        # The node controller marks a node NotReady after 50 s without a renewed Lease.
         arrivals: { closed: { clients: 32, until: 75s } }
         identities: 2
         deadline: 60s
@@ -66,13 +68,15 @@ spec:
   claims:
     - id: a-healthy-node-is-given-up
       statement: >-
-        While an application overloads the API server, Kubernetes marks a healthy node NotReady.
+        While 32 clients send LIST requests without a pause, Kubernetes marks a healthy node NotReady.
       otherwise: >-
-        While an application overloads the API server, Kubernetes marks no healthy node NotReady.
+        While 32 clients send LIST requests without a pause, Kubernetes marks no healthy node NotReady.
+      problem: confirmed
       needs: [flood.ops.ok >= 30, before.status == 200, given.status == 200]
       confirmed: given.count > before.count
       refuted: given.count == before.count
-      threshold: "The node controller's own limit: 40 s without a renewed Lease."
+      threshold: "The node controller's own limit: 50 s without a renewed Lease."
+      oneOutcome: The control check freezes a node, and finds the event that this claim looks for.
 
     - id: a-dead-node-is-given-up
       statement: Kubernetes marks a node NotReady that is unresponsive for 75 s.

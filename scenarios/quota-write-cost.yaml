@@ -22,7 +22,7 @@ spec:
     conflict on the quota.
   impact: cost
   affects: { when: a ResourceQuota counts objects that clients create often }
-  headline: { what: etcd writes for 100 sequential creates, value: after.revision - before.revision }
+  headline: { what: writes to etcd for 100 sequential creates, value: after.revision - before.revision }
   noBaseline: >-
     PostgreSQL has no quota for rows. Not tested: a trigger that counts them in the transaction of
     each insert.

@@ -14,11 +14,15 @@ spec:
     - says: Endpoints are updated late, so clients still send requests to pods that are terminating
       url: https://github.com/kubernetes/kubernetes/issues/106476
   mitigation: >-
-    Let a pod continue to serve for some seconds after it should terminate (a preStop hook). Let
-    clients retry, and let the informer save a checkpoint of the changes that it sent.
+    Not tested: let a pod continue to serve for some seconds after it should terminate (a preStop hook),
+    and let clients retry.
+  noBaseline: "Not tested. The pods of any application are replaced in the same way, whatever its database."
+  severity: minor
   impact: outage
   affects: { when: you upgrade the application while clients write }
-  headline: { what: "successful writes during the upgrade, of 600", value: upgraded.ops.ok }
+  headline:
+    what: failed writes, and lost or duplicate notifications during the upgrade
+    value: upgraded.ops.failed + upgraded.ops.indeterminate + upgraded.delivery.lost + upgraded.delivery.duplicated
   tier: quick
   # The naive system is not tested: its operator never updates an instance.
   systems: [hardened, hardenedPolicy]
@@ -72,6 +76,7 @@ spec:
       statement: >-
         During the upgrade, some writes fail, or subscribers miss changes or receive them twice.
       otherwise: During the upgrade, no write fails, and subscribers receive every change once.
+      problem: confirmed
       needs:
         - upgraded.ops.ok >= 300
         # The upgrade did happen.
@@ -83,10 +88,12 @@ spec:
         upgraded.ops.failed + upgraded.ops.indeterminate == 0
         && upgraded.delivery.lost + upgraded.delivery.duplicated == 0
       threshold: One such write or change confirms this.
+      oneOutcome: Every cell has the upgrade. The control check counts the same errors without one.
 
     - id: nothing-acknowledged-is-lost
       statement: Every write that was acknowledged during the upgrade is stored.
       otherwise: At least one write that was acknowledged during the upgrade is missing.
+      problem: refuted
       needs: [upgraded.stored.expected >= 300]
       confirmed: upgraded.stored.missing == 0
       refuted: upgraded.stored.missing > 0

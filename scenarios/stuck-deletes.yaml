@@ -12,8 +12,7 @@ spec:
     url: https://kubernetes.io/docs/concepts/overview/working-with-objects/finalizers/
   question: >-
     An operator was removed, but one object still has its finalizer. What happens if you delete the
-    object's namespace or its CRD? Can you still delete other namespaces? Not tested: while the CRD is
-    Terminating, the API server rejects creates of its kind in every namespace.
+    object's namespace or its CRD? Can you still delete other namespaces?
   evidence:
     - says: If the operator is deleted before its resources, the namespace stays Terminating forever
       url: https://github.com/operator-framework/operator-sdk/issues/3967
@@ -92,6 +91,13 @@ spec:
         as: admin
         path: /apis/apiextensions.k8s.io/v1/customresourcedefinitions/buckets.shop.example.com
         until: { status: 404, atMost: 10s }
+    - name: elsewhere
+      request:
+        via: apiserver
+        as: admin
+        method: POST
+        path: /apis/shop.example.com/v1/namespaces/default/buckets
+        body: { apiVersion: shop.example.com/v1, kind: Bucket, metadata: { name: late } }
     # The administrator's last resort.
     - name: freed
       request:
@@ -138,6 +144,15 @@ spec:
       confirmed: refused.status == 403
       refuted: refused.status == 201
       expect: { bare: confirmed }
+
+    - id: the-kind-is-closed-everywhere
+      statement: While the CRD is Terminating, the API server rejects creates of its kind in another namespace, too.
+      problem: never
+      where: { finalizer: abandoned }
+      needs: [definitionBlocked.status == 200]
+      confirmed: elsewhere.status == 403 || elsewhere.status == 405
+      refuted: elsewhere.status == 201
+      threshold: This counts as no harm, because a completed deletion of the CRD ends these creates, too.
 
     - id: other-namespaces-stay
       statement: The blocked namespace also blocks the deletion of another namespace.

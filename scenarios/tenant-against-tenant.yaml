@@ -152,6 +152,9 @@ spec:
         Chosen by kab, the same for all systems. The tenants compete for CPU time: with more cores,
         the same delay needs more clients. A result within a few milliseconds of the threshold can
         change in another run.
+      oneOutcome: >-
+        In every arm, both tenants share the CPU cores, so a remedy only reduces the delay. Each arm is
+        compared with its own response time without the noisy tenant.
 
     - id: the-quiet-tenant-misses-the-objective
       statement: P99 response time of the quiet tenant is more than 1 s, or some of its requests fail.

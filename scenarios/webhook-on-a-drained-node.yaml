@@ -8,21 +8,30 @@ metadata:
 spec:
   risk: admission-outage
   question: >-
-    You drain nodes for each upgrade. The webhook that validates the application's writes runs on
-    one of them and is evicted. Do writes fail in the meantime, or does the API server store them
-    without validation?
+    You drain nodes for each upgrade. The only replica of the webhook that validates the application's
+    writes runs on one of them and is evicted. Do writes fail in the meantime, or does the API server
+    store them without validation?
   evidence:
     - says: A simple admission webhook caused a cluster outage during an upgrade of the nodes
       url: https://www.jetstack.io/blog/gke-webhook-outage/
   mitigation: >-
-    Use a ValidatingAdmissionPolicy, which does not depend on a node. Or run several replicas of the
-    webhook on different nodes, with a PodDisruptionBudget.
+    Use a ValidatingAdmissionPolicy, which does not depend on a node. Not tested: several replicas of
+    the webhook on different nodes, with a PodDisruptionBudget.
+  remedies:
+    - name: admission-policy
+      what: Validate with a ValidatingAdmissionPolicy instead of a webhook.
+      cost: The rules must be written in CEL. This arm has no webhook, so kab drains the gateway's node.
+      managed: true
+      system: hardenedPolicy
+  noBaseline: PostgreSQL validates writes itself. Draining the node of the database is not tested.
+  partOf: admission-outage
+  severity: minor
   impact: outage
   affects: { when: a webhook validates writes }
   headline:
-    what: >-
-      writes with an unknown outcome during the drain, of 600 (others may have skipped validation)
-    value: maintained.ops.indeterminate
+    what: writes that got an error or no response during the drain
+    value: maintained.ops.failed + maintained.ops.indeterminate
+    of: maintained.ops.sent
   tier: quick
   systems: [naive, hardened, hardenedPolicy]
   cluster: { provider: kind, workers: 2, etcd: { fsync: false } }
@@ -51,6 +60,7 @@ spec:
     - id: writes-suffer
       statement: While you drain a node, some writes fail, or are stored without validation.
       otherwise: While you drain a node, every write succeeds and is validated.
+      problem: confirmed
       needs: [maintained.ops.ok >= 100, calm.ops.ok >= 90]
       # If the webhook does not respond, the API server returns a 500, and the client cannot know
       # whether the write was stored.

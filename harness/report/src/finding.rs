@@ -459,7 +459,7 @@ pub fn certainty(risk: &Risk) -> Vec<String> {
     match &risk.one_outcome {
         _ if risk.both_outcomes => said.push("The first claim came out both ways.".to_owned()),
         Some(reason) => {
-            said.push(format!("The first claim had only one outcome: {}", reason.replace('`', "")))
+            said.push(format!("The first claim had only one outcome: {}", reason.replace('`', "")));
         }
         None => {}
     }

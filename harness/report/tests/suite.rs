@@ -390,6 +390,7 @@ fn published_limits_show_what_earlier_runs_found() {
         let runs = [(works, 0), (2 * works, 25_000)].map(|(rate, later)| {
             let mut run = of_scenario(Synthetic::noisy(500, later).of_system("hardened"), SEARCHED);
             run.record.conditions.host.cores = cores;
+            run.record.cells[0].settings.insert("etcd fsync".into(), "OFF".into());
             let cell = &mut run.record.cells[0];
             cell.axes = [("rate".to_owned(), Value::from(format!("{rate}/s")))].into();
             cell.id = format!("hardened-rate={rate}_s");
@@ -402,7 +403,7 @@ fn published_limits_show_what_earlier_runs_found() {
             let (_, row) = readme.split_once("[Writes per second]").unwrap();
             let row = row.lines().next().unwrap().trim_end_matches(" |");
             let (limit, footprint) = row.rsplit(" | ").next().unwrap().split_once("<br>").unwrap();
-            assert!(footprint.contains("fsync"), "{row}");
+            assert!(footprint.contains("no fsync"), "{row}");
             limit.to_owned()
         };
         // To publish a run again changes nothing.

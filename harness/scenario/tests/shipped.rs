@@ -43,7 +43,7 @@ fn every_risk_has_its_evidence_its_arms_and_a_control() {
         if spec.risk.is_none() {
             continue;
         }
-        missing("public evidence", !spec.evidence.is_empty());
+        missing("public evidence", !spec.evidence.is_empty() || spec.documented.is_some());
         missing("mitigation", spec.mitigation.is_some());
         let is_finding = spec.documented.is_none() && spec.part_of.is_none();
         let is_whole = run.loaded.sets.is_empty();

@@ -192,7 +192,14 @@ pub(crate) fn experiment(
         class: None,
         problem: problem.arm(headline),
         remedies: spec.remedies.iter().map(|remedy| run.remedy(remedy, &problems)).collect(),
-        baseline: baseline.map(|cell| cell.arm(headline)),
+        baseline: baseline.map(|cell| {
+            let mut arm = cell.arm(headline);
+            // "With encryption" would be false of PostgreSQL.
+            arm.axes.retain(|name, _| {
+                spec.matrix.get(name).is_none_or(|axis| !axis.path.starts_with("cluster.apiserver"))
+            });
+            arm
+        }),
         no_remedy: spec.no_remedy.clone(),
         no_baseline: spec.no_baseline.clone(),
         documented: spec.documented.clone(),

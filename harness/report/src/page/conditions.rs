@@ -197,11 +197,17 @@ pub(super) fn valid_for(record: &RunRecord) -> String {
         said.push(format!("{} CPU cores for everything", c.host.cores));
         said.push(format!("{} of memory", bytes(c.host.memory_bytes)));
     }
-    if c.etcd_members > 0 {
+    if c.etcd_members > 0 && last_remedy(record).is_none() {
         let members = if c.etcd_members == 1 { "member" } else { "members" };
         said.push(format!("{} etcd {members}", c.etcd_members));
     }
     said.join(", ")
+}
+
+/// The remedy in the last cell on Kubernetes. The record has the server settings of that cell.
+pub(super) fn last_remedy(record: &RunRecord) -> Option<&str> {
+    let cell = record.cells.iter().rfind(|cell| cell.system != "conventional")?;
+    kab_scenario::model::remedy_of(&cell.axes)
 }
 
 /// Steps that any cluster can take.

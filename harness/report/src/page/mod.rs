@@ -255,7 +255,16 @@ impl Page {
             ledger: ledger.filter(|table| !table.rows.is_empty()).collect(),
             incidents: events::incidents(judged),
             events: events::all(judged),
-            conditions: conditions::conditions(record),
+            conditions: conditions::last_remedy(record)
+                .map(|name| {
+                    (
+                        "server settings shown".to_owned(),
+                        format!("with the remedy {name}; other arms may differ"),
+                    )
+                })
+                .into_iter()
+                .chain(conditions::conditions(record))
+                .collect(),
             fidelity: record.conditions.fidelity.clone(),
             programs: conditions::programs(record),
             command: conditions::command(record),

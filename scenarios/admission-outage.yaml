@@ -11,7 +11,7 @@ spec:
   question: >-
     The only replica of the application's webhook crashes. A client then sends 20 valid and 20 invalid
     creates. Do valid ones fail (best practice: policy `Fail`), or are invalid ones stored (typical
-    design: `Ignore`)? And what does another webhook for all kinds block if its certificate has expired?
+    design: `Ignore`)? And what does another webhook for all kinds block if its Service was deleted?
   evidence:
     - says: During an upgrade, a misconfigured webhook made a cluster recreate all its nodes in a loop
       url: https://blog.jetstack.io/blog/gke-webhook-outage/
@@ -86,7 +86,7 @@ spec:
       systems: [naive, hardened]
       fault: { restart: webhook }
 
-    # Another application's webhook for all kinds, in these namespaces and at cluster scope.
+    # Another application's webhook for all kinds.
     - name: account
       systems: [hardened]
       apply:
@@ -95,7 +95,17 @@ spec:
           - { apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: { name: node, namespace: kube-node-lease } }
     - name: everything
       systems: [hardened]
-      webhook: { behaves: expired, fail: [default, kube-node-lease] }
+      apply:
+        manifests:
+          - apiVersion: admissionregistration.k8s.io/v1
+            kind: ValidatingWebhookConfiguration
+            metadata: { name: everything.kab.dev }
+            webhooks:
+              - name: everything.kab.dev
+                admissionReviewVersions: [v1]
+                sideEffects: None
+                clientConfig: { service: { namespace: default, name: deleted } }
+                rules: [{ apiGroups: ["*"], apiVersions: ["*"], operations: ["*"], resources: ["*/*"] }]
     - name: heartbeat
       systems: [hardened]
       request:
@@ -104,6 +114,7 @@ spec:
         method: PATCH
         path: /apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/node
         body: { spec: { renewTime: "2030-01-01T00:00:00.000000Z" } }
+        until: { status: 500, atMost: 30s }
     - name: token
       systems: [hardened]
       request:

@@ -9,8 +9,8 @@ spec:
   risk: conversion-outage
   severity: major
   question: >-
-    A CRD stores v1 and also serves v2, and a webhook converts between them. A change of the CRD then
-    points to a webhook with an expired certificate. Like an API server restart, this change empties the
+    A CRD stores v1 and also serves v2. A change of the CRD then points to a conversion
+    webhook whose Service does not exist. Like an API server restart, this change empties the
     watch cache of the CRD. Can you still delete namespaces? Which reads and writes fail? Does garbage
     collection work after a restart of the controller manager? Not tested: a webhook that fails while
     the watch cache is still filled.
@@ -69,6 +69,7 @@ spec:
     - name: unrelated
       apply: { count: 3, manifests: [{ apiVersion: v1, kind: Namespace, metadata: { name: "empty-{i}" } }] }
     - name: working
+      arms: [store-preferred-version]
       webhook: { behaves: allows, converts: orders.shop.example.com }
     - name: moved
       arms: [store-preferred-version]
@@ -82,7 +83,7 @@ spec:
           - { op: replace, path: /spec/versions/0/storage, value: false }
           - { op: replace, path: /spec/versions/1/storage, value: true }
 
-    # Control check: with a working webhook, Kubernetes deletes a namespace.
+    # Control check: while conversion works, Kubernetes deletes a namespace.
     - name: earlyDeleted
       request: { via: apiserver, as: admin, method: DELETE, path: /api/v1/namespaces/early }
     - name: earlyGone
@@ -98,7 +99,18 @@ spec:
       request: { via: apiserver, as: admin, path: /apis/shop.example.com/v2/namespaces/other/orders, select: /items, until: { status: 200, atMost: 15s } }
 
     - name: converted
-      webhook: { behaves: expired, converts: orders.shop.example.com }
+      request:
+        via: apiserver
+        as: admin
+        method: PATCH
+        path: /apis/apiextensions.k8s.io/v1/customresourcedefinitions/orders.shop.example.com
+        body:
+          spec:
+            conversion:
+              strategy: Webhook
+              webhook:
+                conversionReviewVersions: [v1]
+                clientConfig: { url: null, service: { namespace: default, name: deleted } }
     # Old connections to the storage end within seconds.
     - name: replaced
       wait: { until: elapsed, atMost: 3s }
@@ -212,8 +224,8 @@ spec:
       threshold: 60 s. At startup, the garbage collector first waits 30 s for the failing cache, and deletes nothing.
 
     - id: all-works-without-it
-      statement: While the webhook works, clients can list v2, and Kubernetes deletes a namespace within 30 s.
-      otherwise: Even while the webhook works, a LIST fails, or a namespace still exists after 30 s.
+      statement: Before the outage, clients can list v2, and Kubernetes deletes a namespace within 30 s.
+      otherwise: Even before the outage, a LIST fails, or a namespace still exists after 30 s.
       control: true
       needs: [earlyDeleted.status == 200]
       confirmed: before.count == 1 && earlyGone.status == 404

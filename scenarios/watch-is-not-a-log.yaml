@@ -51,6 +51,7 @@ spec:
         cluster.apiserver.flags.watch-cache: "false"
       expect: refuted
     - name: finalizer
+      since: "1.36"
       what: Give each object a finalizer when it is created.
       cost: >-
         Deletes arrive, but of several updates only the last. Deleted objects stay until the

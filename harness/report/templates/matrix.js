@@ -40,9 +40,9 @@ function meaning(row) {
   if (data.tone === 'good') return 'risk' in data ? [5, 'good', 'No problem was found.'] : [6, '', ''];
   if ('personal' in data) {
     if (!numbers.elements.personal.checked) return [5, 'good', 'Does not concern you: you store no personal data.'];
-    return remedy ? [2, 'near', 'Concerns you, unless you harden the design: you store personal data.'] : [0, 'bad', 'Concerns you at any scale: you store personal data.'];
+    return [2, 'near', 'Concerns you: you store personal data.'];
   }
-  if (data.when) return [2, 'near', `Concerns you at any scale if ${data.when}.`];
+  if (data.when) return [2, 'near', `Concerns you if ${data.when}.`];
   return [3, '', ''];
 }
 
@@ -71,10 +71,9 @@ function filter() {
 }
 
 filters.hidden = false;
-// Only risks of Kubernetes depend on the reader's scale.
-numbers.hidden = !rows.some((row) => 'risk' in row.dataset);
+numbers.hidden = !rows.some((row) => 'of' in row.dataset);
 if (!numbers.hidden) document.getElementById('findings').textContent = 'Findings, what concerns you first';
 numbers.addEventListener('input', update);
 filters.addEventListener('input', filter);
 for (const form of [numbers, filters]) form.addEventListener('submit', (event) => event.preventDefault());
-update();
+if (!numbers.hidden) update();

@@ -230,7 +230,11 @@ struct Combination {
 impl Combination {
     /// The same with `remedy`; none if the remedy does not run with these values.
     fn with(&self, remedy: &Remedy, system: System) -> Option<Self> {
-        let root = self.root.as_ref().ok().filter(|_| remedy.covers(&self.axes))?;
+        let root = self
+            .root
+            .as_ref()
+            .ok()
+            .filter(|root| remedy.covers(&self.axes) && remedy.is_possible(root))?;
         let mut axes = self.axes.clone();
         axes.insert(REMEDY.to_owned(), remedy.name.as_str().into());
         Some(Self {

@@ -68,7 +68,9 @@ pub fn problems(root: &Node) -> Vec<Problem> {
     problems.extend(zero_checks::problems(root, &views));
     problems.extend(entity::problems(root, &views));
     problems.extend(root.get("spec").into_iter().flat_map(operator::problems));
-    problems.extend(provider::problems(root, &views));
+    let common = views.iter().zip(steps).filter(|(_, step)| remedy::runs_without_remedy(step));
+    let common: Vec<_> = common.map(|(view, _)| *view).collect();
+    problems.extend(provider::problems(root, &common));
     problems.extend(minor::problems(root));
     problems.extend(datastore::problems(root, &views));
     problems.extend(servers::problems(root));

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::axis::REMEDY;
 use crate::load::settle;
-use crate::model::{Expectation, Headline, Spec, System};
+use crate::model::{Expectation, Headline, Minor, Spec, System};
 use crate::path::Path;
 use crate::problem::Problem;
 use crate::suggest::{quoted, suggestion};
@@ -41,6 +41,10 @@ pub struct Remedy {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "System")]
     pub system: Option<System>,
+    /// The first minor version of Kubernetes that has it. With an older `--kubernetes`, it does not run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Minor")]
+    pub since: Option<Minor>,
     /// Fields to change, by their paths below `spec`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub set: BTreeMap<String, Value>,
@@ -73,6 +77,17 @@ impl Remedy {
         !self.set.is_empty() || spec.steps.iter().any(|step| step.arms.contains(&self.name))
     }
 
+    /// Returns false if the scenario `root` has a Kubernetes that is too old for it, or no etcd to configure.
+    pub(crate) fn is_possible(&self, root: &Node) -> bool {
+        let setting = |pointer| root.at(pointer).map(|found| found.node.to_json());
+        let minor = setting("/spec/cluster/kubernetes")
+            .and_then(|minor| serde_json::from_value::<Minor>(minor).ok());
+        let has_etcd =
+            setting("/spec/cluster/datastore").is_none_or(|datastore| datastore == "etcd");
+        minor.zip(self.since).is_none_or(|(minor, since)| minor >= since)
+            && (has_etcd || !self.set.keys().any(|path| path.starts_with("cluster.etcd")))
+    }
+
     /// Returns true if `where` allows the cell with these `axes`.
     pub fn covers(&self, axes: &BTreeMap<String, Value>) -> bool {
         self.only.iter().all(|(axis, value)| axes.get(axis) == Some(value))
@@ -93,6 +108,12 @@ fn items<'a>(node: &'a Node, pointer: &str) -> &'a [Node] {
     node.at(pointer).map(|found| found.node.items()).unwrap_or_default()
 }
 
+/// Returns false if only remedies run `step`. A provider that cannot run it loses only these remedies.
+pub(crate) fn runs_without_remedy(step: &Node) -> bool {
+    let arms = items(step, "/arms");
+    arms.is_empty() || arms.iter().any(|arm| arm.text() == Some(PROBLEM))
+}
+
 /// The document `root` with the changes of `remedy`, and with `system` as its only system.
 pub(crate) fn applied(root: &Node, remedy: &Remedy, system: System) -> Result<Node, Problem> {
     let mut remedies = items(root, "/spec/remedies").iter();
@@ -107,6 +128,16 @@ pub(crate) fn applied(root: &Node, remedy: &Remedy, system: System) -> Result<No
         }
         path.assign(&mut changed, value.clone())?;
     }
+    // Its own steps are now checked like all others.
+    for index in 0..items(&changed, "/spec/steps").len() {
+        if let Some(arms) = changed.at_mut(&format!("/spec/steps/{index}/arms"))
+            && arms.items().iter().any(|arm| arm.text() == Some(&remedy.name))
+        {
+            let names: Vec<_> =
+                arms.items().iter().filter_map(Node::text).chain([PROBLEM]).collect();
+            *arms = Node::from_json(&serde_json::json!(names), &arms.place);
+        }
+    }
     if let Some(systems) = changed.at_mut("/spec/systems") {
         *systems = Node::from_json(&serde_json::json!([system]), &systems.place);
     }
@@ -118,7 +149,9 @@ pub(crate) fn applied(root: &Node, remedy: &Remedy, system: System) -> Result<No
 /// the problems. A remedy that the provider cannot do is left out with a warning.
 pub(crate) fn runnable(root: &Node, spec: &Spec) -> (Vec<(System, Remedy)>, Vec<Problem>) {
     let (mut remedies, mut problems) = (Vec::new(), Vec::new());
-    for remedy in spec.remedies.iter().filter(|remedy| remedy.has_own_cells(spec)) {
+    for remedy in
+        spec.remedies.iter().filter(|remedy| remedy.has_own_cells(spec) && remedy.is_possible(root))
+    {
         let Some(system) = remedy.system_in(spec) else { continue };
         let found = match applied(root, remedy, system) {
             Ok(cell) => {

@@ -73,6 +73,7 @@ pub(crate) fn problems(root: &Node) -> Vec<Problem> {
                 format!("`{server}` in a container cannot be restarted"),
             )
             .help("remove `--servers containers`")
+            .of_provider()
         });
     disk.into_iter().chain(restarted).collect()
 }

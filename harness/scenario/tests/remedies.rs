@@ -58,6 +58,21 @@ fn a_remedy_does_not_run_without_its_system_or_when_switched_off() {
 }
 
 #[test]
+fn a_remedy_does_not_run_where_the_cluster_lacks_it() {
+    let cells = |set| plan(&["remedies.wait.since='1.36'", set]).unwrap().cells.len();
+    assert_eq!(cells("cluster.kubernetes='1.36'"), 7);
+    assert_eq!(cells("cluster.kubernetes='1.35'"), 6);
+    assert_eq!(cells("cluster.datastore=sqlite"), 6);
+}
+
+#[test]
+fn a_step_that_the_provider_cannot_run_leaves_out_only_its_remedy() {
+    let step = "steps.pause={name: pause, arms: [wait], systems: [naive], etcd: compact}";
+    let cells = |provider| plan(&[step, provider]).unwrap().cells.len();
+    assert_eq!((cells("cluster.provider=local"), cells("cluster.provider=kind")), (7, 6));
+}
+
+#[test]
 fn mistakes_are_named_before_anything_starts() {
     for (set, message) in [
         ("steps.pause.arms=[wiat]", "no remedy is named `wiat`"),

@@ -78,6 +78,12 @@ fn every_suite_can_be_run() {
 }
 
 #[test]
+fn a_suite_leaves_out_what_servers_in_containers_cannot_do() {
+    let suite = load_suite("quick", &["servers.in=containers".to_owned()], &[]).unwrap();
+    assert!(suite.left_out[0].to_string().ends_with("leaves out `watch-is-not-a-log`"));
+}
+
+#[test]
 fn a_suite_runs_what_the_provider_can_do() {
     let sets = |provider: &str| {
         ["provider", "context", "allowDisruptive"].map(|key| match key {

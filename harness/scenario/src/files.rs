@@ -33,7 +33,7 @@ enum Content {
 
 /// Puts the files that the scenario in `text`, read from `path`, refers to in the place of their
 /// names: in the tree `root` as they are, and in the text as JSON, which is YAML. What is wrong with
-/// them comes back.
+/// them comes back, as errors and warnings.
 pub fn embed(
     root: &mut Node,
     text: &mut String,
@@ -55,7 +55,7 @@ pub fn embed(
         // Where `--set` replaces all of it, only the scenario says how to read the file.
         let same = chosen.at(&pointer).is_some_and(|found| found.node.text() == slot.text());
         let from = if same { &chosen } else { &*root };
-        match contents(from, &pointer, &slot, content, path) {
+        match contents(from, &pointer, &slot, content, path, &mut problems) {
             Ok(node) => found.push((pointer, slot, node)),
             Err(wrong) => problems.extend(wrong),
         }
@@ -114,6 +114,7 @@ fn contents(
     slot: &Node,
     content: Content,
     path: Option<&Path>,
+    warnings: &mut Vec<Problem>,
 ) -> Result<Node, Vec<Problem>> {
     let place = slot.place.clone();
     let Some(path) = path else {
@@ -156,7 +157,8 @@ fn contents(
         }
         Content::Series => {
             let replay = pointer.strip_suffix("/series").and_then(|replay| root.at(replay));
-            let points = series::points(&source(&file, slot)?, replay.map(|found| found.node));
+            let points =
+                series::points(&source(&file, slot)?, replay.map(|found| found.node), warnings);
             Ok(Node::from_json(&points.map_err(|problem| vec![problem])?, &place))
         }
     }

@@ -5,6 +5,7 @@ use crate::common::Place;
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../report/tests/fixtures/version-2");
 
@@ -90,4 +91,18 @@ fn a_suite_and_a_run_are_told_apart() {
     // The suite has no run of that scenario.
     assert!(refused([&suite, &fixture("watch-fan-out")]).contains("compare two suites"));
     assert!(refused([&suite, place.path().to_str().unwrap()]).contains("not a run folder"));
+}
+
+#[test]
+fn a_suite_without_reports_is_evaluated_from_its_evidence() {
+    let place = Place::new();
+    let (whole, bare) = (fixture("../e29a8d0"), place.path().join("bare"));
+    assert!(Command::new("cp").args(["-r", &whole]).arg(&bare).status().unwrap().success());
+    let compare = || place.output(&["compare", &whole, bare.to_str().unwrap()]);
+    let with_reports = compare();
+    for run in ["threshold", "unlabelled"] {
+        fs::remove_file(bare.join(run).join("report.json")).unwrap();
+    }
+    assert!(with_reports.status.success());
+    assert_eq!(compare(), with_reports);
 }

@@ -1,4 +1,4 @@
-//! Runs of a suite as their own reports say, without reading the evidence again.
+//! Runs of a suite as their own reports say: reading the evidence again takes much longer.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use kab_evidence::folder::RunFolder;
 use kab_evidence::suite::{SuiteFolder, SuiteRecord};
 use kab_verdict::results::RunResults;
+use kab_verdict::{JudgeError, judge};
 
 use crate::document::{Document, REPORT_VERSION};
 
@@ -20,6 +21,9 @@ pub enum PastError {
         /// What the operating system said.
         source: std::io::Error,
     },
+    /// A run without a report could not be evaluated.
+    #[error(transparent)]
+    Judge(#[from] JudgeError),
     /// It is no report, or of another version.
     #[error("{} is not a report that this kab can read ({why}); create it again with `kab report {}`", path.display(), folder.display())]
     Unreadable {
@@ -72,12 +76,31 @@ pub fn run(name: &str, folder: &RunFolder) -> Result<Option<RunResults>, PastErr
 /// # Errors
 /// If a report cannot be read.
 pub fn runs(folder: &SuiteFolder, record: &SuiteRecord) -> Result<Vec<RunResults>, PastError> {
-    let mut runs = Vec::new();
-    for entry in &record.runs {
-        // Without a folder it has not been run.
-        if let Ok(of) = RunFolder::open(&folder.run(&entry.name)) {
-            runs.extend(run(&entry.name, &of)?);
+    started(folder, record).filter_map(|(name, of)| run(name, &of).transpose()).collect()
+}
+
+/// Every run of a suite that has started. One without a report is evaluated from its evidence; nothing is written.
+///
+/// # Errors
+/// If a report or a record cannot be read.
+pub fn evaluated_runs(
+    folder: &SuiteFolder,
+    record: &SuiteRecord,
+) -> Result<Vec<RunResults>, PastError> {
+    let results = started(folder, record).map(|(name, of)| match run(name, &of)? {
+        Some(reported) => Ok(reported),
+        None => {
+            let judged = judge(&of)?;
+            Ok(RunResults::new(name, &of, judged.record, judged.cells))
         }
-    }
-    Ok(runs)
+    });
+    results.collect()
+}
+
+fn started<'a>(
+    folder: &'a SuiteFolder,
+    record: &'a SuiteRecord,
+) -> impl Iterator<Item = (&'a str, RunFolder)> {
+    let names = record.runs.iter().map(|entry| entry.name.as_str());
+    names.filter_map(|name| Some((name, RunFolder::open(&folder.run(name)).ok()?)))
 }

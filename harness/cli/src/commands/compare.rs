@@ -54,7 +54,7 @@ fn mixed(suite: &Path, run: &Path) -> Failure {
 fn suites(a: &Path, b: &Path) -> Result<Compared, Failure> {
     let read = |path: &Path| {
         let (folder, record) = SuiteFolder::open(path).or_exit(Exit::Usage)?;
-        let runs = past::runs(&folder, &record).or_exit(Exit::Usage)?;
+        let runs = past::evaluated_runs(&folder, &record).or_exit(Exit::Usage)?;
         let (suite, began) = (record.suite, record.began.wall);
         Ok::<_, Failure>((format!("{} (suite {suite}, {began})", path.display()), runs))
     };

@@ -129,7 +129,7 @@ fn judge(folder: &RunFolder) -> Result<Rendered, Failure> {
 }
 
 /// Prints what was found on stderr.
-fn show(rendered: &Rendered) -> Exit {
+pub fn show(rendered: &Rendered) -> Exit {
     anstream::eprintln!("\n{}", rendered.verdicts);
     for note in &rendered.judged.notes {
         anstream::eprintln!("note: {note}");

@@ -36,7 +36,7 @@ pub fn run(args: &Publish) -> Result<Exit, Failure> {
     let mut publication = base.ok_or_else(|| Failure {
         exit: Exit::Usage,
         error: anyhow!(
-            "{} has no suite.json, and {} has no published data to add a run to; publish the folder of a whole suite first",
+            "{} has no suite.json, and {} has no published data to add a run to; name the suite with `--suite`",
             args.from[0].display(),
             args.to.display()
         ),

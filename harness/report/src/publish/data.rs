@@ -2,17 +2,21 @@
 //! and to draw its pages again, without the much larger evidence.
 
 use std::fs;
-use std::io::{self, BufReader, Write};
+use std::io::{self, Read, Write};
 use std::path::Path;
+use std::sync::OnceLock;
 
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
+use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES};
 use kab_scenario::{Loaded, Plan, load_text};
+use kab_verdict::results::RunResults;
 use kab_verdict::{Judged, judge_again};
 use serde::{Deserialize, Serialize};
 
 use super::redact::without_folders;
+use super::rounding::round_charts;
 use super::{PublishError, failed};
 use crate::document::Document;
 use crate::past;
@@ -28,6 +32,18 @@ pub struct RunData {
     pub scenario: String,
     /// `report.json`, with the verdicts at the time of the run.
     pub report: Document<'static>,
+    /// Loading a scenario is slow, so it is done once at most.
+    #[serde(skip)]
+    plan: OnceLock<Option<Plan>>,
+    #[serde(skip)]
+    file: Option<StoredFile>,
+}
+
+/// The file that the data was read from. It keeps its bytes while its content is the same.
+#[derive(Debug, Clone)]
+struct StoredFile {
+    json: Vec<u8>,
+    compressed: Vec<u8>,
 }
 
 impl RunData {
@@ -36,10 +52,8 @@ impl RunData {
     /// # Errors
     /// If a file cannot be read.
     pub fn read(folder: &Path) -> Result<Option<Self>, PublishError> {
-        let path = folder.join(FILE);
-        if path.exists() {
-            let read = |file| Ok(serde_json::from_reader(BufReader::new(GzDecoder::new(file)))?);
-            return Ok(fs::File::open(&path).and_then(read).map_err(failed("reading", &path))?);
+        if let Some(published) = Self::read_published(folder)? {
+            return Ok(Some(published));
         }
         let Some(report) = past::report(folder)? else { return Ok(None) };
         let above = folder.join("..").canonicalize().map_err(failed("reading", folder))?;
@@ -50,35 +64,80 @@ impl RunData {
             .map_err(crate::ReportError::from)?;
         // Without its scenario, a run keeps the verdicts of its report.
         let scenario = fs::read_to_string(folder.join("scenario.yaml")).unwrap_or_default();
-        Ok(Some(Self { scenario, report }))
+        Ok(Some(Self { scenario, report, plan: OnceLock::new(), file: None }))
+    }
+
+    /// Reads the folder of a published run; none if `folder` is not one.
+    ///
+    /// # Errors
+    /// If its data cannot be read.
+    pub fn read_published(folder: &Path) -> Result<Option<Self>, PublishError> {
+        let path = folder.join(FILE);
+        if !path.exists() {
+            return Ok(None);
+        }
+        let read = |compressed: Vec<u8>| {
+            let mut json = Vec::new();
+            GzDecoder::new(compressed.as_slice()).read_to_end(&mut json)?;
+            let data: Self = serde_json::from_slice(&json)?;
+            Ok(Some(Self { file: Some(StoredFile { json, compressed }), ..data }))
+        };
+        Ok(fs::read(&path).and_then(read).map_err(failed("reading", &path))?)
+    }
+
+    pub(super) fn round_charts(&mut self) {
+        self.report.measurements.to_mut().iter_mut().for_each(round_charts);
     }
 
     pub(super) fn compressed(&self) -> io::Result<Vec<u8>> {
+        let json = serde_json::to_vec(self)?;
+        if let Some(file) = self.file.as_ref().filter(|file| file.json == json) {
+            return Ok(file.compressed.clone());
+        }
         let mut file = GzEncoder::new(Vec::new(), Compression::best());
-        file.write_all(&serde_json::to_vec(self)?)?;
+        file.write_all(&json)?;
         file.finish()
     }
 
-    fn plan(&self) -> Option<Plan> {
+    fn plan(&self) -> Option<&Plan> {
         let of = &self.report.record.scenario;
-        Plan::new(&load_text("scenario.yaml", self.scenario.clone(), None, &of.set).ok()?, of.seed)
-            .ok()
+        self.plan.get_or_init(|| plan(&self.scenario, &of.set, of.seed)).as_ref()
     }
 
     /// Takes the texts and claims of `current`. Returns false, and changes nothing, if `current` has other steps
     /// or settings than the run had.
     pub(super) fn revise(&mut self, current: &Loaded) -> bool {
-        let plans = self.plan().zip(Plan::new(current, self.report.record.scenario.seed).ok());
-        let Some((then, now)) = plans.filter(|(then, now)| then.runs_like(now)) else {
-            return false;
+        let of = &self.report.record.scenario;
+        let added = of.set.iter().filter(|set| may_add(set, &current.sets));
+        let sets: Vec<_> = current.sets.iter().chain(added).cloned().collect();
+        let now = match sets == current.sets {
+            true => Plan::new(current, of.seed).ok(),
+            false => plan(&current.text, &sets, of.seed),
         };
-        if then.scenario != now.scenario && self.report.notes.iter().all(|note| note != REVISED) {
-            self.report.notes.to_mut().push(REVISED.to_owned());
+        let Some(now) = now else { return false };
+        if self.scenario != current.text || of.set != sets {
+            let Some(then) = self.plan().filter(|then| then.runs_like(&now)) else { return false };
+            if then.scenario != now.scenario && self.report.notes.iter().all(|note| note != REVISED)
+            {
+                self.report.notes.to_mut().push(REVISED.to_owned());
+            }
         }
         self.scenario.clone_from(&current.text);
         let of = &mut self.report.record.to_mut().scenario;
-        (of.sha256, of.set, of.question) = (now.sha256, now.sets, now.scenario.spec.question);
+        (of.sha256, of.set, of.question) =
+            (now.sha256.clone(), sets, now.scenario.spec.question.clone());
+        self.plan = Some(now).into();
         true
+    }
+
+    /// `judged`, the evaluation of this run, as the results of a suite's run `name`.
+    pub(super) fn results(&self, name: &str, judged: Judged) -> RunResults {
+        RunResults {
+            claims: judged.claims,
+            headline: self.plan().and_then(|plan| plan.scenario.spec.headline.clone()),
+            thresholds: judged.thresholds,
+            ..RunResults::with_scenario(name, None, judged.record, judged.cells)
+        }
     }
 
     /// Evaluates the claims of the scenario with the stored measurements.
@@ -97,8 +156,20 @@ impl RunData {
             thresholds: report.thresholds.into_owned(),
         };
         match self.plan() {
-            Some(plan) => judge_again(stored, plan),
+            Some(plan) => judge_again(stored, plan.clone()),
             None => stored,
         }
     }
+}
+
+fn plan(scenario: &str, sets: &[String], seed: u64) -> Option<Plan> {
+    Plan::new(&load_text("scenario.yaml", scenario.to_owned(), None, sets).ok()?, seed).ok()
+}
+
+/// Whether a run of a suite may have `set` beside those `of_suite`: the command line chooses what is compared, as
+/// with `--kubernetes 1.36,1.37`, and the image of the nodes.
+fn may_add(set: &str, of_suite: &[String]) -> bool {
+    let axes = [KUBERNETES, ETCD, DATASTORE].map(|axis| format!("matrix.{axis}="));
+    let mut keys = axes.iter().map(String::as_str).chain(["cluster.image="]);
+    keys.any(|key| set.starts_with(key) && !of_suite.iter().any(|own| own.starts_with(key)))
 }

@@ -6,23 +6,26 @@
 //! index.html         the front page
 //! matrix.json        the same for programs
 //! published.json     the runs of the suite, as in `suite.json`
-//! NAME/report.html   the page of each run
-//! NAME/report.md
-//! NAME/data.json.gz  what both are drawn from
+//! report.css         the style of the pages of all runs
+//! NAME/report.html   the page of each run, without large details
+//! NAME/report.md     the same, with its charts as SVG files beside it
+//! NAME/data.json.gz  what both are drawn from; `kab report NAME` draws all details
 //! ```
 
 mod data;
-mod readme;
+mod details;
+mod folder;
 mod redact;
+mod rounding;
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use kab_evidence::folder::{FolderError, replace};
+use kab_evidence::folder::FolderError;
 use kab_evidence::suite::{SuiteFolder, SuiteRecord};
 use kab_scenario::LoadedSuite;
-use kab_verdict::results::RunResults;
+use kab_verdict::Judged;
 
 pub use data::RunData;
 
@@ -31,10 +34,7 @@ use crate::page::Page;
 use crate::past::PastError;
 use crate::{ReportError, html, markdown};
 
-const RECORD: &str = "published.json";
-
-/// A page with more bytes is published without the charts in its details.
-const LARGE: usize = 60_000;
+pub(crate) const RECORD: &str = "published.json";
 
 /// The pages could not be published.
 #[derive(Debug, thiserror::Error)]
@@ -59,7 +59,7 @@ pub enum PublishError {
     )]
     NotInSuite(String),
     /// The stored measurements do not belong to today's scenarios.
-    #[error("steps or settings have changed since these runs: {}; run them again, and name their folders", .0.join(", "))]
+    #[error("these runs have other steps or settings than the suite has now: {}; run them again with its `set` and `systems`, and name their folders", .0.join(", "))]
     Outdated(Vec<String>),
     /// The folder contains files of others.
     #[error(
@@ -75,14 +75,19 @@ pub struct Publication {
     /// The runs that the pages show, in order.
     pub record: SuiteRecord,
     runs: BTreeMap<String, RunData>,
-    /// Runs that took the place of published ones.
-    replaced: Vec<String>,
+    /// Runs that were named one by one.
+    single: Vec<String>,
 }
 
 impl Publication {
     /// A suite of which nothing has run.
     pub const fn new(record: SuiteRecord) -> Self {
-        Self { record, runs: BTreeMap::new(), replaced: Vec::new() }
+        Self { record, runs: BTreeMap::new(), single: Vec::new() }
+    }
+
+    /// Whether `folder` contains published pages.
+    pub fn is_in(folder: &Path) -> bool {
+        folder.join(RECORD).exists()
     }
 
     /// Reads the folder of a suite, or published pages; none if `folder` is neither.
@@ -93,7 +98,7 @@ impl Publication {
         let path = folder.join(RECORD);
         let mut found = Self::new(if SuiteFolder::is_one(folder) {
             SuiteFolder::open(folder)?.1
-        } else if path.exists() {
+        } else if Self::is_in(folder) {
             let record = fs::read(&path).and_then(|json| Ok(serde_json::from_slice(&json)?));
             record.map_err(failed("reading", &path))?
         } else {
@@ -119,9 +124,7 @@ impl Publication {
         let entry = entry.or_else(|| entries.iter().find(|entry| entry.name == run.scenario.name));
         let name =
             entry.ok_or_else(|| PublishError::NotInSuite(run.scenario.name.clone()))?.name.clone();
-        if self.runs.get(&name).is_some_and(|old| old.report.record.run != run.run) {
-            self.replaced.push(name.clone());
-        }
+        self.single.push(name.clone());
         if run.clock.wall < self.record.began.wall && self.runs.is_empty() {
             self.record.began = run.clock;
         }
@@ -147,68 +150,69 @@ impl Publication {
     /// # Errors
     /// If `to` contains anything else, or a file cannot be written.
     pub fn write(mut self, to: &Path) -> Result<Matrix, PublishError> {
-        let before = published_files(to)?;
-        let mut files = BTreeMap::<PathBuf, Vec<u8>>::new();
+        folder::check_replaceable(to)?;
+        let replaced = self.replaced_in(to);
+        let mut files = folder::Files::new();
         let (mut reports, mut results) = (BTreeMap::new(), Vec::new());
         for entry in &mut self.record.runs {
             // Both may name folders, and the data of the run has them.
             (entry.scenario, entry.set) = (entry.name.clone(), Vec::new());
-            let Some(data) = self.runs.remove(&entry.name) else { continue };
+            let Some(mut data) = self.runs.remove(&entry.name) else { continue };
             entry.seed = data.report.record.scenario.seed;
-            let (judged, folder) = (data.judged(), to.join(&entry.name));
-            let page = Page { in_suite: true, ..Page::of(&judged) };
-            files.insert(folder.join("report.md"), markdown::markdown(&page).into());
-            let mut html = html::html(&page).map_err(ReportError::from)?;
-            if html.len() > LARGE {
-                html =
-                    html::html(&redact::without_detail_charts(page)).map_err(ReportError::from)?;
-            }
-            files.insert(folder.join("report.html"), html.into());
+            data.round_charts();
+            let (mut judged, folder) = (data.judged(), to.join(&entry.name));
+            files.extend(
+                pages(&judged)?.into_iter().map(|(name, text)| (folder.join(name), text.into())),
+            );
             files.insert(
                 folder.join(data::FILE),
                 data.compressed().map_err(failed("writing", &folder))?,
             );
-            let kab_verdict::Judged { record, cells, risk, thresholds, .. } = judged;
-            results.push(RunResults::with_scenario(
-                &entry.name,
-                Some(data.scenario),
-                record.clone(),
-                cells,
-            ));
-            reports.insert(entry.name.clone(), Report { record, risk, thresholds });
+            let (record, thresholds) = (judged.record.clone(), judged.thresholds.clone());
+            reports.insert(
+                entry.name.clone(),
+                Report { record, risk: judged.risk.take(), thresholds },
+            );
+            results.push(data.results(&entry.name, judged));
         }
         let mut matrix = Matrix::of(&self.record, |name| reports.remove(name), &results);
-        matrix.remember(to, &self.replaced);
-        files.insert(to.join("README.md"), readme::readme(&matrix).into());
-        files.insert(to.join("index.html"), matrix.page()?.into());
-        files.insert(to.join("matrix.json"), matrix.json()?.into());
+        matrix.remember(to, &replaced);
+        files.extend(
+            matrix
+                .published_files(to)?
+                .into_iter()
+                .map(|(name, text)| (to.join(name), text.into())),
+        );
+        files.insert(to.join(html::STYLE_FILE), html::STYLE.into());
         files.insert(
             to.join(RECORD),
             serde_json::to_vec_pretty(&self.record).map_err(ReportError::from)?,
         );
-        // `to` may have the only copy of the data, so nothing is removed before all is written.
-        for (path, content) in &files {
-            let folder = path.parent().unwrap_or(to);
-            fs::create_dir_all(folder).map_err(failed("creating", folder))?;
-            replace(path, content)?;
-        }
-        for old in before.iter().filter(|old| !files.keys().any(|new| new.starts_with(old))) {
-            let removed = if old.is_dir() { fs::remove_dir_all(old) } else { fs::remove_file(old) };
-            removed.map_err(failed("removing", old))?;
-        }
+        folder::write(to, &files)?;
         Ok(matrix)
+    }
+
+    /// The single runs that take the place of other runs in the folder `pages`.
+    fn replaced_in(&self, pages: &Path) -> Vec<String> {
+        let is_another = |name: &&String| {
+            let old = RunData::read_published(&pages.join(name)).ok().flatten();
+            old.zip(self.runs.get(*name))
+                .is_some_and(|(old, new)| old.report.record.run != new.report.record.run)
+        };
+        self.single.iter().filter(is_another).cloned().collect()
     }
 }
 
-/// The entries of `folder`, which must be empty or published by kab.
-fn published_files(folder: &Path) -> Result<Vec<PathBuf>, PublishError> {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let entries: Vec<_> = entries.map(|entry| entry.path()).collect();
-    let readme = fs::read_to_string(folder.join("README.md")).unwrap_or_default();
-    match entries.is_empty() || readme.starts_with(readme::HEADING) {
-        true => Ok(entries),
-        false => Err(PublishError::Occupied(folder.display().to_string())),
-    }
+/// The files that show one run, by name.
+fn pages(judged: &Judged) -> Result<Vec<(String, String)>, ReportError> {
+    let mut page = Page { in_suite: true, ..Page::of(judged) };
+    let omitted = details::shorten(&mut page)?;
+    let mut text = markdown::markdown(&page);
+    text.extend(omitted.iter().map(|omitted| format!("\n## More details\n\n{omitted}\n")));
+    let mut files = page.chart_files();
+    files.push(("report.md".to_owned(), text));
+    files.push(("report.html".to_owned(), html::published(&page, omitted.as_deref())?));
+    Ok(files)
 }
 
 fn failed(action: &'static str, path: &Path) -> impl FnOnce(std::io::Error) -> FolderError {

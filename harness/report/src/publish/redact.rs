@@ -1,18 +1,4 @@
-//! What published files leave out: the names of this machine's folders, and the largest charts.
-
-use crate::page::Page;
-
-/// `page` without the charts of single loads and servers, which are most of it. Their tables stay.
-pub(super) fn without_detail_charts(mut page: Page) -> Page {
-    for section in &mut page.sections {
-        section.distribution.clear();
-        section.overtime.clear();
-    }
-    page.servers.iter_mut().for_each(|server| server.figures.clear());
-    let note = "This copy is without the charts of single loads and servers. The page of your own run has them.";
-    page.notes.push(note.to_owned());
-    page
-}
+//! Removes the names of this machine's folders from published files.
 
 /// `text` with paths below the folder `suite` relative to it, `~` for the home folder of any user, and
 /// `$TMPDIR` for the folder of temporary data.

@@ -1,0 +1,54 @@
+//! Replaces the files in a folder of published pages.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use kab_evidence::folder::{FolderError, replace};
+
+use super::{PublishError, failed};
+use crate::matrix::README_HEADING;
+
+pub(super) type Files = BTreeMap<PathBuf, Vec<u8>>;
+
+/// Fails unless `folder` is missing, empty, or published by kab.
+pub(super) fn check_replaceable(folder: &Path) -> Result<(), PublishError> {
+    let readme = fs::read_to_string(folder.join("README.md")).unwrap_or_default();
+    match entries(folder).next().is_none() || readme.starts_with(README_HEADING) {
+        true => Ok(()),
+        false => Err(PublishError::Occupied(folder.display().to_string())),
+    }
+}
+
+/// Makes `files` the content of `folder`.
+pub(super) fn write(folder: &Path, files: &Files) -> Result<(), FolderError> {
+    for (path, content) in files {
+        if fs::read(path).ok().as_ref() != Some(content) {
+            let parent = path.parent().unwrap_or(folder);
+            fs::create_dir_all(parent).map_err(failed("creating", parent))?;
+            replace(path, content)?;
+        }
+    }
+    // The folder may have the only copy of the data, so nothing is removed before all is written.
+    remove_others(folder, files)
+}
+
+fn remove_others(folder: &Path, files: &Files) -> Result<(), FolderError> {
+    for old in entries(folder).filter(|old| !files.contains_key(old)) {
+        if !files.keys().any(|new| new.starts_with(&old)) {
+            let removed =
+                if old.is_dir() { fs::remove_dir_all(&old) } else { fs::remove_file(&old) };
+            removed.map_err(failed("removing", &old))?;
+        } else if !old.is_symlink() {
+            remove_others(&old, files)?;
+        }
+    }
+    Ok(())
+}
+
+/// Without hidden ones: `.git` and `.nojekyll` belong to the user.
+fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> {
+    let all = fs::read_dir(folder).into_iter().flatten().flatten();
+    all.filter(|entry| !entry.file_name().to_string_lossy().starts_with('.'))
+        .map(|entry| entry.path())
+}

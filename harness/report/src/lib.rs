@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! run folder ─ judge ─> Judged ─┬─ page ──┬─ html      report.html
-//!                               │         └─ markdown  report.md
+//!                               │         └─ markdown  report.md, *.svg
 //!                               └─ document            report.json
 //! ```
 //!
@@ -11,8 +11,9 @@
 //! | [`document`] | everything, for other programs |
 //! | [`finding`] | what was found, as a reader sees it first |
 //! | [`arms`] | problem, remedies and baseline, side by side |
+//! | [`costs`] | the cost model as tables |
 //! | [`page`] | what a reader is told, in order, ready to be laid out |
-//! | [`plot`] | plots as inline SVG that take their colours from the page |
+//! | [`plot`] | charts by plotters, for the page and as SVG files |
 //! | [`html`] | one self-contained page |
 //! | [`markdown`] | the same in brief |
 //! | [`comparison`] | the latencies of two runs side by side |
@@ -22,6 +23,7 @@
 //! | [`past`] | runs of a suite as their reports say |
 //! | [`terminal`] | the systems side by side, as text for a terminal |
 //! | [`matrix`] | the runs of a suite on one page, risk by risk |
+//! | [`needs`] | the table of needs, and the overall answer |
 //! | [`publish`] | the pages of a suite, for others to read |
 //! | [`prose`] | sentences with code in them |
 //! | [`words`] | names and signs that all pages share |
@@ -29,6 +31,7 @@
 pub mod arms;
 pub mod changes;
 pub mod comparison;
+pub mod costs;
 pub mod document;
 pub mod export;
 pub mod finding;
@@ -36,6 +39,7 @@ pub mod history;
 pub mod html;
 pub mod markdown;
 pub mod matrix;
+pub mod needs;
 pub mod page;
 pub mod past;
 pub mod plot;
@@ -108,6 +112,9 @@ pub fn write(folder: &RunFolder, judged: Judged) -> Result<Rendered, ReportError
         replace(&path, text.as_bytes())?;
         Ok(path)
     };
+    for (name, svg) in page.chart_files() {
+        replace(&folder.path().join(name), svg.as_bytes())?;
+    }
     Ok(Rendered {
         json: put("json", &document::json(&judged)?)?,
         markdown: put("md", &markdown::markdown(&page))?,

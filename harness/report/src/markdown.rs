@@ -6,7 +6,7 @@ use kab_verdict::number::Number;
 use kab_verdict::tone::Tone;
 
 use crate::finding::Finding;
-use crate::page::{Card, Page, SearchSection, Section, SystemsSection, Table};
+use crate::page::{Card, Figure, Page, SearchSection, Section, SystemsSection, Table};
 use crate::prose::Part;
 
 /// The page as Markdown.
@@ -28,6 +28,7 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
             reasons.iter().try_for_each(|why| writeln!(out, "- {}: {}", text(of), parts(why)))?;
         }
     }
+    page.costs.iter().try_for_each(|of| table(out, of))?;
     writeln!(out, "\n## What was tested\n\n{}\n", text(&page.question))?;
     if page.claims.is_empty() {
         writeln!(out, "No claim was evaluated.")?;
@@ -42,7 +43,10 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
     page.thresholds.iter().try_for_each(|of| table(out, of))?;
     if !page.curves.is_empty() {
         writeln!(out, "\n## Over the matrix")?;
-        page.curves.iter().try_for_each(|(_, of)| table(out, of))?;
+        for (figure, numbers) in &page.curves {
+            image(out, page, figure)?;
+            table(out, numbers)?;
+        }
     }
     page.sections.iter().try_for_each(|of| section(out, of))?;
     page.searches.iter().try_for_each(|of| search(out, of))?;
@@ -54,7 +58,9 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
             table(out, &of.table)?;
         }
     }
-    writeln!(out, "\n## Operation log")?;
+    if !page.ledger.is_empty() {
+        writeln!(out, "\n## Operation log")?;
+    }
     page.ledger.iter().try_for_each(|of| table(out, of))?;
     writeln!(out, "\n## Events\n")?;
     if page.incidents.is_empty() {
@@ -93,6 +99,7 @@ fn finding(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
         writeln!(out, "\n{}", parts(&page.answer.0))?;
     }
     found.extent.iter().try_for_each(|line| writeln!(out, "\n- {}.", text(line)))?;
+    page.proof.iter().try_for_each(|figure| image(out, page, figure))?;
     if !found.arms.is_empty() {
         writeln!(out, "\n| {} | Result | |\n|---|---:|---|", text(found.what()))?;
         for arm in &found.arms {
@@ -127,6 +134,14 @@ fn finding(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
         writeln!(out, "\nKnown cases: {}.", known.collect::<Vec<_>>().join("; "))?;
     }
     Ok(())
+}
+
+/// Shows `figure`, if it has a file.
+fn image(out: &mut String, page: &Page, figure: &Figure) -> std::fmt::Result {
+    let Some((file, _)) = page.leading_figures().find(|(_, of)| *of == figure) else {
+        return Ok(());
+    };
+    writeln!(out, "\n![{}: {}]({file})", text(&figure.title), text(&figure.description))
 }
 
 fn systems(out: &mut String, of: &SystemsSection) -> std::fmt::Result {
@@ -197,7 +212,7 @@ fn search(out: &mut String, search: &SearchSection) -> std::fmt::Result {
     table(out, &search.probes)
 }
 
-fn table(out: &mut String, table: &Table) -> std::fmt::Result {
+pub(crate) fn table(out: &mut String, table: &Table) -> std::fmt::Result {
     if table.rows.is_empty() {
         return Ok(());
     }

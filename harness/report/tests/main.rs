@@ -6,8 +6,10 @@
 mod arms;
 mod browser;
 mod changes;
+mod charts;
 mod comparison;
 mod contrast;
+mod costs;
 mod history;
 mod hostile;
 mod kept;
@@ -19,3 +21,4 @@ mod suite;
 mod support;
 mod systems;
 mod versions;
+mod your_case;

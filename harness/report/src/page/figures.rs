@@ -7,7 +7,7 @@ use kab_verdict::distribution::Summary;
 use kab_verdict::value::{grouped, percent};
 use kab_verdict::waterfall::{Chain, Segment};
 
-use super::{Row, Table, or_no_data, several};
+use super::{Page, Row, Table, or_no_data, several};
 use crate::plot::{self, Plot, Whisker, Window};
 
 /// A plot with its words.
@@ -23,6 +23,23 @@ pub struct Figure {
     pub legend: Vec<(&'static str, String)>,
     /// The plot.
     pub plot: Plot,
+}
+
+impl Page {
+    /// The charts that `report.md` shows, to be written beside it: file name and SVG.
+    pub fn chart_files(&self) -> Vec<(String, String)> {
+        let files = self.leading_figures().filter_map(|(name, of)| {
+            Some((name, plot::file(&of.title, &of.legend, of.plot.file.as_ref()?)))
+        });
+        files.collect()
+    }
+
+    /// The chart of the finding and the curves of a threshold search, with their file names.
+    pub(crate) fn leading_figures(&self) -> impl Iterator<Item = (String, &Figure)> {
+        let curves = self.curves.iter().filter(|_| self.thresholds.is_some()).zip(1..);
+        let curves = curves.map(|((figure, _), n)| (format!("curve-{n}.svg"), figure));
+        self.proof.iter().map(|figure| ("finding.svg".to_owned(), figure)).chain(curves)
+    }
 }
 
 /// The distribution of response and service times.

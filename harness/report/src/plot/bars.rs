@@ -2,10 +2,11 @@
 
 use kab_verdict::Nanos;
 use kab_verdict::waterfall::Chain;
+use plotters::style::text_anchor::HPos;
 
-use super::frame::{Anchor, Frame, Margins};
-use super::scale::linear;
-use super::{INK, Paint, Plot, both};
+use super::frame::chart;
+use super::scale::{Axis, Scale};
+use super::{INK, Plot, both, colour};
 
 /// The CSS class of the colour of the segment called `name`: one colour for
 /// one part of the system, in both chains.
@@ -27,27 +28,21 @@ pub fn chain(chain: &Chain) -> Plot {
     let mean = |of: Option<Nanos>| of.unwrap_or_default().0.max(0) as f64 / 1e6;
     let means: Vec<f64> = chain.segments.iter().map(|segment| mean(segment.mean)).collect();
     let whole: f64 = means.iter().sum();
+    let (x, y) = (Axis::up_to(whole, Scale::Linear(1.0, " ms")), Axis::without_ticks(1.0));
+    let title = "mean time since the write was scheduled";
     both(104, 104, |size| {
-        let x = linear(whole, if size.narrow { 4 } else { 8 }, " ms");
-        let mut y = linear(1.0, 1, "");
-        y.ticks.clear();
-        let margins = Margins { top: 10, right: 24, bottom: 46, left: 24 };
-        let mut frame = Frame::new(size, margins, &x, &y);
-        frame.x_title("mean time since the write was scheduled");
-        let mut from = 0.0;
-        for ((mean, segment), number) in means.iter().zip(&chain.segments).zip(1..) {
-            let to = from + mean;
-            let paint = Paint::of(swatch(&segment.name));
-            let length = segment.mean.unwrap_or_default();
-            frame.area([(from, 0.1), (to, 0.9)], paint, &format!("{number}: {length}"));
-            // Only where the number fits.
-            let room = if size.narrow { 0.05 } else { 0.025 };
-            if *mean > whole * room {
-                let at = (from + mean / 2.0, 0.5);
-                frame.text(at, (0.0, 4.5), &number.to_string(), INK, Anchor::Middle);
+        chart(size, [10, 24, 46, 24], (&x, title), (&y, ""), |frame| {
+            let mut from = 0.0;
+            for ((mean, segment), number) in means.iter().zip(&chain.segments).zip(1..) {
+                let hover = format!("{number}: {}", segment.mean.unwrap_or_default());
+                let corners = [(from, 0.1), (from + mean, 0.9)];
+                frame.area(corners, colour(swatch(&segment.name)), &hover);
+                if frame.pixels(corners[1]).0 - frame.pixels(corners[0]).0 > 15 {
+                    let at = (from + mean / 2.0, 0.5);
+                    frame.text(at, (0, 1), &number.to_string(), INK, HPos::Center);
+                }
+                from += mean;
             }
-            from = to;
-        }
-        frame.finish()
+        })
     })
 }

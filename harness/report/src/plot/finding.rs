@@ -3,12 +3,14 @@
 
 use kab_verdict::number::{Number, Unit};
 use kab_verdict::tone::Tone;
+use plotters::series::DashedLineSeries;
+use plotters::style::text_anchor::HPos;
 
-use super::frame::{Anchor, Frame, Margins, TEXT};
-use super::lines::{COLOURS, said, values_axis};
-use super::percentiles::apart;
-use super::scale::Axis;
-use super::{BAD, Drawing, GOOD, INK, MUTED, Paint, Plot, Size, both};
+use super::frame::{chart, stroke};
+use super::lines::{COLOURS, formatted};
+use super::scale::{Axis, Scale};
+use super::svg::FINE;
+use super::{BAD, Drawing, FIRST, GOOD, INK, MUTED, Paint, Plot, Size, both, file};
 
 /// One bar.
 #[derive(Debug, Clone, PartialEq)]
@@ -47,71 +49,75 @@ pub struct Curves {
     pub lines: Vec<(String, Vec<Option<Point>>)>,
 }
 
-const fn paint(tone: Tone) -> Paint {
+/// The colour of a tone, and a sign for those who cannot see it.
+const fn marked(tone: Tone) -> (Paint, &'static str) {
     match tone {
-        Tone::Bad => BAD,
-        Tone::Good => GOOD,
-        Tone::Neutral => MUTED,
+        Tone::Bad => (BAD, "✗"),
+        Tone::Good => (GOOD, "✓"),
+        Tone::Neutral => (MUTED, "•"),
     }
 }
 
-/// Height of a bar with its text.
-const ROW: u32 = 42;
+/// Fills a column of text on a code host, and is still readable on a phone.
+const FILE_WIDTH: u32 = 560;
 
 /// Draws `bars`, each below its name and its number.
 pub fn bars(bars: &[Bar], limit: Option<&Number>) -> Plot {
-    let height =
-        ROW * u32::try_from(bars.len()).unwrap_or(1) + if limit.is_some() { 26 } else { 4 };
-    both(height, height, |size| draw_bars(size, bars, limit))
+    let draw = |width| draw_bars(width, bars, limit, marked);
+    Plot { file: Some(draw(FILE_WIDTH)), ..both(0, 0, |size| draw(size.width)) }
 }
 
 /// The same in the size of a stamp.
 pub fn small_bars(bars: &[Bar], limit: Option<&Number>) -> Drawing {
-    let height =
-        ROW * u32::try_from(bars.len()).unwrap_or(1) + if limit.is_some() { 26 } else { 4 };
-    draw_bars(Size { width: 300, height, narrow: true }, bars, limit)
+    draw_bars(300, bars, limit, marked)
 }
 
-fn draw_bars(size: Size, bars: &[Bar], limit: Option<&Number>) -> Drawing {
+/// An SVG file of horizontal bars, each from its label, its value, and the value as text.
+pub fn bar_file(title: &str, bars: &[(String, f64, String)]) -> String {
+    let bars = bars.iter().cloned().map(|(name, value, text)| {
+        let number = Number { text, value: Some(value), ..Number::default() };
+        Bar { name, number, tone: Tone::Neutral }
+    });
+    file(title, &[], &draw_bars(FILE_WIDTH, &bars.collect::<Vec<_>>(), None, |_| (FIRST, "")))
+}
+
+fn draw_bars(
+    width: u32,
+    bars: &[Bar],
+    limit: Option<&Number>,
+    mark: fn(Tone) -> (Paint, &'static str),
+) -> Drawing {
     let limit = limit.and_then(|limit| Some((limit.value?, &limit.text)));
-    let ends =
-        bars.iter().flat_map(|bar| [bar.number.value, bar.number.ends.map(|(_, high)| high)]);
+    let ends = bars.iter().flat_map(|bar| [bar.number.value, bar.number.ends.map(|ends| ends.1)]);
     let most = ends.flatten().chain(limit.map(|(at, _)| at)).fold(0.0, f64::max);
-    let rows = bars.len() as f64;
-    let x = Axis { range: 0.0..if most > 0.0 { most } else { 1.0 }, ticks: Vec::new() };
-    let y = Axis { range: 0.0..rows, ticks: Vec::new() };
-    let bottom = if limit.is_some() { 24 } else { 2 };
-    let mut frame = Frame::new(size, Margins { top: 2, right: 2, bottom, left: 2 }, &x, &y);
-    for (bar, place) in bars.iter().zip(1..) {
-        let low = rows - f64::from(place);
-        let paint = paint(bar.tone);
-        let value = format!("{} {}", sign(bar.tone), bar.number.text);
-        // About the width of a letter.
-        let room = f64::from(size.width) / (TEXT * 0.53) - value.chars().count() as f64 - 2.0;
-        frame.text((0.0, low + 0.62), (0.0, 0.0), &shortened(&bar.name, room), INK, Anchor::Start);
-        frame.text((x.range.end, low + 0.62), (0.0, 0.0), &value, paint, Anchor::End);
-        let title = format!("{}: {}", bar.name, bar.number.whole());
-        let length = bar.number.value.unwrap_or_default().max(most * 0.003);
-        frame.area([(0.0, low + 0.22), (length, low + 0.48)], paint, &title);
-        if let Some((from, to)) = bar.number.ends {
-            frame.line(&[(from, low + 0.35), (to, low + 0.35)], INK, 2);
+    let rows = u32::try_from(bars.len()).unwrap_or(1).max(1);
+    let (x, y) = (Axis::without_ticks(most), Axis::without_ticks(f64::from(rows)));
+    let bottom: i32 = if limit.is_some() { 24 } else { 2 };
+    let size = Size { width, height: 42 * rows + 2 + bottom.unsigned_abs() };
+    chart(size, [2, 2, bottom, 2], (&x, ""), (&y, ""), |frame| {
+        for (bar, low) in bars.iter().zip((0..rows).rev().map(f64::from)) {
+            let (paint, sign) = mark(bar.tone);
+            let value = format!("{sign} {}", bar.number.text);
+            // About the width of a letter.
+            let room = f64::from(width) / 6.9 - value.chars().count() as f64 - 2.0;
+            frame.text((0.0, low + 0.7), (0, 0), &shortened(&bar.name, room), INK, HPos::Left);
+            frame.text((x.0.end, low + 0.7), (0, 0), &value, paint, HPos::Right);
+            let hover = format!("{}: {}", bar.name, bar.number.whole());
+            let length = bar.number.value.unwrap_or_default().max(most * 0.003);
+            frame.area([(0.0, low + 0.22), (length, low + 0.48)], paint, &hover);
+            if let Some((from, to)) = bar.number.ends {
+                frame.line(&[(from, low + 0.35), (to, low + 0.35)], INK, 2, "");
+            }
         }
-    }
-    if let Some((at, text)) = limit {
-        frame.line(&[(at, 0.0), (at, rows)], INK, 1);
-        let anchor = if at < most / 2.0 { Anchor::Start } else { Anchor::End };
-        frame.text((at, 0.0), (0.0, 16.0), &format!("limit: {text}"), MUTED, anchor);
-    }
-    frame.finish()
-}
-
-/// A sign for what a colour says.
-const fn sign(tone: Tone) -> &'static str {
-    match tone {
-        Tone::Bad => "✗",
-        Tone::Good => "✓",
-        Tone::Neutral => "•",
-    }
+        if let Some((at, text)) = limit {
+            // In pieces, which leave out the names.
+            for low in (0..rows).map(f64::from) {
+                frame.line(&[(at, low), (at, low + 0.54)], INK, 1, "");
+            }
+            let anchor = if at < most / 2.0 { HPos::Left } else { HPos::Right };
+            frame.text((at, 0.0), (0, 12), &format!("limit: {text}"), MUTED, anchor);
+        }
+    })
 }
 
 /// `text`, cut off where there is no more room.
@@ -126,12 +132,13 @@ fn shortened(text: &str, room: f64) -> String {
 impl Curves {
     /// Draws them.
     pub fn plot(&self) -> Plot {
-        both(300, 260, |size| self.draw(size))
+        let file = Some(self.draw(Size { width: FILE_WIDTH, height: 280 }));
+        Plot { file, ..both(300, 260, |size| self.draw(size)) }
     }
 
     /// The same in the size of a stamp.
     pub fn small(&self) -> Drawing {
-        self.draw(Size { width: 300, height: 190, narrow: true })
+        self.draw(Size { width: 300, height: 190 })
     }
 
     /// Which of the values are written below an axis of `width` pixels, so that they do not touch:
@@ -147,92 +154,37 @@ impl Curves {
         let points = self.lines.iter().flat_map(|(_, points)| points.iter().flatten());
         let limit = self.limit.as_ref().and_then(|limit| Some((limit.value?, &limit.text)));
         let values = points.map(|point| point.value).chain(limit.map(|(at, _)| at));
-        let (y, title, place) = values_axis(&values.collect::<Vec<_>>(), self.unit, &self.what);
+        let (y, title) = Axis::of_values(&values.collect::<Vec<_>>(), self.unit, &self.what);
         let ticks = self.values.iter().enumerate().map(|(n, value)| (n as f64, value.clone()));
         let ticks = ticks.step_by(self.step(size.width - 62 - 16)).collect();
-        let x = Axis { range: -0.3..self.values.len() as f64 - 0.6, ticks };
-        let margins = Margins { top: 30, right: 16, bottom: 46, left: 62 };
-        let mut frame = Frame::new(size, margins, &x, &y);
-        frame.y_title(&title);
-        frame.x_title(&self.over);
-        if let Some((at, text)) = limit {
-            frame.dashed(place(at), INK);
-            let at = (frame.x.start, place(at));
-            frame.text(at, (4.0, -5.0), &format!("limit: {text}"), INK, Anchor::Start);
-        }
-        let mut names = Vec::new();
-        for ((name, points), colour) in self.lines.iter().zip(COLOURS) {
-            let judged = points.iter().flatten().any(|point| point.tone.is_some());
-            let colour = if judged { MUTED } else { colour };
-            let there = || points.iter().enumerate().filter_map(|(n, p)| Some((n, p.as_ref()?)));
-            let way: Vec<_> = there().map(|(n, point)| (n as f64, place(point.value))).collect();
-            frame.line(&way, colour, 2);
-            for (n, point) in there() {
-                let (at, value) = ((n as f64, place(point.value)), said(point.value, self.unit));
-                let title = format!("{name}, {} {}: {value}", self.over, self.values[n]);
-                match point.tone {
-                    Some(Tone::Bad) => frame.triangle(at, 6, BAD, &title),
-                    Some(tone) => frame.dot(at, 4, paint(tone), &title),
-                    None => frame.dot(at, 3, colour, &title),
+        let x = Axis(-0.3..self.values.len().max(1) as f64 - 0.6, Scale::Named(ticks));
+        chart(size, [30, 16, 46, 62], (&x, &self.over), (&y, &title), |frame| {
+            if let Some((at, text)) = limit {
+                let ends = [(x.0.start, at), (x.0.end, at)];
+                frame.series(DashedLineSeries::new(ends, 8 * FINE, 6 * FINE, stroke(INK, 1)), "");
+                frame.text(ends[0], (4, -9), &format!("limit: {text}"), INK, HPos::Left);
+            }
+            let mut names = Vec::new();
+            for ((name, points), colour) in self.lines.iter().zip(COLOURS) {
+                let judged = points.iter().flatten().any(|point| point.tone.is_some());
+                let there =
+                    || points.iter().enumerate().filter_map(|(n, p)| Some((n, p.as_ref()?)));
+                let way: Vec<_> = there().map(|(n, point)| (n as f64, point.value)).collect();
+                frame.line(&way, if judged { MUTED } else { colour }, 2, "");
+                for (n, point) in there() {
+                    let (at, value) = ((n as f64, point.value), formatted(point.value, self.unit));
+                    let hover = format!("{name}, {} {}: {value}", self.over, self.values[n]);
+                    match point.tone {
+                        Some(Tone::Bad) => frame.triangle(at, BAD, &hover),
+                        Some(tone) => frame.dot(at, 4, marked(tone).0, &hover),
+                        None => frame.dot(at, 3, if judged { MUTED } else { colour }, &hover),
+                    }
                 }
+                names.extend(way.last().map(|end| (*end, name.as_str(), INK)));
             }
-            names.extend(way.last().map(|end| (*end, name.as_str(), INK)));
-        }
-        if self.lines.len() > 1 {
-            let gap = (frame.y.end - frame.y.start) * 16.0 / f64::from(size.height - 76);
-            for (at, name, paint) in apart(names, gap) {
-                frame.text(at, (0.0, -9.0), name, paint, Anchor::End);
+            if self.lines.len() > 1 {
+                frame.names(names, (0, -13), HPos::Right);
             }
-        }
-        frame.finish()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn point(value: f64, tone: Tone) -> Option<Point> {
-        Some(Point { value, tone: Some(tone) })
-    }
-
-    #[test]
-    fn every_value_has_its_place_and_what_was_not_measured_has_no_point() {
-        let curves = Curves {
-            over: "watchers".into(),
-            values: ["1", "10", "100"].map(str::to_owned).into(),
-            what: "latency".into(),
-            unit: Unit::Seconds,
-            limit: Some(Number { text: "1 s".into(), value: Some(1.0), ..Number::default() }),
-            lines: vec![
-                ("50/s".into(), vec![point(0.001, Tone::Good), None, point(3.0, Tone::Bad)]),
-                ("10/s".into(), vec![point(0.002, Tone::Good); 3]),
-            ],
-        };
-        for drawn in [curves.plot().wide.content, curves.small().content] {
-            assert_eq!(drawn.matches("<circle").count(), 4, "{drawn}");
-            assert_eq!(drawn.matches("<polygon").count(), 1, "{drawn}");
-            for said in ["limit: 1 s", "50/s, watchers 100: 3.00 s", ">10/s</text>"] {
-                assert!(drawn.contains(said), "{said}: {drawn}");
-            }
-            assert!(!drawn.contains('#'), "a colour of its own");
-        }
-    }
-
-    #[test]
-    fn a_bar_says_its_number_and_whether_it_is_good() {
-        let bar = |name: &str, value: f64, tone| Bar {
-            name: name.into(),
-            number: Number {
-                text: format!("{value} of 30"),
-                value: Some(value),
-                ..Number::default()
-            },
-            tone,
-        };
-        let all = [bar("Kubernetes", 12.0, Tone::Bad), bar("a <b> database", 0.0, Tone::Good)];
-        let drawn = bars(&all, None).narrow.unwrap().content;
-        assert!(drawn.contains("✗ 12 of 30") && drawn.contains("✓ 0 of 30"), "{drawn}");
-        assert!(drawn.contains("a &lt;b&gt; database") && !drawn.contains("NaN"), "{drawn}");
+        })
     }
 }

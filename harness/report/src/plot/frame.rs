@@ -1,232 +1,145 @@
-//! The area of a plot with its axes, and what can be drawn there.
+//! A chart of plotters in the style of the pages. Places are in the units of its axes, sizes in pixels.
 
-use std::fmt::Write as _;
 use std::ops::Range;
 
-use super::scale::Axis;
+use plotters::element::{Drawable, PointCollection};
+use plotters::prelude::*;
+use plotters::style::text_anchor::{HPos, Pos, VPos};
+
+use super::scale::{Axis, Scale};
+use super::svg::{Canvas, FINE, canvas, set_hover};
 use super::{BAD, Drawing, GRID, MUTED, Paint, Size, Window};
 
-/// Size of the text, in the drawing's own pixels.
-pub(super) const TEXT: f64 = 13.0;
+pub(super) type Place = (f64, f64);
 
-/// Where a text is anchored, from left to right.
-#[derive(Debug, Clone, Copy)]
-pub(super) enum Anchor {
-    Start,
-    Middle,
-    End,
-}
+/// Top, right, bottom and left margin, with room for both axes and their titles.
+pub(super) const MARGINS: [i32; 4] = [30, 28, 46, 62];
 
-/// A plot's data area. Places are in the units of its axes.
-pub(super) struct Frame {
+pub(super) struct Frame<'a> {
     pub x: Range<f64>,
     pub y: Range<f64>,
+    chart: ChartContext<'a, SVGBackend<'a>, Cartesian2d<Axis, Axis>>,
+    canvas: Canvas<'a>,
+}
+
+/// Draws the grid and both axes with their titles, and then runs `draw`.
+pub(super) fn chart(
     size: Size,
-    margins: Margins,
-    svg: String,
+    margins: [i32; 4],
+    (x, x_title): (&Axis, &str),
+    (y, y_title): (&Axis, &str),
+    draw: impl FnOnce(&mut Frame<'_>),
+) -> Drawing {
+    let [top, right, bottom, left] = margins.map(|margin| margin * FINE);
+    canvas(size, |canvas| {
+        let mut builder = ChartBuilder::on(canvas);
+        builder
+            .margin_top(top)
+            .margin_right(right)
+            .x_label_area_size(bottom)
+            .y_label_area_size(left);
+        let Ok(mut chart) = builder.build_cartesian_2d(x.clone(), y.clone()) else { return };
+        let (width, height) = chart.plotting_area().dim_in_pixel();
+        let ticks =
+            |length: u32, each: u32| (length / FINE.unsigned_abs() / each).clamp(4, 9) as usize;
+        let _ = chart
+            .configure_mesh()
+            .x_labels(ticks(width, 54))
+            .y_labels(if matches!(y.1, Scale::Log(_)) { ticks(height, 19) } else { 5 })
+            .bold_line_style(stroke(GRID, 1))
+            .light_line_style(TRANSPARENT)
+            .axis_style(TRANSPARENT)
+            .set_all_tick_mark_size(4 * FINE)
+            .label_style(font(MUTED, HPos::Left, FontStyle::Normal))
+            .draw();
+        let mut frame = Frame { x: x.range(), y: y.range(), chart, canvas: canvas.clone() };
+        frame.text((x.0.end, y.0.start), (0, 35), x_title, MUTED, HPos::Right);
+        frame.text((x.0.start, y.0.end), (4 - margins[3], -18), y_title, MUTED, HPos::Left);
+        draw(&mut frame);
+    })
 }
 
-/// Space around the data area, in pixels.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Margins {
-    pub top: u32,
-    pub right: u32,
-    pub bottom: u32,
-    pub left: u32,
+pub(super) fn stroke(paint: Paint, width: u32) -> ShapeStyle {
+    paint.stroke_width(width * FINE.unsigned_abs())
 }
 
-/// The usual margins: room for both axes with their titles.
-pub(super) const USUAL: Margins = Margins { top: 30, right: 28, bottom: 46, left: 62 };
+/// The page sets the family, and the canvas the size.
+pub(super) fn font(paint: Paint, anchor: HPos, style: FontStyle) -> TextStyle<'static> {
+    let font = FontDesc::new(FontFamily::SansSerif, 1.0, style);
+    TextStyle { font, color: paint.to_backend_color(), pos: Pos::new(anchor, VPos::Center) }
+}
 
-impl Frame {
-    /// Draws the axes.
-    pub fn new(size: Size, margins: Margins, x: &Axis, y: &Axis) -> Self {
-        let (across, up) = (x.range.clone(), y.range.clone());
-        let mut frame = Self { x: across, y: up, size, margins, svg: String::new() };
-        for (at, label) in &y.ticks {
-            frame.line(&[(frame.x.start, *at), (frame.x.end, *at)], GRID, 1);
-            frame.text((frame.x.start, *at), (-8.0, 4.5), label, MUTED, Anchor::End);
+impl<'a> Frame<'a> {
+    /// Draws `series`, which shows `hover` under the pointer.
+    pub fn series<E>(&mut self, series: impl IntoIterator<Item = E>, hover: &str)
+    where
+        E: Drawable<SVGBackend<'a>>,
+        for<'e> &'e E: PointCollection<'e, Place>,
+    {
+        set_hover(&self.canvas, hover);
+        let _ = self.chart.draw_series::<_, E, E, _>(series);
+        set_hover(&self.canvas, "");
+    }
+
+    pub fn line(&mut self, points: &[Place], paint: Paint, width: u32, hover: &str) {
+        self.series(LineSeries::new(points.iter().copied(), stroke(paint, width)), hover);
+    }
+
+    pub fn vertical(&mut self, x: f64, paint: Paint, width: u32, hover: &str) {
+        self.line(&[(x, self.y.start), (x, self.y.end)], paint, width, hover);
+    }
+
+    /// A line with a cap at each end, which reaches `(dx, dy)` to both sides.
+    pub fn interval(&mut self, ends: [Place; 2], (dx, dy): Place, paint: Paint) {
+        let [first, last] = ends.map(|(x, y)| [(x - dx, y - dy), (x + dx, y + dy)]);
+        self.series([first, ends, last].map(|line| PathElement::new(line, stroke(paint, 2))), "");
+    }
+
+    pub fn dot(&mut self, at: Place, radius: i32, paint: Paint, hover: &str) {
+        self.series([Circle::new(at, radius * FINE, paint.filled())], hover);
+    }
+
+    pub fn triangle(&mut self, at: Place, paint: Paint, hover: &str) {
+        self.series([TriangleMarker::new(at, 7 * FINE, paint.filled())], hover);
+    }
+
+    pub fn area(&mut self, corners: [Place; 2], paint: Paint, hover: &str) {
+        self.series([Rectangle::new(corners, paint.filled())], hover);
+    }
+
+    pub fn pixels(&self, at: Place) -> (i32, i32) {
+        let (x, y) = self.chart.backend_coord(&at);
+        (x / FINE, y / FINE)
+    }
+
+    /// Writes `text` at a distance of `by` pixels from `at`.
+    pub fn text(&mut self, at: Place, by: (i32, i32), text: &str, paint: Paint, anchor: HPos) {
+        let (x, y) = self.chart.backend_coord(&at);
+        if !text.is_empty() {
+            let style = font(paint, anchor, FontStyle::Normal);
+            let _ = self.canvas.draw_text(text, &style, (x + by.0 * FINE, y + by.1 * FINE));
         }
-        for (at, label) in &x.ticks {
-            frame.line(&[(*at, frame.y.start), (*at, frame.y.end)], GRID, 1);
-            frame.text((*at, frame.y.start), (0.0, 18.0), label, MUTED, Anchor::Middle);
+    }
+
+    /// Writes the names of lines, and moves those up that would overlap.
+    pub fn names(&mut self, mut names: Vec<(Place, &str, Paint)>, by: (i32, i32), anchor: HPos) {
+        names.sort_by(|a, b| a.0.1.total_cmp(&b.0.1));
+        let mut last = i32::MAX;
+        for (at, name, paint) in names {
+            let y = self.pixels(at).1;
+            last = y.min(last - 16);
+            self.text(at, (by.0, by.1 + last - y), name, paint, anchor);
         }
-        frame
     }
 
-    /// A place in pixels, which count downwards where values count upwards.
-    fn pixels(&self, (x, y): (f64, f64)) -> (f64, f64) {
-        let share = |value: f64, of: &Range<f64>| (value - of.start) / (of.end - of.start);
-        let Margins { top, right, bottom, left } = self.margins;
-        let width = f64::from(self.size.width.saturating_sub(left + right));
-        let height = f64::from(self.size.height.saturating_sub(top + bottom));
-        let across = f64::from(left) + share(x, &self.x) * width;
-        (across, f64::from(top) + (1.0 - share(y, &self.y)) * height)
-    }
-
-    /// How wide one unit of the x axis is, in pixels.
-    pub fn scale(&self) -> f64 {
-        self.pixels((self.x.start + 1.0, 0.0)).0 - self.pixels((self.x.start, 0.0)).0
-    }
-
-    /// An element that says `title` when it is pointed at.
-    fn element(&mut self, tag: &str, attributes: &str, title: &str) {
-        // Writing to a String cannot fail.
-        let _ = match title {
-            "" => writeln!(self.svg, "<{tag} {attributes}/>"),
-            _ => {
-                writeln!(self.svg, "<{tag} {attributes}><title>{}</title></{tag}>", escaped(title))
-            }
-        };
-    }
-
-    /// A line through `points`.
-    pub fn line(&mut self, points: &[(f64, f64)], paint: Paint, width: u32) {
-        self.named_line(points, paint, width, "");
-    }
-
-    /// A line through `points` that says what it is.
-    pub fn named_line(&mut self, points: &[(f64, f64)], paint: Paint, width: u32, title: &str) {
-        let points: Vec<_> = points
-            .iter()
-            .map(|point| self.pixels(*point))
-            .map(|(x, y)| format!("{x:.1},{y:.1}"))
-            .collect();
-        let attributes =
-            format!("points=\"{}\" {} stroke-width=\"{width}\"", points.join(" "), stroke(paint));
-        self.element("polyline", &attributes, title);
-    }
-
-    /// A dashed line at one height, from one end to the other.
-    pub fn dashed(&mut self, y: f64, paint: Paint) {
-        let ((from, y), (to, _)) = (self.pixels((self.x.start, y)), self.pixels((self.x.end, y)));
-        let ends = format!("points=\"{from:.1},{y:.1} {to:.1},{y:.1}\" stroke-dasharray=\"5 4\"");
-        self.element("polyline", &format!("{ends} {}", stroke(paint)), "");
-    }
-
-    /// A dot.
-    pub fn dot(&mut self, at: (f64, f64), radius: u32, paint: Paint, title: &str) {
-        let (x, y) = self.pixels(at);
-        let place = format!("cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"{radius}\"");
-        self.element("circle", &format!("{place} {}", fill(paint)), title);
-    }
-
-    /// Dots that say nothing, as one element.
-    pub fn specks(&mut self, places: &[(f64, f64)], radius: u32, paint: Paint) {
-        if places.is_empty() {
-            return;
-        }
-        let dot = |at: &(f64, f64)| {
-            let (x, y) = self.pixels(*at);
-            format!("M{x:.1} {y:.1}h0")
-        };
-        let way: String = places.iter().map(dot).collect();
-        let round = format!("stroke-width=\"{}\" stroke-linecap=\"round\"", 2 * radius);
-        self.element("path", &format!("d=\"{way}\" {} {round}", stroke(paint)), "");
-    }
-
-    /// A triangle that points upwards.
-    pub fn triangle(&mut self, at: (f64, f64), radius: u32, paint: Paint, title: &str) {
-        let ((x, y), r) = (self.pixels(at), f64::from(radius));
-        let [left, right, low] = [x - r, x + r, y + r * 0.8];
-        let points = format!("{x:.1},{:.1} {right:.1},{low:.1} {left:.1},{low:.1}", y - r);
-        self.element("polygon", &format!("points=\"{points}\" {}", fill(paint)), title);
-    }
-
-    /// A cross.
-    pub fn cross(&mut self, at: (f64, f64), radius: u32, paint: Paint, title: &str) {
-        let ((x, y), r) = (self.pixels(at), f64::from(radius));
-        let [left, right, up, down] = [x - r, x + r, y - r, y + r];
-        let way = format!(
-            "d=\"M{left:.1} {up:.1}L{right:.1} {down:.1}M{left:.1} {down:.1}L{right:.1} {up:.1}\""
-        );
-        self.element("path", &format!("{way} {} stroke-width=\"2\"", stroke(paint)), title);
-    }
-
-    /// A rectangle between two corners.
-    pub fn area(&mut self, [a, b]: [(f64, f64); 2], paint: Paint, title: &str) {
-        let ((ax, ay), (bx, by)) = (self.pixels(a), self.pixels(b));
-        let (left, top) = (ax.min(bx), ay.min(by));
-        let (width, height) = ((ax - bx).abs(), (ay - by).abs());
-        let place =
-            format!("x=\"{left:.1}\" y=\"{top:.1}\" width=\"{width:.1}\" height=\"{height:.1}\"");
-        self.element("rect", &format!("{place} {}", fill(paint)), title);
-    }
-
-    /// `text` beside the point `at`, moved by `by` pixels.
-    pub fn text(
-        &mut self,
-        at: (f64, f64),
-        by: (f64, f64),
-        text: &str,
-        paint: Paint,
-        anchor: Anchor,
-    ) {
-        let (x, y) = self.pixels(at);
-        let anchor = match anchor {
-            Anchor::Start => "",
-            Anchor::Middle => " text-anchor=\"middle\"",
-            Anchor::End => " text-anchor=\"end\"",
-        };
-        let (x, y) = (x + by.0, y + by.1);
-        let place = format!("x=\"{x:.1}\" y=\"{y:.1}\" font-size=\"{TEXT}\"{anchor}");
-        // Writing to a String cannot fail.
-        let _ = writeln!(self.svg, "<text {place} {}>{}</text>", fill(paint), escaped(text));
-    }
-
-    /// What the x axis shows, below its right end.
-    pub fn x_title(&mut self, title: &str) {
-        self.text((self.x.end, self.y.start), (0.0, 39.0), title, MUTED, Anchor::End);
-    }
-
-    /// What the y axis shows, above its upper end.
-    pub fn y_title(&mut self, title: &str) {
-        let left = -f64::from(self.margins.left.saturating_sub(4));
-        self.text((self.x.start, self.y.end), (left, -14.0), title, MUTED, Anchor::Start);
-    }
-
-    /// Marks the stretches of a time axis, in seconds, in which a fault was in force.
+    /// Marks faults on an x axis of seconds.
     pub fn windows(&mut self, windows: &[Window]) {
-        let (low, high) = (self.y.start, self.y.end);
-        for window in windows {
-            let from = window.from.seconds().clamp(self.x.start, self.x.end);
-            match window.to {
-                Some(to) => {
-                    let to = to.seconds().clamp(from, self.x.end);
-                    self.area([(from, low), (to, high)], BAD.mix(0.12), &window.name);
-                }
-                None => self.named_line(&[(from, low), (from, high)], BAD, 2, &window.name),
+        for Window { name, from, to } in windows {
+            let corner = (from.seconds(), self.y.start);
+            match to {
+                Some(to) => self.area([corner, (to.seconds(), self.y.end)], BAD.mix(0.12), name),
+                None => self.vertical(corner.0, BAD, 2, name),
             }
         }
     }
-
-    /// Ends the drawing.
-    pub fn finish(self) -> Drawing {
-        Drawing { width: self.size.width, height: self.size.height, content: self.svg }
-    }
-}
-
-fn fill(Paint(name, share): Paint) -> String {
-    let faint = if share < 1.0 { format!(" fill-opacity=\"{share}\"") } else { String::new() };
-    format!("fill=\"var(--{name})\"{faint}")
-}
-
-fn stroke(Paint(name, share): Paint) -> String {
-    let faint = if share < 1.0 { format!(" stroke-opacity=\"{share}\"") } else { String::new() };
-    format!("fill=\"none\" stroke=\"var(--{name})\"{faint}")
-}
-
-/// `text` as it stands in XML. Control characters have no place there.
-fn escaped(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
-        match c {
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '&' => out.push_str("&amp;"),
-            c if c.is_control() => out.push(' '),
-            c => out.push(c),
-        }
-    }
-    out
 }

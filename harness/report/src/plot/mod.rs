@@ -1,4 +1,4 @@
-//! Plots as inline SVG that take their colours from the page.
+//! Charts, drawn by plotters as SVG that takes its colours from the page.
 //!
 //! Colours are the page's CSS variables, so that one SVG serves light, dark and print. Plots are
 //! drawn twice, for wide and for narrow screens, so that their text keeps a readable size; but those
@@ -8,6 +8,7 @@
 mod bars;
 mod capacity;
 mod dots;
+mod file;
 mod finding;
 mod frame;
 mod histogram;
@@ -15,41 +16,43 @@ mod lines;
 mod overtime;
 mod percentiles;
 mod scale;
+mod svg;
 
 pub use bars::{chain, swatch};
 pub use capacity::{Mark, capacity};
 pub use dots::{Dot, dots};
-pub use finding::{Bar, Curves, Point, bars, small_bars};
+pub(crate) use file::file;
+pub use finding::{Bar, Curves, Point, bar_file, bars, small_bars};
 pub use histogram::histogram;
 pub use lines::{MOST, line_class, lines};
 pub use overtime::{latency, outcomes};
 pub use percentiles::{Whisker, percentiles};
 
 use kab_verdict::Nanos;
+use plotters::style::RGBAColor as Paint;
 
-/// A colour: the name of the page's variable, and how much of it.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub(crate) struct Paint(&'static str, f64);
+/// The page's colours. The blue part of a [`Paint`] is an index into them.
+const VARIABLES: [&str; 16] = [
+    "ink", "muted", "grid", "s1", "s2", "s3", "bad", "good", "open", "p1", "p2", "p3", "p4", "p5",
+    "p6", "p7",
+];
 
-impl Paint {
-    const fn of(variable: &'static str) -> Self {
-        Self(variable, 1.0)
-    }
+const INK: Paint = Paint(0, 0, 0, 1.0);
+const MUTED: Paint = Paint(0, 0, 1, 1.0);
+const GRID: Paint = Paint(0, 0, 2, 1.0);
+const FIRST: Paint = Paint(0, 0, 3, 1.0);
+const SECOND: Paint = Paint(0, 0, 4, 1.0);
+const THIRD: Paint = Paint(0, 0, 5, 1.0);
+const BAD: Paint = Paint(0, 0, 6, 1.0);
+const GOOD: Paint = Paint(0, 0, 7, 1.0);
+const OPEN: Paint = Paint(0, 0, 8, 1.0);
 
-    const fn mix(self, share: f64) -> Self {
-        Self(self.0, share)
-    }
+fn colour(variable: &str) -> Paint {
+    (0..)
+        .zip(VARIABLES)
+        .find(|(_, name)| *name == variable)
+        .map_or(INK, |(n, _)| Paint(0, 0, n, 1.0))
 }
-
-const INK: Paint = Paint::of("ink");
-const MUTED: Paint = Paint::of("muted");
-const GRID: Paint = Paint::of("grid");
-const FIRST: Paint = Paint::of("s1");
-const SECOND: Paint = Paint::of("s2");
-const THIRD: Paint = Paint::of("s3");
-const BAD: Paint = Paint::of("bad");
-const GOOD: Paint = Paint::of("good");
-const OPEN: Paint = Paint::of("open");
 
 /// A plot for wide and for narrow screens.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,6 +61,8 @@ pub struct Plot {
     pub wide: Drawing,
     /// For less; none if the wide one is scrolled there.
     pub narrow: Option<Drawing>,
+    /// For an SVG file, which has one size for all screens; none if it is only on the page.
+    pub file: Option<Drawing>,
 }
 
 impl Plot {
@@ -92,23 +97,20 @@ pub struct Window {
     pub to: Option<Nanos>,
 }
 
-/// How large a drawing is, and whether it is the narrow one.
 #[derive(Debug, Clone, Copy)]
 struct Size {
     width: u32,
     height: u32,
-    narrow: bool,
 }
+
+const WIDE: u32 = 800;
 
 /// Draws a plot `wide` and `narrow` pixels high.
 fn both(wide: u32, narrow: u32, draw: impl Fn(Size) -> Drawing) -> Plot {
-    Plot {
-        wide: draw(Size { width: 800, height: wide, narrow: false }),
-        narrow: Some(draw(Size { width: 360, height: narrow, narrow: true })),
-    }
+    Plot { narrow: Some(draw(Size { width: 360, height: narrow })), ..long(wide, &draw) }
 }
 
-/// Draws a plot over time, `high` pixels high.
-fn long(high: u32, draw: impl Fn(Size) -> Drawing) -> Plot {
-    Plot { wide: draw(Size { width: 800, height: high, narrow: false }), narrow: None }
+/// Draws a plot over time.
+fn long(height: u32, draw: impl Fn(Size) -> Drawing) -> Plot {
+    Plot { wide: draw(Size { width: WIDE, height }), narrow: None, file: None }
 }

@@ -1,111 +1,132 @@
-//! Where values lie on an axis, and which of them are written beside it.
+//! The axes of all charts as one coordinate type: plotters' linear and logarithmic scales, with units.
 
 use std::ops::Range;
 
-use kab_verdict::Nanos;
+use kab_verdict::number::Unit;
 use kab_verdict::value::grouped;
+use plotters::coord::ranged1d::{KeyPointHint, NoDefaultFormatting, ValueFormatter};
+use plotters::coord::types::RangedCoordf64;
+use plotters::prelude::{IntoLogRange, LogCoord, Ranged};
 
-/// An axis: a range of positions, and what is written at some of them.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Axis {
-    pub range: Range<f64>,
-    pub ticks: Vec<(f64, String)>,
+#[derive(Debug, Clone)]
+pub(super) struct Axis(pub Range<f64>, pub Scale);
+
+#[derive(Debug, Clone)]
+pub(super) enum Scale {
+    /// Ticks count in a unit of this size, and end in this text.
+    Linear(f64, &'static str),
+    /// Linear, with ticks at whole numbers.
+    Count,
+    /// Linear, with exactly these ticks.
+    Named(Vec<(f64, String)>),
+    Log(Unit),
 }
 
-/// Where a length of time lies on a logarithmic axis. Below a microsecond
-/// everything lies at the edge.
-pub(crate) fn log(length: Nanos) -> f64 {
-    (length.0 as f64).max(1_000.0).log10()
-}
-
-/// A logarithmic axis of time for values between `low` and `high`.
-pub(crate) fn durations(values: impl Iterator<Item = Nanos>) -> Axis {
-    let (mut low, mut high) = (f64::INFINITY, f64::NEG_INFINITY);
-    for value in values.map(log) {
-        low = low.min(value);
-        high = high.max(value);
-    }
-    if low > high {
-        (low, high) = (6.0, 9.0);
-    }
-    // Whole steps of 1, 2, 5 around the values.
-    let steps: Vec<f64> = (3..16)
-        .flat_map(|decade| [1.0, 2.0, 5.0].map(|d: f64| d.log10() + f64::from(decade)))
-        .collect();
-    let from = steps.iter().rev().copied().find(|s| *s <= low - 0.01).unwrap_or(3.0);
-    let to = steps.iter().copied().find(|s| *s >= high + 0.01).unwrap_or(16.0);
-    let dense = to - from < 2.6;
-    let is_decade = |step: &f64| (step - step.round()).abs() < 1e-9;
-    let ticks = steps
-        .into_iter()
-        .filter(|s| (from - 1e-9..=to + 1e-9).contains(s))
-        .filter(|s| dense || is_decade(s))
-        .map(|s| (s, label(s)))
-        .collect();
-    Axis { range: from..to, ticks }
-}
-
-/// `20 ms` for a position on a logarithmic axis.
-fn label(position: f64) -> String {
-    let nanos = 10f64.powf(position);
-    let (value, unit) = match position + 1e-9 {
-        p if p < 6.0 => (nanos / 1e3, "µs"),
-        p if p < 9.0 => (nanos / 1e6, "ms"),
-        _ => (nanos / 1e9, "s"),
-    };
-    format!("{value:.0} {unit}")
-}
-
-/// A linear axis from 0 to at least `high`, with about `wanted` round ticks.
-pub(crate) fn linear(high: f64, wanted: u32, unit: &str) -> Axis {
-    let high = if high > 0.0 { high } else { 1.0 };
-    let rough = high / f64::from(wanted);
-    let size = 10f64.powf(rough.log10().floor());
-    let factor = [1.0, 2.0, 5.0, 10.0].into_iter().find(|f| f * size >= rough * 0.999);
-    let step = factor.unwrap_or(10.0) * size;
-    let decimals = if step < 0.1 {
-        2
-    } else if step < 1.0 {
-        1
-    } else {
-        0
-    };
-    let mut ticks = Vec::new();
-    let mut at = 0.0;
-    while at <= high + step * 0.001 {
-        ticks.push((at, format!("{}{unit}", thousands(format!("{at:.decimals$}")))));
-        at += step;
-    }
-    Axis { range: 0.0..high, ticks }
-}
-
-/// A whole number with its thousands set apart; any other as it is.
-fn thousands(text: String) -> String {
-    text.parse().map_or(text, grouped)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn labels(axis: &Axis) -> Vec<&str> {
-        axis.ticks.iter().map(|(_, label)| label.as_str()).collect()
+impl Axis {
+    pub fn up_to(high: f64, scale: Scale) -> Self {
+        Self(0.0..if high > 0.0 && high.is_finite() { high } else { 1.0 }, scale)
     }
 
-    #[test]
-    fn an_axis_of_time_encloses_its_values() {
-        let axis = durations([Nanos(3_000_000), Nanos(70_000_000)].into_iter());
-        assert_eq!(labels(&axis), ["2 ms", "5 ms", "10 ms", "20 ms", "50 ms", "100 ms"]);
-        let wide = durations([Nanos(300_000), Nanos(7_000_000_000)].into_iter());
-        assert_eq!(labels(&wide), ["1 ms", "10 ms", "100 ms", "1 s", "10 s"]);
-        assert!(!durations(std::iter::empty()).ticks.is_empty());
+    pub fn without_ticks(high: f64) -> Self {
+        Self::up_to(high, Scale::Named(Vec::new()))
     }
 
-    #[test]
-    fn a_linear_axis_has_round_ticks() {
-        assert_eq!(labels(&linear(20.0, 5, " s")), ["0 s", "5 s", "10 s", "15 s", "20 s"]);
-        assert_eq!(labels(&linear(0.0, 2, "")), ["0.0", "0.5", "1.0"]);
-        assert_eq!(labels(&linear(137.0, 4, "")), ["0", "50", "100"]);
-        assert_eq!(labels(&linear(3000.0, 3, " s")), ["0 s", "1,000 s", "2,000 s", "3,000 s"]);
+    pub fn elapsed(seconds: f64) -> Self {
+        Self::up_to(seconds, Scale::Linear(1.0, " s"))
+    }
+
+    /// Encloses `values` and at least two ticks. Less than a millionth lies at the edge.
+    pub fn log(values: impl Iterator<Item = f64>, unit: Unit) -> Self {
+        let values = values.filter(|value| value.is_finite()).map(|value| value.clamp(1e-6, 1e9));
+        let ends = values.map(|value| (value, value)).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));
+        let (low, high) = ends.unwrap_or((1e-3, 1.0));
+        if unit == Unit::Number && high > low * 5.0 {
+            // Rates are often round themselves, and a whole step more would stay empty.
+            return Self(low / 1.2..high * 1.2, Scale::Log(unit));
+        }
+        let round = round_numbers(&(low..high));
+        let from = round.iter().rfind(|at| **at < low * 0.98).unwrap_or(&low).max(1e-6);
+        let to = round.iter().find(|at| **at > high * 1.02).unwrap_or(&high);
+        // Rounding must not push the outer ticks off the axis.
+        Self(from * 0.999..to * 1.001, Scale::Log(unit))
+    }
+
+    /// The y axis for `values`, and its title.
+    pub fn of_values(values: &[f64], unit: Unit, title: &str) -> (Self, String) {
+        let finite = || values.iter().copied().filter(|value| value.is_finite());
+        let most = finite().fold(0.0, f64::max);
+        let (size, name) = match unit {
+            Unit::Seconds => return (Self::log(finite(), unit), title.to_owned()),
+            Unit::Number => (1, ""),
+            Unit::Bytes if most >= 4e9 => (1 << 30, ", GiB"),
+            Unit::Bytes if most >= 2e6 => (1 << 20, ", MiB"),
+            Unit::Bytes => (1 << 10, ", KiB"),
+        };
+        let size = f64::from(size);
+        let range = finite().fold(0.0, f64::min)..if most > 0.0 { most * 1.25 } else { size };
+        (Self(range, Scale::Linear(size, "")), format!("{title}{name}"))
+    }
+}
+
+/// 1, 2 and 5 times each power of ten in and around `range`.
+fn round_numbers(range: &Range<f64>) -> Vec<f64> {
+    let wider = LogCoord::from((range.start / 20.0..range.end * 20.0).log_scale());
+    // With room for 20 ticks, plotters would divide the decades into ten.
+    wider.key_points(19_usize).into_iter().flat_map(|at| [at, at * 2.0, at * 5.0]).collect()
+}
+
+impl Ranged for Axis {
+    type FormatOption = NoDefaultFormatting;
+    type ValueType = f64;
+
+    fn range(&self) -> Range<f64> {
+        self.0.clone()
+    }
+
+    fn map(&self, value: &f64, limit: (i32, i32)) -> i32 {
+        let value = value.max(self.0.start).min(self.0.end);
+        match self.1 {
+            Scale::Log(_) => LogCoord::from(self.range().log_scale()).map(&value, limit),
+            _ => RangedCoordf64::from(self.range()).map(&value, limit),
+        }
+    }
+
+    fn key_points<Hint: KeyPointHint>(&self, hint: Hint) -> Vec<f64> {
+        let most = hint.bold_points();
+        let linear = |unit: f64| {
+            let scale = RangedCoordf64::from(self.0.start / unit..self.0.end / unit);
+            scale.key_points(most).into_iter().map(move |at| at * unit)
+        };
+        match &self.1 {
+            Scale::Linear(unit, _) => linear(*unit).collect(),
+            Scale::Count => linear(1.0).filter(|at| at.fract() == 0.0).collect(),
+            Scale::Named(ticks) => ticks.iter().map(|(at, _)| *at).collect(),
+            Scale::Log(_) => {
+                let decades = LogCoord::from(self.range().log_scale()).key_points(most);
+                let mut round = round_numbers(&self.0);
+                round.retain(|at| self.0.contains(at));
+                match round.len().div_ceil(most) {
+                    2.. if decades.len() > 2 => decades,
+                    step => round.into_iter().step_by(step.max(1)).collect(),
+                }
+            }
+        }
+    }
+}
+
+impl ValueFormatter<f64> for Axis {
+    fn format_ext(&self, at: &f64) -> String {
+        let (unit, suffix) = match &self.1 {
+            Scale::Named(ticks) => {
+                return ticks.iter().filter(|tick| tick.0 == *at).map(|tick| &*tick.1).collect();
+            }
+            Scale::Linear(unit, suffix) => (*unit, *suffix),
+            Scale::Log(Unit::Seconds) if *at < 0.9e-3 => (1e-6, " µs"),
+            Scale::Log(Unit::Seconds) if *at < 0.9 => (1e-3, " ms"),
+            Scale::Log(Unit::Seconds) => (1.0, " s"),
+            Scale::Log(_) | Scale::Count => (1.0, ""),
+        };
+        let number = ((at / unit * 1e6).round() / 1e6 + 0.0).to_string();
+        number.parse().map_or(number, grouped) + suffix
     }
 }

@@ -1,0 +1,110 @@
+//! Adds to plotters' SVG what it cannot express, the page's colours and hover values, and minifies it.
+//!
+//! A colour passes through plotters as an index into [`VARIABLES`], a hover value as a text in the
+//! font [`HOVER`]. plotters escapes all texts, so each `<` and `"` in its output is markup.
+
+use plotters::coord::Shift;
+use plotters::prelude::*;
+
+use super::{Drawing, Size, VARIABLES};
+
+/// Units of plotters in one pixel. It has only whole coordinates, which would make curves jagged.
+pub(super) const FINE: i32 = 4;
+
+/// A text in this font is the hover value of all shapes up to the next such text.
+const HOVER: &str = "hover";
+
+pub(super) type Canvas<'a> = DrawingArea<SVGBackend<'a>, Shift>;
+
+/// Runs `draw` on an empty canvas. Drawing into a String cannot fail, so charts ignore plotters' results.
+pub(super) fn canvas(size: Size, draw: impl FnOnce(&Canvas<'_>)) -> Drawing {
+    let (mut svg, fine) = (String::new(), FINE.unsigned_abs());
+    let Size { width, height } = size;
+    draw(&SVGBackend::with_string(&mut svg, (width * fine, height * fine)).into_drawing_area());
+    let (scale, font, shapes) = (1.0 / f64::from(FINE), 13 * FINE, minified(&elements(&svg)));
+    let content =
+        format!(r#"<g transform="scale({scale})" font-size="{font}" fill="none">{shapes}</g>"#);
+    Drawing { width, height, content }
+}
+
+pub(super) fn set_hover(canvas: &Canvas<'_>, value: &str) {
+    let _ = canvas.draw_text(value, &(HOVER, 1).into_font().into(), (0, 0));
+}
+
+struct Element<'a> {
+    tag: &'a str,
+    /// Attributes that a group can hold.
+    style: String,
+    /// The other attributes, or the data of a path.
+    place: String,
+    content: String,
+}
+
+fn elements(svg: &str) -> Vec<Element<'_>> {
+    let mut hover = String::new();
+    let elements = svg.split('<').filter_map(|markup| {
+        let (head, text) = markup.split_once('>')?;
+        let (tag, attributes) = head.split_once(' ')?;
+        let parts: Vec<_> =
+            attributes.split('"').map(|part| part.trim_matches([' ', '='])).collect();
+        let get = |key: &str| parts.chunks(2).find(|pair| pair[0] == key)?.get(1).copied();
+        let keep = |keys: &[&str]| -> String {
+            keys.iter().filter_map(|key| Some(format!(r#" {key}="{}""#, get(key)?))).collect()
+        };
+        let not_xml = |c: char| c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}');
+        let text = text.trim().replace(not_xml, " ");
+        if get("font-family") == Some(HOVER) {
+            hover = if text.is_empty() { text } else { format!("<title>{text}</title>") };
+            return None;
+        }
+        let colour = ["fill", "stroke"].iter().find_map(|key| get(key)?.strip_prefix('#'))?;
+        let variable = VARIABLES.get(usize::from_str_radix(colour, 16).ok()?)?;
+        let (tag, place, more) = match tag {
+            "polyline" => ("path", format!("M{}", get("points")?), keep(&["stroke-width"])),
+            "line" => {
+                let data = format!("M{},{} {},{}", get("x1")?, get("y1")?, get("x2")?, get("y2")?);
+                ("path", data, keep(&["stroke-width"]))
+            }
+            "circle" if hover.is_empty() => {
+                let width = 2 * get("r")?.parse::<u32>().ok()?;
+                let round = format!(r#" stroke-width="{width}" stroke-linecap="round""#);
+                ("path", format!("M{},{}h0", get("cx")?, get("cy")?), round)
+            }
+            _ => {
+                let place = keep(&["x", "y", "dy", "width", "height", "cx", "cy", "r", "points"]);
+                (tag, place, keep(&["text-anchor", "font-weight"]))
+            }
+        };
+        let paint = if tag == "path" { "stroke" } else { "fill" };
+        let mut style = format!(r#" {paint}="var(--{variable})"{more}"#);
+        style.extend(
+            get("opacity").filter(|o| *o != "1").map(|o| format!(r#" {paint}-opacity="{o}""#)),
+        );
+        Some(Element { tag, style, place, content: text + &hover })
+    });
+    elements.collect()
+}
+
+/// Neighbours of one style share a group, and their lines and dots share a path.
+fn minified(elements: &[Element<'_>]) -> String {
+    let write = |run: &[Element<'_>], style: &str| {
+        let Element { tag, content, .. } = &run[0];
+        let place: String = run.iter().map(|element| &*element.place).collect();
+        let place = if *tag == "path" { format!(r#" d="{place}""#) } else { place };
+        let end = if content.is_empty() { "/>".to_owned() } else { format!(">{content}</{tag}>") };
+        format!("<{tag}{style}{place}{end}")
+    };
+    let groups = elements.chunk_by(|a, b| a.style == b.style).map(|group| {
+        let style = &group[0].style;
+        let runs: Vec<_> =
+            group.chunk_by(|a, b| a.tag == "path" && a.content == b.content).collect();
+        match runs[..] {
+            [run] => write(run, style),
+            _ => format!(
+                "<g{style}>{}</g>",
+                runs.iter().map(|run| write(run, "")).collect::<String>()
+            ),
+        }
+    });
+    groups.collect::<Vec<_>>().join("\n")
+}

@@ -13,6 +13,8 @@ spec:
     Another client deletes the object at the same time. For 300 objects, kab schedules the PATCH and
     the DELETE up to about 25 ms apart. No client removes a finalizer. Does every object with an
     acknowledged finalizer still exist?
+    PostgreSQL has no finalizers. There, a row with a foreign key blocks the delete, and two sessions
+    follow the same schedule.
   evidence:
     - says: The API server reads the finalizers first, and then deletes without checking them again
       url: https://github.com/kubernetes/kubernetes/issues/77988
@@ -29,29 +31,9 @@ spec:
     what: objects deleted despite an acknowledged finalizer, in a provoked race
     value: guard.outcomes.applied - left.count
     of: guard.outcomes.applied
-  noBaseline: >-
-    PostgreSQL has no finalizers. Not tested: the closest equivalent, a foreign key that blocks a delete.
+    for: { conventional: rowsGuarded.rows - rowsLeft.rows }
   tier: nightly
-  systems: [bare]
-  entity:
-    manifest:
-      apiVersion: apiextensions.k8s.io/v1
-      kind: CustomResourceDefinition
-      metadata: { name: bookings.shop.example.com }
-      spec:
-        group: shop.example.com
-        scope: Namespaced
-        names: { plural: bookings, singular: booking, kind: Booking }
-        versions:
-          - name: v1
-            served: true
-            storage: true
-            schema:
-              openAPIV3Schema:
-                type: object
-                properties:
-                  spec: { type: object, properties: { guest: { type: string } } }
-    template: { spec: { guest: "{text}" } }
+  systems: [bare, conventional]
 
   remedies:
     - name: finalizer-at-creation
@@ -79,7 +61,29 @@ spec:
       expect: confirmed
 
   steps:
+    - name: defined
+      systems: [bare]
+      apply:
+        until: served
+        manifests:
+          - apiVersion: apiextensions.k8s.io/v1
+            kind: CustomResourceDefinition
+            metadata: { name: bookings.shop.example.com }
+            spec:
+              group: shop.example.com
+              scope: Namespaced
+              names: { plural: bookings, singular: booking, kind: Booking }
+              versions:
+                - name: v1
+                  served: true
+                  storage: true
+                  schema:
+                    openAPIV3Schema:
+                      type: object
+                      properties:
+                        spec: { type: object, properties: { guest: { type: string } } }
     - name: made
+      systems: [bare]
       request:
         via: apiserver
         method: POST
@@ -91,6 +95,7 @@ spec:
     # The rates differ a little: the first DELETE is 25 ms before its PATCH, the last one 25 ms after
     # it. So some pairs overlap, even if the two steps do not start exactly on time.
     - name: remove
+      systems: [bare]
       request:
         via: apiserver
         method: DELETE
@@ -100,6 +105,7 @@ spec:
         rate: 29.85/s
         deadline: 30s
     - name: guard
+      systems: [bare]
       parallel: true
       after: 25ms
       request:
@@ -113,6 +119,7 @@ spec:
         deadline: 30s
     # After a 409, the client reads the object and deletes it again. Deleted objects return 404.
     - name: reread
+      systems: [bare]
       arms: [delete-precondition]
       request:
         via: apiserver
@@ -121,6 +128,7 @@ spec:
         repeat: 300
         inFlight: 8
     - name: retry
+      systems: [bare]
       arms: [delete-precondition]
       request:
         via: apiserver
@@ -131,28 +139,97 @@ spec:
         repeat: 300
         inFlight: 8
     - name: left
+      systems: [bare]
       request: { via: apiserver, path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings", select: /items }
 
     # The same requests, one after the other.
     - name: calm
+      systems: [bare]
       apply:
         manifests: [{ apiVersion: shop.example.com/v1, kind: Booking, metadata: { name: calm }, spec: { guest: Bob } }]
     - name: calmGuard
+      systems: [bare]
       request:
         via: apiserver
         method: PATCH
         path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings/calm"
         body: { metadata: { finalizers: [shop.example.com/refund] } }
     - name: calmRemove
+      systems: [bare]
       request: { via: apiserver, method: DELETE, path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings/calm" }
     - name: calmLeft
+      systems: [bare]
       request:
         via: apiserver
         path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings/calm"
         select: /metadata/deletionTimestamp
 
+    # Each session logs the result and the time of its transactions.
+    - name: tables
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: |
+          CREATE TABLE booking (id int PRIMARY KEY);
+          CREATE TABLE refund (booking int REFERENCES booking);
+          INSERT INTO booking SELECT generate_series(0, 299);
+          CREATE TABLE deletes (id int, ok bool, during tstzrange);
+          CREATE TABLE guards (LIKE deletes);
+          CREATE TABLE schedule AS SELECT clock_timestamp() + interval '1 s' AS start
+    - name: removeRows
+      systems: [conventional]
+      sql:
+        as: admin
+        deadline: 1m
+        statement: |
+          DO $$ DECLARE began timestamptz; ok bool; BEGIN
+            FOR i IN 0..299 LOOP
+              PERFORM pg_sleep_until(start + (i / 29.85) * interval '1 s') FROM schedule;
+              began := clock_timestamp();
+              BEGIN
+                DELETE FROM booking WHERE id = i;
+                ok := true;
+              EXCEPTION WHEN foreign_key_violation THEN ok := false;
+              END;
+              COMMIT;
+              INSERT INTO deletes VALUES (i, ok, tstzrange(began, clock_timestamp()));
+              COMMIT;
+            END LOOP;
+          END $$
+    - name: guardRows
+      systems: [conventional]
+      parallel: true
+      sql:
+        as: admin
+        deadline: 1m
+        statement: |
+          DO $$ DECLARE began timestamptz; ok bool; BEGIN
+            FOR i IN 0..299 LOOP
+              PERFORM pg_sleep_until(start + (0.025 + i / 30.0) * interval '1 s') FROM schedule;
+              began := clock_timestamp();
+              BEGIN
+                INSERT INTO refund VALUES (i);
+                ok := true;
+              EXCEPTION WHEN foreign_key_violation THEN ok := false;
+              END;
+              COMMIT;
+              INSERT INTO guards VALUES (i, ok, tstzrange(began, clock_timestamp()));
+              COMMIT;
+            END LOOP;
+          END $$
+    - name: rowsGuarded
+      systems: [conventional]
+      sql: { as: admin, statement: "SELECT FROM guards WHERE ok" }
+    - name: rowsLeft
+      systems: [conventional]
+      sql: { as: admin, statement: "SELECT FROM guards JOIN booking USING (id) WHERE ok" }
+    - name: overlaps
+      systems: [conventional]
+      sql: { as: admin, statement: "SELECT FROM guards g JOIN deletes d USING (id) WHERE g.during && d.during" }
+
   claims:
     - id: the-finalizer-is-ignored
+      systems: [bare]
       statement: The API server deletes some objects although it acknowledged their finalizer.
       otherwise: Every object with an acknowledged finalizer still exists.
       problem: confirmed
@@ -168,7 +245,20 @@ spec:
         etcd. It does not say how often the race occurs in production.
       expect: { bare: confirmed }
 
+    - id: the-foreign-key-is-ignored
+      systems: [conventional]
+      statement: PostgreSQL deletes some rows although it committed a row that refers to them.
+      otherwise: Every row with a committed reference still exists.
+      problem: confirmed
+      needs: [removeRows.ok, guardRows.ok, rowsGuarded.rows >= 20]
+      confirmed: rowsLeft.rows < rowsGuarded.rows
+      refuted: rowsLeft.rows == rowsGuarded.rows
+      threshold: >-
+        One deleted row confirms this. Unlike a finalizer, a foreign key rejects the DELETE, so the
+        client must repeat it after the cleanup.
+
     - id: both-orders-occur
+      systems: [bare]
       statement: The PATCH comes first for some objects, and the DELETE for others.
       otherwise: The same request comes first for all objects, so there may have been no race.
       control: true
@@ -177,6 +267,7 @@ spec:
       refuted: guard.outcomes.applied == 0 || guard.outcomes.applied == guard.attempts
 
     - id: rejected-deletes-succeed-later
+      systems: [bare]
       statement: Each DELETE that was rejected with a conflict succeeds with the new resourceVersion.
       otherwise: A DELETE that was rejected with a conflict fails again with the new resourceVersion.
       control: true
@@ -186,9 +277,19 @@ spec:
       refuted: retry.outcomes.applied != remove.outcomes.conflict
 
     - id: the-finalizer-holds
+      systems: [bare]
       statement: Without a race, the finalizer keeps the object after a DELETE.
       otherwise: Even without a race, the finalizer does not keep the object.
       control: true
       needs: [calmGuard.status == 200, calmRemove.outcomes.applied == 1]
       confirmed: calmLeft.found
       refuted: '!calmLeft.found'
+
+    - id: transactions-overlap
+      systems: [conventional]
+      statement: For some rows, the INSERT and the DELETE run at the same time.
+      otherwise: No INSERT overlaps its DELETE, so there was no race.
+      control: true
+      needs: [overlaps.ok]
+      confirmed: overlaps.rows > 0
+      refuted: overlaps.rows == 0

@@ -5,6 +5,7 @@ pub mod cgroup;
 pub mod container;
 pub mod disk;
 pub mod engine;
+mod folders;
 pub mod image;
 pub mod k3s;
 pub mod keep;

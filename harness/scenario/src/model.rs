@@ -15,6 +15,7 @@ pub use crate::defects::{Defect, Switches};
 pub use crate::entity::{Entity, Outline, placeholder};
 pub use crate::minor::{EtcdMinor, Minor};
 pub use crate::operator::Operator;
+pub use crate::optional::Optional;
 pub use crate::provider::{KindConfig, Provider};
 pub use crate::remedy::{Remedy, remedy_of};
 pub use crate::risk::{Affects, Field, Headline, HeadlineUnit, Impact, Scale, Severity, Source};
@@ -32,6 +33,7 @@ pub use crate::steps::request::{Identity, Method, SingleRequest, filled};
 pub use crate::steps::scan_files::ScanFiles;
 pub use crate::steps::search::{Rates, Search, SearchLoad};
 pub use crate::steps::seed::Seed;
+pub use crate::steps::servers::ServersTask;
 pub use crate::steps::sql::{Sql, SqlRole};
 pub use crate::steps::subscribe::{MOST_INFORMERS, Stall, Subscribe, SubscribeClient};
 pub use crate::steps::transfer::Transfer;
@@ -109,6 +111,10 @@ pub struct Spec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 10))]
     pub remedies: Vec<Remedy>,
+    /// What kab leaves out where the provider, or servers in containers, cannot run it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = crate::optional::MAX_GROUPS))]
+    pub optional: Vec<Optional>,
     /// Why only another system removes the problem.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
@@ -432,6 +438,10 @@ pub struct Claim {
     pub confirmed: String,
     /// Condition that refutes the claim, as CEL over the measurements.
     pub refuted: String,
+    /// A number to show with the verdict, such as a slope between two steps.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Headline")]
+    pub shows: Option<Headline>,
     /// Source of the thresholds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]

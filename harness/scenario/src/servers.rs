@@ -75,7 +75,13 @@ pub(crate) fn problems(root: &Node) -> Vec<Problem> {
             .help("remove `--servers containers`")
             .of_provider()
         });
-    disk.into_iter().chain(restarted).collect()
+    let tasks = steps.iter().filter_map(|step| step.get("servers")).filter(|_| conventional);
+    let tasks = tasks.map(|task| {
+        Problem::new(task.head(), "this step needs PostgreSQL and NATS as processes")
+            .help("remove `--servers containers`")
+            .of_provider()
+    });
+    disk.into_iter().chain(restarted).chain(tasks).collect()
 }
 
 #[cfg(test)]

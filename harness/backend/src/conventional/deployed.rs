@@ -7,7 +7,7 @@ use std::time::Duration;
 use async_recursion::async_recursion as boxed;
 use kab_evidence::store::StoredEntity;
 use kab_lab::process::{Child, Ended, Supervisor};
-use kab_lab::servers::Servers;
+use kab_lab::servers::{SUBSCRIBER, Servers};
 
 use super::Database;
 use super::broker::{self, BrokerConfig};
@@ -146,7 +146,7 @@ impl Deployed {
         self.children = others;
         futures::future::join_all(before.iter().map(|child| child.stop(GRACE))).await;
         let config = ConsumerConfig {
-            broker: self.broker.clone(),
+            broker: BrokerConfig { user: SUBSCRIBER.to_owned(), ..self.broker.clone() },
             tenant: self.spec.namespace.clone(),
             subscriber: index,
             subscriber_url: subscriber_url.to_owned(),

@@ -39,7 +39,7 @@ pub enum Wire {
 
 /// All links of a control plane. They end with it.
 #[derive(Debug)]
-pub(super) struct Links {
+pub(crate) struct Links {
     shared: Arc<Shared>,
     /// Dropped: the relays end.
     _ending: oneshot::Sender<()>,
@@ -55,7 +55,7 @@ struct Shared {
 
 /// A relay to be: whom it is for, and where that listens.
 #[derive(Debug)]
-pub(super) struct Relay {
+pub(crate) struct Relay {
     pub(super) to: String,
     pub(super) target: SocketAddr,
     listener: std::net::TcpListener,
@@ -63,21 +63,21 @@ pub(super) struct Relay {
 
 impl Relay {
     /// A relay to the member `to`, which will listen at `port` of loopback.
-    pub(super) fn new(to: &str, port: u16) -> io::Result<Self> {
+    pub(crate) fn new(to: &str, port: u16) -> io::Result<Self> {
         let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         listener.set_nonblocking(true)?;
         Ok(Self { to: to.to_owned(), target: (Ipv4Addr::LOCALHOST, port).into(), listener })
     }
 
     /// Where others reach it.
-    pub(super) fn port(&self) -> u16 {
+    pub(crate) fn port(&self) -> u16 {
         self.listener.local_addr().map_or(0, |address| address.port())
     }
 }
 
 impl Links {
     /// Has `relays` work, on a thread of their own: whoever measures is not to wait.
-    pub(super) fn start(relays: Vec<Relay>) -> io::Result<Self> {
+    pub(crate) fn start(relays: Vec<Relay>) -> io::Result<Self> {
         let shared = Arc::new(Shared { wires: watch::Sender::default(), pids: Mutex::default() });
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let (ending, ended) = oneshot::channel();
@@ -106,7 +106,7 @@ impl Links {
     }
 
     /// Has all links of the member `name` be so.
-    pub(super) fn set(&self, name: &str, wire: Wire) {
+    pub(crate) fn set(&self, name: &str, wire: Wire) {
         self.shared.wires.send_modify(|wires| {
             wires.insert(name.to_owned(), wire);
         });

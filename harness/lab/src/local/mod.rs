@@ -10,7 +10,7 @@ mod flags;
 mod grpc;
 mod host;
 mod kubeconfig;
-mod links;
+pub(crate) mod links;
 mod maintain;
 mod pki;
 mod plan;

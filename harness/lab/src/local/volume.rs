@@ -11,7 +11,8 @@ use tokio::task::block_in_place;
 
 use super::{LabError, Local};
 use crate::assets::Component;
-use crate::process::{Child, ChildSpec, Supervisor};
+use crate::folders::{self, copy_folder, remove};
+use crate::process::{ChildSpec, Supervisor};
 
 /// What a restored member must know of its cluster.
 const KEPT: [&str; 3] = ["--name=", "--initial-cluster=", "--initial-advertise-peer-urls="];
@@ -28,12 +29,9 @@ impl Local {
     pub async fn back_up(&self) -> Result<(), LabError> {
         self.snapshot(&self.etcd_snapshot()).await?;
         let (data, copy) = (self.etcd_data(), self.etcd_copy());
-        let etcd = self.child(Component::Etcd);
-        let copied = block_in_place(|| {
-            etcd.iter().for_each(Child::pause);
-            let copied = remove(&copy).and_then(|()| copy_folder(data, &copy));
-            etcd.iter().for_each(Child::go_on);
-            copied
+        let copied = block_in_place(|| match self.child(Component::Etcd) {
+            Some(etcd) => folders::snapshot(&etcd, data, &copy),
+            None => folders::replace(data, &copy),
         });
         copied.map_err(|source| LabError::Io { action: "copying etcd's data", path: copy, source })
     }
@@ -99,26 +97,4 @@ impl Local {
     fn etcd_snapshot(&self) -> PathBuf {
         self.etcd_data().with_extension("snapshot")
     }
-}
-
-fn remove(folder: &Path) -> io::Result<()> {
-    match fs::remove_dir_all(folder) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        _ => Ok(()),
-    }
-}
-
-fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
-    fs::create_dir(to)?;
-    fs::set_permissions(to, fs::metadata(from)?.permissions())?;
-    for entry in fs::read_dir(from)? {
-        let entry = entry?;
-        let to = to.join(entry.file_name());
-        if entry.file_type()?.is_dir() {
-            copy_folder(&entry.path(), &to)?;
-        } else {
-            fs::copy(entry.path(), to)?;
-        }
-    }
-    Ok(())
 }

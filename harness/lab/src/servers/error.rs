@@ -102,6 +102,18 @@ pub enum ServersError {
     /// PostgreSQL in a container has none of its own.
     #[error("PostgreSQL in a container cannot have its own disk, which the scenario needs")]
     NoDisk,
+    /// The server runs in a container, or is the user's own.
+    #[error(
+        "this step needs servers that kab started as processes; unset KAB_POSTGRES_URL, and remove \
+         `--servers containers`"
+    )]
+    NoProcess,
+    /// The relay to the primary works on loopback only.
+    #[error("cannot start replicas of a PostgreSQL that serves pods; use the provider `local`")]
+    NoLoopback,
+    /// The primary rejected a statement about its replicas.
+    #[error("cannot make the replicas of PostgreSQL synchronous: {0}")]
+    Replication(tokio_postgres::Error),
     /// A file could not be made.
     #[error("{action} {} failed: {source}", path.display())]
     Io {

@@ -2,11 +2,13 @@
 //! nats-server, which tells of changes. Child processes, on loopback unless others are to
 //! reach them; or containers, if the user likes.
 
+mod backup;
 mod contained;
 mod error;
 mod nats;
 mod postgres;
 mod ready;
+mod replicas;
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
@@ -17,7 +19,7 @@ use kab_evidence::record::{AssetRecord, Conditions};
 
 pub use contained::{Contained, Images};
 pub use error::ServersError;
-pub use nats::{Nats, NatsAccess, NatsSpec};
+pub use nats::{Nats, NatsAccess, NatsSpec, SUBSCRIBER};
 pub use postgres::{Postgres, PostgresSpec};
 
 use crate::assets::ServerPrograms;
@@ -250,7 +252,7 @@ fn fidelity(
     };
     let network = if host.is_loopback() { "loopback" } else { "a bridge on this machine" };
     format!(
-        "{postgres}, and one real nats-server over {network}, {broker}; without replicas and \
-         without TLS."
+        "{postgres}, and one real nats-server over {network}, {broker}; without TLS, and \
+         without replicas unless a step adds them."
     )
 }

@@ -14,15 +14,24 @@ use bytes::Bytes;
 use http_body_util::{BodyExt, Empty};
 use hyper_util::client::legacy::Client;
 use hyper_util::rt::TokioExecutor;
+use rustix::process::Signal;
 
 use super::ServersError;
 use super::error::failed;
-use super::ready::ready;
+use super::postgres::POLL_INTERVAL;
+use super::ready::{TIMEOUT, ready};
 use crate::assets::Asset;
 use crate::process::{Child, ChildSpec, Supervisor};
 
-/// Who publishes and consumes.
+/// The user with all permissions.
 pub(super) const USER: &str = "kab";
+
+/// The user of the consumers. It has the same password, but can lose its permissions.
+pub const SUBSCRIBER: &str = "subscriber";
+
+/// Its permissions in the configuration, before and after a revocation.
+const ALLOWED: &str = r#"{ publish: ">", subscribe: ">" }"#;
+const DENIED: &str = r#"{ publish: { deny: ">" }, subscribe: { deny: ">" } }"#;
 
 /// How long it may take over its orderly end.
 const GRACE: Duration = Duration::from_secs(10);
@@ -66,6 +75,7 @@ pub struct NatsAccess {
 pub struct Nats {
     child: Mutex<Child>,
     process: ChildSpec,
+    config_file: PathBuf,
     access: NatsAccess,
     monitor: SocketAddr,
     data: PathBuf,
@@ -116,12 +126,10 @@ impl Nats {
         let settings = settings(monitor).await?;
         let access = NatsAccess { address, user: USER.to_owned(), password };
         let data = home.join("jetstream");
-        // A restart must use the same ports.
-        let ports = (address.to_string(), monitor.to_string());
-        write_secret(&file, &config(spec, ports, &data, &access.password))?;
         Ok(Self {
             child: Mutex::new(child),
             process,
+            config_file: file,
             access,
             monitor,
             data,
@@ -160,11 +168,44 @@ impl Nats {
         // A paused process cannot shut down.
         before.go_on();
         before.stop(GRACE).await;
+        // Not earlier: a reload fails if the file names other ports than at the start.
+        self.edit_config(|text| {
+            let fix = |text: String, port: u16| text.replacen(":-1\"", &format!(":{port}\""), 1);
+            fix(fix(text, self.access.address.port()), self.monitor.port())
+        })?;
         let child = supervisor.spawn(self.process.clone())?;
         *self.child.lock().unwrap_or_else(PoisonError::into_inner) = child.clone();
         ready(&child, |line| line.ends_with("Server is ready")).await?;
         child.announce(supervisor);
         Ok(())
+    }
+
+    /// Removes all permissions of [`SUBSCRIBER`], and waits until the server has reloaded them.
+    ///
+    /// # Errors
+    /// If it does not reload its configuration.
+    #[boxed]
+    pub async fn revoke_subscribers(&self) -> Result<(), ServersError> {
+        const LOADED: &str = "config_load_time";
+        let before = varz(self.monitor).await?;
+        self.edit_config(|text| text.replace(ALLOWED, DENIED))?;
+        self.child().signal(Signal::HUP);
+        let reloaded = async {
+            while varz(self.monitor).await?.get(LOADED) == before.get(LOADED) {
+                tokio::time::sleep(POLL_INTERVAL).await;
+            }
+            Ok(())
+        };
+        tokio::time::timeout(TIMEOUT, reloaded).await.map_err(|_| ServersError::NotReady {
+            name: "nats-server to reload its configuration".to_owned(),
+            after: TIMEOUT,
+            log: self.child().log().to_owned(),
+        })?
+    }
+
+    fn edit_config(&self, edit: impl FnOnce(String) -> String) -> Result<(), ServersError> {
+        let file = &self.config_file;
+        write_secret(file, &edit(fs::read_to_string(file).map_err(failed("reading", file))?))
     }
 
     /// Its command line, without the program.
@@ -185,7 +226,7 @@ impl Nats {
 
     /// Ends it at once, when its data is not needed any more.
     #[boxed]
-    pub async fn stop_now(self) {
+    pub async fn stop_now(&self) {
         self.child().kill();
         self.child().ended().await;
     }
@@ -214,7 +255,8 @@ pub(super) fn config(
     format!(
         "listen: \"{clients}\"\nhttp: \"{monitor}\"\nserver_name: \"kab\"\n\
          jetstream {{\n  store_dir: \"{}\"\n  sync_interval: \"{}\"\n}}\n\
-         authorization {{\n  user: \"{USER}\"\n  password: \"{password}\"\n}}\n",
+         authorization {{\n  users: [\n    {{ user: \"{USER}\", password: \"{password}\" }}\n    \
+         {{ user: \"{SUBSCRIBER}\", password: \"{password}\", permissions: {ALLOWED} }}\n  ]\n}}\n",
         store.display(),
         spec.sync_interval,
     )
@@ -229,16 +271,7 @@ fn address(line: &str, words: &str) -> Option<SocketAddr> {
 pub(super) async fn settings(
     monitor: SocketAddr,
 ) -> Result<BTreeMap<String, String>, ServersError> {
-    let told = varz(monitor).await;
-    told.map_err(|why| ServersError::Varz { address: monitor.to_string(), why })
-}
-
-async fn varz(monitor: SocketAddr) -> Result<BTreeMap<String, String>, String> {
-    let url = format!("http://{monitor}/varz").parse::<http::Uri>().map_err(|e| e.to_string())?;
-    let client = Client::builder(TokioExecutor::new()).build_http::<Empty<Bytes>>();
-    let answer = client.get(url).await.map_err(|e| e.to_string())?;
-    let body = answer.into_body().collect().await.map_err(|e| e.to_string())?.to_bytes();
-    let told: serde_json::Value = serde_json::from_slice(&body).map_err(|e| e.to_string())?;
+    let told = varz(monitor).await?;
     let wanted = [
         "/version",
         "/max_connections",
@@ -257,6 +290,18 @@ async fn varz(monitor: SocketAddr) -> Result<BTreeMap<String, String>, String> {
         Some((name, text(told.pointer(path)?)))
     };
     Ok(wanted.iter().filter_map(found).collect())
+}
+
+async fn varz(monitor: SocketAddr) -> Result<serde_json::Value, ServersError> {
+    let read = async {
+        let url =
+            format!("http://{monitor}/varz").parse::<http::Uri>().map_err(|e| e.to_string())?;
+        let client = Client::builder(TokioExecutor::new()).build_http::<Empty<Bytes>>();
+        let answer = client.get(url).await.map_err(|e| e.to_string())?;
+        let body = answer.into_body().collect().await.map_err(|e| e.to_string())?.to_bytes();
+        serde_json::from_slice(&body).map_err(|e| e.to_string())
+    };
+    read.await.map_err(|why| ServersError::Varz { address: monitor.to_string(), why })
 }
 
 fn write_secret(path: &Path, text: &str) -> Result<(), ServersError> {

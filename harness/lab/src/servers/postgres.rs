@@ -12,13 +12,17 @@ use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
 use rustix::process::Signal;
+use tokio::sync::OnceCell;
+use tokio::task::block_in_place;
 use tokio_postgres::NoTls;
 
 use super::ServersError;
 use super::error::failed;
 use super::ready::ready;
+use super::replicas::Replicas;
 use crate::assets::PostgresPrograms;
 use crate::disk::Disk;
+use crate::folders;
 use crate::local::ports;
 use crate::process::{Account, Child, ChildSpec, Supervisor};
 
@@ -33,7 +37,7 @@ const GRACE: Duration = Duration::from_secs(10);
 const HURRY: Duration = Duration::from_secs(2);
 
 /// How often it is looked whether it is back.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// How long a drop waits for a killed server to be gone.
 const DROP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -80,11 +84,78 @@ pub struct Postgres {
     /// How to start it again, and the process that it is now.
     spec: ChildSpec,
     child: Mutex<Child>,
+    pub(super) replicas: OnceCell<Replicas>,
     disk: Option<Disk>,
+    pub(super) launcher: Launcher,
+    pub(super) port: u16,
     url: String,
     data: PathBuf,
     command_line: Vec<String>,
     settings: BTreeMap<String, String>,
+}
+
+/// What a server and its replicas have in common.
+#[derive(Debug, Clone)]
+pub(super) struct Launcher {
+    spec: PostgresSpec,
+    program: PathBuf,
+    pub(super) account: Option<Account>,
+    pub(super) host: IpAddr,
+    pub(super) password: String,
+    home: PathBuf,
+    logs: PathBuf,
+}
+
+impl Launcher {
+    /// Starts a server on `data` at a free port, and waits until it accepts connections.
+    pub(super) async fn launch(
+        &self,
+        name: &str,
+        data: PathBuf,
+        supervisor: &Supervisor,
+    ) -> Result<Postgres, ServersError> {
+        let Self { spec, program, account, host, password, home, logs } = self;
+        let log = logs.join(format!("{name}.log"));
+        let mut tries = 0;
+        loop {
+            tries += 1;
+            let ports = ports::free(1).map_err(ServersError::Ports)?;
+            let port = ports.first().copied().unwrap_or_default();
+            let command_line = command_line(&data, (*host, port), spec);
+            // The log of a try before would explain the wrong death.
+            let _ = fs::remove_file(&log);
+            let process = ChildSpec::new(name, program, &log)
+                .args(&command_line)
+                .account(*account)
+                .dir(home)
+                .env("LC_ALL", "C")
+                .lines_of_stderr()
+                .unannounced();
+            let process = plain(process);
+            let child = supervisor.spawn(process.clone())?;
+            match ready(&child, |line| line.contains("ready to accept")).await {
+                Err(error) if is_address_in_use(&error) && tries < MAX_ATTEMPTS => continue,
+                outcome => outcome?,
+            }
+            child.announce(supervisor);
+            let address = SocketAddr::from((*host, port));
+            let url = format!("postgres://{ADMIN}:{password}@{address}/postgres");
+            let settings = settings(&url).await?;
+            let (spec, child) = (process, Mutex::new(child));
+            return Ok(Postgres {
+                spec,
+                child,
+                replicas: OnceCell::new(),
+                disk: None,
+                launcher: self.clone(),
+                port,
+                url,
+                data,
+                command_line,
+                settings,
+            });
+        }
+    }
 }
 
 impl Postgres {
@@ -107,35 +178,19 @@ impl Postgres {
         if !host.is_loopback() {
             admit_all(&data.join("pg_hba.conf"))?;
         }
-        let log = logs.join("postgres.log");
-        let mut tries = 0;
-        loop {
-            tries += 1;
-            let ports = ports::free(1).map_err(ServersError::Ports)?;
-            let port = ports.first().copied().unwrap_or_default();
-            let command_line = command_line(&data, (host, port), spec);
-            // The log of a try before would explain the wrong death.
-            let _ = fs::remove_file(&log);
-            let process = ChildSpec::new("postgres", &programs.postgres.program, &log)
-                .args(&command_line)
-                .account(account)
-                .dir(&home)
-                .env("LC_ALL", "C")
-                .lines_of_stderr()
-                .unannounced();
-            let process = plain(process);
-            let child = supervisor.spawn(process.clone())?;
-            match ready(&child, |line| line.contains("ready to accept connections")).await {
-                Err(error) if is_address_in_use(&error) && tries < MAX_ATTEMPTS => continue,
-                outcome => outcome?,
-            }
-            child.announce(supervisor);
-            let address = SocketAddr::from((host, port));
-            let url = format!("postgres://{ADMIN}:{password}@{address}/postgres");
-            let settings = settings(&url).await?;
-            let (spec, child) = (process, Mutex::new(child));
-            return Ok(Self { spec, child, disk, url, data, command_line, settings });
-        }
+        let (program, logs) = (programs.postgres.program.clone(), logs.to_owned());
+        let launcher =
+            Launcher { spec: spec.clone(), program, account, host, password, home, logs };
+        let mut server = launcher.launch("postgres", data, supervisor).await?;
+        server.disk = disk;
+        Ok(server)
+    }
+
+    /// Replaces `folder` with a copy of its data, on which another server can start.
+    pub(super) fn copy_to(&self, folder: &Path) -> Result<(), ServersError> {
+        block_in_place(|| folders::snapshot(&self.child(), &self.data, folder))
+            .and_then(|()| fs::remove_file(folder.join("postmaster.pid")))
+            .map_err(failed("copying", &self.data))
     }
 
     /// The URL of its administrator, password included: for setting up, not for
@@ -212,7 +267,7 @@ impl Postgres {
     /// Ends it at once, when its data is not needed any more. It is asked to
     /// nevertheless: only so it gives back its shared memory.
     #[boxed]
-    pub async fn stop_now(self) {
+    pub async fn stop_now(&self) {
         self.child().stop_by(Signal::QUIT, HURRY).await;
     }
 }

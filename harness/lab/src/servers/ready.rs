@@ -6,7 +6,7 @@ use super::ServersError;
 use crate::process::{Child, Lines};
 
 /// How long a server may take to become ready.
-const TIMEOUT: Duration = Duration::from_secs(60);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Gives every line that `child` prints to `heard` until that says it is the
 /// last one wanted. The lines go on to be read, into the log.

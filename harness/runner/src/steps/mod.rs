@@ -14,6 +14,7 @@ mod request;
 mod scan_files;
 mod search;
 mod seed;
+mod servers;
 mod sql;
 mod subscribe;
 mod transfer;
@@ -39,6 +40,9 @@ pub enum StepError {
     /// The seeding.
     #[error(transparent)]
     Seed(#[from] kab_load::SeedError),
+    /// A seed with `bulk`.
+    #[error(transparent)]
+    Bulk(#[from] seed::BulkError),
     /// What the load is.
     #[error(transparent)]
     What(#[from] crate::arrivals::BadLoad),
@@ -257,6 +261,7 @@ pub fn run<'a>(
         }
         Verb::ScanFiles(scan) => Box::pin(scan_files::run(&step.name, scan, cell)),
         Verb::Audit(count) => Box::pin(unless_stopped(audit::run(&step.name, count, cell), cell)),
+        Verb::Servers(task) => Box::pin(unless_stopped(servers::run(task, cell), cell)),
         Verb::Sql(sql) => Box::pin(sql::run(&step.name, sql, cell)),
         Verb::Webhook(hook) => Box::pin(unless_stopped(webhook::run(&step.name, hook, cell), cell)),
         Verb::Copy(copies) => Box::pin(unless_stopped(copy::run(copies, cell), cell)),

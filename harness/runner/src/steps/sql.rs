@@ -72,6 +72,8 @@ pub async fn run(name: &str, step: &Sql, cell: &Cell<'_>) -> Result<StepResults,
         ("took", json!(nanoseconds(took))),
     ]);
     found.extend(line.value.iter().map(|value| ("value".to_owned(), json!(value))));
+    let number = line.value.as_ref().and_then(|value| value.parse::<f64>().ok());
+    found.extend(number.filter(|n| n.is_finite()).map(|n| ("number".to_owned(), json!(n))));
     if let Some(repeat) = step.repeat.as_ref().filter(|_| line.ok) {
         let client = |_| repeat_for(repeat.time.duration(), &config, &line.statement);
         let counts = tokio::select! {

@@ -17,6 +17,7 @@ pub(crate) mod request;
 pub(crate) mod scan_files;
 pub(crate) mod search;
 pub(crate) mod seed;
+pub(crate) mod servers;
 pub(crate) mod sql;
 pub(crate) mod subscribe;
 pub(crate) mod transfer;
@@ -54,6 +55,7 @@ use request::{SingleRequest, placeholders};
 use scan_files::ScanFiles;
 use search::Search;
 use seed::Seed;
+use servers::ServersTask;
 use sql::Sql;
 use subscribe::Subscribe;
 use transfer::Transfer;
@@ -317,6 +319,8 @@ verbs! {
     Sql(Sql, "Sql") = sql;
     /// Start a webhook that works or fails.
     Webhook(Webhook, "Webhook") = webhook;
+    /// Back up, restore or reconfigure PostgreSQL and NATS.
+    Servers(ServersTask, "ServersTask") = servers;
 }
 
 impl TryFrom<StepForm> for Step {

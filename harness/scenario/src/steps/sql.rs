@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::{Action, REQUEST};
 use crate::cost::Cost;
 use crate::defaults::ten_seconds;
-use crate::measure::Kind::{self, Bool, Duration, Group, Int, Text};
+use crate::measure::Kind::{self, Bool, Double, Duration, Group, Int, Text};
 use crate::tree::Node;
 use crate::unit::Span;
 
@@ -65,13 +65,14 @@ impl SqlRole {
 }
 
 /// Of an `sql` step: whether it was done, else the SQLSTATE; how many rows the
-/// last statement gave, and the first field of the first.
+/// last statement gave, and the first field of the first, also as a number if it is one.
 const RESULTS: Kind = Group(&[
     ("ok", Bool),
     ("state", Text),
     ("rows", Int),
     ("repeated", Int),
     ("value", Text),
+    ("number", Double),
     ("took", Duration),
 ]);
 

@@ -66,12 +66,12 @@ fn words(of: &[Part]) -> String {
     of.iter().map(|part| plain(&part.text)).collect()
 }
 
-/// The numbers of the systems on `page`, in columns; empty where there is but
-/// one system.
+/// The numbers of the systems on `page`, if there are several, and its costs, in columns.
 pub fn side_by_side(page: &Page) -> String {
     let sections = page.systems.iter();
     let tables = sections.map(|of| format!("{}\n\n{}", plain(&of.title), text(&of.numbers)));
-    tables.collect::<Vec<_>>().join("\n")
+    let costs = page.costs.iter().map(|of| format!("{}\n\n{}", plain(&of.caption), text(of)));
+    tables.chain(costs).collect::<Vec<_>>().join("\n")
 }
 
 /// `table` with its columns under each other; a second line of a cell is on the

@@ -43,6 +43,9 @@ pub struct Attempted {
     /// The value selected from the response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub selected: Option<Selected>,
+    /// The lowest number selected from any response.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lowest: Option<f64>,
     /// The start of the response.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub excerpt: String,
@@ -93,6 +96,9 @@ fn response(mut times: Vec<(Mono, i64)>) -> Summary {
 
 /// `line`, after what came `before` it in the same step.
 fn of(line: AttemptRecord, before: Option<Attempted>) -> Attempted {
+    let number =
+        if let Some(Selected::Number(number)) = line.selected { Some(number) } else { None };
+    let lowest = before.iter().filter_map(|a| a.lowest).chain(number).reduce(f64::min);
     let (attempts, answered, mut outcomes) =
         before.map_or_else(Default::default, |a| (a.attempts, a.answered, a.outcomes));
     *outcomes.entry(line.class.name().to_owned()).or_default() += 1;
@@ -110,6 +116,7 @@ fn of(line: AttemptRecord, before: Option<Attempted>) -> Attempted {
         response: Summary::default(),
         bytes: line.bytes_in,
         selected: line.selected,
+        lowest,
         excerpt: line.excerpt,
         attempts: attempts + 1,
         answered: answered + u64::from(line.status.is_some()),
@@ -185,6 +192,13 @@ mod tests {
         assert_eq!(a.outcomes, BTreeMap::from([("conflict".into(), 1), ("applied".into(), 1)]));
         assert_eq!((a.took, &a.selected), (Nanos(20), &Some(Selected::Entries(3))));
         assert_eq!((found[0].status, found[0].answered), (None, 0));
+    }
+
+    #[test]
+    fn the_lowest_number_is_kept() {
+        let numbers = [Some(5.0), Some(3.0), None, Some(4.0)];
+        let lines = numbers.map(|number| line("a", Some(200), number.map(Selected::Number)));
+        assert_eq!(written(lines.into())[0].lowest, Some(3.0));
     }
 
     #[test]

@@ -24,7 +24,7 @@
 //! | [`inner`] | where it goes inside the apiserver, by its own spans |
 //! | [`timeline`] | the same over the time of the step, for plots |
 //! | [`server`] | what the apiserver and etcd did meanwhile |
-//! | [`cost`] | what the whole system took for its work |
+//! | [`cost`] | what the whole system used for its work, and the cost model |
 //! | [`path`](mod@path) | every measurement by the name that claims use |
 //! | [`expression`] | a claim's CEL expression, and what it reads |
 //! | [`objective`] | what one probe of a search says |
@@ -93,6 +93,7 @@ pub mod threshold;
 pub mod timeline;
 pub mod tone;
 pub mod unfinished;
+mod unwatched;
 pub mod validity;
 pub mod value;
 pub mod watch;

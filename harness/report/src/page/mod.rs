@@ -81,6 +81,8 @@ pub struct Page {
     pub systems: Vec<SystemsSection>,
     /// The highest values that work, if kab searched them.
     pub thresholds: Option<Table>,
+    /// Costs per unit with their errors, or predictions beside measurements.
+    pub costs: Vec<Table>,
     /// Measurements over an axis, with their numbers.
     pub curves: Vec<(Figure, Table)>,
     /// Why the numbers may not be used to judge: of what, and why.
@@ -168,12 +170,12 @@ pub struct Row {
 }
 
 impl Table {
-    fn new(caption: impl Into<String>, head: &[&str]) -> Self {
+    pub(crate) fn new(caption: impl Into<String>, head: &[&str]) -> Self {
         let head = head.iter().map(|name| (*name).to_owned()).collect();
         Self { caption: caption.into(), head, rows: Vec::new() }
     }
 
-    fn row(&mut self, name: impl Into<String>, cells: Vec<String>) {
+    pub(crate) fn row(&mut self, name: impl Into<String>, cells: Vec<String>) {
         self.rows.push(Row { swatch: None, name: name.into(), cells });
     }
 }
@@ -244,6 +246,7 @@ impl Page {
                 record.cells.iter().map(|cell| cell.system.as_str()),
             )),
             systems: systems::systems(judged),
+            costs: crate::costs::of_run(judged),
             curves: curves::curves(judged),
             thresholds: thresholds::table(&judged.thresholds),
             validity_problems: claims::validity_problems(record),
@@ -365,7 +368,7 @@ fn named(text: &str, cells: &[CellRecord]) -> String {
 }
 
 /// `Kubernetes, typical design`, or the same with `(rate 40/s)`.
-fn cell_name(cell: &CellRecord) -> String {
+pub(crate) fn cell_name(cell: &CellRecord) -> String {
     let (system, axes) = (words::system(&cell.system), axes(&cell.axes, ""));
     if axes.is_empty() { system.to_owned() } else { format!("{system} ({axes})") }
 }

@@ -1,0 +1,85 @@
+//! The cost model as tables: costs per unit, its errors, and predictions beside measurements.
+
+mod objects;
+mod requests;
+mod workload;
+
+use kab_verdict::Judged;
+use kab_verdict::cost::{CostModel, ObjectCosts, RequestCosts, Shape, WorkloadCheck};
+use kab_verdict::value::{bytes, grouped};
+
+use crate::page::Table;
+
+/// The costs of some shapes, then all costs per unit, then the errors.
+pub fn tables(model: &CostModel) -> Vec<Table> {
+    let mut units = unit_table();
+    objects::units(&model.objects, &mut units);
+    if let Some(heap) = model.heap_per_crd {
+        units.row("Live heap per CRD, as in crd-count-cost", vec![size(heap)]);
+    }
+    requests::units(&model.requests, &model.machine, &mut units);
+    let mut tables = vec![objects::summary(&model.objects), units];
+    tables.extend(objects::errors(&model.objects));
+    tables.push(requests::errors(&model.requests));
+    tables
+}
+
+/// The tables for the page of a run that fits or checks the model.
+pub(crate) fn of_run(judged: &Judged) -> Vec<Table> {
+    let Judged { record, cells, .. } = judged;
+    let mut units = unit_table();
+    if let Some(costs) = ObjectCosts::fit(record, cells) {
+        objects::units(&costs, &mut units);
+        return [objects::summary(&costs), units]
+            .into_iter()
+            .chain(objects::errors(&costs))
+            .collect();
+    }
+    if let Some(costs) = RequestCosts::fit(record, cells) {
+        requests::units(&costs, &CostModel::machine_of(record), &mut units);
+        return vec![units, requests::errors(&costs)];
+    }
+    let model = CostModel::published();
+    let checks = WorkloadCheck::all(&model, record, cells);
+    checks.iter().map(|check| workload::table(check, &model.machine)).collect()
+}
+
+fn unit_table() -> Table {
+    Table::new("Fitted costs per unit", &["Unit", "Cost"])
+}
+
+/// `order (2.50 KiB, 108 fields)`.
+pub(crate) fn described(name: &str, shape: &Shape) -> String {
+    format!("{name} ({}, {} fields)", size(shape.bytes), count(shape.fields))
+}
+
+fn role(held_out: bool) -> String {
+    if held_out { "held out" } else { "fitted" }.to_owned()
+}
+
+/// `+12 %` for a prediction that is too high.
+fn error(predicted: f64, measured: f64) -> String {
+    match whole((predicted / measured - 1.0) * 100.0) {
+        _ if measured <= 0.0 => "–".to_owned(),
+        0 => "0 %".to_owned(),
+        percent => format!("{percent:+} %"),
+    }
+}
+
+/// The measurement, with the error of the prediction in brackets.
+fn compared(predicted: f64, measured: f64, text: fn(f64) -> String) -> String {
+    format!("{} ({})", text(measured), error(predicted, measured))
+}
+
+pub(crate) fn size(number: f64) -> String {
+    bytes(whole(number))
+}
+
+fn count(number: f64) -> String {
+    grouped(whole(number).unsigned_abs())
+}
+
+#[allow(clippy::cast_possible_truncation)]
+fn whole(number: f64) -> i64 {
+    number.round() as i64
+}

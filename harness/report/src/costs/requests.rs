@@ -1,0 +1,55 @@
+//! Tables of the costs of requests and watchers.
+
+use kab_verdict::Nanos;
+use kab_verdict::cost::{RequestCosts, UnitCost};
+use kab_verdict::value::significant;
+
+use super::{compared, described, role, size};
+use crate::page::Table;
+
+pub(super) fn units(costs: &RequestCosts, machine: &str, table: &mut Table) {
+    let rows = [
+        ("Live heap per watcher", formula(costs.watcher, size)),
+        ("Machine for CPU times of API server and etcd", machine.to_owned()),
+        ("CPU cores used when idle", significant(costs.idle_cores)),
+        ("CPU time per write", formula(costs.write, time)),
+        ("CPU time per event and watcher", formula(costs.event, time)),
+        ("CPU time per listed object", formula(costs.listed, time)),
+    ];
+    rows.into_iter().for_each(|(name, cost)| table.row(name, vec![cost]));
+}
+
+pub(super) fn errors(costs: &RequestCosts) -> Table {
+    let mut table = Table::new(
+        "Measured costs above the idle use, and in brackets the error of the prediction. Only a held-out shape tests the fit",
+        &[
+            "Object",
+            "Shape",
+            "CPU per write",
+            "CPU per event",
+            "CPU per listed object",
+            "Heap per watcher",
+        ],
+    );
+    for of in &costs.samples {
+        let cells = vec![
+            role(of.held_out),
+            compared(costs.write.of(&of.shape), of.write, time),
+            compared(costs.event.of(&of.shape), of.event, time),
+            compared(costs.listed.of(&of.shape), of.listed, time),
+            compared(costs.watcher.of(&of.shape), of.watcher, size),
+        ];
+        table.row(described(&of.name, &of.shape), cells);
+    }
+    table
+}
+
+fn formula(cost: UnitCost, text: fn(f64) -> String) -> String {
+    let terms = [(cost.base, ""), (cost.byte * 1024.0, " per KiB"), (cost.field, " per field")];
+    let terms = terms.into_iter().filter(|(cost, _)| *cost > 0.0);
+    terms.map(|(cost, unit)| text(cost) + unit).collect::<Vec<_>>().join(" + ")
+}
+
+fn time(seconds: f64) -> String {
+    Nanos::from_seconds(seconds).to_string()
+}

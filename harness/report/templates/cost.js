@@ -1,0 +1,68 @@
+// The cost model in a browser. harness/verdict/src/cost computes the same, and explains the constants.
+
+function shapeOf(object) {
+  const isMap = (value) => value !== null && typeof value === "object" && !Array.isArray(value);
+  const size = (text) => new TextEncoder().encode(text).length;
+  let data = object;
+  if (isMap(object) && "apiVersion" in object) {
+    const { apiVersion, kind, metadata, ...rest } = object;
+    data = rest;
+    for (const key of ["labels", "annotations", "ownerReferences", "finalizers"]) {
+      if (isMap(metadata) && key in metadata) data[key] = metadata[key];
+    }
+  }
+  const structure = { maps: 0, managedKeys: 0, managedBytes: 0 };
+  let fields = 0;
+  const count = (value, managed) => {
+    if (Array.isArray(value)) {
+      value.forEach((item) => count(item, false));
+    } else if (isMap(value)) {
+      structure.maps += managed ? 2 : 1;
+      for (const [key, inner] of Object.entries(value)) {
+        if (managed) {
+          structure.managedKeys += 1;
+          structure.managedBytes += size(key) + 8;
+        }
+        count(inner, managed);
+      }
+    } else {
+      fields += 1;
+    }
+  };
+  count(data, true);
+  const json = JSON.stringify(data);
+  const escaped = (json.match(/[&><]/g) ?? []).length;
+  return { bytes: size(json) + 5 * escaped, fields, structure };
+}
+
+function predict(model, workload) {
+  const PAGE = 4096, PAGE_HEADER = 16, PAGE_FILL = 0.9, MIN_ENTRIES = 2, ENTRY_OVERHEAD = 110;
+  const ETCD_SECONDS = 600, CACHE_SECONDS = 75, MIN_CACHED = 100, MAX_CACHED = 102400;
+  const { objects, bytes, fields, writes, subscribers } = workload;
+  const { maps, managedKeys, managedBytes } =
+    workload.structure ?? { maps: 4, managedKeys: fields, managedBytes: fields * 18 };
+  const { objects: stored, requests, ranges } = model;
+  const cost = (unit) => unit.base + unit.byte * bytes + unit.field * fields;
+
+  const entry = stored.metadata + (bytes + managedBytes) + ENTRY_OVERHEAD;
+  const entries = Math.max(Math.floor((PAGE * PAGE_FILL - PAGE_HEADER) / entry), MIN_ENTRIES);
+  const etcdPerObject = stored.pageFactor * (Math.ceil((PAGE_HEADER + entries * entry) / PAGE) * PAGE / entries);
+  const inEtcd = writes * ETCD_SECONDS;
+
+  let inCache = writes > 0 ? MIN_CACHED : 0;
+  while (inCache < Math.min(writes * CACHE_SECONDS, MAX_CACHED)) inCache *= 2;
+  const per = stored.heap;
+  const heapPerObject = per.object + per.byte * bytes + per.field * fields + per.map * maps + per.managedKey * managedKeys;
+  const heap = stored.empty.heap + (objects + inCache) * heapPerObject + subscribers * cost(requests.watcher);
+
+  return {
+    etcdPerObject,
+    etcdObjects: objects * etcdPerObject,
+    etcdVersions: inEtcd * etcdPerObject,
+    etcd: stored.empty.etcd + (objects + inEtcd) * etcdPerObject,
+    heap,
+    resident: stored.residentBase + stored.residentPerHeap * heap,
+    cores: requests.idleCores + writes * (cost(requests.write) + subscribers * cost(requests.event)),
+    extrapolated: ["objects", "bytes", "fields", "writes", "subscribers"].filter((name) => workload[name] > ranges[name]),
+  };
+}

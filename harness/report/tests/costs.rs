@@ -1,0 +1,58 @@
+//! The cost model against the published runs, and its tables.
+
+use std::path::Path;
+
+use kab_report::costs::tables;
+use kab_report::html::html;
+use kab_report::markdown::markdown;
+use kab_report::page::Page;
+use kab_report::publish::RunData;
+use kab_verdict::cost::CostModel;
+use kab_verdict::results::RunResults;
+
+fn published(name: &str) -> RunData {
+    RunData::read(&Path::new("../../reports/published").join(name)).unwrap().expect(name)
+}
+
+#[test]
+fn the_embedded_model_is_the_fit_of_the_published_runs_and_needs_valid_ones() {
+    let mut runs = ["cost-of-objects", "cost-of-requests", "crd-count-cost"].map(|name| {
+        let data = published(name);
+        let judged = data.judged();
+        RunResults::with_scenario(name, Some(data.scenario), judged.record, judged.cells)
+    });
+    let model = CostModel::fit(&runs).unwrap();
+    if std::env::var_os("UPDATE").is_some() {
+        let json = serde_json::to_string_pretty(&model).unwrap() + "\n";
+        std::fs::write("../verdict/src/cost/published.json", json).unwrap();
+    } else {
+        assert_eq!(CostModel::published(), model, "run with UPDATE=1, then publish again");
+    }
+    assert!(model.heap_per_crd.is_some());
+    assert_eq!(CostModel::fit(&runs[1..]), None);
+    runs[1].record.cells[0].validity.doubt("kab sent requests late.");
+    assert_eq!(CostModel::fit(&runs), None);
+}
+
+#[test]
+fn only_runs_that_fit_or_check_the_model_show_costs() {
+    for (name, text) in [
+        ("cost-of-objects", "Heap, from a sample"),
+        ("cost-of-requests", "CPU time per listed object"),
+        ("workload", "Predicted after 10 min"),
+    ] {
+        let page = Page::of(&published(name).judged());
+        assert!(markdown(&page).contains(text) && html(&page).unwrap().contains(text), "{name}");
+    }
+    assert!(Page::of(&published("crd-count-cost").judged()).costs.is_empty());
+}
+
+#[test]
+fn an_error_above_its_target_is_marked() {
+    let mut model = CostModel::published();
+    let place = model.objects.samples.iter().position(|of| of.held_out).unwrap();
+    let predicted = model.objects.per_object(&model.objects.samples[place].shape);
+    let measured = &mut model.objects.samples[place].some;
+    (measured.etcd, measured.heap) = (predicted.etcd / 0.8, predicted.heap / 1.2);
+    assert_eq!(tables(&model)[2].rows[0].cells[1..3], ["✗ -20 %", "✓ +20 %"]);
+}

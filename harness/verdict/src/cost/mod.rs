@@ -1,0 +1,31 @@
+//! What steps used, and the cost model that is fitted to it. `docs/costs.md` explains the model.
+//!
+//! | module | idea |
+//! |---|---|
+//! | `step` | CPU time and written bytes of the whole system in one step |
+//! | `shape` | the properties of an object that decide its costs |
+//! | `cells` | the matrix cells that the model reads |
+//! | `least_squares` | the fit |
+//! | `retention` | how etcd and the watch cache keep versions, from their source code |
+//! | `objects` | bytes per object, from `cost-of-objects` |
+//! | `requests` | CPU time per request, from `cost-of-requests` |
+//! | `model` | predictions for a workload |
+//! | `workload` | predictions beside the measurements of `workload` |
+
+mod cells;
+mod least_squares;
+mod model;
+mod objects;
+mod requests;
+mod retention;
+mod shape;
+mod step;
+mod workload;
+
+pub use model::{CostModel, Prediction, Ranges, Workload};
+pub use objects::{Footprint, HeapCosts, ObjectCosts, ObjectSample};
+pub use requests::{RequestCosts, RequestSample, UnitCost};
+pub use shape::{Shape, Structure};
+pub use step::{Cost, Share};
+pub(crate) use step::{at_rest, cost};
+pub use workload::WorkloadCheck;

@@ -1,0 +1,192 @@
+//! Predictions for a workload. `cost.js` of the reports computes the same in a browser.
+
+use kab_evidence::record::RunRecord;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::retention::{ETCD_SECONDS, cached_versions};
+use super::{ObjectCosts, ObjectSample, RequestCosts, RequestSample, Shape, Structure};
+use crate::results::RunResults;
+
+/// The costs per unit, and the measurements that they are fitted to and tested with.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CostModel {
+    /// The machine that CPU times are valid for.
+    pub machine: String,
+    /// The highest inputs that were measured.
+    pub ranges: Ranges,
+    /// Bytes per object.
+    pub objects: ObjectCosts,
+    /// CPU time per request, and bytes per watcher.
+    pub requests: RequestCosts,
+    /// Bytes of live heap per CRD, if `crd-count-cost` ran.
+    pub heap_per_crd: Option<f64>,
+}
+
+/// The highest inputs that were measured. Predictions above them are extrapolated.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Ranges {
+    /// Stored objects.
+    pub objects: f64,
+    /// Bytes per object.
+    pub bytes: f64,
+    /// Fields per object.
+    pub fields: f64,
+    /// Writes per second.
+    pub writes: f64,
+    /// Watchers.
+    pub subscribers: f64,
+}
+
+/// An application with one kind of object.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Workload {
+    /// Stored objects.
+    pub objects: f64,
+    /// Bytes of data per object.
+    pub bytes: f64,
+    /// Fields per object.
+    pub fields: f64,
+    /// Updates per second.
+    pub writes: f64,
+    /// Watchers of all objects.
+    pub subscribers: f64,
+    /// Known from a sample object only.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub structure: Option<Structure>,
+}
+
+/// What a workload uses. Sizes are in bytes.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Prediction {
+    /// One object or one old version in etcd.
+    pub etcd_per_object: f64,
+    /// All objects in etcd.
+    pub etcd_objects: f64,
+    /// Old versions in etcd, just before a compaction.
+    pub etcd_versions: f64,
+    /// Both, and an empty control plane.
+    pub etcd: f64,
+    /// The whole live heap of one API server.
+    pub heap: f64,
+    /// Its peak memory (RSS).
+    pub resident: f64,
+    /// CPU cores used by the API server and etcd.
+    pub cores: f64,
+    /// Names of the inputs that are higher than any that was measured.
+    pub extrapolated: Vec<String>,
+}
+
+impl CostModel {
+    /// None unless `runs` has valid runs of `cost-of-objects` and `cost-of-requests`.
+    pub fn fit(runs: &[RunResults]) -> Option<Self> {
+        let objects = runs.iter().find_map(|run| ObjectCosts::fit(&run.record, &run.cells))?;
+        let (requests, machine) = runs.iter().find_map(|run| {
+            Some((RequestCosts::fit(&run.record, &run.cells)?, Self::machine_of(&run.record)))
+        })?;
+        let stored =
+            |of: fn(&ObjectSample) -> f64| objects.samples.iter().map(of).fold(0.0, f64::max);
+        let sent =
+            |of: fn(&RequestSample) -> f64| requests.samples.iter().map(of).fold(0.0, f64::max);
+        let ranges = Ranges {
+            objects: stored(|of| of.counts[1]),
+            bytes: stored(|of| of.shape.bytes),
+            fields: stored(|of| of.shape.fields),
+            writes: sent(|of| of.writes),
+            subscribers: sent(|of| of.subscribers),
+        };
+        let crds = runs.iter().find(|run| run.record.scenario.name == "crd-count-cost");
+        Some(Self { machine, ranges, objects, requests, heap_per_crd: crds.and_then(heap_per_crd) })
+    }
+
+    /// The fit of the published runs. A test keeps the two equal.
+    pub fn published() -> Self {
+        serde_json::from_str(include_str!("published.json")).unwrap_or_default()
+    }
+
+    /// `AMD EPYC, 2 cores`.
+    pub fn machine_of(run: &RunRecord) -> String {
+        let host = &run.conditions.host;
+        format!("{}, {} core{}", host.cpu, host.cores, if host.cores == 1 { "" } else { "s" })
+    }
+
+    /// Predicts the peak of a workload that runs for 10 minutes or more.
+    pub fn predict(&self, workload: &Workload) -> Prediction {
+        self.predict_with(
+            workload,
+            workload.writes * ETCD_SECONDS,
+            cached_versions(workload.writes),
+        )
+    }
+
+    /// The same for a known number of old versions `in_etcd` and `in_cache`.
+    pub(super) fn predict_with(
+        &self,
+        workload: &Workload,
+        in_etcd: f64,
+        in_cache: f64,
+    ) -> Prediction {
+        let Workload { objects, bytes, fields, writes, subscribers, structure } = *workload;
+        let Self { ranges, requests, .. } = self;
+        let shape = match structure {
+            Some(structure) => Shape { bytes, fields, structure },
+            None => Shape::assumed(bytes, fields),
+        };
+        let (empty, each) = (self.objects.empty, self.objects.per_object(&shape));
+        let heap = empty.heap
+            + (objects + in_cache) * each.heap
+            + subscribers * requests.watcher.of(&shape);
+        let per_write = requests.write.of(&shape) + subscribers * requests.event.of(&shape);
+        let inputs = [
+            ("objects", objects > ranges.objects),
+            ("bytes", bytes > ranges.bytes),
+            ("fields", fields > ranges.fields),
+            ("writes", writes > ranges.writes),
+            ("subscribers", subscribers > ranges.subscribers),
+        ];
+        let above = inputs.into_iter().filter(|(_, is_above)| *is_above);
+        Prediction {
+            etcd_per_object: each.etcd,
+            etcd_objects: objects * each.etcd,
+            etcd_versions: in_etcd * each.etcd,
+            etcd: empty.etcd + (objects + in_etcd) * each.etcd,
+            heap,
+            resident: self.objects.resident(heap),
+            cores: requests.idle_cores + writes * per_write,
+            extrapolated: above.map(|(name, _)| name.to_owned()).collect(),
+        }
+    }
+}
+
+/// The headline number of the first cell, which has no remedy.
+fn heap_per_crd(run: &RunResults) -> Option<f64> {
+    let cell = run.cells.first().filter(|cell| run.is_valid(&cell.cell))?;
+    run.headline_of(cell)?.value.map(f64::round)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_input_adds_memory_and_is_named_above_its_range() {
+        let model = CostModel::published();
+        let Ranges { objects, bytes, fields, writes, subscribers } = model.ranges;
+        let within = Workload { objects, bytes, fields, writes, subscribers, structure: None };
+        let before = model.predict(&within);
+        assert!(before.extrapolated.is_empty());
+        for (name, above) in [
+            ("objects", Workload { objects: 2.0 * objects, ..within }),
+            ("bytes", Workload { bytes: 2.0 * bytes, ..within }),
+            ("fields", Workload { fields: 2.0 * fields, ..within }),
+            ("writes", Workload { writes: 2.0 * writes, ..within }),
+            ("subscribers", Workload { subscribers: 2.0 * subscribers, ..within }),
+        ] {
+            let after = model.predict(&above);
+            assert!(after.resident > before.resident, "{name}");
+            assert_eq!(after.extrapolated, [name]);
+        }
+    }
+}

@@ -13,6 +13,7 @@ spec:
     create one small object of each type, and read OpenAPI v2 and v3. How much live heap does each type
     add to the API server, after a garbage collection? The process needs more memory than its live heap.
     The result includes the OpenAPI documents, and each CRD has its own API group. etcd runs without fsync.
+    PostgreSQL gets 40 tables of 100 described columns, and one connection writes and reads each of them.
   evidence:
     - says: Registering about 700 CRDs at once keeps the API server's CPUs busy
       url: https://github.com/kubernetes/kubernetes/issues/105932
@@ -24,9 +25,10 @@ spec:
   impact: cost
   affects: { when: the application or its operators install hundreds of CRDs }
   headline:
-    what: live heap of the API server per type of object, with a CRD of 29 kB
+    what: memory per type of 100 fields, in the API server's live heap or in one PostgreSQL connection
     value: (heapOfMany.number - heapOfSome.number) / objects.attempts
     unit: bytes
+    for: { conventional: (memoryOfMany.number - memoryOfSome.number) / 40 }
   remedies:
     - name: one-kind
       what: If the types share a schema, store them as one kind, with a label that names the type.
@@ -46,9 +48,8 @@ spec:
       set:
         steps.many.apply.filler: 1B
       expect: confirmed
-  noBaseline: "Not tested: kab does not measure the memory that PostgreSQL uses for each table."
   tier: nightly
-  systems: [bare]
+  systems: [bare, conventional]
   cluster: { etcd: { fsync: false } }
 
   # Each CRD has an API group of its own, as if from different products. For more:
@@ -56,6 +57,7 @@ spec:
   steps:
     # What the API server allocates only once does not count.
     - name: some
+      systems: [bare, naive, hardened, hardenedPolicy]
       apply:
         filler: 250B
         until: published
@@ -70,6 +72,7 @@ spec:
               versions:
                 - { name: v1, served: true, storage: true, subresources: { status: {} }, schema: { openAPIV3Schema: {} } }
     - name: documentOfSome
+      systems: [bare, naive, hardened, hardenedPolicy]
       request:
         via: apiserver
         as: admin
@@ -79,10 +82,13 @@ spec:
         deadline: 60s
     # Each request runs a garbage collection. Several are needed to empty Go's pools of buffers.
     - name: heapAtFirst
+      systems: [bare, naive, hardened, hardenedPolicy]
       request: { via: apiserver, as: admin, path: "/debug/pprof/heap?gc=1&debug=1", select: /HeapAlloc, repeat: 3, deadline: 60s }
     - name: heapOfSome
+      systems: [bare, naive, hardened, hardenedPolicy]
       request: { via: apiserver, as: admin, path: "/debug/pprof/heap?gc=1&debug=1", select: /HeapAlloc, repeat: 3, deadline: 60s }
     - name: many
+      systems: [bare, naive, hardened, hardenedPolicy]
       apply:
         count: 40
         inFlight: 20
@@ -100,6 +106,7 @@ spec:
               versions:
                 - { name: v1, served: true, storage: true, subresources: { status: {} }, schema: { openAPIV3Schema: {} } }
     - name: objects
+      systems: [bare, naive, hardened, hardenedPolicy]
       request:
         via: apiserver
         as: admin
@@ -110,16 +117,54 @@ spec:
         inFlight: 20
         deadline: 60s
     - name: documentOfMany
+      systems: [bare, naive, hardened, hardenedPolicy]
       request: { via: apiserver, as: admin, path: /openapi/v2, deadline: 60s }
     - name: heapOfMany
+      systems: [bare, naive, hardened, hardenedPolicy]
       request: { via: apiserver, as: admin, path: "/debug/pprof/heap?gc=1&debug=1", select: /HeapAlloc, repeat: 3, deadline: 60s }
+
+    - name: tables
+      systems: [conventional]
+      sql:
+        as: admin
+        deadline: 1m
+        statement: |
+          DO $$ BEGIN FOR t IN 0..40 LOOP
+            EXECUTE format('CREATE TABLE thing%s (id serial PRIMARY KEY, %s)', t,
+              (SELECT string_agg(format('c%s text', c), ', ') FROM generate_series(1, 100) c));
+            FOR c IN 1..100 LOOP
+              EXECUTE format('COMMENT ON COLUMN thing%s.c%s IS %L', t, c, repeat('x', 250));
+            END LOOP;
+          END LOOP; END $$
+    # Each step has a new connection: this one uses one table, the next one 40 more.
+    - name: memoryOfSome
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: |
+          DO $$ BEGIN FOR t IN 0..0 LOOP
+            EXECUTE format('INSERT INTO thing%s DEFAULT VALUES; SELECT * FROM thing%1$s', t);
+          END LOOP; END $$;
+          COMMIT;
+          SELECT sum(used_bytes) FROM pg_backend_memory_contexts
+    - name: memoryOfMany
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: |
+          DO $$ BEGIN FOR t IN 0..40 LOOP
+            EXECUTE format('INSERT INTO thing%s DEFAULT VALUES; SELECT * FROM thing%1$s', t);
+          END LOOP; END $$;
+          COMMIT;
+          SELECT sum(used_bytes) FROM pg_backend_memory_contexts
 
   claims:
     - id: definitions-take-memory
+      systems: [bare, naive, hardened, hardenedPolicy]
       statement: Each type of object adds more than 1 MB to the API server's live heap.
       otherwise: Each type of object adds at most 1 MB to the API server's live heap.
       problem: confirmed
-      needs: [objects.outcomes.applied == objects.attempts]
+      needs: [objects.outcomes.applied == objects.attempts, many.objects <= objects.attempts]
       confirmed: heapOfMany.number - heapOfSome.number > 1000000.0 * double(objects.attempts)
       refuted: heapOfMany.number - heapOfSome.number <= 1000000.0 * double(objects.attempts)
       threshold: >-
@@ -127,7 +172,20 @@ spec:
         (see evidence).
       expect: { bare: confirmed }
 
+    - id: tables-take-memory
+      systems: [conventional]
+      statement: Each table adds more than 1 MB to a PostgreSQL connection that uses it.
+      otherwise: Each table adds at most 1 MB to a PostgreSQL connection that uses it.
+      problem: confirmed
+      needs: [tables.ok, memoryOfMany.number > memoryOfSome.number]
+      confirmed: memoryOfMany.number - memoryOfSome.number > 40000000.0
+      refuted: memoryOfMany.number - memoryOfSome.number <= 40000000.0
+      threshold: >-
+        As for a CRD. Each connection has its own caches, so multiply the result by the size of your
+        pool. Pages in `shared_buffers` do not count, because that cache has a fixed size.
+
     - id: all-definitions-are-known
+      systems: [bare, naive, hardened, hardenedPolicy]
       control: true
       statement: The OpenAPI document grows by at least the size of the added CRDs.
       otherwise: The OpenAPI document grows by less than the size of the added CRDs.
@@ -135,6 +193,7 @@ spec:
       refuted: documentOfMany.bytes < documentOfSome.bytes + many.bytes
 
     - id: the-heap-is-steady
+      systems: [bare, naive, hardened, hardenedPolicy]
       control: true
       statement: Without new CRDs, the live heap grows by less than 3 MB between two measurements.
       otherwise: Without new CRDs, the live heap grows by 3 MB or more between two measurements.

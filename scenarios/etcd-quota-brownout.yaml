@@ -38,8 +38,8 @@ spec:
         protects against creates only: updates still fill etcd.
       cost: >-
         The API server rejects creates beyond the limits. The limits do not cover metadata or old
-        versions. In this test, updates within the limits then caused the same outage. Not tested:
-        a limit on the update rate.
+        versions. In this test, updates within the limits then caused the same outage. `revision-growth`
+        measures a remedy for updates, which needs a flag of the API server.
       managed: true
       overhead: { what: creates that did not succeed, value: more.ops.sent - more.ops.ok }
       expect: refuted

@@ -13,6 +13,8 @@ spec:
     API server, which uses all members in turn: two of three writes go to a remote follower first.
     Relays add a round-trip time of 130 ms between regions, and
     then of 400 ms. How long does a create take, without a ResourceQuota? Do all creates succeed?
+    PostgreSQL's primary is in the gateway's region, as etcd's leader is in the remedy. Each commit waits
+    for one of two remote replicas. It has no automatic failover, and NATS has no replicas.
   evidence:
     - says: etcd's timeouts must fit the round-trip time between its members
       url: https://etcd.io/docs/v3.6/tuning/
@@ -25,12 +27,9 @@ spec:
   headline:
     what: response time of creates with a round-trip time of 130 ms between regions, median
     value: far.response.p50
-  noBaseline: >-
-    Not tested: kab cannot start a PostgreSQL replica. A synchronous replica in another region also
-    needs a round trip for each commit.
   tier: quick
   # The hardened system has a ResourceQuota, whose additional write `quota-write-cost` measures.
-  systems: [naive]
+  systems: [naive, conventional]
   cluster: { etcd: { members: 3 } }
 
   remedies:
@@ -44,21 +43,35 @@ spec:
       set: { cluster.apiserver.flags.etcd-servers: etcd }
 
   steps:
+    - name: nearReplicas
+      systems: [conventional]
+      servers: { replicate: { delay: 0s } }
     - name: near
       load: { rate: 10/s, duration: 3s }
     - name: leader
+      systems: [naive, hardened, hardenedPolicy]
       etcd: moveLeader
     # A relay delays both directions, so the round-trip time is twice `by`.
     - name: far1
+      systems: [naive, hardened, hardenedPolicy]
       fault: { node: { name: etcd-1, becomes: slow, by: 65ms } }
     - name: far2
+      systems: [naive, hardened, hardenedPolicy]
       fault: { node: { name: etcd-2, becomes: slow, by: 65ms } }
+    - name: farReplicas
+      systems: [conventional]
+      servers: { replicate: { delay: 65ms } }
     - name: far
       load: { rate: 10/s, duration: 8s }
     - name: farthest1
+      systems: [naive, hardened, hardenedPolicy]
       fault: { node: { name: etcd-1, becomes: slow, by: 200ms } }
     - name: farthest2
+      systems: [naive, hardened, hardenedPolicy]
       fault: { node: { name: etcd-2, becomes: slow, by: 200ms } }
+    - name: farthestReplicas
+      systems: [conventional]
+      servers: { replicate: { delay: 200ms } }
     - name: farthest
       load: { rate: 10/s, duration: 5s, deadline: 10s }
 

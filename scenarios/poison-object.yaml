@@ -13,6 +13,8 @@ spec:
     object whose message is a number, not a text. In the typical design, the CRD accepts any field
     (`x-kubernetes-preserve-unknown-fields`), and the webhook does not reject the object. Can new clients
     still start? etcd runs without fsync.
+    In PostgreSQL, kab drops a CHECK constraint and stores the time `infinity`, which the gateway's type
+    cannot hold. Five clients then start with a list.
   evidence:
     - says: A typed watcher fails if one object cannot be deserialised
       url: https://github.com/kube-rs/kube/issues/774
@@ -27,31 +29,34 @@ spec:
     what: typed clients that could not start
     value: late.watchers - late.openedWatchers
     of: late.watchers
+    for: { conventional: lists.attempts - lists.outcomes.applied }
   remedies:
     - name: schema
       what: Declare the type of each field in the CRD's schema.
       cost: It does not repair stored objects, and it must be as strict as the type of every client.
       managed: true
       system: hardened
-  noBaseline: >-
-    A text column of PostgreSQL returns only text. Not tested: a malformed value in a JSON column or in a
-    NATS message.
   tier: quick
-  systems: [naive, hardened]
+  systems: [naive, hardened, conventional]
   # Speed and durability of etcd do not matter here.
   cluster: { etcd: { fsync: false } }
 
   steps:
     - name: typed
+      systems: [naive, hardened, hardenedPolicy]
       subscribe: { count: 5, client: typed }
     # Control check: the same library, without a type.
     - name: dynamic
+      systems: [naive, hardened, hardenedPolicy]
       subscribe: { count: 5, client: runtime }
     - name: before
+      systems: [naive, hardened, hardenedPolicy]
       load: { rate: 10/s, duration: 3s, via: apiserver }
     - name: heard
+      systems: [naive, hardened, hardenedPolicy]
       wait: { until: delivered, atMost: 10s }
     - name: poison
+      systems: [naive, hardened, hardenedPolicy]
       request:
         via: apiserver
         method: POST
@@ -63,14 +68,40 @@ spec:
           spec: { message: 42, when: "2030-01-01T00:00:00Z" }
     # Clients start like this after each restart, and when their watch is too old to resume.
     - name: late
+      systems: [naive, hardened, hardenedPolicy]
       subscribe: { count: 5, client: typed }
     - name: later
+      systems: [naive, hardened, hardenedPolicy]
       load: { rate: 10/s, duration: 3s, via: apiserver }
     - name: settle
+      systems: [naive, hardened, hardenedPolicy]
       wait: { until: delivered, atMost: 5s }
+
+    - name: rows
+      systems: [conventional]
+      seed: { count: 30 }
+    # A text column would store 42 as a text, so the malformed value is a time.
+    - name: checkedRow
+      systems: [conventional]
+      sql:
+        statement: INSERT INTO kab.todo (code, message, due) VALUES ('poison', 'text', 'infinity')
+    - name: checkedLists
+      systems: [conventional]
+      request: { path: /api/todo, repeat: 5 }
+    - name: unchecked
+      systems: [conventional]
+      sql: { as: admin, statement: "ALTER TABLE kab.todo DROP CONSTRAINT due_year" }
+    - name: poisonRow
+      systems: [conventional]
+      sql:
+        statement: INSERT INTO kab.todo (code, message, due) VALUES ('poison', 'text', 'infinity')
+    - name: lists
+      systems: [conventional]
+      request: { path: /api/todo, repeat: 5 }
 
   claims:
     - id: nobody-can-begin
+      systems: [naive, hardened, hardenedPolicy]
       statement: After an attempt to store a malformed object, no typed client can start.
       otherwise: After an attempt to store a malformed object, all typed clients can start.
       problem: confirmed
@@ -80,6 +111,17 @@ spec:
       refuted: late.openedWatchers == late.watchers
       threshold: All or none of the five clients. Anything in between is inconclusive.
       expect: { naive: confirmed, hardened: refuted }
+
+    - id: nobody-can-list
+      systems: [conventional]
+      statement: Without the constraint, one malformed row makes each list that contains it fail.
+      otherwise: Without the constraint, lists succeed despite a malformed row.
+      problem: confirmed
+      needs: [unchecked.ok, poisonRow.ok, lists.answered == 5]
+      confirmed: lists.outcomes.applied == 0
+      refuted: lists.outcomes.applied == 5
+      threshold: >-
+        All or none of the five lists. Not tested: a malformed NATS message.
 
     - id: who-runs-leaves-it-out
       statement: Typed kube-rs clients that already run never receive the malformed object.
@@ -92,9 +134,18 @@ spec:
       refuted: typed.lost == 0
 
     - id: without-a-type-nothing-is-missed
+      systems: [naive, hardened, hardenedPolicy]
       statement: Clients without a type receive every change.
       otherwise: Clients without a type miss some changes.
       control: true
       needs: [later.ops.ok >= 20, dynamic.openedWatchers == 5]
       confirmed: dynamic.delivered == dynamic.expected
       refuted: dynamic.delivered < dynamic.expected
+
+    - id: the-constraint-protects
+      systems: [conventional]
+      statement: With the constraint, PostgreSQL rejects the malformed row, and all lists succeed.
+      otherwise: With the constraint, PostgreSQL stores the malformed row, or lists fail.
+      control: true
+      confirmed: checkedRow.state == "23514" && checkedLists.outcomes.applied == 5
+      refuted: checkedRow.ok || checkedLists.outcomes.applied < 5

@@ -13,6 +13,8 @@ spec:
     restores a copy of etcd's volume, and starts the API server. Ten watchers keep running, and resume
     from their last resourceVersion. Do they receive the next 150 creates? The watchers are kab's own
     clients; client-go informers are not tested.
+    In the conventional system, the administrator restores the volumes of both PostgreSQL and NATS, and
+    ten subscribers keep running.
   evidence:
     - says: After a restore, nodes missed changes for hours, because their watches were ahead of the database
       url: https://github.com/kubernetes/kubernetes/issues/107457
@@ -28,6 +30,7 @@ spec:
     what: events of new writes that watchers did not receive after the restore
     value: after.ops.ok * 10 - after.watched.received
     of: after.ops.ok * 10
+    for: { conventional: rowsAfter.delivery.lost }
   remedies:
     - name: bump-revisions
       what: Stop the API servers, restore with `--bump-revision --mark-compacted`, and start them again.
@@ -35,21 +38,24 @@ spec:
       managed: false
       set: { steps.restored.etcd: restoreBumped }
       expect: refuted
-  noBaseline: >-
-    Not tested: kab cannot restore the files of PostgreSQL or NATS.
   tier: quick
-  systems: [hardened]
+  systems: [hardened, conventional]
 
   steps:
     - name: streams
+      systems: [naive, hardened, hardenedPolicy]
       subscribe: { count: 10, client: raw }
     - name: before
+      systems: [naive, hardened, hardenedPolicy]
       load: { rate: 25/s, duration: 2s, via: apiserver }
     - name: copied
+      systems: [naive, hardened, hardenedPolicy]
       etcd: backup
     - name: since
+      systems: [naive, hardened, hardenedPolicy]
       load: { rate: 25/s, duration: 4s, via: apiserver }
     - name: made
+      systems: [naive, hardened, hardenedPolicy]
       request:
         via: apiserver
         method: POST
@@ -60,39 +66,87 @@ spec:
           metadata: { name: ghost }
           spec: { message: made after the backup, when: "2030-01-01T00:00:00Z" }
     - name: received
+      systems: [naive, hardened, hardenedPolicy]
       wait: { until: delivered, atMost: 15s }
 
     # Kubernetes' documentation forbids a restore while an API server runs.
     - name: stopped
+      systems: [naive, hardened, hardenedPolicy]
       fault: { kill: kube-apiserver }
     - name: restored
+      systems: [naive, hardened, hardenedPolicy]
       etcd: restore
     - name: restarted
+      systems: [naive, hardened, hardenedPolicy]
       fault: { restart: kube-apiserver }
     - name: cached
+      systems: [naive, hardened, hardenedPolicy]
       request:
         via: apiserver
         path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?resourceVersion=0"
         until: { status: 200, atMost: 30s }
     - name: ghost
+      systems: [naive, hardened, hardenedPolicy]
       request: { via: apiserver, path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/ghost" }
     - name: cachedGhost
+      systems: [naive, hardened, hardenedPolicy]
       request: { via: apiserver, path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/ghost?resourceVersion=0" }
     # Watchers reconnect before the next writes, so that none of these arrives in a list.
     - name: reconnected
+      systems: [naive, hardened, hardenedPolicy]
       wait: { until: elapsed, atMost: 15s }
     # More writes than the restore undid: the revision passes the watchers' resourceVersion again.
     - name: after
+      systems: [naive, hardened, hardenedPolicy]
       load: { rate: 25/s, duration: 6s, via: apiserver }
     - name: settle
+      systems: [naive, hardened, hardenedPolicy]
       wait: { until: elapsed, atMost: 3s }
     - name: storedBefore
+      systems: [naive, hardened, hardenedPolicy]
       check: { stored: before }
     - name: storedSince
+      systems: [naive, hardened, hardenedPolicy]
       check: { stored: since }
+
+    # The same writes and waits, through the gateway.
+    - name: consumers
+      systems: [conventional]
+      subscribe: { count: 10 }
+    - name: rowsBefore
+      systems: [conventional]
+      load: { rate: 25/s, duration: 2s }
+    - name: volumesCopied
+      systems: [conventional]
+      servers: backup
+    - name: rowsSince
+      systems: [conventional]
+      load: { rate: 25/s, duration: 4s }
+    - name: consumed
+      systems: [conventional]
+      wait: { until: delivered, atMost: 15s }
+    - name: volumesRestored
+      systems: [conventional]
+      servers: restore
+    - name: consumersReconnected
+      systems: [conventional]
+      wait: { until: elapsed, atMost: 15s }
+    - name: rowsAfter
+      systems: [conventional]
+      load: { rate: 25/s, duration: 6s }
+    - name: consumersSettle
+      systems: [conventional]
+      wait: { until: delivered, atMost: 3s }
+    - name: rowsStoredBefore
+      systems: [conventional]
+      check: { stored: rowsBefore }
+    - name: rowsStoredSince
+      systems: [conventional]
+      check: { stored: rowsSince }
 
   claims:
     - id: watchers-miss-changes
+      systems: [naive, hardened, hardenedPolicy]
       statement: Watchers miss writes that follow the restore, and receive them in no list either.
       otherwise: Watchers receive an event for every write that follows the restore.
       problem: confirmed
@@ -104,7 +158,22 @@ spec:
         resourceVersion, so the number grows with the age of the backup.
       expect: { hardened: confirmed }
 
+    - id: subscribers-miss-changes
+      systems: [conventional]
+      statement: NATS subscribers miss writes that follow the restore.
+      otherwise: NATS subscribers receive a message for every write that follows the restore.
+      problem: confirmed
+      needs: [rowsAfter.delivery.subscribers == 10, rowsAfter.ops.ok > rowsSince.ops.ok]
+      confirmed: rowsAfter.delivery.lost > 0
+      refuted: rowsAfter.delivery.lost == 0
+      threshold: >-
+        One missed message confirms this. NATS stores the position of each durable consumer, so the
+        restore resets it, too. As in Kubernetes, the writes since the backup are lost, and nothing
+        announces that. Not tested: subscribers that store their own position, and a restore of only one
+        server.
+
     - id: watchers-keep-undone-objects
+      systems: [naive, hardened, hardenedPolicy]
       statement: No watcher receives a 410 or lists again, so each keeps the objects that the restore removed.
       otherwise: The watchers receive a 410 and list again.
       problem: confirmed
@@ -114,6 +183,7 @@ spec:
       expect: { hardened: confirmed }
 
     - id: deleted-data-are-still-served
+      systems: [naive, hardened, hardenedPolicy]
       statement: After the restore, the API server still returns an object that etcd no longer has.
       otherwise: The restarted API server returns 404 for an object that the restore removed.
       problem: confirmed
@@ -123,6 +193,7 @@ spec:
       threshold: One such object confirms this.
 
     - id: writes-fail
+      systems: [naive, hardened, hardenedPolicy]
       statement: Some writes fail after the API server has started again.
       otherwise: All writes succeed after the API server has started again.
       problem: confirmed
@@ -131,6 +202,7 @@ spec:
       refuted: after.ops.ok == after.ops.sent
 
     - id: watchers-work-before
+      systems: [naive, hardened, hardenedPolicy]
       statement: Before the restore, watchers receive an event for every write.
       otherwise: Watchers miss events even before the restore.
       control: true
@@ -139,9 +211,19 @@ spec:
       refuted: since.watched.received != since.ops.ok * 10
 
     - id: the-backup-is-complete
+      systems: [naive, hardened, hardenedPolicy]
       statement: All writes before the backup are there after the restore, and later ones are not.
       otherwise: Some writes before the backup are missing, or later ones are still there.
       control: true
       needs: [before.stored.expected > 0, since.stored.expected > 0]
       confirmed: before.stored.missing == 0 && since.stored.present == 0
       refuted: before.stored.missing > 0 || since.stored.present > 0
+
+    - id: the-volumes-are-restored
+      systems: [conventional]
+      statement: Subscribers received the writes since the backup, and the restore removed exactly these rows.
+      otherwise: Subscribers missed writes before the restore, or PostgreSQL did not return to the backup.
+      control: true
+      needs: [rowsBefore.stored.expected > 0, rowsSince.stored.expected > 0]
+      confirmed: rowsBefore.stored.missing + rowsSince.stored.present + rowsSince.delivery.lost == 0
+      refuted: rowsBefore.stored.missing + rowsSince.stored.present + rowsSince.delivery.lost > 0

@@ -3,16 +3,17 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: revision-growth
-  title: Frequent updates grow the etcd database until compaction
+  title: Frequent updates of a few objects can fill etcd between two compactions
   summary: How much disk space do frequent updates of a few objects use?
 spec:
   risk: revision-growth
-  severity: minor
-  partOf: etcd-quota-brownout
+  severity: critical
   question: >-
     By design, etcd keeps every version of every object until a compaction, which the API server
     starts every five minutes. Old versions count towards etcd's quota. How much does the database
     file grow when 20 objects of 20 kB get 600 updates within one such interval?
+    kab lowers the quota from 2 GiB to 18 MiB: do 240 more updates fill etcd? PostgreSQL gets the same
+    600 updates. Write-ahead logs do not count.
   evidence:
     - says: About 24 GB per day are written to etcd
       url: https://github.com/deckhouse/deckhouse/issues/22175
@@ -20,13 +21,16 @@ spec:
       url: https://github.com/longhorn/longhorn/issues/8076
   mitigation: >-
     A shorter `--etcd-compaction-interval` limits the growth. Each compaction keeps the versions of
-    the last interval, so etcd's quota must hold the writes of two intervals.
-  impact: cost
-  affects: { when: objects change many times between two compactions (5 minutes) }
+    the last interval, so etcd's quota must hold the writes of two intervals. A ResourceQuota does not
+    limit updates. Not tested, for managed clusters: limit the update rate in your gateway, or move fields
+    that change often into a small object.
+  impact: outage
+  affects: { when: the updates of ten minutes can reach etcd's quota (2 GiB by default) }
   headline:
-    what: growth of etcd's database file during 600 updates of 20 kB
+    what: growth of the database files during 600 updates of 20 kB
     value: after.after.size - before.after.size
     unit: bytes
+    for: { conventional: databaseAfter.number - databaseBefore.number }
   remedies:
     - name: frequent-compaction
       what: Compact more often; in this short test, every two seconds.
@@ -36,15 +40,27 @@ spec:
       managed: false
       expect: refuted
       set: { cluster.apiserver.flags.etcd-compaction-interval: 2s }
-  noBaseline: "Not tested: PostgreSQL also keeps old row versions, until pruning or VACUUM removes them."
   tier: quick
-  systems: [hardened]
+  systems: [hardened, conventional]
+  # The step `update` fits into this quota, and `more` does not. Raise it if you raise their load.
+  cluster: { etcd: { quota: 18MiB } }
 
   steps:
     - name: few
       seed: { count: 20, payload: { size: 20kB } }
+    - name: lease
+      systems: [naive, hardened, hardenedPolicy]
+      apply:
+        manifests: [{ apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: { name: node } }]
     - name: before
+      systems: [naive, hardened, hardenedPolicy]
       etcd: status
+    - name: databaseBefore
+      systems: [conventional]
+      sql: { as: admin, statement: "SELECT pg_database_size(current_database())" }
+    - name: tableBefore
+      systems: [conventional]
+      sql: { as: admin, statement: "SELECT pg_total_relation_size('kab.todo')" }
     # 12 MB in total; the latest versions have 400 kB. Each client waits between two updates, so
     # that several compactions happen in this time, if there are any.
     - name: update
@@ -54,13 +70,40 @@ spec:
         keys: { of: few }
         payload: { size: 20kB }
     - name: after
+      systems: [naive, hardened, hardenedPolicy]
       etcd: status
+    - name: databaseAfter
+      systems: [conventional]
+      sql: { as: admin, statement: "SELECT pg_database_size(current_database())" }
+    - name: tableAfter
+      systems: [conventional]
+      sql: { as: admin, statement: "SELECT pg_total_relation_size('kab.todo')" }
+    - name: more
+      systems: [naive, hardened, hardenedPolicy]
+      load:
+        arrivals: { closed: { clients: 4, think: 100ms, until: { operations: 240 } } }
+        mix: { update: 1 }
+        keys: { of: few }
+        payload: { size: 20kB }
+    - name: full
+      systems: [naive, hardened, hardenedPolicy]
+      etcd: status
+    - name: renewed
+      systems: [naive, hardened, hardenedPolicy]
+      request:
+        via: apiserver
+        as: admin
+        method: PATCH
+        path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
+        body: { spec: { renewTime: "2030-01-01T00:00:00.000000Z" } }
     - name: compacted
+      systems: [naive, hardened, hardenedPolicy]
       arms: [problem]
       etcd: compact
 
   claims:
     - id: every-state-takes-room
+      systems: [naive, hardened, hardenedPolicy]
       statement: The database file grows by about the total size of all updates, or more.
       otherwise: The database file grows by less than half of the total size of all updates.
       problem: confirmed
@@ -70,7 +113,43 @@ spec:
       threshold: 90 % of the total size of all updates. The latest versions alone have 400 kB.
       expect: { hardened: confirmed }
 
+    - id: the-database-grows
+      systems: [conventional]
+      statement: PostgreSQL's database, with its outbox, grows by about the total size of all updates, or more.
+      otherwise: PostgreSQL's database, with its outbox, grows by less than half of the total size of all updates.
+      problem: confirmed
+      needs: [update.ops.ok >= 500]
+      confirmed: databaseAfter.number - databaseBefore.number >= double(update.ops.ok) * 18000.0
+      refuted: databaseAfter.number - databaseBefore.number < double(update.ops.ok) * 10000.0
+      threshold: >-
+        As for etcd. The outbox keeps a copy of each version, as etcd's history does, and this
+        application never deletes it. PostgreSQL's limit is its disk, which `full-disk` tests.
+
+    - id: old-rows-take-room
+      systems: [conventional]
+      statement: Without the outbox, PostgreSQL's table grows by at least half of the total size of all updates.
+      otherwise: Without the outbox, PostgreSQL's table grows by less than half of the total size of all updates.
+      problem: confirmed
+      needs: [update.ops.ok >= 500]
+      confirmed: tableAfter.number - tableBefore.number >= double(update.ops.ok) * 10000.0
+      refuted: tableAfter.number - tableBefore.number < double(update.ops.ok) * 10000.0
+      threshold: >-
+        Old row versions stay until pruning or VACUUM removes them. By default, autovacuum checks a
+        database once a minute, which is longer than this test.
+
+    - id: updates-fill-etcd
+      systems: [naive, hardened, hardenedPolicy]
+      statement: Updates of 20 objects fill etcd, and then a Lease renewal fails.
+      otherwise: The updates do not fill etcd, and a Lease renewal succeeds.
+      problem: confirmed
+      needs: [more.ops.sent == 240]
+      confirmed: full.alarms > 0 && renewed.status >= 500
+      refuted: full.alarms == 0 && renewed.status == 200 && more.ops.ok >= 220
+      threshold: One renewal decides. This cluster has no nodes; kab renews a Lease in their place.
+      expect: { hardened: confirmed }
+
     - id: only-defragmentation-frees-the-disk
+      systems: [naive, hardened, hardenedPolicy]
       arms: [problem]
       statement: Compaction does not shrink the database file.
       otherwise: Compaction shrinks the database file.
@@ -82,6 +161,7 @@ spec:
       expect: { hardened: confirmed }
 
     - id: old-versions-are-the-cause
+      systems: [naive, hardened, hardenedPolicy]
       arms: [problem]
       control: true
       statement: A compaction frees more than half of the used space inside the file.

@@ -14,6 +14,8 @@ spec:
     One client loses its permission to read Todos, and another client's account is deleted. How long
     do their new requests still succeed? Does the first client's open watch receive Todos that are
     created seven seconds later, and when does it end? etcd runs without fsync; no write is timed.
+    In NATS, a connected subscriber's user loses all permissions, by a reload of the server's
+    configuration.
   evidence:
     - says: The API server authorizes a watch only when it starts
       url: https://github.com/upbound/kubernetes-cedar-authorizer/issues/50
@@ -24,9 +26,10 @@ spec:
   impact: exposure
   affects: { when: you must be able to block a client immediately }
   headline:
-    what: new objects that an open watch received 7 s after the revocation
+    what: new objects that an open watch or subscription received 7 s after the revocation
     value: stream.count - 1
     of: written.outcomes.applied
+    for: { conventional: secret.delivery.delivered }
   remedies:
     - name: close-watches
       what: After the revocation, change a description in the CRD's schema, which closes its watches.
@@ -41,13 +44,13 @@ spec:
       managed: false
       expect: confirmed
       set: { cluster.apiserver.flags.min-request-timeout: "2" }
-  noBaseline: >-
-    Not tested: the counterpart of a watch is a NATS subscription, and kab cannot revoke permissions
-    in NATS. A new SQL query is comparable only with a new request.
   tier: quick
-  systems: [hardened]
+  systems: [hardened, conventional]
   # Speed and durability of etcd do not matter here.
   cluster: { etcd: { fsync: false } }
+  optional:
+    - parts: [steps.denied, claims.open-subscriptions-go-on, steps.delay, steps.secret, steps.leaked, headline.for]
+      without: NATS runs in a container here, so kab tests only the database session.
 
   steps:
     # The watch receives this Todo first, which shows that it was open.
@@ -133,10 +136,36 @@ spec:
         method: DELETE
         path: "/api/v1/namespaces/{namespace}/serviceaccounts/load-0"
 
-    # With `--system conventional`: an open database session that reads again after the revocation.
+    # The counterpart of the watch is a NATS subscription.
+    - name: consumer
+      systems: [conventional]
+      subscribe: { count: 1 }
+    - name: allowed
+      systems: [conventional]
+      seed: { count: 1 }
+    - name: consumed
+      systems: [conventional]
+      wait: { until: delivered, atMost: 10s }
+    - name: denied
+      systems: [conventional]
+      servers: revokeSubscribers
+    - name: delay
+      systems: [conventional]
+      wait: { until: elapsed, atMost: 7s }
+    - name: secret
+      systems: [conventional]
+      seed: { count: 20, inFlight: 1 }
+    - name: leaked
+      systems: [conventional]
+      wait: { until: delivered, atMost: 5s }
+    - name: published
+      systems: [conventional]
+      sql: { as: admin, statement: "SELECT FROM kab.outbox WHERE published IS NOT NULL" }
+
+    # An open database session that reads again after the revocation.
     - name: before
       systems: [conventional]
-      sql: { statement: SELECT code FROM kab.todo }
+      sql: { statement: SELECT code FROM kab.todo LIMIT 1 }
     - name: session
       systems: [conventional]
       sql: { statement: SELECT pg_sleep(4); SELECT code FROM kab.todo }
@@ -168,6 +197,18 @@ spec:
       threshold: One Todo existed before; 20 more are created seven seconds after the revocation.
       # By design, the API server checks permissions only when a request starts.
       expect: { hardened: confirmed }
+
+    - id: open-subscriptions-go-on
+      systems: [conventional]
+      statement: A NATS subscriber that lost its permissions still receives changes.
+      otherwise: Seven seconds after the revocation, the NATS subscriber receives no more changes.
+      problem: confirmed
+      needs: [allowed.delivery.delivered == 1, secret.ops.ok == 20, published.rows == 22]
+      confirmed: secret.delivery.delivered > 0
+      refuted: secret.delivery.delivered == 0
+      threshold: >-
+        One message confirms this. The subscriber must have received a message before the revocation, and
+        NATS must have stored all later ones.
 
     - id: the-client-chooses-the-end
       statement: The watch stays open until the timeout that the client chose.

@@ -30,6 +30,9 @@ spec:
   tier: quick
   # The hardened system has a ResourceQuota, whose additional write `quota-write-cost` measures.
   systems: [naive, conventional]
+  optional:
+    - parts: [systems.1]
+      without: PostgreSQL and NATS are left out here, because this test needs them as processes.
   cluster: { etcd: { members: 3 } }
 
   remedies:

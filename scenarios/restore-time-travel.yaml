@@ -40,6 +40,9 @@ spec:
       expect: refuted
   tier: quick
   systems: [hardened, conventional]
+  optional:
+    - parts: [systems.1]
+      without: PostgreSQL and NATS are left out here, because this test needs them as processes.
 
   steps:
     - name: streams

@@ -12,7 +12,8 @@ spec:
     While clients create objects, kab kills the database process with SIGKILL and restarts it. On
     Kubernetes, it then does the same to the API server. Are all acknowledged creates stored? Can
     clients safely retry the others? The kernel's page cache survives a process crash, so this
-    tests neither fsync nor a power failure. etcd has one member, and each process crashes once.
+    tests neither fsync nor a power failure. Each process crashes once. etcd has one member by default;
+    of several, kab kills only the first, which need not be the leader.
   evidence:
     - says: etcd promises that an acknowledged write survives a crash
       url: https://etcd.io/docs/v3.6/learning/api_guarantees/

@@ -10,7 +10,8 @@ spec:
   severity: minor
   question: >-
     Only defragmentation makes etcd's database file smaller, and the member does not respond during
-    it. An administrator defragments the only member, which stores 100 MB. How long do writes wait?
+    it. An administrator defragments the only member, which stores 100 MB. How long do writes wait,
+    and how much longer with 300 MB?
     PostgreSQL gets the command that also rewrites its file, `VACUUM FULL`; its outbox is off while
     kab stores the 100 MB. `VACUUM FULL` blocks one table, but defragmentation blocks all kinds. Neither
     database starts this by itself. In the remedies, the three members share one disk.
@@ -57,7 +58,6 @@ spec:
     - name: outboxOff
       systems: [conventional]
       sql: { as: admin, statement: ALTER TABLE kab.todo DISABLE TRIGGER announce }
-    # For more: --set steps.fill.seed.count=2000
     - name: fill
       seed: { count: 200, inFlight: 4, payload: { size: 500kB } }
     - name: outboxOn
@@ -84,6 +84,31 @@ spec:
       after: 1500ms
       sql: { as: admin, statement: VACUUM FULL kab.todo, deadline: 60s }
 
+    # For more: --set steps.more.seed.count=2000
+    - name: more
+      arms: [problem]
+      systems: [naive, hardened]
+      seed: { count: 400, inFlight: 4, payload: { size: 500kB } }
+    - name: settleAgain
+      arms: [problem]
+      systems: [naive, hardened]
+      wait: { until: elapsed, atMost: 1s }
+    - name: duringMore
+      arms: [problem]
+      systems: [naive, hardened]
+      load:
+        rate: 10/s
+        duration: 4s
+        mix: { update: 1 }
+        keys: { of: small, pick: sequential }
+        deadline: 60s
+    - name: defragmentMore
+      arms: [problem]
+      systems: [naive, hardened]
+      parallel: true
+      after: 1500ms
+      etcd: defragment
+
   claims:
     - id: writes-wait-for-the-defragmentation
       systems: [naive, hardened]
@@ -108,6 +133,24 @@ spec:
       refuted: during.response.max + during.response.max < vacuumFull.took
       threshold: Half, as for etcd.
       expect: { conventional: confirmed }
+
+    - id: longer-with-more-data
+      arms: [problem]
+      systems: [naive, hardened]
+      statement: With more than twice the data, the slowest write takes more than 1.5 times as long.
+      otherwise: With more than twice the data, the slowest write takes at most 1.5 times as long.
+      problem: confirmed
+      needs: [during.ops.ok > 0, duringMore.ops.ok > 0, defragmentMore.before.inUse > 2 * defragment.before.inUse]
+      confirmed: >-
+        duringMore.response.max + duringMore.response.max > during.response.max + during.response.max + during.response.max
+      refuted: >-
+        duringMore.response.max + duringMore.response.max <= during.response.max + during.response.max + during.response.max
+      shows:
+        what: growth of the defragmentation time for each MB of data
+        value: >-
+          (defragmentMore.took - defragment.took) * 1000000 / (defragmentMore.before.inUse - defragment.before.inUse)
+        unit: seconds
+      threshold: Halfway between no growth and twice the time. Each size is measured once, on this machine's disk.
 
     - id: no-stall-without
       arms: [problem]

@@ -269,6 +269,10 @@ spec:
       confirmed: >-
         askLarge.cost.cpuPerOp > askSmall.cost.cpuPerOp + askSmall.cost.cpuPerOp + askSmall.cost.cpuPerOp
       refuted: askLarge.cost.cpuPerOp < askSmall.cost.cpuPerOp + askSmall.cost.cpuPerOp
+      shows:
+        what: growth of the median response time for each 1,000 more objects
+        value: (askLarge.response.p50 - askSmall.response.p50) / 49
+        unit: seconds
       threshold: >-
         An index of 50,000 entries is only slightly deeper than one of 1,000, but a scan is 50 times
         as long. Between 2 and 3 times, the claim is inconclusive.

@@ -34,6 +34,12 @@ spec:
   # API Priority and Fairness estimates the cost of a LIST from the last count of the objects. With
   # the default period, it would still assume an empty collection.
   cluster: { apiserver: { flags: { etcd-count-metric-poll-period: 2s } } }
+  optional:
+    - parts: [cluster.apiserver.flags.etcd-count-metric-poll-period]
+      without: With this provider, kab cannot shorten that period, so the API server may underestimate the LISTs.
+    - parts:
+        [steps.paused, steps.renewedPaused, steps.resumed, claims.a-missed-deadline-is-found, claims.controllers-give-up.oneOutcome]
+      without: kab cannot pause etcd either, so this run omits that control check.
 
   steps:
     - name: other

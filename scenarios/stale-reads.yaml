@@ -12,7 +12,7 @@ spec:
     the connection between one of two API servers and etcd by 3 s in each direction.
     Can this client read an old
     version after a newer one? Does the delay also mislead default reads, or writes with a
-    precondition? An informer's own cache is not tested.
+    precondition? `stale-cache-delete` tests a client that acts on an outdated watch.
   documented:
     says: A read with `resourceVersion=0` can return much older data than the client has already seen
     url: https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-and-list

@@ -9,7 +9,9 @@ spec:
   question: >-
     Kubernetes' objective for single reads and writes is 1 s. Up to how many custom resources of a kind
     does the API server meet it? For 30 s, clients read 25 and patch 25 random objects per second, and
-    kab compacts etcd once. Each object has one string, which needs the least memory. etcd has a quota
+    kab compacts etcd once, as the API server does every 5 min. A compaction reads every stored value, and
+    can block requests. Kubernetes' own P99 covers 5 min, so this test is stricter.
+    Each object has one string, which needs the least memory. etcd has a quota
     of 8 GiB.
   evidence:
     - says: For built-in types, the limits are 150,000 objects and 1.5 GB of one type
@@ -35,6 +37,11 @@ spec:
                 properties: { spec: { type: object, properties: { text: { type: string } } } }
     template: { spec: { text: "{text}" } }
   cluster: { etcd: { quota: 8GiB } }
+  optional:
+    - parts: [steps.compacted]
+      without: With this provider, kab cannot compact etcd, so this run omits the compaction.
+    - parts: [steps.paused, steps.stalled, steps.resumed, claims.the-probe-can-fail, claims.requests-in-time.oneOutcome]
+      without: kab cannot pause etcd either, so no control check shows that the reads can miss the objective.
   matrix:
     size: { path: steps.fill.request.filler, values: [1kB] }
     objects:
@@ -93,8 +100,8 @@ spec:
 
   claims:
     - id: requests-in-time
-      statement: P99 response time of reads and writes of random objects is at most 1 s.
-      otherwise: P99 response time of reads or writes of random objects is more than 1 s, or some fail.
+      statement: In 30 s with an etcd compaction, P99 response time of reads and writes of random objects is at most 1 s.
+      otherwise: In 30 s with an etcd compaction, P99 response time of reads or writes of random objects is more than 1 s, or some fail.
       problem: refuted
       needs: [work.attempts >= 100, reads.attempts >= 100]
       confirmed: >-

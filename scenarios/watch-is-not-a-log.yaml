@@ -62,6 +62,9 @@ spec:
       expect: confirmed
   tier: quick
   systems: [hardened, conventional]
+  optional:
+    - parts: [steps.databaseRestarted, steps.brokerRestarted]
+      without: In this run, PostgreSQL and NATS are in containers and do not restart, which favours them.
 
   steps:
     # The gateway sets no finalizers, so an admission policy adds one.

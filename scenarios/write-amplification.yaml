@@ -67,6 +67,7 @@ spec:
     - name: before
       systems: [naive, hardened]
       etcd: compact
+    # For more: --set steps.changed.request.repeat=1000
     - name: changed
       systems: [naive, hardened]
       request:
@@ -133,7 +134,7 @@ spec:
       statement: On average, a change of the timestamp writes more than 100 kB to disk.
       otherwise: On average, a change of the timestamp writes at most 100 kB to disk.
       problem: confirmed
-      needs: [large.status == 201, changed.outcomes.applied == 200]
+      needs: [large.status == 201, changed.outcomes.applied == changed.attempts]
       confirmed: changed.cost.bytesPerOp > 100000
       refuted: changed.cost.bytesPerOp <= 100000
       threshold: The size of the record. Linux counts writes in whole pages.
@@ -170,8 +171,8 @@ spec:
       control: true
       statement: etcd's revision grows by at least the number of changes.
       otherwise: The API server did not write some of the changes to etcd.
-      confirmed: after.revision - before.revision >= 200
-      refuted: after.revision - before.revision < 200
+      confirmed: after.revision - before.revision >= changed.attempts
+      refuted: after.revision - before.revision < changed.attempts
 
     - id: every-commit-is-counted
       systems: [conventional]

@@ -10,7 +10,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use kab_lab::assets::Component;
-use kab_lab::local::{Client, ComponentSpec, LabError, LocalSpec, Wire};
+use kab_lab::local::{Client, ComponentSpec, LabError, Local, LocalSpec, Wire};
 use kab_lab::process::Supervisor;
 use rustix::process::Signal;
 use support::{TIMEOUT, Traces, start};
@@ -143,6 +143,30 @@ async fn a_flag_that_is_none_ends_the_start_with_the_end_of_the_log() {
     assert!(supervisor.deaths().try_recv().is_err(), "the error tells it already");
 }
 
+/// A part of the next test, which saves starting three more members.
+async fn leadership_returns_to_the_first_member(lab: &Local) {
+    let first = Client::new(lab.etcd_url(), lab.etcd_client()).unwrap();
+    let call = async |path: &str, request: serde_json::Value| {
+        let mut body = Vec::new();
+        first.post(path, &request, TIMEOUT, |piece| body.extend_from_slice(piece)).await.unwrap();
+        serde_json::from_slice::<serde_json::Value>(&body).unwrap()
+    };
+    let status = async || call("/v3/maintenance/status", serde_json::json!({})).await;
+    let leads = async |member: &serde_json::Value| while status().await["leader"] != *member {};
+    let own = status().await["header"]["member_id"].clone();
+    let members = call("/v3/cluster/member/list", serde_json::json!({})).await;
+    let mut ids = members["members"].as_array().unwrap().iter().map(|member| &member["ID"]);
+    let other = ids.find(|id| **id != own).unwrap();
+
+    lab.move_leader().await.unwrap();
+    tokio::time::timeout(TIMEOUT, leads(&own)).await.unwrap();
+    lab.move_leader().await.expect("the first member may be the leader already");
+    call("/v3/maintenance/transfer-leadership", serde_json::json!({ "targetID": other })).await;
+    tokio::time::timeout(TIMEOUT, leads(other)).await.unwrap();
+    lab.move_leader().await.unwrap();
+    tokio::time::timeout(TIMEOUT, leads(&own)).await.unwrap();
+}
+
 /// Two of three members may not be lost, and one may; and it is all one cluster.
 #[tokio::test]
 async fn three_members_outlive_the_loss_of_one_and_not_of_two() {
@@ -161,6 +185,7 @@ async fn three_members_outlive_the_loss_of_one_and_not_of_two() {
     let made = async |name: &str| {
         while make(name, TIMEOUT).await.is_err_and(|error| !error.to_string().contains("exists")) {}
     };
+    leadership_returns_to_the_first_member(&lab).await;
     let killed = lab.children().into_iter().find(|child| child.name() == "etcd-2").unwrap();
     killed.kill();
     killed.ended().await;

@@ -8,6 +8,7 @@ use http::{HeaderName, HeaderValue, Request, Uri};
 use http_body_util::BodyExt;
 use kab_evidence::attempt::{Class, Selected};
 use kab_evidence::clock::Mono;
+use kab_evidence::exposition::{self, Line};
 use kube::Client;
 use kube::client::Body;
 use sha2::{Digest, Sha256};
@@ -33,7 +34,7 @@ pub enum AskError {
         /// Where to.
         url: String,
         /// What went wrong.
-        source: Box<kube::Error>,
+        source: kab_route::RouteError,
     },
     /// What was written is no request.
     #[error("invalid request {method} {path}: {source}; check the path and the headers")]
@@ -226,14 +227,13 @@ pub fn select(body: &[u8], select: &str, stream: bool) -> Option<Selected> {
 /// `# NAME = 1` of a Go profile.
 fn metric(body: &[u8], select: &str) -> Option<f64> {
     let name = select.strip_prefix('/').filter(|name| !name.is_empty())?;
-    let values = std::str::from_utf8(body).ok()?.lines().filter_map(|line| {
-        let rest = line.trim_start_matches("# ").strip_prefix(name)?;
-        let value = match rest.strip_prefix('{') {
-            Some(labels) => labels.rsplit_once("} ")?.1,
-            None => rest.strip_prefix(" = ").or_else(|| rest.strip_prefix(' '))?,
-        };
-        value.parse::<f64>().ok()
-    });
+    let values =
+        std::str::from_utf8(body).ok()?.lines().filter_map(|line| {
+            match exposition::parse(line.as_bytes()).ok()? {
+                Line::Sample(sample) => (sample.name == name).then_some(sample.value),
+                _ => line.strip_prefix("# ")?.strip_prefix(name)?.strip_prefix(" = ")?.parse().ok(),
+            }
+        });
     values.reduce(|sum, value| sum + value).filter(|sum| sum.is_finite())
 }
 

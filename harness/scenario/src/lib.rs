@@ -7,6 +7,7 @@
 //! The JSON schema is generated from the Rust types and checks the file first, so editors and kab agree.
 //! All errors are reported at once, each with its place in the text.
 
+mod bulk;
 pub mod catalogue;
 pub mod condition;
 pub mod cost;
@@ -38,7 +39,9 @@ mod inside;
 mod listing;
 mod lists;
 mod minor;
+mod moved;
 mod operator;
+mod optional;
 mod parameters;
 mod path;
 mod provider;

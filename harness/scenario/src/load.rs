@@ -12,8 +12,8 @@ use crate::references;
 use crate::source::{Place, Source};
 use crate::tree::Node;
 use crate::{
-    catalogue, entity, files, lists, operator, parameters, read, remedy, renamed, shape, unquoted,
-    yaml,
+    catalogue, entity, files, lists, moved, operator, optional, parameters, read, remedy, renamed,
+    shape, unquoted, yaml,
 };
 
 /// At most so many values in all axes together; each is tried on its own.
@@ -112,7 +112,8 @@ pub fn load_text(
         return Err(Problem::new(place, "this is a suite, not a scenario").help(help).into());
     }
     let mut text = text;
-    let unread = files::embed(&mut root, &mut text, path.as_deref(), sets);
+    let of_files = files::embed(&mut root, &mut text, path.as_deref(), sets).into_iter();
+    let (unread, mut warnings): (Vec<_>, Vec<_>) = of_files.partition(Problem::is_error);
     if !unread.is_empty() {
         // All that is checked below needs what is in these files.
         problems.extend(unread);
@@ -120,21 +121,23 @@ pub fn load_text(
     }
     // `--set` looks for the current names; its values may have old ones, too.
     renamed::settle(&mut root);
-    problems.extend(parameters::apply(&mut root, sets));
+    problems.extend(optional::problems(&root));
+    let current_sets = moved::current(&root, sets);
+    problems.extend(parameters::apply(&mut root, &current_sets));
     problems.extend(files::unread(&root));
     settle(&mut root);
     problems.extend(shape::problems(&root, shape::Document::Scenario));
+    warnings.extend(optional::leave_out(&mut root));
     problems.extend(references::problems(&root));
     problems.extend(references::claims(&root));
     let sound = problems.is_empty();
     let (mut axes, axis_problems) = axis::axes(&root);
     problems.extend(axis_problems);
-    let mut warnings = Vec::new();
     if sound {
         let found = try_axes(&root, &mut axes).into_iter();
         let (errors, left_out): (Vec<_>, Vec<_>) = found.partition(Problem::is_error);
         problems.extend(errors);
-        warnings = left_out;
+        warnings.extend(left_out);
     }
     Problems::none_in(problems)?;
     let scenario: Scenario = serde_json::from_value(root.to_json()).map_err(|why| {

@@ -77,6 +77,46 @@ impl Path {
         descend(spec, below, "spec", &self.0, value, &mut found)?;
         Ok(found)
     }
+
+    /// Returns true if something is written there in the whole document `root`.
+    pub fn is_in(&self, root: &Node) -> bool {
+        self.remove(&mut root.clone())
+    }
+
+    /// Removes what is written there, and each mapping that this empties. Returns false if nothing is.
+    pub fn remove(&self, root: &mut Node) -> bool {
+        root.get_mut("spec").is_some_and(|spec| remove(spec, &self.0))
+    }
+}
+
+fn remove(node: &mut Node, path: &[Key]) -> bool {
+    let Some((part, rest)) = path.split_first() else { return true };
+    let index = match node.is_list() {
+        true => item(node, "", part).ok().map(|(index, _)| index),
+        false => node.entries().iter().position(|(key, _)| key.name == part.name),
+    };
+    match (&mut node.data, index) {
+        (Data::List(items), Some(index)) if rest.is_empty() => {
+            // Steps that ran in parallel with a removed one must not join the steps before it.
+            if items.remove(index).get("parallel").is_none_or(|on| on.to_json() != true)
+                && let Some(Node { data: Data::Map(next), .. }) = items.get_mut(index)
+            {
+                next.retain(|(key, _)| !["parallel", "after"].contains(&key.name.as_str()));
+            }
+            true
+        }
+        (Data::List(items), Some(index)) => remove(&mut items[index], rest),
+        (Data::Map(entries), Some(index)) => {
+            let below = &mut entries[index].1;
+            let found = remove(below, rest);
+            let emptied = found && matches!(&below.data, Data::Map(left) if left.is_empty());
+            if rest.is_empty() || emptied {
+                entries.remove(index);
+            }
+            found
+        }
+        _ => false,
+    }
 }
 
 fn descend(

@@ -161,10 +161,12 @@ fn remedies(spec: &Node) -> &[Node] {
     spec.get("remedies").map(Node::items).unwrap_or_default()
 }
 
-/// The headline of `spec`, and the overhead of each remedy.
+/// The headline of `spec`, the overhead of each remedy, and the number that each claim shows.
 fn headlines(spec: &Node) -> impl Iterator<Item = &Node> {
     let overheads = remedies(spec).iter().filter_map(|remedy| remedy.get("overhead"));
-    spec.get("headline").into_iter().chain(overheads)
+    let claims = spec.get("claims").map(Node::items).unwrap_or_default();
+    let shown = claims.iter().filter_map(|claim| claim.get("shows"));
+    spec.get("headline").into_iter().chain(overheads).chain(shown)
 }
 
 /// Every expression in these.

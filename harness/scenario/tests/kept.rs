@@ -41,6 +41,44 @@ fn every_suite_of_then_can_be_run() {
     }
 }
 
+/// Each line of this file in `kept/e29a8d0` is a built-in scenario and its `--set` arguments.
+fn assert_planned(file: &str) {
+    let path = format!("{}/tests/kept/e29a8d0/{file}", env!("CARGO_MANIFEST_DIR"));
+    let text = std::fs::read_to_string(path).unwrap();
+    let lines = text.lines().filter(|line| !line.starts_with('#'));
+    let wrong: String = lines.filter_map(why_not_planned).collect();
+    assert!(wrong.is_empty(), "{wrong}");
+}
+
+fn why_not_planned(line: &str) -> Option<String> {
+    let words: Vec<_> = line.split(' ').map(str::to_owned).collect();
+    let why = match load(&words[0], &words[1..]) {
+        Ok(loaded) => Plan::new(&loaded, 1).err()?.to_string(),
+        Err(wrong) => wrong.render(Style::Plain),
+    };
+    Some(format!("{line}: {why}\n"))
+}
+
+#[test]
+fn the_documented_arguments_of_then_can_be_planned() {
+    assert_planned("arguments.txt");
+    assert!(why_not_planned("quickstart steps.fill3.seed.count=1").is_some());
+}
+
+#[test]
+fn every_scenario_can_be_planned_where_it_could_then() {
+    assert_planned("providers.txt");
+}
+
+#[test]
+fn a_moved_path_reaches_its_new_place_but_not_in_the_scenario_of_then() {
+    let steps = |name: &str, set: &str| load(name, &[set.to_owned()]).unwrap().scenario.spec.steps;
+    let (old, new) = ("steps.fill3.seed.count=7", "steps.more.seed.count=7");
+    assert_eq!(steps("defrag-stall", old), steps("defrag-stall", new));
+    let then = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept/defrag-stall.yaml");
+    assert_ne!(steps(then, old), steps(then, "tier=quick"));
+}
+
 /// A scenario with each name that was replaced, and the same with the new ones.
 #[test]
 fn old_names_mean_the_same() {

@@ -80,7 +80,8 @@ fn every_suite_can_be_run() {
 #[test]
 fn a_suite_leaves_out_what_servers_in_containers_cannot_do() {
     let suite = load_suite("quick", &["servers.in=containers".to_owned()], &[]).unwrap();
-    assert!(suite.left_out[0].to_string().ends_with("leaves out `watch-is-not-a-log`"));
+    assert!(suite.left_out[0].to_string().contains("leaves out `steps.databaseRestarted`"));
+    assert!(suite.runs.iter().any(|run| run.name == "watch-is-not-a-log"));
 }
 
 #[test]

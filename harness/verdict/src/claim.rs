@@ -7,8 +7,10 @@ use kab_scenario::model::{Claim, Expectation};
 
 use crate::ends::End;
 use crate::expression::{Answer, BadExpression, Expression};
+use crate::extent::Axes;
 use crate::longer::times_until_decided;
 use crate::measurements::CellMeasurements;
+use crate::number::Number;
 use crate::path::Paths;
 use crate::phrase::phrase;
 
@@ -57,7 +59,11 @@ pub fn judge_claim(
     let paths = Paths::of(cell);
     let (verdict, reason, measurements) = match Compiled::new(claim) {
         Err(bad) => (Verdict::Inconclusive, sentence(&bad.to_string()), BTreeMap::new()),
-        Ok(compiled) => {
+        Ok(mut compiled) => {
+            let rules = [&mut compiled.confirmed, &mut compiled.refuted];
+            for expression in compiled.needs.iter_mut().chain(rules) {
+                expression.drop_unused_branches(&paths);
+            }
             let (verdict, reason) = decide(&compiled, cell, &paths, validity_problems);
             (verdict, reason, measurements(&compiled, &paths))
         }
@@ -72,6 +78,22 @@ pub fn judge_claim(
         expected: expected(claim, &cell.system),
         measurements,
     }
+}
+
+/// `verdict`, with the number that its `claim` shows before the reason. An inconclusive one has none.
+pub(crate) fn with_number(
+    mut verdict: VerdictRecord,
+    claim: &Claim,
+    axes: &Axes,
+    cell: &CellMeasurements,
+) -> VerdictRecord {
+    if verdict.verdict != Verdict::Inconclusive
+        && let Some(shown) = &claim.shows
+        && let Some(number) = Number::headline(shown, axes, cell)
+    {
+        verdict.reason = format!("{}: {}. {}", sentence(&shown.what), number.text, verdict.reason);
+    }
+    verdict
 }
 
 /// The verdict that `claim` expects of `system`.

@@ -246,9 +246,7 @@ impl<'a> Run<'a> {
         let system = tested.min_by_key(|system| {
             (of(system).all(|cell| cell.tone != Tone::Bad), is_remedy(system))
         })?;
-        let rank = |cell: &Observation<'_>| {
-            (cell.tone, cell.verdict != Verdict::Inconclusive, cell.verdict != Verdict::Confirmed)
-        };
+        let rank = |cell: &Observation<'_>| cell.tone.rank(cell.verdict);
         let worst = of(system).map(rank).min()?;
         // The last cell of a matrix is the hardest.
         let mut cells: Vec<_> = of(system).rev().filter(|cell| rank(cell) == worst).collect();

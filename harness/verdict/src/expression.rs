@@ -9,7 +9,7 @@
 use std::collections::BTreeSet;
 
 use cel::common::ast::{EntryExpr, Expr, IdedExpr, LiteralValue, operators};
-use cel::{Program, Value};
+use cel::{Context, Program, Value};
 use kab_scenario::measure::context;
 
 use crate::path::Paths;
@@ -54,8 +54,27 @@ impl Expression {
             problem: errors.to_string().split_whitespace().collect::<Vec<_>>().join(" "),
         })?;
         let mut reads = BTreeSet::new();
-        collect(program.expression(), &mut BTreeSet::new(), &mut reads);
+        collect(program.expression(), &Scope::default(), &mut reads);
         Ok(Self { text: text.to_owned(), program, reads })
+    }
+
+    /// Forgets the paths in each branch of `?:` that is not taken with `paths`.
+    pub(crate) fn drop_unused_branches(&mut self, paths: &Paths) {
+        if !self.text.contains('?') {
+            return;
+        }
+        let context = self.context(paths);
+        let scope = Scope { values: Some(&context), ..Scope::default() };
+        self.reads.clear();
+        collect(self.program.expression(), &scope, &mut self.reads);
+    }
+
+    fn context(&self, paths: &Paths) -> Context<'static, 'static> {
+        let mut context = context();
+        for (name, value) in paths.to_cel(&self.reads) {
+            context.add_variable_from_value(name, value);
+        }
+        context
     }
 
     /// As it was written.
@@ -78,11 +97,7 @@ impl Expression {
 
     /// Evaluates it over `paths`.
     pub fn ask(&self, paths: &Paths) -> Answer {
-        let mut context = context();
-        for (name, value) in paths.to_cel(&self.reads) {
-            context.add_variable_from_value(name, value);
-        }
-        match self.program.execute(&context) {
+        match self.program.execute(&self.context(paths)) {
             Ok(Value::Bool(true)) => Answer::Yes,
             Ok(Value::Bool(false)) => Answer::No,
             Ok(other) => Answer::Error(format!("it is neither true nor false, but {other:?}")),
@@ -103,51 +118,65 @@ impl Expression {
     }
 }
 
-/// Collects the longest paths that `expr` reads; `bound` are the names that a
-/// macro such as `exists` introduces.
-fn collect(expr: &IdedExpr, bound: &mut BTreeSet<String>, reads: &mut BTreeSet<String>) {
+#[derive(Default)]
+struct Scope<'a> {
+    /// The names that a macro such as `exists` introduces.
+    names: BTreeSet<String>,
+    /// The measurements, if they are known.
+    values: Option<&'a Context<'static, 'static>>,
+}
+
+/// Collects the longest paths that `expr` reads.
+fn collect(expr: &IdedExpr, scope: &Scope<'_>, reads: &mut BTreeSet<String>) {
     if let Some(path) = path_of(expr) {
         let root = path.split('.').next().unwrap_or_default();
-        if !bound.contains(root) && !root.starts_with('@') {
+        if !scope.names.contains(root) && !root.starts_with('@') {
             reads.insert(path);
         }
         return;
     }
     match &expr.expr {
         Expr::Call(call) => {
+            if call.func_name == operators::CONDITIONAL
+                && let [condition, then, otherwise] = call.args.as_slice()
+                && let Some(Ok(Value::Bool(holds))) = scope.values.map(|of| of.resolve(condition))
+            {
+                collect(condition, scope, reads);
+                return collect(if holds { then } else { otherwise }, scope, reads);
+            }
             for part in call.target.as_deref().into_iter().chain(&call.args) {
-                collect(part, bound, reads);
+                collect(part, scope, reads);
             }
         }
         Expr::Comprehension(all) => {
-            collect(&all.iter_range, bound, reads);
+            collect(&all.iter_range, scope, reads);
             let names = [Some(&all.iter_var), all.iter_var2.as_ref(), Some(&all.accu_var)];
             let new: Vec<_> = names.into_iter().flatten().cloned().collect();
-            let mut inner = bound.clone();
-            inner.extend(new);
+            let mut inner = Scope { names: scope.names.clone(), values: None };
+            inner.names.extend(new);
             for part in [&all.accu_init, &all.loop_cond, &all.loop_step, &all.result] {
-                collect(part, &mut inner, reads);
+                collect(part, &inner, reads);
             }
         }
-        Expr::List(list) => list.elements.iter().for_each(|e| collect(e, bound, reads)),
-        Expr::Select(select) => collect(&select.operand, bound, reads),
-        Expr::Map(map) => entries(map.entries.iter().map(|e| &e.expr), bound, reads),
-        Expr::Struct(made) => entries(made.entries.iter().map(|e| &e.expr), bound, reads),
+        Expr::List(list) => list.elements.iter().for_each(|e| collect(e, scope, reads)),
+        Expr::Select(select) => collect(&select.operand, scope, reads),
+        Expr::Map(map) => entries(map.entries.iter().map(|e| &e.expr), scope, reads),
+        Expr::Struct(made) => entries(made.entries.iter().map(|e| &e.expr), scope, reads),
         Expr::Unspecified | Expr::Ident(_) | Expr::Literal(_) => {}
     }
 }
 
 fn entries<'a>(
     entries: impl Iterator<Item = &'a EntryExpr>,
-    bound: &mut BTreeSet<String>,
+    scope: &Scope<'_>,
     reads: &mut BTreeSet<String>,
 ) {
     for entry in entries {
         match entry {
-            EntryExpr::StructField(field) => collect(&field.value, bound, reads),
+            EntryExpr::StructField(field) => collect(&field.value, scope, reads),
             EntryExpr::MapEntry(entry) => {
-                collect(&entry.key, bound, reads);
-                collect(&entry.value, bound, reads);
+                collect(&entry.key, scope, reads);
+                collect(&entry.value, scope, reads);
             }
         }
     }

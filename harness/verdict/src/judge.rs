@@ -10,7 +10,7 @@ use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES, REMEDY};
 use kab_scenario::model::{Claim, Curve, Scenario, Spec, remedy_of};
 use kab_scenario::{Plan, load_text};
 
-use crate::claim::{judge_claim, verdict_of};
+use crate::claim::{judge_claim, verdict_of, with_number};
 use crate::control;
 use crate::extent::plain;
 use crate::measurements::CellMeasurements;
@@ -215,6 +215,7 @@ fn decide(record: &mut RunRecord, claims: &[Claim], cells: &[CellMeasurements], 
         .iter()
         .flat_map(|claim| cells.iter().zip(&record.cells).map(move |pair| (claim, pair)))
         .filter(|(claim, (_, cell))| claim.is_about(&cell.system, &cell.axes))
+        .filter(|(claim, (_, cell))| !crate::unwatched::skips(claim, cell))
         .filter(|(claim, (_, cell))| cell.limit.iter().all(|limit| limit.claim == claim.id))
         .map(|(claim, (measured, cell))| {
             let validity_problems =
@@ -222,7 +223,7 @@ fn decide(record: &mut RunRecord, claims: &[Claim], cells: &[CellMeasurements], 
             let verdict = judge_claim(claim, measured, &validity_problems.concat());
             match &cell.limit {
                 Some(limit) => too_much(verdict, &limit.reason),
-                None => verdict,
+                None => with_number(verdict, claim, &cell.axes, measured),
             }
         })
         .collect();

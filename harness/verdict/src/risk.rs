@@ -179,8 +179,11 @@ pub(crate) fn risk(spec: &Spec, record: &RunRecord, measured: &[CellMeasurements
     // JUnit also reports a refuted claim that has no `problem`.
     let also = problem.or_else(|| run.other_problem(&systems, Tone::as_assertion));
     let other = Run { headline: None, ..run };
-    let of_first = run.observations(None);
-    let saw = |verdict| of_first.iter().any(|cell| cell.verdict == verdict);
+    let saw = |verdict| {
+        first.is_some_and(|claim| {
+            record.verdicts.iter().any(|of| is(claim, of) && of.verdict == verdict)
+        })
+    };
     Risk {
         also: also.map(|(claim, found)| truth(&claim.statement, claim.otherwise.as_deref(), found)),
         also_systems: also.map(|(claim, _)| other.systems(|_| Some(claim))).unwrap_or_default(),
@@ -194,7 +197,7 @@ pub(crate) fn risk(spec: &Spec, record: &RunRecord, measured: &[CellMeasurements
         part_of: spec.part_of.clone(),
         experiment: match problem {
             Some((claim, _)) => experiment(spec, None, &run.observations(Some(claim))),
-            None => experiment(spec, run.headline, &of_first),
+            None => experiment(spec, run.headline, &run.observations(None)),
         },
         both_outcomes: saw(Verdict::Confirmed) && saw(Verdict::Refuted),
         one_outcome: first.and_then(|claim| claim.one_outcome.clone()),
@@ -288,14 +291,9 @@ impl<'a> Run<'a> {
     /// What `claim` says of `system`.
     fn of(&self, system: &str, claim: &Claim) -> Option<OfSystem> {
         let found: Vec<_> = self.verdicts(claim, system).collect();
-        // One cell with a problem makes it real; one that says nothing leaves it open.
-        let decisive = *found.iter().min_by_key(|of| {
-            (
-                Tone::as_assertion(claim, of.verdict),
-                of.verdict != Verdict::Inconclusive,
-                of.verdict != Verdict::Confirmed,
-            )
-        })?;
+        let decisive = *found
+            .iter()
+            .min_by_key(|of| Tone::as_assertion(claim, of.verdict).rank(of.verdict))?;
         let first = self.spec.claims.iter().find(|claim| !claim.control);
         let of_its_own = first != Some(claim);
         let mut of = OfSystem {

@@ -58,6 +58,11 @@ impl Tone {
         }
     }
 
+    /// Sorts cells, the one that decides first: a problem makes a risk real, and an inconclusive cell leaves it open.
+    pub(crate) fn rank(self, verdict: Verdict) -> (Self, bool, bool) {
+        (self, verdict != Verdict::Inconclusive, verdict != Verdict::Confirmed)
+    }
+
     /// Its name in JSON, and its CSS class.
     pub const fn name(self) -> &'static str {
         match self {

@@ -511,3 +511,66 @@ fn a_missing_write_is_named_also_after_a_json_round_trip() {
     assert_eq!(cell, again);
     assert_eq!(judge_claim(&kept, &again, &[]).reason, reason);
 }
+
+#[test]
+fn only_the_branch_that_is_taken_is_shown() {
+    let run = Synthetic::flawless(200);
+    let of = |condition: &str| {
+        let rule = format!("{condition} ? write.ops.ok > 0 : skipped.rows > 0");
+        verdict(&run, &rule, "write.ops.ok == 0")
+    };
+    let taken = of("run.valid");
+    assert_eq!(taken.verdict, Verdict::Confirmed);
+    assert_eq!(taken.measurements.keys().collect::<Vec<_>>(), ["run.valid", "write.ops.ok"]);
+    assert!(!taken.reason.contains("no such"), "{}", taken.reason);
+    assert!(of("!run.valid").reason.contains("there is no measurement `skipped.rows`"));
+}
+
+#[test]
+fn a_decided_claim_shows_its_number() {
+    let reason = |confirmed| {
+        let shows = serde_json::json!({ "what": "pairs", "value": "write.ops.ok / 2" });
+        let shows = serde_json::from_value(shows).unwrap();
+        let claims = [Claim { shows, ..claim(confirmed, "write.ops.ok == 0") }];
+        judged(&Synthetic::flawless(200), &claims).record.verdicts.remove(0).reason
+    };
+    assert!(reason("write.ops.ok > 0").starts_with("Pairs: 100. "));
+    assert!(!reason("write.ops.ok > 200").contains("Pairs"));
+}
+
+#[test]
+fn both_outcomes_are_those_of_one_claim() {
+    let both_outcomes = |first_is_about: &str| {
+        let (none_lost, lost) = LOST;
+        let text = format!(
+            "
+apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata: {{ name: lost, summary: A test. }}
+spec:
+  risk: lost
+  question: Are changes lost?
+  systems: [naive, conventional]
+  steps:
+    - {{ name: listen, subscribe: {{ count: 1 }} }}
+    - {{ name: write, load: {{ rate: 40/s, duration: 5s }} }}
+  claims:
+    - {{ id: a, statement: A., systems: [{first_is_about}], confirmed: {lost}, refuted: {none_lost} }}
+    - {{ id: b, statement: B., confirmed: {lost}, refuted: {none_lost} }}
+"
+        );
+        let loaded = kab_scenario::load_text("lost.yaml", text, None, &[]).unwrap();
+        let mut cells = ["naive", "conventional"].map(|system| {
+            let mut run = Synthetic::flawless(200).of_system(system);
+            run.scenario.clone_from(&loaded.text);
+            run.record.scenario.set.clear();
+            run.record.scenario.sha256.clone_from(&loaded.sha256);
+            run
+        });
+        cells[0].lose(op(17));
+        let dir = tempfile::tempdir().unwrap();
+        kab_verdict::judge(&systems::save(&cells, dir.path())).unwrap().risk.unwrap().both_outcomes
+    };
+    assert!(both_outcomes("naive, conventional"));
+    assert!(!both_outcomes("naive"));
+}

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use kab_evidence::clock::Mono;
 use kab_evidence::folder::RunFolder;
 use kab_evidence::join::Joined;
-use kab_evidence::watch::StreamEnd;
+use kab_evidence::watch::{StreamEnd, WatchClient};
 use kab_verdict::path::Paths;
 use kab_verdict::watch::{self, Guarantee, Standing};
 use kab_verdict::{CellMeasurements, Nanos};
@@ -50,6 +50,17 @@ fn events_of_a_kind_of_your_own_are_matched_with_their_writes() {
     run.path = Some("/api/v1/namespaces/a/configmaps");
     run.resource = None;
     assert_eq!(run.check().lag.count, 0);
+}
+
+#[test]
+fn nats_may_reorder_revisions_but_not_drop_them() {
+    let mut run = Run::of([10, 11, 12], vec![Ask(5), Event(0), Event(2), Event(1)]);
+    assert_eq!(broken(&run.check()), only(Guarantee::Ordered));
+    run.client = Some(WatchClient::Nats);
+    let watch = run.check();
+    assert_eq!((broken(&watch).len(), watch.account.delivered), (0, 3));
+    run.watchers[0].pop();
+    assert_eq!(broken(&run.check()), only(Guarantee::Reliable));
 }
 
 #[test]
@@ -486,4 +497,24 @@ fn growing_revisions_and_concurrent_writes_are_no_rollback() {
     for run in [growing, Run::of([11, 10], vec![Ask(5), Event(1), Event(0)])] {
         assert_eq!(standing(&run.check(), Guarantee::Reliable), Standing::Held);
     }
+}
+
+#[test]
+fn a_write_without_effect_is_no_rollback() {
+    let check = |last: (u64, &str), foreign: &[usize]| {
+        let history = [(10, "a"), (11, "a"), (12, "b"), last];
+        let run = Run {
+            history: history.map(|(rv, uid)| Change { rv, uid: uid.into() }).into(),
+            watchers: vec![vec![Ask(5), Event(0), Event(1), Event(2)]],
+            foreign: foreign.to_vec(),
+            sequential: true,
+            ..Run::default()
+        };
+        standing(&run.check(), Guarantee::Reliable)
+    };
+    assert_eq!(check((11, "a"), &[]), Standing::Held);
+    assert_eq!(check((12, "b"), &[]), Standing::Held);
+    assert_eq!(check((11, "a"), &[1]), Standing::Held, "an operator wrote this revision");
+    assert_eq!(check((10, "a"), &[]), Standing::NotCheckable, "the object had a later revision");
+    assert_eq!(check((12, "a"), &[]), Standing::NotCheckable, "another object had this revision");
 }

@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::time::Duration;
 
 use kab_evidence::clock::Mono;
+use kab_evidence::folder::CellFolder;
 use kab_evidence::histogram::Latencies;
 use kab_evidence::id::OpId;
 use kab_evidence::join::Joined;
 use kab_evidence::jsonl::{self, JsonlError};
-use kab_evidence::watch::{EXPIRED, Revision, WatchLine, Watcher};
+use kab_evidence::watch::{EXPIRED, Revision, WatchClient, WatchLine, Watcher};
 
 use super::account::{Account, Streams};
 use super::across::across;
@@ -17,6 +18,7 @@ use super::breaks::{Break, Breaks, lengths};
 use super::files::WatchFile;
 use super::guarantee::{Guarantee, GuaranteeResult, Tally};
 use super::lineage::{Fault, Lineage};
+use super::rollback::Objects;
 use super::scene::{Of, Scene};
 use super::universe::{Ledger, Place, Universe};
 use super::{Rollback, Watch, WatchedGroup};
@@ -26,9 +28,13 @@ use crate::value::Nanos;
 /// More watchers than any file has.
 const MOST_WATCHERS: u32 = 1 << 20;
 
+/// Why the order of revisions says nothing about a NATS stream.
+const UNORDERED: &str = "concurrent transactions can commit in another order than their revisions";
+
 /// Holds all of `files` against the ledger and each other; `wrote` says whether
 /// a step, by number, wrote to the collection at a path.
 pub(super) fn check(
+    folder: &CellFolder,
     files: &[WatchFile],
     joined: &Joined,
     wrote: impl Fn(u16, &str) -> bool,
@@ -46,7 +52,14 @@ pub(super) fn check(
 
     let seen: HashSet<OpId> =
         files.iter().flat_map(|file| &file.events).filter_map(|event| event.op).collect();
-    let rollback = ledgers.values().find_map(|ledger| Rollback::find(ledger.acknowledged(), &seen));
+    let find = |objects: &Objects<'_>| {
+        ledgers.values().find_map(|ledger| Rollback::find(ledger.acknowledged(), &seen, objects))
+    };
+    // Most runs have only growing revisions, and need no second pass over the operation log.
+    let rollback = match find(&Objects::default()) {
+        Some(_) => find(&Objects::read(folder, files)?),
+        None => None,
+    };
     let mut found = Found { rolled_back: rollback.is_some(), ..Found::default() };
     let mut watch = Watch { rollback, ..Watch::default() };
     for file in files {
@@ -68,6 +81,7 @@ pub(super) fn check(
     watch.across = across(files)?;
     watch.negative_lags = found.negative_lags;
     watch.foreign = found.foreign;
+    let is_nats = files.iter().any(|file| file.group.client == WatchClient::Nats);
     let mut tallies = found.tallies;
     watch.guarantees = Guarantee::ALL
         .into_iter()
@@ -75,6 +89,10 @@ pub(super) fn check(
             Some(rollback) => {
                 GuaranteeResult { why: Some(rollback.why()), ..Tally::default().result(guarantee) }
             }
+            None if is_nats && guarantee == Guarantee::Ordered => GuaranteeResult {
+                why: Some(UNORDERED.to_owned()),
+                ..Tally::default().result(guarantee)
+            },
             None => tallies.remove(&guarantee).unwrap_or_default().result(guarantee),
         })
         .collect();

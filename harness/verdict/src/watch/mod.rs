@@ -197,7 +197,7 @@ pub fn read(
         let plural = plurals.get(usize::from(step)).copied();
         plural.is_none_or(|plural| plural.is_empty() || path.ends_with(plural))
     };
-    let mut watch = check::check(&files, joined, wrote)?;
+    let mut watch = check::check(folder, &files, joined, wrote)?;
     let relative =
         |path: &Path| path.strip_prefix(folder.path()).unwrap_or(path).display().to_string();
     watch.truncated = files.iter().filter(|f| f.truncated).map(|f| relative(&f.path)).collect();

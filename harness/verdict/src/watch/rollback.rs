@@ -1,17 +1,22 @@
 //! Whether revisions went back, as after a restore from a backup.
 //!
 //! The watch check identifies and orders changes by their revisions. If a later write has the same
-//! or a lower revision, the check can neither find losses nor rule them out.
+//! or a lower revision, the check can neither find losses nor rule them out. A write that changes
+//! nothing is no sign of that: the API server returns the revision that the object already has.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::fmt;
 
+use kab_evidence::folder::CellFolder;
 use kab_evidence::id::OpId;
-use kab_evidence::join::Trace;
+use kab_evidence::join::{Trace, ledger_files};
+use kab_evidence::jsonl::{self, JsonlError};
+use kab_evidence::ledger::{OpKind, OpRecord};
 use kab_evidence::watch::Revision;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::files::WatchFile;
 use crate::loss::{Loss, listed};
 use crate::value::grouped;
 
@@ -32,25 +37,62 @@ pub struct Rollback {
     pub first_unseen: Vec<Loss>,
 }
 
+/// Which object each write and each event is about.
+#[derive(Default)]
+pub(super) struct Objects<'a> {
+    uids: HashMap<OpId, String>,
+    watched: HashSet<(Revision, &'a str)>,
+}
+
+impl<'a> Objects<'a> {
+    /// Traces keep no UIDs, so this reads the operation log again.
+    pub fn read(folder: &CellFolder, files: &'a [WatchFile]) -> Result<Self, JsonlError> {
+        let mut uids = HashMap::new();
+        for ledger in ledger_files(folder)? {
+            jsonl::for_each(&ledger, |line: OpRecord| {
+                uids.extend(line.uid.map(|uid| (line.op, uid)));
+            })?;
+        }
+        let events = files.iter().flat_map(|file| &file.events);
+        Ok(Self { uids, watched: events.map(|event| (event.rv, event.uid.as_str())).collect() })
+    }
+}
+
 impl Rollback {
     /// Searches the `acknowledged` writes of one collection; watchers have `seen` these operations.
     pub(super) fn find<'a>(
         acknowledged: impl Iterator<Item = &'a Trace>,
         seen: &HashSet<OpId>,
+        objects: &Objects<'_>,
     ) -> Option<Self> {
         let mut sent: Vec<&Trace> = acknowledged.collect();
         sent.sort_unstable_by_key(|trace| (trace.sent, trace.op));
-        let mut done: Vec<_> = sent.iter().filter_map(|t| t.done.zip(t.revision)).collect();
+        let mut done: Vec<_> =
+            sent.iter().filter_map(|t| Some((t.done?, t.revision?.get(), t.op))).collect();
         done.sort_unstable();
         let mut done = done.into_iter().peekable();
         let mut from = 0;
+        let (mut latest, mut owners) = (HashMap::new(), HashMap::new());
         // Concurrent writes may get their revisions in any order.
         let (first, to) = sent.iter().enumerate().find_map(|(index, trace)| {
-            while let Some((_, revision)) = done.next_if(|(at, _)| Some(*at) < trace.sent) {
-                from = revision.get().max(from);
+            while let Some((_, revision, op)) = done.next_if(|(at, ..)| Some(*at) < trace.sent) {
+                from = revision.max(from);
+                if let Some(uid) = objects.uids.get(&op) {
+                    let highest = latest.entry(uid).or_insert(revision);
+                    *highest = revision.max(*highest);
+                    owners.insert(revision, uid);
+                }
             }
             let to = trace.revision?.get();
-            (to <= from).then_some((index, to))
+            let is_current = objects.uids.get(&trace.op).is_some_and(|uid| {
+                let is_its_own = match owners.get(&to) {
+                    Some(owner) => *owner == uid,
+                    None => objects.watched.contains(&(to, uid.as_str())),
+                };
+                is_its_own && latest.get(&uid).is_none_or(|highest| *highest <= to)
+            });
+            let unchanged = is_current && trace.kind != OpKind::Create && !seen.contains(&trace.op);
+            (to <= from && !unchanged).then_some((index, to))
         })?;
         let mut found = Self { from, to, writes: (sent.len() - first) as u64, ..Self::default() };
         for trace in sent.iter().skip(first).filter(|trace| !seen.contains(&trace.op)) {

@@ -49,6 +49,8 @@ pub struct Run {
     pub path: Option<&'static str>,
     /// Whether each write is acknowledged before the next is sent; otherwise all overlap.
     pub sequential: bool,
+    /// The type of the watchers, if they are not plain ones.
+    pub client: Option<WatchClient>,
 }
 
 /// Short enough for the histogram to tell it apart exactly.
@@ -69,7 +71,7 @@ impl Run {
         self.save_ledger(&cell);
         let group = WatchGroup {
             step: "listen".into(),
-            client: WatchClient::Raw,
+            client: self.client.unwrap_or(WatchClient::Raw),
             count: u32::try_from(self.watchers.len()).unwrap(),
             path: self.path.unwrap_or("/apis/g/v1/todos").into(),
             bookmarks: true,
@@ -98,17 +100,18 @@ impl Run {
                 continue;
             }
             let (op, at) = (op(n), due(n));
+            let exists = self.history[..n].iter().any(|earlier| earlier.uid == change.uid);
             ops.append(OpRecord {
                 op,
                 step: "write".into(),
-                kind: OpKind::Create,
+                kind: if exists { OpKind::Patch } else { OpKind::Create },
                 key: None,
                 intended: at,
                 sent: Some(at),
                 done: Some(if self.sequential { at } else { due(self.history.len()) }),
                 outcome: Outcome::Ok,
                 class: "http-201".into(),
-                uid: None,
+                uid: Some(change.uid.clone()),
                 rv: None,
                 bytes_out: 0,
                 bytes_in: 0,

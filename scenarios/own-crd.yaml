@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schemas/scenario.schema.json
 # Tests your own kind of object: replace the CRD and the fields with yours. See
-# docs/writing-scenarios.md.
+# docs/your-crd.md.
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:

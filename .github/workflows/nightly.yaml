@@ -1,4 +1,4 @@
-# Runs all suites every night, publishes their pages, and opens an issue if a result got worse.
+# Runs suite:nightly and suite:nodes every night, as docs/nightly-ci.md describes.
 name: Nightly
 on:
   schedule: [{ cron: "17 1 * * *" }]

@@ -27,7 +27,7 @@ Exit codes:
   1    a claim has another result than the scenario expects
   2    wrong arguments, or a mistake in the scenario
   3    inconclusive, or the measurements are not reliable
-  4    the cluster did not start
+  4    the cluster did not start, or the run failed
   130  interrupted"
 )]
 pub struct Cli {
@@ -225,7 +225,7 @@ pub struct ServerArgs {
 pub enum Servers {
     /// Processes on this machine, from binaries that kab finds or downloads.
     Processes,
-    /// Containers. Needs Docker or Podman.
+    /// Containers. Needs root, and Docker or Podman.
     Containers,
 }
 
@@ -234,9 +234,9 @@ pub enum Servers {
 pub enum Provider {
     /// Processes on this machine; nothing to install.
     Local,
-    /// kind: nodes in containers, applications in pods. Needs Docker or Podman.
+    /// kind: nodes in containers, applications in pods. Needs root, and Docker or Podman.
     Kind,
-    /// k3s in a container. Needs Docker or Podman.
+    /// k3s in a container. Needs root, and Docker or Podman.
     K3s,
     /// Your own cluster, selected by --context.
     Existing,
@@ -333,7 +333,7 @@ impl Bench {
 /// Arguments of `kab report`.
 #[derive(Debug, Args)]
 pub struct Report {
-    /// Folder of a run or suite, as printed by `kab run`.
+    /// Folder of a run or suite, as printed by `kab run`, or of a published run.
     pub run: PathBuf,
 }
 
@@ -457,7 +457,7 @@ pub struct History {
 /// Arguments of `kab export`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "docs/data.md describes all columns, with examples in Python. The last line of stdout is the path \
+    after_help = "docs/data.md describes all columns, with examples in SQL. The last line of stdout is the path \
                   of the tables.\n\nExamples:\n  kab export reports/fast\n  \
                   kab export reports/nightly --prometheus > /var/lib/node_exporter/kab.prom"
 )]
@@ -508,7 +508,7 @@ pub struct Up {
 pub enum KeptBy {
     /// Processes on this machine.
     Local,
-    /// kind: nodes in containers. Needs Docker or Podman.
+    /// kind: nodes in containers. Needs root, and Docker or Podman.
     Kind,
 }
 

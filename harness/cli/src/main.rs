@@ -4,6 +4,8 @@ mod args;
 mod commands;
 mod exit;
 mod progress;
+#[cfg(test)]
+mod reference;
 mod signals;
 
 use std::process::ExitCode;

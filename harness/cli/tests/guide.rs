@@ -1,4 +1,4 @@
-//! The author's guide, followed to the letter: its commands are understood, and some of its
+//! The manual, followed to the letter: its commands are understood, and some of its
 //! scenarios are run.
 
 #![allow(clippy::unwrap_used)]
@@ -8,34 +8,40 @@ use crate::common;
 
 use std::fs;
 
-use blocks::blocks;
+use blocks::examples;
 use common::{Place, Running};
 use kab_evidence::record::{RunState, Verdict};
 
-const GUIDE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/writing-scenarios.md");
+/// Options that name a cluster or a file which only the reader has.
+const READERS_OWN: [&str; 3] = ["--context", "--lab", "--kind-config"];
+/// Suites with many matrix cells to plan.
+const SLOW: [&str; 4] = ["suite:nightly", "suite:thresholds", "suite:datastores", "suite:upgrade"];
 
-/// The guide, and its files in a folder of their own.
-fn guide() -> (String, Place) {
-    let (guide, place) = (fs::read_to_string(GUIDE).unwrap(), Place::new());
-    for block in blocks(&guide, "yaml") {
+/// A folder with the manual's files.
+fn example_files() -> Place {
+    let place = Place::new();
+    for block in examples("yaml") {
         if let Some(name) = block.title() {
             fs::write(place.path().join(name), &block.text).unwrap();
         }
     }
-    (guide, place)
+    place
 }
 
 #[test]
 fn its_commands_are_understood() {
-    let (guide, place) = guide();
+    let place = example_files();
     let init = "init coupon-crd.yaml --operator bin/manager --out operator.yaml";
     let mut init = place.kab(&init.split(' ').collect::<Vec<_>>());
     assert!(init.current_dir(place.path()).output().unwrap().status.success());
-    let blocks = blocks(&guide, "sh");
+    let blocks = examples("sh");
     let lines = blocks.iter().flat_map(|block| block.text.lines());
     let commands: Vec<_> = lines.filter_map(|line| line.strip_prefix("kab run ")).collect();
     assert!(commands.len() > 3);
     for command in commands {
+        if READERS_OWN.iter().chain(&SLOW).any(|word| command.contains(word)) {
+            continue;
+        }
         let command = command.split('#').next().unwrap().replace("--dry-run", "");
         let args: Vec<_> =
             ["run", "--dry-run"].into_iter().chain(command.split_whitespace()).collect();
@@ -45,7 +51,7 @@ fn its_commands_are_understood() {
     }
 }
 
-/// Runs `scenario` of the guide, and expects that every claim is confirmed.
+/// Runs `scenario` of the manual, and expects that every claim is confirmed.
 fn run(place: &Place, scenario: &str, more: &[&str]) {
     let out = place.out();
     let args = [&["run", scenario, "--seed", "1", "--out", out.to_str().unwrap()], more].concat();
@@ -64,7 +70,7 @@ fn run(place: &Place, scenario: &str, more: &[&str]) {
 
 #[test]
 fn the_smallest_scenario_runs() {
-    let (_, place) = guide();
+    let place = example_files();
     run(&place, "smallest.yaml", &[]);
 }
 
@@ -72,7 +78,7 @@ fn the_smallest_scenario_runs() {
 /// the manifest is gone.
 #[test]
 fn a_crd_of_ones_own_runs_and_is_judged_again_without_its_manifest() {
-    let (_, place) = guide();
+    let place = example_files();
     run(&place, "coupons.yaml", &["--workers", "2"]);
     fs::remove_file(place.path().join("coupon-crd.yaml")).unwrap();
     let before = place.record().verdicts;

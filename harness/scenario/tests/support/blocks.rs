@@ -1,10 +1,14 @@
-//! The examples of the author's guide: its fenced blocks. A title in the first line names a
+//! The examples of the manual: its fenced blocks. A title in the first line names a
 //! file, as in ```` ```yaml title="smallest.yaml" ````; another word says what a fragment is of.
+
+use std::fs;
+
+const DOCS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
 
 /// A fenced block.
 pub struct Block {
-    /// Where it begins.
-    pub line: usize,
+    /// Its page and first line.
+    pub place: String,
     /// What its first line says behind the language.
     pub info: String,
     /// What is in it.
@@ -18,17 +22,33 @@ impl Block {
     }
 }
 
-/// The blocks of `language` in `guide`.
-pub fn blocks(guide: &str, language: &str) -> Vec<Block> {
+/// The file names of the manual's pages.
+pub fn pages() -> Vec<String> {
+    let names = fs::read_dir(DOCS).unwrap().map(|entry| entry.unwrap().file_name());
+    names.map(|name| name.into_string().unwrap()).filter(|name| name.ends_with(".md")).collect()
+}
+
+/// The blocks of `language` in all pages.
+pub fn examples(language: &str) -> Vec<Block> {
+    pages().iter().flat_map(|page| blocks(page, language)).collect()
+}
+
+/// The blocks of `language` in the page with this file name.
+pub fn blocks(page: &str, language: &str) -> Vec<Block> {
+    let markdown = fs::read_to_string(format!("{DOCS}/{page}")).unwrap();
     let mut found = Vec::new();
-    let mut lines = guide.lines().zip(1..);
+    let mut lines = markdown.lines().zip(1..);
     while let Some((line, number)) = lines.next() {
         let Some(info) = line.strip_prefix("```") else { continue };
         let text = lines.by_ref().map(|(line, _)| line).take_while(|line| *line != "```");
         let text: String = text.map(|line| format!("{line}\n")).collect();
         let (of, info) = info.split_once(' ').unwrap_or((info, ""));
         if of == language {
-            found.push(Block { line: number, info: info.to_owned(), text });
+            found.push(Block {
+                place: format!("docs/{page}:{number}"),
+                info: info.to_owned(),
+                text,
+            });
         }
     }
     found

@@ -7,17 +7,26 @@ metadata:
   summary: Does the database below the API server keep every write of many clients?
 spec:
   question: >-
-    64 clients write as fast as they can for 20 s, while 10 others watch. Is every acknowledged create
+    Clients create and update objects as fast as they can, while 10 others watch. Is every acknowledged create
     stored, does any fail, and how late do the events arrive? A slower database receives fewer writes,
     because each client waits for its response. kab injects no fault, so this does not test durability.
     It restarts an API server that exits.
   evidence:
     - says: On PostgreSQL through kine, 9 to 15 % of the writes of many hosted clusters failed
       url: https://docs.k0smotron.io/head/benchmarks/
+  headline:
+    what: acknowledged creates that are not stored
+    value: write.stored.missing
+    of: write.stored.expected
   tier: quick
   systems: [naive, hardened]
   toleratedExits: [apiserver]
   steps:
+    # A planted loss: the check must report these objects as missing.
+    - name: cancelled
+      seed: { count: 10 }
+    - name: cancel
+      load: { rate: 10/s, duration: 1s, mix: { delete: 1 }, keys: { of: cancelled, pick: sequential } }
     - name: streams
       subscribe: { count: 10, client: raw }
     - name: fill
@@ -31,6 +40,8 @@ spec:
         maxInFlight: 1000
     - name: settle
       wait: { until: delivered, atMost: 1m }
+    - name: storedCancelled
+      check: { stored: cancelled }
     - name: stored
       check: { stored: write }
 
@@ -40,7 +51,7 @@ spec:
       otherwise: Every acknowledged create is stored.
       problem: confirmed
       oneOutcome: >-
-        Only a defective database loses a write without a fault. A control check of `workload` shows
+        Only a defective database loses a write without a fault. A control check shows
         that the same check finds missing objects.
       needs: [write.ops.ok >= 200, write.stored.expected > 0]
       confirmed: write.stored.missing > 0
@@ -82,3 +93,11 @@ spec:
       needs: [watch.expected > 0]
       confirmed: watch.lost > 0
       refuted: watch.lost == 0 && watch.pending == 0
+
+    - id: a-loss-is-found
+      statement: The check reports deleted objects as missing, so it would detect lost writes.
+      otherwise: The check does not report all deleted objects as missing.
+      control: true
+      needs: [cancel.ops.ok == 10]
+      confirmed: cancelled.stored.missing == 10
+      refuted: cancelled.stored.missing != 10

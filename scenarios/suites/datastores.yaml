@@ -3,7 +3,9 @@ apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata:
   name: datastores
-  summary: Compares load, consistency and crashes with four databases below the API server. It tests no size limits or queries.
+  summary: >-
+    Compares etcd with SQLite, PostgreSQL and NATS below the API server, through kine. Only SQLite
+    acknowledges writes without fsync. Size limits and queries are not tested.
 spec:
   set: ["remedies=[]", "matrix.datastore={path: cluster.datastore, values: [etcd, sqlite, postgres, nats]}"]
   parts:
@@ -11,9 +13,20 @@ spec:
       run:
         - scenario: datastore-load
           systems: [hardened]
-          set: ["matrix.clients={path: steps.write.load.arrivals.closed.clients, values: [64, 1000]}"]
-        # With NATS, an overload ends the API server. It is started again.
-        - { scenario: write-throughput, systems: [hardened], set: ["toleratedExits=[apiserver]"] }
+          set:
+            - "matrix.clients={path: steps.write.load.arrivals.closed.clients, values: [64, 1000]}"
+            - steps.write.load.arrivals.closed.until=15s
+        - scenario: write-throughput
+          systems: [hardened]
+          set:
+            # An overload can end the API server. It is started again.
+            - toleratedExits=[apiserver]
+            - "steps.creates.search.rate={from: 50/s, upTo: 6400/s, resolution: 0.3}"
+            - >-
+              question=How many objects/s can an application create through its gateway before P99 response time
+              reaches 1 s or a write fails? Each create also passes a webhook and a ResourceQuota. Each rate runs once,
+              for 6 s, so the limit varies between runs. The search is coarser than in the nightly suite.
+              Only SQLite acknowledges writes without fsync.
     - title: Consistency
       run:
         - { scenario: stale-reads }
@@ -21,5 +34,12 @@ spec:
         - { scenario: no-transactions, systems: [hardened] }
     - title: Outages
       run:
-        - { scenario: crash-durability, systems: [hardened] }
+        - scenario: crash-durability
+          systems: [hardened]
+          set:
+            - >-
+              question=While clients create objects, kab kills etcd or kine with SIGKILL and restarts it, and then
+              the API server. Are all acknowledged creates stored? SQLite runs inside kine, and crashes with it.
+              PostgreSQL and NATS keep running. The kernel's page cache survives, so this tests neither fsync
+              nor a power failure.
         - { scenario: no-consumer-semantics, systems: [hardened] }

@@ -5,6 +5,12 @@ use std::collections::BTreeMap;
 use super::{AssetRecord, Conditions};
 
 impl Conditions {
+    /// Whether any cell ran etcd. A cell with kine records etcd's settings, too, but ignores them.
+    pub fn has_etcd(&self) -> bool {
+        let ran = |server: &str| self.versions.contains_key(server);
+        self.etcd_members > 0 && (ran("etcd") || !ran("kine"))
+    }
+
     /// Adds the conditions of one more cell, whose system may run other
     /// servers: what is known by name is joined, and a setting that had another
     /// value keeps both. Of what there is one of, such as whether etcd waits for

@@ -89,12 +89,12 @@ fn fidelity(plan: &Plan<'_>) -> String {
         }
         None => "",
     };
-    if let Some(kine) = &plan.spec.kine {
+    if plan.spec.kine.is_some() {
         return format!(
-            "One real kube-apiserver, with {manager}, on the same machine as the load and the system \
-             under test. Its database is {}, through kine, instead of etcd: nothing here applies to \
-             etcd. No replication, no network between machines, no scheduler and no kubelet.{tracing}",
-            kine.database
+            "With kine, another database replaces etcd, and these results do not apply to etcd. A \
+             real kube-apiserver, with {manager}, runs on the same machine as the load and the \
+             system under test. No replication, no network between machines, no scheduler and no \
+             kubelet.{tracing}"
         );
     }
     if plan.spec.has_links() {

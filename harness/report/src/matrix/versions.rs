@@ -159,8 +159,18 @@ impl Versions {
     /// What was compared with what.
     pub fn method(&self) -> &'static str {
         match self.compared {
-            Compared::Kubernetes => "Each version was compared with the one before it.",
-            Compared::Datastore => "Each database was compared with etcd.",
+            Compared::Kubernetes => {
+                "Each version ran once, in a new cluster, and was compared with the one before it. \
+                 By default, each has the etcd that its installers choose, so etcd can be the cause \
+                 of a difference."
+            }
+            Compared::Datastore => {
+                "Each database ran once, without replicas, and was compared with etcd. The others \
+                 run behind kine, with its default settings. Durability differs: by default, kab \
+                 runs etcd, PostgreSQL and NATS with fsync before each acknowledgement. SQLite \
+                 does not wait for the disk: this favours its speed, and a power failure can lose \
+                 its last writes. A problem counts once for each row of the table."
+            }
         }
     }
 

@@ -1,7 +1,8 @@
 //! The conditions that every number was taken under, and how to run it again.
 
 use kab_evidence::calibration::{Calibration, Status};
-use kab_evidence::record::{CellRecord, RunRecord, RunState};
+use kab_evidence::record::{CellRecord, Conditions, RunRecord, RunState};
+use kab_scenario::model::Datastore;
 use kab_verdict::Nanos;
 use kab_verdict::value::{grouped, percent, significant};
 
@@ -31,16 +32,9 @@ pub(super) fn conditions(record: &RunRecord) -> Vec<(String, String)> {
     row("versions", versions.join(", "));
     row("kab", record.kab_version.clone());
     if !c.provider.is_empty() && c.etcd_members > 0 {
-        row("topology", format!("{} etcd, {} kube-apiserver", c.etcd_members, c.apiservers));
-        let fsync = if c.fsync && c.host.file_system == "tmpfs" {
-            "on, but all data is in memory (tmpfs): no write waits for a disk"
-        } else if c.fsync {
-            "on: a write is acknowledged only when it is on disk"
-        } else {
-            "OFF: an acknowledged write may not survive a power failure"
-        };
-        row("etcd fsync", fsync.to_owned());
-        row("etcd quota", bytes(c.etcd_quota_bytes));
+        for (label, value) in storage(c) {
+            row(label, value);
+        }
         if c.apiserver_tracing {
             let on = "on for every request, which costs the API server CPU time";
             row("API server tracing", on.to_owned());
@@ -78,6 +72,31 @@ pub(super) fn conditions(record: &RunRecord) -> Vec<(String, String)> {
             RunState::Failed { reason } => format!("failed: {reason}"),
         },
     );
+    rows
+}
+
+/// What stored the API server's objects, and how durably. PostgreSQL and NATS report their own settings.
+fn storage(c: &Conditions) -> Vec<(&'static str, String)> {
+    let kine = c.versions.get("kine");
+    let etcd = c.has_etcd().then(|| format!("{} etcd", c.etcd_members));
+    let stores: Vec<_> = etcd.into_iter().chain(kine.map(|_| "1 kine".to_owned())).collect();
+    let topology = format!("{}, {} kube-apiserver", stores.join(" or "), c.apiservers);
+    let mut rows = vec![("topology", topology)];
+    if c.has_etcd() {
+        let fsync = if c.fsync && c.host.file_system == "tmpfs" {
+            "on, but all data is in memory (tmpfs): no write waits for a disk"
+        } else if c.fsync {
+            "on: a write is acknowledged only when it is on disk"
+        } else {
+            "OFF: an acknowledged write may not survive a power failure"
+        };
+        rows.extend([("etcd fsync", fsync.to_owned()), ("etcd quota", bytes(c.etcd_quota_bytes))]);
+    }
+    if kine.is_some_and(|version| version.contains(Datastore::Sqlite.title())) {
+        let fsync = "not at each commit (kine's default): an acknowledged write may not survive a \
+                     power failure";
+        rows.push(("SQLite fsync", fsync.to_owned()));
+    }
     rows
 }
 
@@ -197,7 +216,7 @@ pub(super) fn valid_for(record: &RunRecord) -> String {
         said.push(format!("{} CPU cores for everything", c.host.cores));
         said.push(format!("{} of memory", bytes(c.host.memory_bytes)));
     }
-    if c.etcd_members > 0 && last_remedy(record).is_none() {
+    if c.has_etcd() && last_remedy(record).is_none() {
         let members = if c.etcd_members == 1 { "member" } else { "members" };
         said.push(format!("{} etcd {members}", c.etcd_members));
     }
@@ -303,6 +322,20 @@ mod tests {
              its limit is 48,000 operations per second over HTTP/2"
         );
         assert_eq!(cited(None), "not calibrated: run kab calibrate");
+    }
+
+    #[test]
+    fn durability_is_shown_only_for_the_databases_that_ran() {
+        let labels = |versions: &[(&str, &str)]| {
+            let versions = versions.iter().map(|&(of, is)| (of.into(), is.into())).collect();
+            let conditions = Conditions { versions, etcd_members: 1, ..Conditions::default() };
+            storage(&conditions).into_iter().skip(1).map(|row| row.0).collect::<Vec<_>>()
+        };
+        let (etcd, sqlite) = (("etcd", "3.7.0"), ("kine", "v0.17.6 on SQLite"));
+        assert_eq!(labels(&[etcd]), ["etcd fsync", "etcd quota"]);
+        assert_eq!(labels(&[sqlite]), ["SQLite fsync"]);
+        assert_eq!(labels(&[etcd, sqlite]), ["etcd fsync", "etcd quota", "SQLite fsync"]);
+        assert!(labels(&[("kine", "v0.17.6 on NATS")]).is_empty());
     }
 
     #[test]

@@ -21,13 +21,13 @@ pub(super) fn limits(judged: &Judged) -> Vec<String> {
     if c.provider == "local" {
         limits.push("The load generator, the system under test and the control plane share the CPU cores of one machine; each slows the others.".to_owned());
     }
-    if !c.provider.is_empty() && c.etcd_members == 1 {
+    if !c.provider.is_empty() && c.has_etcd() && c.etcd_members == 1 {
         limits.push(
             "etcd has one member: the cost of a quorum and the loss of a leader were not tested."
                 .to_owned(),
         );
     }
-    if !c.provider.is_empty() && c.etcd_members > 0 && !c.fsync {
+    if !c.provider.is_empty() && c.has_etcd() && !c.fsync {
         limits.push("etcd did not wait for the disk (fsync off): write latencies and durability are not those of production.".to_owned());
     }
     limits

@@ -40,6 +40,11 @@ spec:
           - apiVersion: apps/v1
             kind: Deployment
             metadata: { name: kab-operator, namespace: kab-system }
+    # The pod outlives its Deployment for a moment, and could still remove the finalizer.
+    - name: stopping
+      wait: { until: elapsed, atMost: 10s }
+    - name: operators
+      request: { via: apiserver, as: admin, path: /api/v1/namespaces/kab-system/pods, select: /items }
     - name: deleted
       request: { via: apiserver, as: admin, method: DELETE, path: "/api/v1/namespaces/{namespace}" }
     - name: orphaned
@@ -76,7 +81,7 @@ spec:
         operator's finalizer.
       otherwise: Without its operator, the namespace is deleted within 45 s.
       problem: never
-      needs: [deleted.status == 200]
+      needs: [operators.count == 0, deleted.status == 200]
       confirmed: orphaned.status == 200 && why.value == "k8s-as-backend.example.com/cleanup"
       refuted: orphaned.status == 404
       threshold: >-

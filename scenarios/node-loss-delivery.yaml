@@ -3,12 +3,12 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: node-loss-delivery
-  title: Notifications stop when the informer's node fails
-  summary: How long do notifications stop when the informer's node fails?
+  title: Notifications stop when the node of the only informer fails
+  summary: Does another node take over within 100 s when the informer's node fails?
 spec:
   risk: node-loss-delivery
   question: >-
-    The only informer that notifies a subscriber runs on a node that stops responding for 100 s. Does
+    The only informer that notifies a subscriber runs on a node that stops responding for up to 100 s. Does
     another node take over in this time? Are any of the creates lost that clients send in the first 10 s?
   evidence:
     - says: By default, Kubernetes replaces the pods of an unreachable node only after five minutes
@@ -19,13 +19,16 @@ spec:
   remedies:
     - name: short-toleration
       what: Replace the pods of an unreachable node after 5 s instead of 300 s.
-      cost: Kubernetes still needs up to 50 s to notice the failure. Short network faults evict pods, too.
+      cost: >-
+        Notifications still stop for about a minute, because Kubernetes needs 50 s to notice the failure.
+        A network fault of that length evicts pods, too. kab sets a flag of the API server; on a managed
+        cluster, set `tolerationSeconds` in the pod (not tested).
       managed: false
       set: { cluster.apiserver.flags.default-unreachable-toleration-seconds: "5" }
   noBaseline: "Not tested. Any single pod waits as long for its replacement, also a consumer of NATS."
   severity: minor
   impact: outage
-  affects: { when: subscribers cannot wait a minute for a notification }
+  affects: { when: subscribers cannot wait minutes for a notification }
   headline:
     what: changes that the subscriber did not receive while the node was down
     value: silent.missing
@@ -66,9 +69,9 @@ spec:
       expect: { hardenedPolicy: confirmed }
 
     - id: nothing-is-lost
-      statement: After the node has recovered, the subscriber receives every change of the outage.
+      statement: After the node has recovered, the subscriber receives every create of the outage.
       otherwise: >-
-        After the node has recovered, the subscriber still misses some changes of the outage.
+        After the node has recovered, the subscriber still misses some creates of the outage.
       problem: refuted
       needs: [write.ops.ok >= 50]
       confirmed: write.delivery.lost == 0

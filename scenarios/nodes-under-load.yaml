@@ -3,13 +3,14 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: nodes-under-load
-  title: API server overload can mark healthy nodes NotReady
+  title: An application's LIST requests make Kubernetes mark healthy nodes NotReady
   summary: Can an application's LIST requests make Kubernetes mark healthy nodes NotReady?
 spec:
   risk: noisy-neighbour
   question: >-
-    Each kubelet renews its node's Lease through the same API server that an application overloads.
-    Does the cluster mark a healthy node NotReady and evict its pods?
+    Each kubelet renews its node's Lease through the same API server that the application uses. For 75 s,
+    32 clients list 2,000 objects of 2 kB without a pause. Does the cluster mark one of its two healthy nodes
+    NotReady? Not tested: more clients, and an API server that runs out of memory.
   evidence:
     - says: Under load, leader election and nodes got 429 responses, although they sent few requests
       url: https://github.com/kubernetes/kubernetes/issues/121982
@@ -28,6 +29,9 @@ spec:
   cluster: { provider: kind, workers: 1 }
 
   steps:
+    # kube-proxy opens the gateway's port some time after its pod is ready.
+    - name: reachable
+      request: { path: /api/todo, until: { status: 200, atMost: 30s } }
     - name: fill
       seed: { count: 2000, payload: { size: 2kB } }
     # New nodes start as NotReady, so these events are counted first.

@@ -3,26 +3,33 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: rolling-upgrade
-  title: Rolling upgrades disrupt writes or notifications
+  title: Without a preStop hook, writes fail during a rolling upgrade of the application
   summary: Does a rolling upgrade cause failed writes, or lost or duplicate notifications?
 spec:
   risk: rolling-upgrade
   question: >-
-    The operator upgrades the application by replacing its pods one by one, and the informer is
-    replaced, too. Do writes fail or get lost? Do subscribers miss changes, or receive them twice?
+    The operator upgrades the application, and kab replaces the informer's pod. Each new pod is ready
+    before the old one stops. Clients send 20 creates/s through the gateway for 40 s, and do not retry. Do writes
+    fail or get lost? Do subscribers miss changes, or receive them twice? Kubernetes itself is not upgraded.
   evidence:
     - says: Endpoints are updated late, so clients still send requests to pods that are terminating
       url: https://github.com/kubernetes/kubernetes/issues/106476
   mitigation: >-
-    Not tested: let a pod continue to serve for some seconds after it should terminate (a preStop hook),
-    and let clients retry.
+    Let a terminating pod serve for some more seconds, with a preStop hook. Not tested: let clients retry.
+  remedies:
+    - name: pre-stop-hook
+      what: Give the gateway and the webhook a preStop hook that sleeps for 5 s.
+      cost: Each pod needs 5 s longer to stop.
+      managed: true
+      system: hardened
   noBaseline: "Not tested. The pods of any application are replaced in the same way, whatever its database."
   severity: minor
   impact: outage
   affects: { when: you upgrade the application while clients write }
   headline:
-    what: failed writes, and lost or duplicate notifications during the upgrade
-    value: upgraded.ops.failed + upgraded.ops.indeterminate + upgraded.delivery.lost + upgraded.delivery.duplicated
+    what: writes that got an error or no response in the 40 s around the upgrade
+    value: upgraded.ops.failed + upgraded.ops.indeterminate
+    of: upgraded.ops.sent
   tier: quick
   # The naive system is not tested: its operator never updates an instance.
   systems: [hardened, hardenedPolicy]
@@ -31,14 +38,36 @@ spec:
   toleratedExits: [gateway, webhook, informer, operator]
 
   steps:
+    - name: hooks
+      arms: [pre-stop-hook]
+      apply:
+        manifests:
+          - apiVersion: apps/v1
+            kind: Deployment
+            metadata: { name: kab01-app }
+            spec: { template: { spec: { containers: [{ name: gateway, lifecycle: { preStop: { sleep: { seconds: 5 } } } }] } } }
+          - apiVersion: apps/v1
+            kind: Deployment
+            metadata: { name: kab01-webhook }
+            spec: { template: { spec: { containers: [{ name: webhook, lifecycle: { preStop: { sleep: { seconds: 5 } } } }] } } }
+    # Adding the hooks replaces the pods, too.
+    - name: hooked
+      arms: [pre-stop-hook]
+      wait: { until: elapsed, atMost: 20s }
     - name: listen
       subscribe: { count: 1 }
     - name: calm
       load: { rate: 20/s, duration: 5s }
     - name: heard
       wait: { until: delivered, atMost: 15s }
+    - name: oldPods
+      request:
+        via: apiserver
+        as: admin
+        path: "/api/v1/namespaces/{namespace}/pods?labelSelector=app.kubernetes.io%2Fversion%21%3D1.1.0"
+        select: /items
     - name: upgraded
-      load: { rate: 20/s, duration: 30s }
+      load: { rate: 20/s, duration: 40s }
     - name: version
       parallel: true
       after: 3s
@@ -57,7 +86,15 @@ spec:
           - apiVersion: apps/v1
             kind: Deployment
             metadata: { name: informer-0 }
-            spec: { template: { metadata: { annotations: { version: 1.1.0 } } } }
+            spec: { template: { metadata: { labels: { app.kubernetes.io/version: 1.1.0 } } } }
+    - name: oldPodsLeft
+      parallel: true
+      after: 39s
+      request:
+        via: apiserver
+        as: admin
+        path: "/api/v1/namespaces/{namespace}/pods?labelSelector=app.kubernetes.io%2Fversion%21%3D1.1.0"
+        select: /items
     - name: settle
       wait: { until: delivered, atMost: 30s }
     - name: linger
@@ -73,22 +110,23 @@ spec:
 
   claims:
     - id: it-is-felt
-      statement: >-
-        During the upgrade, some writes fail, or subscribers miss changes or receive them twice.
-      otherwise: During the upgrade, no write fails, and subscribers receive every change once.
+      statement: During the upgrade, some writes fail.
+      otherwise: During this upgrade, no write fails.
       problem: confirmed
-      needs:
-        - upgraded.ops.ok >= 300
-        # The upgrade did happen.
-        - after.value == "1.1.0"
-      confirmed: >-
-        upgraded.ops.failed + upgraded.ops.indeterminate > 0
-        || upgraded.delivery.lost + upgraded.delivery.duplicated > 0
-      refuted: >-
-        upgraded.ops.failed + upgraded.ops.indeterminate == 0
-        && upgraded.delivery.lost + upgraded.delivery.duplicated == 0
-      threshold: One such write or change confirms this.
-      oneOutcome: Every cell has the upgrade. The control check counts the same errors without one.
+      needs: [upgraded.ops.ok >= 300]
+      confirmed: upgraded.ops.failed + upgraded.ops.indeterminate > 0
+      refuted: upgraded.ops.failed + upgraded.ops.indeterminate == 0
+      threshold: >-
+        One failed write confirms this. It needs a pod that stops before kube-proxy has removed its
+        address, so one upgrade without a failure does not rule it out.
+
+    - id: notifications-suffer
+      statement: During the upgrade, the subscriber misses changes or receives them twice.
+      otherwise: During this upgrade, the subscriber receives every change once.
+      problem: confirmed
+      needs: [upgraded.delivery.expected >= 300]
+      confirmed: upgraded.delivery.lost + upgraded.delivery.duplicated > 0
+      refuted: upgraded.delivery.lost + upgraded.delivery.duplicated == 0
 
     - id: nothing-acknowledged-is-lost
       statement: Every write that was acknowledged during the upgrade is stored.
@@ -98,6 +136,14 @@ spec:
       confirmed: upgraded.stored.missing == 0
       refuted: upgraded.stored.missing > 0
       expect: { hardened: confirmed, hardenedPolicy: confirmed }
+
+    - id: the-pods-are-replaced
+      statement: The upgrade replaces all pods while the clients still write.
+      otherwise: The upgrade has not replaced all pods when the clients stop writing.
+      control: true
+      needs: [oldPods.count > 0]
+      confirmed: oldPodsLeft.count == 0 && after.value == "1.1.0"
+      refuted: oldPodsLeft.count > 0 || after.value != "1.1.0"
 
     - id: without-it-nothing-fails
       statement: Without an upgrade, no write fails, and subscribers receive every change once.

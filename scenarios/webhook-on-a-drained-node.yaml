@@ -3,14 +3,15 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: webhook-on-a-drained-node
-  title: Draining a node causes failed or unvalidated writes
+  title: Draining the node of a webhook's only replica causes failed or unvalidated writes
   summary: Do writes fail or skip validation while you drain a node?
 spec:
   risk: admission-outage
   question: >-
     You drain nodes for each upgrade. The only replica of the webhook that validates the application's
     writes runs on one of them and is evicted. Do writes fail in the meantime, or does the API server
-    store them without validation?
+    store them without validation? Clients send 20 creates/s directly to the API server for 30 s, and do
+    not retry. The count depends on how fast the new pod starts; its image is already on the node.
   evidence:
     - says: A simple admission webhook caused a cluster outage during an upgrade of the nodes
       url: https://www.jetstack.io/blog/gke-webhook-outage/
@@ -20,7 +21,9 @@ spec:
   remedies:
     - name: admission-policy
       what: Validate with a ValidatingAdmissionPolicy instead of a webhook.
-      cost: The rules must be written in CEL. This arm has no webhook, so kab drains the gateway's node.
+      cost: >-
+        The rules must be written in CEL. This arm has no webhook, so kab drains the gateway's node.
+        The measured writes do not pass through the gateway.
       managed: true
       system: hardenedPolicy
   noBaseline: PostgreSQL validates writes itself. Draining the node of the database is not tested.
@@ -29,7 +32,7 @@ spec:
   impact: outage
   affects: { when: a webhook validates writes }
   headline:
-    what: writes that got an error or no response during the drain
+    what: writes that got an error or no response in the 30 s around the drain
     value: maintained.ops.failed + maintained.ops.indeterminate
     of: maintained.ops.sent
   tier: quick
@@ -42,6 +45,17 @@ spec:
     # Control check: while all nodes run, every write is validated.
     - name: calm
       load: { rate: 20/s, duration: 5s, via: apiserver }
+    - name: made
+      systems: [hardenedPolicy]
+      request:
+        via: apiserver
+        method: POST
+        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos"
+        body:
+          apiVersion: k8sasbackend.com/v1
+          kind: Todo
+          metadata: { name: due }
+          spec: { message: buy milk, when: "2030-01-01T00:00:00Z" }
     - name: maintained
       load: { rate: 20/s, duration: 30s, via: apiserver, deadline: 15s }
     - name: drained
@@ -55,6 +69,17 @@ spec:
       parallel: true
       after: 3s
       fault: { node: { name: gateway, becomes: drained } }
+    # The schema allows this date. Only the policy limits how far an update postpones a Todo.
+    - name: postponed
+      systems: [hardenedPolicy]
+      parallel: true
+      request:
+        via: apiserver
+        method: PATCH
+        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/due"
+        body: { spec: { when: "2090-01-01T00:00:00Z" } }
+        repeat: 60
+        rate: 2/s
 
   claims:
     - id: writes-suffer
@@ -62,8 +87,7 @@ spec:
       otherwise: While you drain a node, every write succeeds and is validated.
       problem: confirmed
       needs: [maintained.ops.ok >= 100, calm.ops.ok >= 90]
-      # If the webhook does not respond, the API server returns a 500, and the client cannot know
-      # whether the write was stored.
+      # If the webhook does not respond, the API server returns a 500, which kab counts as an unknown outcome.
       confirmed: >-
         maintained.ops.failed + maintained.ops.indeterminate > 0
         || system.webhook && maintained.coverage.webhook < 1.0
@@ -72,6 +96,15 @@ spec:
         && (!system.webhook || maintained.coverage.webhook == 1.0)
       threshold: One failed or unvalidated write confirms this.
       expect: { naive: confirmed, hardened: confirmed, hardenedPolicy: refuted }
+
+    - id: the-policy-validates
+      statement: During the drain, the policy rejects every invalid update.
+      otherwise: During the drain, the policy does not reject every invalid update.
+      control: true
+      systems: [hardenedPolicy]
+      needs: [made.status == 201]
+      confirmed: postponed.outcomes.invalid == postponed.attempts
+      refuted: postponed.outcomes.invalid < postponed.attempts
 
     - id: all-is-well-without
       statement: Without a drain, every write succeeds and is validated.

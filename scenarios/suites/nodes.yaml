@@ -4,7 +4,7 @@ kind: Suite
 metadata:
   name: nodes
   summary: >-
-    Tests risks that need a cluster with nodes: upgrades, drained nodes and failed nodes. Each
+    Tests risks that need a cluster with nodes: application upgrades, drained nodes and failed nodes. Each
     scenario creates a cluster with kind, which needs Docker or Podman.
 spec:
   parts:
@@ -12,6 +12,6 @@ spec:
       run:
         - { scenario: webhook-on-a-drained-node }
         - { scenario: node-loss-delivery }
-        - { scenario: rolling-upgrade }
+        - { scenario: rolling-upgrade, systems: [hardened] }
         - { scenario: namespace-teardown }
         - { scenario: nodes-under-load }

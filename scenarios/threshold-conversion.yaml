@@ -9,8 +9,8 @@ spec:
   question: >-
     A CRD has two versions, and a webhook converts between them. kab kills and restarts the API server,
     which must then convert every object for its watch cache. Up to how many objects of 10 kB does a
-    client get its first LIST of the converted version within 30 s? The webhook runs on the same
-    machine. etcd has a quota of 8 GiB and no fsync.
+    client get its first LIST of the converted version within 30 s? The time starts when the API server is
+    ready. The webhook runs on the same machine. etcd has a quota of 8 GiB and no fsync.
   evidence:
     - says: In 2019, the target was about half of that without a conversion webhook
       url: https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/95-custom-resource-definitions

@@ -50,7 +50,7 @@ spec:
         path: "/apis/g{i}.example.com/v1/things?limit=1"
         copies: each
         inFlight: 8
-        until: { status: 200, atMost: 2m }
+        until: { status: 200, atMost: 20s }
         deadline: 60s
     # The API server publishes CRDs in their order: when it has published one more, it has published all.
     - name: last
@@ -60,7 +60,7 @@ spec:
         via: apiserver
         as: admin
         path: /openapi/v3/apis/g90000.example.com/v1
-        until: { status: 200, atMost: 20m }
+        until: { status: 200, atMost: 5m }
     - name: changed
       apply:
         count: 5
@@ -85,7 +85,7 @@ spec:
         as: admin
         path: /openapi/v2
         select: /definitions/com.example.g100004.v1.Thing/type
-        until: { status: 200, found: true, atMost: 5m }
+        until: { status: 200, found: true, atMost: 2m }
         deadline: 2m
     - name: absent
       request:

@@ -10,7 +10,8 @@ spec:
     Kubernetes' objective for single reads and writes is 1 s. Up to how many custom resources of a kind
     does the API server meet it? For 30 s, clients read 25 and patch 25 random objects per second, and
     kab compacts etcd once, as the API server does every 5 min. A compaction reads every stored value, and
-    can block requests. Kubernetes' own P99 covers 5 min, so this test is stricter.
+    can block requests. It is the first one after the fill, so it also depends on the disk and the page cache.
+    Kubernetes' own P99 covers 5 min, so this test is stricter.
     Each object has one string, which needs the least memory. etcd has a quota
     of 8 GiB.
   evidence:

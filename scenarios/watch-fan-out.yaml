@@ -14,7 +14,9 @@ spec:
     share the CPU cores with the servers. Beyond the capacity of the machine, writes slow down too, and
     the API server closes watches that fall behind. Delivery latency then only shows how long the
     overload lasted. An event that has not arrived when kab stops waiting counts as late, not as lost.
-    `threshold-watchers` measures the limit.
+    `threshold-watchers` measures the limit. NATS has the same number of subscribers, each with its own
+    JetStream consumer. It sends only the id and revision of the object, without TLS. A watch sends the
+    whole object over TLS.
   evidence:
     - says: >-
         In a cluster with 800 nodes, each with a watch of 8,000 custom resources that changed very
@@ -26,15 +28,16 @@ spec:
       url: https://github.com/kubernetes/kubernetes/issues/124680
   mitigation: >-
     Keep the number of watchers below the limit that `threshold-watchers` finds on your machine. Not
-    tested: more API servers, or one informer that forwards changes through a broker.
+    tested: selectors that give each watcher only its own objects, more API servers, or one informer
+    that forwards changes through a broker.
   impact: delay
   affects: { when: thousands of clients watch the same frequently changing objects }
-  noBaseline: "Not tested: kab starts a process for each NATS subscriber, and at most 100 of them."
+  headline: { what: "delivery latency, p99", value: watch.lag.p99 }
   tier: nightly
-  # Clients connect to the API server directly, so one system is enough.
-  systems: [naive]
+  # Watchers connect to the API server directly, so one Kubernetes system is enough.
+  systems: [naive, conventional]
 
-  # For more: --set 'matrix.watchers.values=[1000, 5000, 10000]'
+  # For more: --set 'matrix.watchers.values=[1, 1000, 5000, 10000]'
   matrix:
     watchers: { path: steps.listen.subscribe.count, values: [1, 500, 3000] }
     rate: { path: steps.write.load.rate, values: [50/s] }
@@ -50,7 +53,7 @@ spec:
     - name: listen
       subscribe: { count: 1, client: raw }
     - name: write
-      load: { rate: 50/s, duration: 10s, via: apiserver, mix: { patch: 1 }, keys: { of: fill } }
+      load: { rate: 50/s, duration: 10s, mix: { patch: 1 }, keys: { of: fill } }
     - name: settle
       wait: { until: delivered, atMost: 15s }
 
@@ -82,6 +85,7 @@ spec:
       statement: The events that arrive are in order, without duplicates and without gaps.
       otherwise: Some watchers receive events twice, in the wrong order or with gaps.
       problem: refuted
+      systems: [naive]
       needs:
         - write.ops.ok >= 100
         - watch.openedWatchers == watch.watchers

@@ -11,28 +11,29 @@ spec:
   question: >-
     The other scenarios test each load alone. Here, the database contains your number of objects,
     and clients write, read and subscribe at the same time. Which objectives does each system meet?
-    Kubernetes has your number of watchers, but NATS always has 20 subscribers: do not compare their
-    delivery latencies. The load lasts 30 s, so one short stall can decide a p99: do not rank the
-    systems by it.
+    All systems get the same requests and the same number of subscribers. The events differ: a watch
+    sends the whole object over TLS, and NATS sends only its id and revision, without TLS. Each object
+    is one long text; objects with many fields use more memory and CPU. The load lasts 30 s, so one short
+    stall can decide a p99: do not rank the systems by it.
   headline: { what: "response time of writes, p99", value: write.response.p99 }
   tier: nightly
   systems: [naive, hardened, conventional]
 
   parameters:
     objects:
-      description: Objects in the database before the load starts
+      description: Objects in the database before the load starts, up to 1,000,000
       default: 3000
       sets: [steps.fill.seed.count]
     size:
-      description: Size of each object
+      description: Size of each object, up to 1MiB
       default: 4kB
       sets: [steps.fill.seed.payload.size, steps.write.load.payload.size]
     writes:
-      description: Writes per second, a quarter of them creates
+      description: Writes per second, from 1/s; a quarter of them are creates
       default: 40/s
       sets: [steps.write.load.rate]
     subscribers:
-      description: Clients that watch all objects (the conventional system always has 20)
+      description: Clients that receive every change, 0 to 20,000
       default: 100
       sets: [steps.watchers.subscribe.count]
 
@@ -42,18 +43,15 @@ spec:
       seed: { count: 20 }
     - name: delete
       load: { rate: 20/s, duration: 1s, mix: { delete: 1 }, keys: { of: deleted, pick: sequential } }
+    - name: missing
+      check: { stored: deleted }
     - name: fill
-      seed: { count: 3000, inFlight: 16, payload: { size: 4kB } }
+      seed: { count: 3000, bulk: true, inFlight: 16, payload: { size: 4kB } }
     # Wait until the servers have finished the work that these writes caused.
     - name: settle
       wait: { until: elapsed, atMost: 5s }
     - name: watchers
-      systems: [naive, hardened]
       subscribe: { count: 100, client: raw }
-    # Each subscriber of the broker is a process of its own, so kab starts only some.
-    - name: consumers
-      systems: [conventional]
-      subscribe: { count: 20 }
 
     - name: write
       load:
@@ -67,12 +65,19 @@ spec:
       load: { rate: 10/s, duration: 30s, mix: { get: 1 }, keys: { of: fill } }
     - name: delivered
       wait: { until: delivered, atMost: 30s }
-    - name: list
-      request: { path: "/api/todo?limit=500", allPages: true, repeat: 5, within: 60s, deadline: 60s }
+    - name: heap
+      systems: [naive, hardened]
+      request:
+        via: apiserver
+        as: admin
+        path: "/debug/pprof/heap?gc=1&debug=1"
+        select: /HeapAlloc
+        repeat: 3
+        deadline: 60s
     - name: stored
       check: { stored: write }
-    - name: missing
-      check: { stored: deleted }
+    - name: list
+      request: { path: "/api/todo?limit=500", allPages: true, repeat: 5, within: 10s, deadline: 60s }
 
   claims:
     - id: writes-in-time
@@ -84,18 +89,21 @@ spec:
         miss the objective.
       needs:
         - run.valid
-        - write.ops.scheduled >= 100
-        - write.lateness.p99 < duration("100ms")
+        - write.ops.scheduled >= 30
+        - write.lateness.max < duration("100ms") || write.lateness.p99 < duration("100ms")
         # Other load on the machine must not count as the system's effect.
         - host.backgroundCores < 0.3
         - host.steal < 0.1
       confirmed: >-
-        write.response.p99 <= duration("1s") && write.ops.ok * 100 >= write.ops.scheduled * 99
+        (write.response.count < 100 ? write.response.max : write.response.p99) <= duration("1s")
+        && write.ops.ok * 100 >= write.ops.scheduled * 99
       refuted: >-
-        write.response.p99 > duration("1s") || write.ops.ok * 100 < write.ops.scheduled * 99
+        (write.response.count < 100 ? write.response.max : write.response.p99) > duration("1s")
+        || write.ops.ok * 100 < write.ops.scheduled * 99
       threshold: >-
         Kubernetes' own objective for writes (kubernetes/community,
         sig-scalability/slos/api_call_latency.md). `threshold-writes` searches the highest rate.
+        With fewer than 100 writes, the slowest one counts.
 
     - id: events-in-time
       statement: >-
@@ -103,45 +111,23 @@ spec:
       otherwise: >-
         P99 delivery latency is more than 1 s, or more than 1 % of the events never arrive.
       problem: refuted
-      systems: [naive, hardened]
       needs:
-        - write.ops.ok >= 100
+        - write.ops.ok >= 10
         - watch.openedWatchers == watch.watchers
         - watch.coverage >= 0.99
-        - write.lateness.p99 < duration("100ms")
+        - write.lateness.max < duration("100ms") || write.lateness.p99 < duration("100ms")
         - host.backgroundCores < 0.3
         - host.steal < 0.1
       # Events that never arrive have no latency, so no percentile includes them.
       confirmed: >-
-        watch.lag.p99 <= duration("1s") &&
+        (watch.lag.count < 100 ? watch.lag.max : watch.lag.p99) <= duration("1s") &&
         (watch.expected - watch.delivered - watch.relisted) * 100 <= watch.expected
       refuted: >-
-        watch.lag.p99 > duration("1s") ||
+        (watch.lag.count < 100 ? watch.lag.max : watch.lag.p99) > duration("1s") ||
         (watch.expected - watch.delivered - watch.relisted) * 100 > watch.expected
       threshold: >-
         The same time as for a write. `threshold-watchers` searches the highest number of watchers.
-
-    - id: notifications-in-time
-      statement: >-
-        With 20 subscribers, P99 delivery latency is at most 1 s, and at most 1 % of the changes
-        never arrive.
-      otherwise: >-
-        With 20 subscribers, P99 delivery latency is more than 1 s, or more than 1 % of the changes
-        never arrive.
-      problem: refuted
-      systems: [conventional]
-      needs:
-        - write.ops.ok >= 100
-        - write.lateness.p99 < duration("100ms")
-        - host.backgroundCores < 0.3
-        - host.steal < 0.1
-      confirmed: >-
-        write.delivery.lag.p99 <= duration("1s")
-        && write.delivery.lost * 100 <= write.delivery.expected
-      refuted: >-
-        write.delivery.lag.p99 > duration("1s")
-        || write.delivery.lost * 100 > write.delivery.expected
-      threshold: The same time as for a write.
+        With fewer than 100 events, the slowest one counts.
 
     - id: acknowledged-writes-are-stored
       statement: The object of every acknowledged create is stored.

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use async_nats::jetstream::stream::{Config, DiscardPolicy, StorageType};
+use async_nats::jetstream::consumer::{AckPolicy, DeliverPolicy, push};
+use async_nats::jetstream::stream::{Config, DiscardPolicy, StorageType, Stream};
 use async_nats::jetstream::{self, Context};
 use serde::{Deserialize, Serialize};
 
@@ -102,6 +103,38 @@ pub async fn connect(config: &BrokerConfig, name: &str) -> Result<Context, Broke
             .map_err(BrokerError::of(&format!("creating the stream {name}")))?;
     }
     Ok(context)
+}
+
+/// The changes of a tenant that are published after [`Feed::open`].
+#[derive(Debug)]
+pub struct Feed {
+    stream: Stream,
+    subjects: String,
+}
+
+impl Feed {
+    /// Connects, and notes where the stream ends.
+    pub async fn open(config: &BrokerConfig, tenant: &str) -> Result<Self, BrokerError> {
+        let stream = connect(config, "feed").await?.get_stream(STREAM).await;
+        let stream = stream.map_err(BrokerError::of("opening the stream of changes"))?;
+        Ok(Self { stream, subjects: subjects(tenant) })
+    }
+
+    /// Creates a consumer that sends each change to `subject`, which must have a subscriber. Like a
+    /// watch, it has its own position in memory, and needs no acknowledgements.
+    pub async fn push_to(&self, subject: String) -> Result<(), BrokerError> {
+        let start_sequence = self.stream.cached_info().state.last_sequence + 1;
+        let config = push::Config {
+            deliver_subject: subject,
+            deliver_policy: DeliverPolicy::ByStartSequence { start_sequence },
+            ack_policy: AckPolicy::None,
+            filter_subject: self.subjects.clone(),
+            memory_storage: true,
+            ..push::Config::default()
+        };
+        let created = self.stream.create_consumer(config).await;
+        created.map(drop).map_err(BrokerError::of("creating a consumer"))
+    }
 }
 
 #[cfg(test)]

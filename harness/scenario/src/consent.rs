@@ -5,8 +5,8 @@ use std::time::Duration;
 use serde_json::json;
 
 use crate::cost::{Cost, rough_size};
-use crate::steps::Step;
 use crate::steps::load::MAX_SAFE_RATE;
+use crate::steps::{Step, Verb};
 use crate::tree::Node;
 
 /// Bytes, also per second, that a step writes without consent: etcd stores 2 GiB for all users
@@ -16,7 +16,11 @@ const MAX_SAFE_BYTES_PER_SECOND: f64 = 1e6;
 
 /// Why the step `verb`, written as `node`, may disruption a cluster that others use, if it may.
 pub(crate) fn disruption(verb: &str, node: &Node) -> Option<String> {
-    let step = parsed(verb, node)?;
+    let mut step = parsed(verb, node)?;
+    // kab cannot write to the etcd of such a cluster.
+    if let Verb::Seed(seed) = &mut step.verb {
+        seed.bulk = false;
+    }
     let Cost { bytes, expected, .. } = Cost::of_step(&step);
     let per_second = per_second(bytes, expected);
     let large = || {

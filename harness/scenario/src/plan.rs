@@ -10,7 +10,7 @@ use crate::cost::Cost;
 use crate::load::{Loaded, settle};
 use crate::model::{Remedy, Scenario, Spec, Start, Step, System};
 use crate::tree::Node;
-use crate::{aggregation, remedy, targets};
+use crate::{aggregation, bulk, remedy, targets};
 
 /// A plan has at most so many cells.
 pub const MOST_CELLS: usize = 10_000;
@@ -86,7 +86,7 @@ pub enum PlanError {
         /// What is wrong with it.
         why: String,
     },
-    /// A fault would hit nothing.
+    /// A fault would hit nothing, or objects would not fit.
     #[error("cannot plan {scenario}: step `{step}` cannot run in cell {cell}: {why}")]
     NoTarget {
         /// The scenario.
@@ -138,7 +138,9 @@ impl Plan {
                     serde_json::from_value(spec).map_err(|why| bad(why.to_string()))?;
                 spec.steps = steps_for(system, &combination.axes, spec.steps);
                 aggregation::provide(&mut spec);
-                if let Some((step, why)) = targets::missing(system, &spec) {
+                bulk::restrict(system, &mut spec);
+                let missing = targets::missing(system, &spec);
+                if let Some((step, why)) = missing.or_else(|| bulk::over_quota(system, &spec)) {
                     let (scenario, step) = (scenario.clone(), step.to_owned());
                     return Err(PlanError::NoTarget { scenario, step, cell: id, why });
                 }

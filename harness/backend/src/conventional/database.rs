@@ -3,6 +3,7 @@
 use async_recursion::async_recursion as boxed;
 use kab_evidence::store::StoredEntity;
 use kab_lab::servers::secret;
+use serde_json::Value;
 use tokio_postgres::{Client, NoTls};
 use uuid::Uuid;
 
@@ -11,6 +12,9 @@ use crate::rules::{LONGEST_DELAY_DAYS, LONGEST_MESSAGE, YEARS};
 use crate::store::postgres::POOL_SIZE;
 
 const SCHEMA: &str = include_str!("schema.sql");
+
+/// Rows in one statement of a bulk insert: with the longest messages, about 100 MB.
+const BATCH: usize = 100;
 
 /// A database that is ready for use.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -126,6 +130,48 @@ impl Database {
                 .collect::<Result<_, tokio_postgres::Error>>()
         };
         read.await.map_err(ConventionalError::sql("listing the stored entities"))
+    }
+
+    /// Inserts `todos`, each with `code`, `message`, `when` and `op`, in one transaction. They get no
+    /// lines in the outbox, so subscribers do not receive them.
+    ///
+    /// # Errors
+    /// If the database rejects one.
+    pub async fn insert_all(
+        &self,
+        tenant: &str,
+        todos: impl Iterator<Item = Value>,
+    ) -> Result<(), ConventionalError> {
+        let inside = connect(&self.inside).await?;
+        let (client, mut todos) = (&inside.0, todos.peekable());
+        let inserted = async {
+            client.query("SELECT set_config('app.tenant', $1, false)", &[&tenant]).await?;
+            client.batch_execute("BEGIN; ALTER TABLE kab.todo DISABLE TRIGGER announce").await?;
+            let insert = "INSERT INTO kab.todo (code, message, due, op) \
+                          SELECT * FROM json_to_recordset($1) \
+                          AS todo(code text, message text, \"when\" timestamptz, op text)";
+            let insert = client.prepare(insert).await?;
+            while todos.peek().is_some() {
+                let batch: Value = todos.by_ref().take(BATCH).collect();
+                client.execute(&insert, &[&batch]).await?;
+            }
+            client.batch_execute("ALTER TABLE kab.todo ENABLE TRIGGER announce; COMMIT").await?;
+            // Otherwise autovacuum does this during the measurement.
+            client.batch_execute("VACUUM ANALYZE kab.todo").await
+        };
+        inserted.await.map_err(ConventionalError::sql("inserting the objects"))
+    }
+
+    /// Reserves a revision: earlier changes have lower ones, and later changes higher ones.
+    ///
+    /// # Errors
+    /// If the query fails.
+    #[boxed]
+    pub async fn next_revision(&self) -> Result<u64, ConventionalError> {
+        let inside = connect(&self.inside).await?;
+        let row = inside.0.query_one("SELECT nextval('kab.revision')", &[]).await;
+        let revision = row.and_then(|row| row.try_get::<_, i64>(0));
+        revision.map(i64::unsigned_abs).map_err(ConventionalError::sql("reading the revision"))
     }
 
     /// Removes it, and its roles, whoever is still in it.

@@ -40,6 +40,8 @@ pub enum WatchClient {
     Runtime,
     /// The same with a type of its own for what it reads.
     Typed,
+    /// A plain NATS subscriber of the conventional system. Revisions are those of PostgreSQL.
+    Nats,
 }
 
 /// Who the watchers of a file are: its first line.

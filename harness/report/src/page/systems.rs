@@ -97,12 +97,8 @@ const ROWS: [(&str, Read); 13] = [
     ("acknowledged", acknowledged),
     ("response, p50", |step| Some(sure(&step.response.all, "p50", step.response.all.p50, 2))),
     ("response, p99", |step| Some(sure(&step.response.all, "p99", step.response.all.p99, 100))),
-    ("delivery latency, p50", |step| {
-        step.delivery.as_ref().map(|d| sure(&d.lag, "p50", d.lag.p50, 2))
-    }),
-    ("delivery latency, p99", |step| {
-        step.delivery.as_ref().map(|d| sure(&d.lag, "p99", d.lag.p99, 100))
-    }),
+    ("delivery latency, p50", |step| delivery_latency(step).map(|of| sure(of, "p50", of.p50, 2))),
+    ("delivery latency, p99", |step| delivery_latency(step).map(|of| sure(of, "p99", of.p99, 100))),
     ("lost", |step| {
         let found = step.delivery.as_ref()?;
         Some(format!("{}\nof {}", grouped(found.lost), grouped(found.expected)))
@@ -158,6 +154,12 @@ fn sure(of: &Summary, statistic: &str, value: Option<Nanos>, wanted: u64) -> Str
         None if value.is_some() => format!("{text}\nno interval"),
         None => text,
     }
+}
+
+/// To the subscribers of the system, or else to the watchers.
+fn delivery_latency(step: &StepMeasurements) -> Option<&Summary> {
+    let watched = step.watched.as_ref().map(|of| &of.lag).filter(|lag| lag.count > 0);
+    step.delivery.as_ref().map(|of| &of.lag).or(watched)
 }
 
 fn acknowledged(step: &StepMeasurements) -> Option<String> {
@@ -334,7 +336,7 @@ fn figure(columns: &[Column<'_>]) -> Option<Figure> {
     let mut dots = Vec::new();
     let mut said = Vec::new();
     for (row, (cell, step)) in columns.iter().enumerate() {
-        let lag = step.delivery.as_ref().map(|found| &found.lag);
+        let lag = delivery_latency(step);
         for (series, what, of) in [(0, "response", Some(&step.response.all)), (1, "lag", lag)] {
             let Some((of, value)) = of.and_then(|of| Some((of, of.p99?))) else { continue };
             let range = of.interval.as_ref().and_then(|found| found.p99);

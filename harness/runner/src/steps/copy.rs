@@ -93,12 +93,20 @@ pub async fn run(step: &Copies, cell: &Cell<'_>) -> Result<StepResults, StepErro
     let began = Mono::now();
     let bytes = match cell.local().filter(|local| local.has_etcd()) {
         Some(local) => {
-            let original = Original::read(&path, uid, local).await?;
+            let original = Original::read(&path, local).await?;
             names.check(last, &original.value)?;
             let mut bytes = 0;
-            let copies = (step.from..=last).map(|number| original.copy(&names, number));
+            let copies = (step.from..=last).map(|number| original.copy(&names, uid, number));
             let counted = copies.inspect(|(_, value)| bytes += value.len());
-            local.store_values(counted).await.map_err(LabError::from)?;
+            if text("/kind") == Some("CustomResourceDefinition") {
+                // The copies of one transaction share a revision. If the API server's own watch of CRDs
+                // ends among them, it resumes after that revision, and never serves the others.
+                for copy in counted {
+                    local.store_values(std::iter::once(copy)).await.map_err(LabError::from)?;
+                }
+            } else {
+                local.store_values(counted).await.map_err(LabError::from)?;
+            }
             bytes
         }
         None => {
@@ -119,6 +127,7 @@ pub async fn run(step: &Copies, cell: &Cell<'_>) -> Result<StepResults, StepErro
     Ok(results([
         ("copied", json!(step.count)),
         ("bytes", json!(bytes)),
+        ("shape", json!(kab_verdict::cost::Shape::of(&object))),
         ("took", json!(nanoseconds(took))),
     ]))
 }
@@ -179,30 +188,32 @@ impl<'a> Names<'a> {
 }
 
 /// An object as it is in etcd.
-struct Original {
-    uid: String,
-    key: String,
-    value: Vec<u8>,
+pub(super) struct Original {
+    pub key: String,
+    pub value: Vec<u8>,
 }
 
 impl Original {
-    async fn read(path: &str, uid: &str, local: &Local) -> Result<Self, StepError> {
+    pub async fn read(path: &str, local: &Local) -> Result<Self, StepError> {
         let keys = keys(path);
         for key in &keys {
             if let Some(value) = local.stored_value(key).await.map_err(LabError::from)? {
-                return Ok(Self { uid: uid.to_owned(), key: key.clone(), value });
+                return Ok(Self { key: key.clone(), value });
             }
         }
         Err(CopyError::Hidden { path: path.to_owned(), keys }.into())
     }
 
-    /// Key and value of copy `number`.
-    fn copy(&self, names: &Names<'_>, number: u32) -> (String, Vec<u8>) {
-        let start = self.uid.len().saturating_sub(8);
-        let uid = format!("{}{number:08x}", &self.uid[..start]);
-        let value = names.replaced(&self.value, number);
-        (names.renamed(&self.key, number), replaced(&value, self.uid.as_bytes(), uid.as_bytes()))
+    /// Key and value of copy `number` of the object with this `uid`.
+    fn copy(&self, names: &Names<'_>, uid: &str, number: u32) -> (String, Vec<u8>) {
+        let (value, new) = (names.replaced(&self.value, number), numbered_uid(uid, number.into()));
+        (names.renamed(&self.key, number), replaced(&value, uid.as_bytes(), new.as_bytes()))
     }
+}
+
+/// `uid` with `number` as its last eight digits.
+pub(super) fn numbered_uid(uid: &str, number: u64) -> String {
+    format!("{}{number:08x}", &uid[..uid.len().saturating_sub(8)])
 }
 
 /// Where apiservers keep what they show at `path`: custom resources by group,
@@ -249,7 +260,7 @@ async fn get(path: &str, client: &Client) -> Result<(String, Value), StepError> 
 
 /// Waits until the apiserver's cache has the last copy, at `path`: it takes in
 /// what is in the database in its order.
-async fn await_seen(path: String, client: &Client) -> Result<(), StepError> {
+pub(super) async fn await_seen(path: String, client: &Client) -> Result<(), StepError> {
     let cached = format!("{path}?resourceVersion=0");
     let seen = async {
         while get(&cached, client).await?.1.is_null() {
@@ -265,12 +276,13 @@ async fn await_seen(path: String, client: &Client) -> Result<(), StepError> {
 mod tests {
     use super::*;
 
+    const UID: &str = "11111111-2222-3333-4444-555555555555";
+
     fn original(name: &str) -> Original {
-        let uid = "11111111-2222-3333-4444-555555555555";
         let group = name.split_once('.').map_or("", |(_, group)| group);
-        let value = json!({ "metadata": { "name": name, "uid": uid }, "group": group });
+        let value = json!({ "metadata": { "name": name, "uid": UID }, "group": group });
         let key = format!("/registry/g/todos/ns/{name}");
-        Original { uid: uid.into(), key, value: value.to_string().into_bytes() }
+        Original { key, value: value.to_string().into_bytes() }
     }
 
     #[test]
@@ -283,14 +295,14 @@ mod tests {
             // A CRD's name contains its group.
             ("things.g000.example.com", "things.g012.example.com"),
         ] {
-            let (key, value) = original(name).copy(&Names::of(name), 12);
+            let (key, value) = original(name).copy(&Names::of(name), UID, 12);
             assert_eq!(key, format!("/registry/g/todos/ns/{copied}"));
             let value: Value = serde_json::from_slice(&value).unwrap();
             assert_eq!(value["metadata"]["name"], copied);
             assert_eq!(value["metadata"]["uid"], "11111111-2222-3333-4444-55550000000c");
         }
         let name = "things.g000.example.com";
-        let (_, value) = original(name).copy(&Names::of(name), 12);
+        let (_, value) = original(name).copy(&Names::of(name), UID, 12);
         let value: Value = serde_json::from_slice(&value).unwrap();
         assert_eq!(value["group"], "g012.example.com");
     }

@@ -1,10 +1,14 @@
 //! `seed`: make entities before anything is measured.
 
+mod bulk;
+
 use std::num::NonZeroU32;
 
 use kab_load::{SeedSpec, seed};
 use kab_scenario::model::Seed;
 use serde_json::json;
+
+pub use bulk::BulkError;
 
 use super::{StepError, results};
 use crate::cell::Cell;
@@ -17,16 +21,31 @@ const DEADLINE: std::time::Duration = std::time::Duration::from_secs(30);
 pub async fn run(name: &str, step: &Seed, cell: &Cell<'_>) -> Result<StepResults, StepError> {
     let spec = SeedSpec {
         work: seeding(name, step, DEADLINE, cell).await?,
-        count: step.count,
+        count: if step.bulk { 1 } else { step.count },
         in_flight: NonZeroU32::new(step.in_flight).unwrap_or(NonZeroU32::MIN),
     };
     let stop = cell.stop();
     let summary = seed(&spec, &cell.ledger(), stop.wait()).await?;
-    cell.say(&format!("{} objects created", summary.outcomes.ok));
+    let mut created = summary.outcomes.ok;
+    if step.bulk {
+        tokio::select! {
+            biased;
+            () = stop.wait() => {}
+            written = bulk::rest(step, &spec.work, cell) => {
+                written?;
+                created = step.count;
+            }
+        }
+    }
+    cell.say(&format!("{created} objects created"));
     let mut found = results([
         ("scheduled", json!(summary.reached)),
         ("via", json!(seeded_via(step.resource, cell))),
     ]);
+    if step.bulk {
+        let shape = bulk::shape(&spec.work);
+        found.extend(results([("objects", json!(created)), ("shape", json!(shape))]));
+    }
     if step.resource.is_entity() {
         cell.acknowledged(&summary.acked);
     } else {

@@ -3,14 +3,18 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
+use futures::stream::{self, StreamExt, TryStreamExt};
 use kab_backend::client::{config, connect};
+use kab_backend::conventional::Ground;
+use kab_backend::conventional::broker::Feed;
+use kab_backend::deploy::DeployError;
 use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_backend::peer::peer;
 use kab_lab::kind::Kind;
 use kab_load::Subscriber;
 use kab_scenario::condition::Condition;
 use kab_scenario::model::{Resource, Subscribe, SubscribeClient};
-use kab_watch::{Stall, WatchSpec, Watchers, raw, runtime};
+use kab_watch::{Stall, WatchSpec, Watchers, nats, raw, runtime};
 use kab_wire::Protocol;
 use serde_json::json;
 
@@ -28,12 +32,19 @@ const NO_ENTITY: &str = "the scenario has no `entity`";
 const OPENING: Duration = Duration::from_secs(30);
 const EACH: Duration = Duration::from_millis(20);
 
+/// JetStream consumers that are created at a time.
+const MAX_CONCURRENT: usize = 8;
+
 pub async fn run(name: &str, step: &Subscribe, cell: &Cell<'_>) -> Result<StepResults, StepError> {
     if let Some(when) = &step.when {
         cell.add_conditional_subscriber(when).await?;
         return Ok(results([("subscribers", json!(1)), ("when", json!(when))]));
     }
+    if step.count == 0 {
+        return Ok(results([("subscribers", json!(0)), ("watchers", json!(0))]));
+    }
     let spec = spec(name, step, cell).await;
+    let is_conventional = cell.system().await.database().is_some();
     // Bare watchers may read the system's entities and nothing else.
     let account = async || match step.resource {
         Resource::Entity => cell.system().await.watch_account().await,
@@ -45,6 +56,13 @@ pub async fn run(name: &str, step: &Subscribe, cell: &Cell<'_>) -> Result<StepRe
                 cell.add_subscriber(step.replicas).await?;
             }
             return Ok(results([("subscribers", json!(step.count))]));
+        }
+        SubscribeClient::Raw if is_conventional => {
+            let stop = cell.stop();
+            tokio::select! {
+                () = stop.wait() => return Ok(StepResults::new()),
+                group = nats_subscribers(&spec, cell) => group?,
+            }
         }
         SubscribeClient::Raw => raw::start(&spec, peer(&account().await?, Protocol::Auto).await?)?,
         SubscribeClient::Runtime => runtime::start(&spec, &config(&account().await?).await?)?,
@@ -61,6 +79,32 @@ pub async fn run(name: &str, step: &Subscribe, cell: &Cell<'_>) -> Result<StepRe
         ("watchers", json!(step.count)),
         ("opened", json!(opened)),
     ]))
+}
+
+/// Starts plain NATS subscribers, and a JetStream consumer for each.
+async fn nats_subscribers(spec: &WatchSpec, cell: &Cell<'_>) -> Result<Watchers, StepError> {
+    let system = cell.system().await;
+    let (servers, database) =
+        cell.servers.as_ref().zip(system.database()).ok_or(StepError::NoDatabase)?;
+    let (broker, tenant) = (Ground::from(servers).broker, system.namespace());
+    // In this order, the feed has every change above the revision.
+    let feed = Feed::open(&broker, tenant).await.map_err(DeployError::from)?;
+    let after = database.next_revision().await.map_err(DeployError::from)?;
+    let subject = |index| format!("_INBOX.{:x}.{}.{index}", cell.nonce, spec.step);
+    let subjects: Vec<String> = (0..spec.count).map(subject).collect();
+    let source = nats::Source {
+        address: servers.broker().address,
+        user: broker.user,
+        password: broker.password,
+        subjects: subjects.clone(),
+        after,
+    };
+    let group = nats::start(spec, source)?;
+    group.await_opened(OPENING).await;
+    let consumers = stream::iter(subjects).map(|subject| feed.push_to(subject));
+    let created = consumers.buffer_unordered(MAX_CONCURRENT).try_collect::<()>().await;
+    created.map_err(DeployError::from)?;
+    Ok(group)
 }
 
 async fn spec(name: &str, step: &Subscribe, cell: &Cell<'_>) -> WatchSpec {

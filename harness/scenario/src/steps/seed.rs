@@ -12,9 +12,17 @@ use crate::measure::{Kind, STEP};
 use crate::problem::Problem;
 use crate::traffic::{Payload, Resource};
 use crate::tree::Node;
+use crate::unit::Bytes;
 
 /// Expected objects per second, through the naive gateway and its webhook on two cores.
 const RATE: f64 = 100.0;
+
+/// Expected objects and bytes per second with `bulk`, until the API server has them in its cache.
+const BULK_RATE: f64 = 4_000.0;
+const BULK_BYTES_RATE: f64 = 20e6;
+
+/// Sizes of a message that every system accepts.
+const MESSAGE_BYTES: std::ops::RangeInclusive<u64> = 1..=1 << 20;
 
 /// Creates objects as fast as `inFlight` allows, and fails if one is rejected.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -34,6 +42,11 @@ pub struct Seed {
     /// notifications.
     #[serde(default, skip_serializing_if = "Resource::is_entity")]
     pub resource: Resource,
+    /// Creates only the first Todo through the gateway, and writes the others directly into etcd or
+    /// PostgreSQL: thousands per second. The step measures only the first. With another provider or
+    /// datastore, or with encryption, kab creates all custom resources through the gateway.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub bulk: bool,
 }
 
 const fn eight() -> u32 {
@@ -50,13 +63,20 @@ impl Action for Seed {
             false => format!("{} objects", self.resource.name()),
         };
         let Self { count, payload, in_flight, .. } = self;
-        format!("{count} {what} of {}, {in_flight} in parallel", payload.size)
+        match self.bulk {
+            true => format!("{count} {what} of {}, directly into the database", payload.size),
+            false => format!("{count} {what} of {}, {in_flight} in parallel", payload.size),
+        }
     }
 
     fn cost(&self) -> Cost {
+        let each = match self.bulk {
+            true => 1.0 / BULK_RATE + self.payload.size.mean() / BULK_BYTES_RATE,
+            false => 1.0 / RATE,
+        };
         // Counts are far below 2^53.
         #[allow(clippy::cast_precision_loss)]
-        let time = Duration::from_secs_f64(self.count as f64 / RATE);
+        let time = Duration::from_secs_f64(self.count as f64 * each);
         Cost::between(time, time).sending(self.count, 1.0, &self.payload.size)
     }
 
@@ -65,6 +85,25 @@ impl Action for Seed {
     }
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
-        load::bad_sizes(step).into_iter().chain(load::status(step, context.spec)).collect()
+        let problems = load::bad_sizes(step).into_iter().chain(load::status(step, context.spec));
+        problems.chain(bad_bulk(step, context)).collect()
     }
+}
+
+fn bad_bulk(step: &Node, context: &Context<'_>) -> Option<Problem> {
+    let bulk = step.get("bulk").filter(|bulk| bulk.to_json() == true)?;
+    if load::resource(step) != "entity" || context.spec.get("entity").is_some() {
+        let problem = Problem::new(bulk.head(), "`bulk` supports only Todos");
+        return Some(problem.help("for other objects, use a `copy` step"));
+    }
+    if context.earlier.iter().any(|step| step.is(&["subscribe"])) {
+        let problem = Problem::new(bulk.head(), "`bulk` must run before all subscribers");
+        return Some(problem.help("move this step up: NATS does not announce these objects"));
+    }
+    let size = step.get("payload")?.get("size")?;
+    let bytes: Bytes = serde_json::from_value(size.to_json()).ok()?;
+    (!MESSAGE_BYTES.contains(&bytes.get())).then(|| {
+        Problem::new(size.head(), "the size of a Todo must be 1B to 1MiB")
+            .help("`kab run object-size-ceiling` tests larger objects")
+    })
 }

@@ -18,9 +18,10 @@ use crate::unit::Span;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Subscribe {
-    /// Number of subscribers: up to 100 informers, or up to 20,000 other clients.
+    /// Number of subscribers: up to 100 informers, or up to 20,000 other clients. With 0 other
+    /// clients, kab leaves out the claims about `watch`.
     #[serde(default = "one")]
-    #[schemars(range(min = 1, max = 20_000))]
+    #[schemars(range(min = 0, max = 20_000))]
     pub count: u32,
     /// Type of the subscribers.
     #[serde(default)]
@@ -67,7 +68,8 @@ pub enum SubscribeClient {
     /// Subscribers of the system under test, each with its own informer process that notifies it.
     #[default]
     Informer,
-    /// Plain watches of the API server.
+    /// Plain watches of the API server. In the conventional system, plain NATS subscribers, each
+    /// with its own JetStream consumer.
     Raw,
     /// Watches of the kube-rs library (`kube::runtime::watcher`), as operators use them.
     Runtime,
@@ -120,12 +122,17 @@ impl Action for Subscribe {
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
         let mut problems = other_client(step);
         problems.extend(too_many_informers(step));
+        problems.extend(no_informers(step));
         problems.extend(replicas_of_others(step));
         problems.extend(conditional(step, context));
         problems
     }
 
     fn needs_api_server(step: &Node) -> Option<&Node> {
+        if step.text_at("client") == Some("raw") {
+            let resource = step.get("resource").filter(|kind| kind.text() != Some("entity"));
+            return resource.or_else(|| step.get("stall"));
+        }
         step.get("client").filter(|_| !starts_informers(step))
     }
 }
@@ -145,6 +152,11 @@ fn too_many_informers(subscribe: &Node) -> Option<Problem> {
         let help = "each informer is a separate process; for more watchers, add `client: raw`";
         Problem::new(count.place.first_line(), message).help(help)
     })
+}
+
+fn no_informers(subscribe: &Node) -> Option<Problem> {
+    let count = subscribe.get("count").filter(|count| count.to_json() == 0)?;
+    starts_informers(subscribe).then(|| Problem::new(count.head(), "`count` must be at least 1"))
 }
 
 /// Replicas of subscribers that have none.

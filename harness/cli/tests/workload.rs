@@ -1,0 +1,53 @@
+//! Bulk seeds and plain subscribers, which `workload` uses to give all systems the same load.
+
+use kab_evidence::record::Verdict;
+
+use crate::common::{Place, Running};
+
+/// Each object is patched once, so each must exist. 101 subscribers need two connections.
+const SCENARIO: &str = "
+apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata: { name: same, summary: Do all systems get the same load? }
+spec:
+  question: Do all systems get the same load?
+  systems: [hardened, conventional]
+  steps:
+    - { name: fill, seed: { count: 30, bulk: true } }
+    - { name: listen, subscribe: { count: 101, client: raw } }
+    - name: write
+      load:
+        arrivals: { closed: { clients: 4, until: { operations: 30 } } }
+        mix: { patch: 1 }
+        keys: { of: fill, pick: sequential }
+    - { name: settle, wait: { until: delivered, atMost: 2m } }
+  claims:
+    - { id: stored, statement: All exist., confirmed: write.ops.ok == 30, refuted: write.ops.ok < 30 }
+    - id: received
+      statement: All arrive.
+      confirmed: watch.expected == 3030 && watch.lag.count == 3030 && settle.missing == 0
+      refuted: watch.delivered < watch.expected
+";
+
+/// The claims that have a verdict, which must be confirmed.
+fn confirmed(more: &[&str]) -> Vec<String> {
+    let place = Place::new();
+    let (file, out) = (place.path().join("same.yaml"), place.out());
+    std::fs::write(&file, SCENARIO).unwrap();
+    let args = [&["run", file.to_str().unwrap(), "--out", out.to_str().unwrap()], more].concat();
+    let ended = place.judged(|| Running::start(place.kab(&args)).end());
+    let verdicts = place.record().verdicts;
+    assert!(verdicts.iter().all(|one| one.verdict == Verdict::Confirmed), "{}", ended.stderr);
+    verdicts.into_iter().map(|one| one.claim).collect()
+}
+
+#[test]
+fn each_system_has_all_objects_and_each_subscriber_receives_every_change() {
+    assert_eq!(confirmed(&[]), ["stored", "stored", "received", "received"]);
+}
+
+#[test]
+fn without_subscribers_claims_about_them_are_left_out() {
+    let more = ["--system", "conventional", "--set", "steps.listen.subscribe.count=0"];
+    assert_eq!(confirmed(&more), ["stored"]);
+}

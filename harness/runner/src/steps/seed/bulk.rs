@@ -1,0 +1,122 @@
+//! Writes the Todos of a `seed` step directly into etcd or PostgreSQL.
+//!
+//! The first Todo went through the gateway. The others get the names and contents that the gateway
+//! would have received, so later steps can use them as keys.
+
+use kab_backend::client::connect;
+use kab_backend::deploy::DeployError;
+use kab_backend::entity::{GROUP, PLURAL, VERSION};
+use kab_evidence::id::{OP_ANNOTATION, OpId};
+use kab_lab::cgroup;
+use kab_lab::local::{LabError, Local};
+use kab_load::Work;
+use kab_scenario::model::Seed;
+use kab_verdict::cost::Shape;
+use serde_json::{Value, json};
+
+use crate::cell::Cell;
+use crate::steps::StepError;
+use crate::steps::copy::{Original, await_seen, numbered_uid};
+
+/// Resident memory of the API server and etcd for each Todo, and for each byte of its message. Both
+/// are low estimates: they only stop runs that cannot succeed.
+const MEMORY_PER_OBJECT: f64 = 8_000.0;
+const MEMORY_PER_BYTE: f64 = 2.0;
+
+/// The objects do not fit.
+#[derive(Debug, thiserror::Error)]
+pub enum BulkError {
+    /// Into this machine.
+    #[error(
+        "the API server and etcd need at least {:.1} GB of memory for these objects, and {:.1} GB \
+         are available; use fewer or smaller objects, or a larger machine",
+        .needed / 1e9,
+        .available / 1e9
+    )]
+    Memory {
+        /// Bytes.
+        needed: f64,
+        /// Bytes.
+        available: f64,
+    },
+    /// Into etcd, whose pages are larger than their content.
+    #[error(
+        "etcd reached its quota before all objects were stored; use fewer or smaller objects, or \
+         raise the quota with `--set cluster.etcd.quota=SIZE`"
+    )]
+    Quota,
+}
+
+/// Writes all Todos of `work` but the first.
+pub(super) async fn rest(step: &Seed, work: &Work, cell: &Cell<'_>) -> Result<(), StepError> {
+    let system = cell.system().await;
+    let (database, namespace) = (system.database().cloned(), system.namespace().to_owned());
+    drop(system);
+    if let Some(database) = database {
+        let todos = (1..step.count).map(|index| todo(work, index));
+        return Ok(database.insert_all(&namespace, todos).await.map_err(DeployError::from)?);
+    }
+    if let Some(memory) = cgroup::memory() {
+        check_memory(step, memory.available as f64)?;
+    }
+    let local = cell.local().ok_or(DeployError::NoApiserver)?;
+    let collection = format!("/apis/{GROUP}/{VERSION}/namespaces/{namespace}/{PLURAL}");
+    let path = |index| format!("{collection}/{}", work.todos.code(index));
+    into_etcd(&path(0), step.count, work, local).await?;
+    await_seen(path(step.count - 1), &connect(cell.admin()?).await?).await
+}
+
+/// The shape of the first Todo, for the cost model.
+pub(super) fn shape(work: &Work) -> Shape {
+    let todo = todo(work, 0);
+    Shape::of(&json!({ "spec": { "message": todo["message"], "when": todo["when"] } }))
+}
+
+/// The body of create `index`, with the id of this operation as `op`.
+fn todo(work: &Work, index: u64) -> Value {
+    let mut todo: Value = serde_json::from_slice(&work.todos.todo(index).body).unwrap_or_default();
+    todo["op"] = json!(OpId::new(work.nonce, work.first_sequence + index));
+    todo
+}
+
+/// Each object has the metadata that the API server stored for the one at the path `first`.
+async fn into_etcd(first: &str, count: u64, work: &Work, local: &Local) -> Result<(), StepError> {
+    let Original { key, value } = Original::read(first, local).await?;
+    let folder = key.rsplit_once('/').unwrap_or_default().0;
+    let mut object: Value = serde_json::from_slice(&value).unwrap_or_default();
+    let uid = object["metadata"]["uid"].as_str().unwrap_or_default().to_owned();
+    let entries = (1..count).map(|index| {
+        let mut todo = todo(work, index);
+        object["metadata"]["name"] = todo["code"].take();
+        object["metadata"]["uid"] = numbered_uid(&uid, index).into();
+        object["metadata"]["annotations"][OP_ANNOTATION] = todo["op"].take();
+        object["spec"]["message"] = todo["message"].take();
+        object["spec"]["when"] = todo["when"].take();
+        (format!("{folder}/{}", work.todos.code(index)), format!("{object}\n").into_bytes())
+    });
+    local.store_values(entries).await.map_err(|error| {
+        match error.to_string().contains("database space exceeded") {
+            true => BulkError::Quota.into(),
+            false => LabError::from(error).into(),
+        }
+    })
+}
+
+fn check_memory(step: &Seed, available: f64) -> Result<(), BulkError> {
+    let each = MEMORY_PER_OBJECT + MEMORY_PER_BYTE * step.payload.size.mean();
+    let needed = step.count as f64 * each;
+    if needed > available { Err(BulkError::Memory { needed, available }) } else { Ok(()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_million_objects_need_a_large_machine() {
+        let step: Seed = serde_json::from_value(json!({ "count": 1_000_000 })).unwrap();
+        assert!(check_memory(&step, 32e9).is_ok());
+        let error = check_memory(&step, 4e9).unwrap_err().to_string();
+        assert!(error.contains("4.0 GB are available"), "{error}");
+    }
+}

@@ -15,8 +15,8 @@ spec:
     the API server closes watches that fall behind. Delivery latency then only shows how long the
     overload lasted. An event that has not arrived when kab stops waiting counts as late, not as lost.
     `threshold-watchers` measures the limit. NATS has the same number of subscribers, each with its own
-    JetStream consumer. It sends only the id and revision of the object, without TLS. A watch sends the
-    whole object over TLS.
+    JetStream consumer; kab raises its default limit of 1,000 consumers. NATS sends only the id and
+    revision of the object, without TLS. A watch sends the whole object over TLS.
   evidence:
     - says: >-
         In a cluster with 800 nodes, each with a watch of 8,000 custom resources that changed very

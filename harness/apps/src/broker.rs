@@ -95,6 +95,8 @@ pub async fn connect(config: &BrokerConfig, name: &str) -> Result<Context, Broke
             discard: DiscardPolicy::Old,
             duplicate_window: DUPLICATES,
             max_age: KEPT,
+            // nats-server allows 1,000 by default, and treats "unlimited" as not set.
+            max_consumers: i32::MAX,
             ..Config::default()
         };
         context

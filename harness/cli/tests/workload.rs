@@ -47,6 +47,14 @@ fn each_system_has_all_objects_and_each_subscriber_receives_every_change() {
 }
 
 #[test]
+fn nats_accepts_more_subscribers_than_its_default_limit() {
+    let (count, all) = ("steps.listen.subscribe.count=1001", "watch.delivered == 30030");
+    let claim = format!("claims.received.confirmed={all}");
+    let more = ["--system", "conventional", "--set", count, "--set", &claim];
+    assert_eq!(confirmed(&more), ["stored", "received"]);
+}
+
+#[test]
 fn without_subscribers_claims_about_them_are_left_out() {
     let more = ["--system", "conventional", "--set", "steps.listen.subscribe.count=0"];
     assert_eq!(confirmed(&more), ["stored"]);

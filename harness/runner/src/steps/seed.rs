@@ -43,8 +43,11 @@ pub async fn run(name: &str, step: &Seed, cell: &Cell<'_>) -> Result<StepResults
         ("via", json!(seeded_via(step.resource, cell))),
     ]);
     if step.bulk {
-        let shape = bulk::shape(&spec.work);
-        found.extend(results([("objects", json!(created)), ("shape", json!(shape))]));
+        found.insert("objects".into(), json!(created));
+        // The cost model covers only Kubernetes.
+        if cell.system().await.database().is_none() {
+            found.insert("shape".into(), json!(bulk::shape(&spec.work)));
+        }
     }
     if step.resource.is_entity() {
         cell.acknowledged(&summary.acked);

@@ -5,19 +5,15 @@
 //! algorithm on. Both are off here.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
 use http::Uri;
-use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
+use kab_route::{Route, RouteError};
 use kube::Client;
 use kube::client::{Body, ConfigExt};
 use kube::config::{AuthInfo, Config, KubeConfigOptions, Kubeconfig};
 use tower::{BoxError, Layer, ServiceExt, util::option_layer};
-
-/// How long a TCP connection may take to come up.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A client could not be made.
 #[derive(Debug, thiserror::Error)]
@@ -37,13 +33,13 @@ pub enum ClientError {
          set one in the configuration or in KUBECONFIG"
     )]
     NotInPod(Box<kube::config::InClusterError>),
-    /// Its credentials or certificates cannot be used.
-    #[error("cannot use the credentials in kubeconfig {}: {source}", path.display())]
+    /// Its credentials, certificates or proxy cannot be used.
+    #[error("cannot use kubeconfig {}: {source}", path.display())]
     Credentials {
         /// The file.
         path: PathBuf,
         /// What is wrong with them.
-        source: Box<kube::Error>,
+        source: Box<RouteError>,
     },
 }
 
@@ -134,8 +130,8 @@ pub async fn connect_with_token(path: &Path, token: String) -> Result<Client, Cl
 ///
 /// # Errors
 /// If no TLS provider is installed, which it is made of.
-pub fn connect_plain(base: Uri) -> Result<Client, Box<kube::Error>> {
-    client(&Config::new(base)).map_err(Box::new)
+pub fn connect_plain(base: Uri) -> Result<Client, RouteError> {
+    client(&Config::new(base))
 }
 
 /// The current context of the kubeconfig at `path`.
@@ -165,20 +161,21 @@ pub async fn config_of(name: &Path, text: &str) -> Result<Config, ClientError> {
     current(Kubeconfig::from_yaml(text).map_err(kubeconfig_error)?).await.map_err(kubeconfig_error)
 }
 
+/// Only `proxy-url` counts. kube would apply `HTTPS_PROXY` to kab's own clusters, too; for the user's cluster, the
+/// runner writes it into its copy of the kubeconfig.
 async fn current(kubeconfig: Kubeconfig) -> Result<Config, kube::config::KubeconfigError> {
-    Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await
+    let clusters = kubeconfig.clusters.iter().filter_map(|named| named.cluster.as_ref());
+    let proxies: Vec<Uri> =
+        clusters.filter_map(|cluster| cluster.proxy_url.as_ref()?.parse().ok()).collect();
+    let mut config =
+        Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
+    config.proxy_url = config.proxy_url.filter(|proxy| proxies.contains(proxy));
+    Ok(config)
 }
 
-fn client(config: &Config) -> Result<Client, kube::Error> {
-    let mut tcp = HttpConnector::new();
-    tcp.enforce_http(false);
-    tcp.set_nodelay(true);
-    tcp.set_connect_timeout(Some(CONNECT_TIMEOUT));
-    let https = hyper_rustls::HttpsConnectorBuilder::new()
-        .with_tls_config(config.rustls_client_config()?)
-        .https_or_http()
-        .enable_http1()
-        .wrap_connector(tcp);
+fn client(config: &Config) -> Result<Client, RouteError> {
+    let route = Route::of(config)?;
+    let https = route.https().enable_http1().wrap_connector(route.dialer());
     let http = hyper_util::client::legacy::Client::builder(TokioExecutor::new())
         .pool_timer(TokioTimer::new())
         .build::<_, Body>(https);

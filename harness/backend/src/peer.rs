@@ -5,10 +5,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use async_recursion::async_recursion as boxed;
+use kab_route::{Route, host};
 use kab_wire::{Peer, Protocol};
-use kube::client::ConfigExt;
 use kube::config::Config;
-use rustls::pki_types::ServerName;
 
 use crate::client::{ClientError, config, config_of};
 
@@ -22,11 +21,11 @@ pub enum PeerError {
     #[error(transparent)]
     Client(#[from] ClientError),
     /// Its server has no address.
-    #[error("cannot find the address of {server}, the server in kubeconfig {}: {why}", path.display())]
+    #[error("cannot find the address of {server}, which is named in kubeconfig {}: {why}", path.display())]
     Address {
         /// The file.
         path: PathBuf,
-        /// The server.
+        /// The host name of the server, or of its proxy.
         server: String,
         /// What is wrong.
         why: String,
@@ -85,34 +84,32 @@ fn peer_with(
     protocol: Protocol,
     accept: &str,
 ) -> Result<Peer, PeerError> {
-    let credentials = |why: String| PeerError::Credentials { path: path.to_owned(), why };
-    let tls = config.rustls_client_config().map_err(|e| credentials(e.to_string()))?;
-    let address = address(path, config)?;
-    let host = config.cluster_url.host().unwrap_or_default().trim_matches(['[', ']']);
-    let name = match &config.tls_server_name {
-        Some(name) => name.as_str(),
-        None => host,
+    let unusable =
+        |source| ClientError::Credentials { path: path.to_owned(), source: Box::new(source) };
+    let (route, server) = (Route::of(config).map_err(unusable)?, &config.cluster_url);
+    let port = server.port_u16().unwrap_or(443);
+    let address = match &route.proxy {
+        Some(proxy) => address(path, host(proxy), proxy.port_u16().unwrap_or(80))?,
+        None => address(path, host(server), port)?,
     };
-    let name = ServerName::try_from(name.to_owned()).map_err(|e| credentials(e.to_string()))?;
     let mut peer = Peer::plain(address, protocol).with_header("accept", accept);
-    peer.authority =
-        config.cluster_url.authority().map_or_else(|| address.to_string(), ToString::to_string);
-    peer.tls = Some((Arc::new(tls), name));
+    if route.proxy.is_some() {
+        let target = format!("{}:{port}", server.host().unwrap_or_default());
+        peer = peer.with_tunnel(&target, route.proxy_authorization().as_deref());
+    }
+    peer.authority = server.authority().map_or_else(|| address.to_string(), ToString::to_string);
+    peer.path_prefix = server.path().trim_end_matches('/').to_owned();
+    peer.tls = Some((Arc::new(route.tls), route.server_name));
     if let Some(token) = token(path, config)? {
         peer = peer.with_header("authorization", &format!("Bearer {token}"));
     }
     Ok(peer)
 }
 
-fn address(path: &Path, config: &Config) -> Result<SocketAddr, PeerError> {
-    let server = config.cluster_url.to_string();
+fn address(path: &Path, host: &str, port: u16) -> Result<SocketAddr, PeerError> {
     let bad =
-        |why: String| PeerError::Address { path: path.to_owned(), server: server.clone(), why };
-    let host = config.cluster_url.host().ok_or_else(|| bad("it has no host name".to_owned()))?;
-    let port = config.cluster_url.port_u16().unwrap_or(443);
-    let mut found = (host.trim_matches(['[', ']']), port)
-        .to_socket_addrs()
-        .map_err(|error| bad(error.to_string()))?;
+        |why: String| PeerError::Address { path: path.to_owned(), server: host.to_owned(), why };
+    let mut found = (host, port).to_socket_addrs().map_err(|error| bad(error.to_string()))?;
     found.next().ok_or_else(|| bad("it has no address".to_owned()))
 }
 

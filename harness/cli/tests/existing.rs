@@ -17,14 +17,14 @@ use crate::common::{Ended, Place, Running};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-struct Cluster {
-    runtime: tokio::runtime::Runtime,
-    local: Local,
+pub(crate) struct Cluster {
+    pub runtime: tokio::runtime::Runtime,
+    pub local: Local,
     _supervisor: Supervisor,
 }
 
 impl Cluster {
-    fn start(place: &Place, controller_manager: Option<ComponentSpec>) -> Self {
+    pub fn start(place: &Place, controller_manager: Option<ComponentSpec>) -> Self {
         let assets = Finder::from_env(vec![]).unwrap();
         let assets = assets.find(controller_manager.is_some(), &Silent).unwrap();
         let (runtime, supervisor) =
@@ -41,7 +41,7 @@ impl Cluster {
         self.runtime.block_on(client.get(path)).unwrap().0.as_u16()
     }
 
-    fn make(&self, path: &str, object: &Value) -> Value {
+    pub fn make(&self, path: &str, object: &Value) -> Value {
         let client = Client::new(self.local.server(), self.local.admin()).unwrap();
         let mut made = Vec::new();
         let making = client.post(path, object, TIMEOUT, |piece| made.extend_from_slice(piece));
@@ -50,7 +50,7 @@ impl Cluster {
     }
 
     /// Gives `account` a role of `rules`, and waits until the API server honours it.
-    fn grant(&self, account: &str, name: &str, rules: &[Value]) {
+    pub fn grant(&self, account: &str, name: &str, rules: &[Value]) {
         let (group, version) = ("rbac.authorization.k8s.io", "/apis/rbac.authorization.k8s.io/v1");
         let role = json!({ "metadata": { "name": name }, "rules": rules });
         self.make(&format!("{version}/clusterroles"), &role);

@@ -233,6 +233,7 @@ impl<'a> Engine<'a> {
                 let Some(flight) = flights.get(slot) else { return };
                 let media = match flight.take(event, dialect) {
                     Step::Goes => return,
+                    Step::Resend => return followed.push(slot),
                     Step::Follows(media) => {
                         followed.push(slot);
                         Some(media)

@@ -17,6 +17,9 @@ const LONGEST_KEPT: usize = 4 << 20;
 /// Longest excerpt of an answer that is kept to explain an outcome.
 const LONGEST_DETAIL: usize = 200;
 
+/// How often a request that the server did not process is sent again, as in Go's HTTP/2 client.
+const MAX_RESENDS: u8 = 7;
+
 /// How an operation ended, as it goes into the ledger and the summary.
 #[derive(Debug)]
 pub(crate) struct Ended {
@@ -52,6 +55,7 @@ pub(crate) struct Flight {
     pub queued: bool,
     /// Whether any connection ever took it.
     pub was_handed_over: bool,
+    resends: u8,
     deadline: Mono,
     status: Option<u16>,
     media: Media,
@@ -67,6 +71,8 @@ pub(crate) enum Step {
     Goes,
     /// An answer of this kind is complete, and the second request is ready.
     Follows(Media),
+    /// The server did not process the request, so it is safe to send it again (RFC 9113, section 8.7).
+    Resend,
     /// It has ended; with a complete answer, if there is a kind.
     Ended(Option<Media>, End),
 }
@@ -109,6 +115,7 @@ impl Flights {
             request,
             client,
             retaken: 0,
+            resends: 0,
             queued: false,
             was_handed_over: false,
             deadline,
@@ -179,6 +186,13 @@ impl Flight {
                 self.body.extend_from_slice(&data[..room]);
             }
             Event::End => return self.complete(dialect),
+            Event::Gone(Gone::Unprocessed)
+                if self.resends < MAX_RESENDS && self.status.is_none() =>
+            {
+                self.resends += 1;
+                self.place = Place::Waiting;
+                return Step::Resend;
+            }
             Event::Gone(Gone::Unprocessed) => {
                 let detail = "the server did not process the request".to_owned();
                 return Step::Ended(None, (Outcome::Failed, "not-processed".into(), Some(detail)));
@@ -204,7 +218,12 @@ impl Flight {
         let said = dialect.read(self.kind, media, &self.body);
         if !self.request.follows {
             (self.record.uid, self.record.rv) = (said.uid, said.rv);
-            return Step::Ended(Some(media), (outcome, http_class(status), None));
+            let class = if self.resends == 0 {
+                http_class(status)
+            } else {
+                format!("http-{status}-resent").into()
+            };
+            return Step::Ended(Some(media), (outcome, class, None));
         }
         if !dialect.follow(&said, &mut self.request) {
             let detail = format!(

@@ -123,8 +123,15 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_a_goaway_does_not_name_was_not_processed() {
-        let address = serve(100, |mut conn| {
+    async fn what_a_goaway_does_not_name_is_sent_again() {
+        let is_first = Mutex::new(true);
+        let address = serve(100, move |mut conn| {
+            if !std::mem::take(&mut *is_first.lock().unwrap()) {
+                while let Some(stream) = conn.request() {
+                    conn.answer(stream);
+                }
+                return;
+            }
             let streams = conn.requests(5);
             conn.answer(streams[0]);
             conn.goaway(streams[1]);
@@ -136,20 +143,48 @@ mod tests {
         let expected = [
             (Outcome::Ok, "http-200"),
             (Outcome::Indeterminate, "stream-reset"),
-            (Outcome::Failed, "not-processed"),
-            (Outcome::Failed, "not-processed"),
-            (Outcome::Failed, "not-processed"),
+            (Outcome::Ok, "http-200-resent"),
+            (Outcome::Ok, "http-200-resent"),
+            (Outcome::Ok, "http-200-resent"),
         ];
         assert_eq!(ended(&records), expected);
     }
 
     #[tokio::test]
-    async fn a_stream_that_is_refused_fails_and_one_that_breaks_off_is_in_doubt() {
+    async fn a_request_that_is_never_processed_fails() {
+        let address = serve(100, |mut conn| {
+            while let Some(stream) = conn.request() {
+                conn.reset(stream, 7);
+            }
+        });
+        let (_, records) = run(&over_http2(address, 2)).await;
+        assert_eq!(ended(&records), [(Outcome::Failed, "not-processed"); 2]);
+    }
+
+    #[tokio::test]
+    async fn the_path_of_the_servers_url_goes_before_each_path() {
+        let address = serve(100, |mut conn| {
+            while let Some(stream) = conn.request() {
+                match String::from_utf8_lossy(&conn.block).contains("/k8s/one/") {
+                    true => conn.answer(stream),
+                    false => conn.reset(stream, 2),
+                }
+            }
+        });
+        for (prefix, succeeded) in [("/k8s/one", 2), ("", 0)] {
+            let mut spec = over_http2(address, 2);
+            spec.work.peers[0].path_prefix = prefix.to_owned();
+            assert_eq!(run(&spec).await.0.outcomes.ok, succeeded);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_stream_that_is_refused_is_sent_again_and_one_that_breaks_off_is_in_doubt() {
         let address = serve(100, |mut conn| {
             while let Some(stream) = conn.request() {
                 match stream {
-                    3 => conn.reset(stream, 7),
-                    5 => conn.reset(stream, 2),
+                    3 => conn.reset(stream, 2),
+                    5 => conn.reset(stream, 7),
                     _ => conn.answer(stream),
                 }
             }
@@ -158,7 +193,7 @@ mod tests {
         let mut classes: Vec<_> = ended(&records);
         classes.sort_unstable();
         let mut expected = vec![(Outcome::Ok, "http-200"); 4];
-        expected.extend([(Outcome::Failed, "not-processed")]);
+        expected.extend([(Outcome::Ok, "http-200-resent")]);
         expected.extend([(Outcome::Indeterminate, "stream-reset")]);
         assert_eq!(classes, expected);
     }

@@ -48,7 +48,7 @@ impl Meters {
         let warn = Box::new(move |text| recorder.event(Happening::Warning { text }));
         let sink = Sink { series: Arc::clone(&series), warn };
         let servers = match &cell.plane {
-            Some(plane) => plane.servers().await?,
+            Some(plane) => plane.servers()?,
             None => Vec::new(),
         };
         let scraper = Scraper::start(servers, sink)?;

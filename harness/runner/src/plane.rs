@@ -6,12 +6,10 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 
-use kab_backend::client::{ClientError, config};
 use kab_lab::kind::{Kind, processes};
 use kab_lab::local::{Client, Local};
-use kube::client::ConfigExt;
 
-use crate::scrape::{ScrapeError, Server};
+use crate::scrape::{ScrapeError, Server, Source};
 
 /// A control plane that is ready.
 #[derive(Debug)]
@@ -85,22 +83,22 @@ impl ControlPlane {
     ///
     /// # Errors
     /// If there is no client for them.
-    pub async fn servers(&self) -> Result<Vec<Server>, ScrapeError> {
+    pub fn servers(&self) -> Result<Vec<Server>, ScrapeError> {
         if let Self::Local(local) = self {
             let apiserver = Client::new(local.server(), local.admin())?;
-            let mut servers = vec![Server::apiserver(apiserver)];
+            let mut servers = vec![Server::apiserver(Source::Direct(Box::new(apiserver)))];
             if local.has_etcd() {
                 let etcd = Client::new(local.etcd_url(), local.etcd_client())?;
-                servers.push(Server::etcd(etcd, "/metrics"));
+                servers.push(Server::etcd(Source::Direct(Box::new(etcd)), "/metrics"));
             }
             return Ok(servers);
         }
-        let apiserver = client(self.kubeconfig()).await?;
-        let mut servers = vec![Server::apiserver(apiserver.clone())];
+        let apiserver = || Source::Kubeconfig(self.kubeconfig().to_owned(), None);
+        let mut servers = vec![Server::apiserver(apiserver())];
         if let Self::Kind(kind) = self {
             let pod = format!("etcd-{}", kind.nodes()[0].name);
             let path = format!("/api/v1/namespaces/kube-system/pods/{pod}:2381/proxy/metrics");
-            servers.push(Server::etcd(apiserver, &path));
+            servers.push(Server::etcd(apiserver(), &path));
         }
         Ok(servers)
     }
@@ -116,16 +114,6 @@ impl ControlPlane {
         let named = processes(&roots).into_iter();
         named.filter_map(|process| Some((name(&process.command)?, process.pid))).collect()
     }
-}
-
-/// A client of the apiserver with the certificate in `kubeconfig`.
-async fn client(kubeconfig: &Path) -> Result<Client, ScrapeError> {
-    let config = config(kubeconfig).await?;
-    let credentials =
-        |source| ClientError::Credentials { path: kubeconfig.to_owned(), source: Box::new(source) };
-    let tls = config.rustls_client_config().map_err(credentials)?;
-    let base = config.cluster_url.to_string();
-    Ok(Client::with_tls(base.trim_end_matches('/'), tls))
 }
 
 /// What runs on every node or is part of the control plane, and is worth a line.

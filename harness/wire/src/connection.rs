@@ -1,12 +1,13 @@
 //! A socket, perhaps TLS, and the protocol spoken over it.
 
 mod broken;
+mod open;
 mod read;
 
 use kab_evidence::clock::Mono;
 
 use crate::message::{Event, Request};
-use crate::peer::{Peer, Protocol};
+use crate::peer::Peer;
 use crate::reactor::{Reactor, Ready};
 use crate::socket::{Socket, Step};
 use crate::tls::Tls;
@@ -30,6 +31,7 @@ impl Default for Scratch {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
     Connecting,
+    Tunnelling,
     Handshaking,
     Open,
     Over,
@@ -60,7 +62,7 @@ pub struct Connection {
     covers: u64,
     /// As much of what was encoded as the kernel may have taken a byte of.
     touched: u64,
-    /// Beginning of a TLS record.
+    /// Beginning of a TLS record, or of the proxy's response.
     partial: Vec<u8>,
     listening_for_room: bool,
 }
@@ -142,6 +144,9 @@ impl Connection {
     ///
     /// To be called only while there is [`Self::room`].
     pub fn send(&mut self, tag: u64, request: &Request<'_>) -> u64 {
+        let prefix = &self.peer.path_prefix;
+        let prefixed = (!prefix.is_empty()).then(|| format!("{prefix}{}", request.path));
+        let request = &Request { path: prefixed.as_deref().unwrap_or(request.path), ..*request };
         let before = self.plain.len();
         match &mut self.codec {
             Some(Codec::H1(h1)) => h1.send(tag, request, &mut self.plain),
@@ -241,17 +246,11 @@ impl Connection {
             if !ready.writable {
                 return Ok(());
             }
-            self.socket.connected().map_err(Broken::Connect)?;
-            self.state = State::Handshaking;
-            match &mut self.tls {
-                Some(tls) => {
-                    tls.receive::<rustls::Error>(&mut [], &mut self.wire, |_| Ok(()))
-                        .map_err(Broken::Handshake)?;
-                }
-                None => self.speak(self.peer.protocol == Protocol::Http2),
-            }
+            self.on_connected()?;
         }
-        if ready.readable {
+        if ready.readable && self.state == State::Tunnelling {
+            self.read_proxy_response(scratch)?;
+        } else if ready.readable {
             self.read(scratch, &mut sink)?;
         }
         self.flush(reactor)

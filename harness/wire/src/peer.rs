@@ -22,10 +22,14 @@ pub enum Protocol {
 /// A server, and what all requests to it have in common.
 #[derive(Clone)]
 pub struct Peer {
-    /// Where it listens.
+    /// Where it listens, or its proxy.
     pub address: SocketAddr,
     /// `host:port`, for the `Host` header or `:authority`.
     pub authority: String,
+    /// Goes before the path of every request: `/k8s/clusters/one`.
+    pub path_prefix: String,
+    /// The CONNECT request with which each connection begins, if `address` is a proxy.
+    pub tunnel: Option<String>,
     /// How to secure the connection; none for plain TCP.
     pub tls: Option<(Arc<ClientConfig>, ServerName<'static>)>,
     /// What to speak.
@@ -39,13 +43,31 @@ impl Peer {
     /// A server on plain TCP.
     pub fn plain(address: SocketAddr, protocol: Protocol) -> Self {
         let authority = address.to_string();
-        Self { address, authority, tls: None, protocol, headers: Vec::new() }
+        Self {
+            address,
+            authority,
+            path_prefix: String::new(),
+            tunnel: None,
+            tls: None,
+            protocol,
+            headers: Vec::new(),
+        }
     }
 
     /// The same server over TLS, by the address as its name.
     #[must_use]
     pub fn with_tls(mut self, config: Arc<ClientConfig>) -> Self {
         self.tls = Some((config, ServerName::IpAddress(self.address.ip().into())));
+        self
+    }
+
+    /// Treats the address as an HTTP proxy, and tunnels through it to `target`: `host:port`.
+    #[must_use]
+    pub fn with_tunnel(mut self, target: &str, authorization: Option<&str>) -> Self {
+        let header = authorization
+            .map(|value| format!("proxy-authorization: {value}\r\n"))
+            .unwrap_or_default();
+        self.tunnel = Some(format!("CONNECT {target} HTTP/1.1\r\nhost: {target}\r\n{header}\r\n"));
         self
     }
 

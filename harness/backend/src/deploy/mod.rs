@@ -101,7 +101,7 @@ pub enum DeployError {
     #[error(transparent)]
     Client(#[from] ClientError),
     /// The apiserver refused, or did not answer.
-    #[error("{action} failed: {source}")]
+    #[error("{action} failed: {}", root_cause(source))]
     Api {
         /// What was attempted.
         action: String,
@@ -189,6 +189,15 @@ pub enum DeployError {
     /// The spans that show a webhook in force cannot be read.
     #[error("cannot read spans: {0}")]
     Spans(#[from] kab_evidence::jsonl::JsonlError),
+}
+
+/// kube says only "client error (Connect)" of a failed connection; the last of its causes says why.
+fn root_cause(error: &kube::Error) -> String {
+    let causes = std::iter::successors(std::error::Error::source(error), |&cause| cause.source());
+    match (error, causes.last()) {
+        (kube::Error::Service(_), Some(cause)) => cause.to_string(),
+        _ => error.to_string(),
+    }
 }
 
 impl DeployError {

@@ -14,6 +14,7 @@ use kab_evidence::folder::CellFolder;
 use kab_evidence::record::Conditions;
 use kab_lab::keep::LabDir;
 use kab_lab::local::host;
+use kab_route::proxy_from_environment;
 use kube::Client;
 use kube::api::{Api, ListParams};
 use kube::config::Kubeconfig;
@@ -43,7 +44,7 @@ pub async fn existing(
     let context = spec.cluster.context.as_deref().unwrap_or_default();
     let kubeconfig = dir.path().join("kubeconfig");
     let own = Kubeconfig::read().map_err(|e| GuestError::Kubeconfig(Box::new(e)))?;
-    write_json(&kubeconfig, &only(own, context)?)?;
+    write_json(&kubeconfig, &with_proxy(only(own, context)?))?;
     let client = connect(&kubeconfig).await?;
     let server = config(&kubeconfig).await?.cluster_url;
     progress.say(&format!(
@@ -100,6 +101,17 @@ fn only(mut all: Kubeconfig, context: &str) -> Result<Kubeconfig, GuestError> {
     all.auth_infos.retain(|user| Some(&user.name) == found.user.as_ref());
     all.current_context = Some(context.to_owned());
     Ok(all)
+}
+
+/// Writes the proxy of the environment into `config`, from which all clients and applications take their way.
+fn with_proxy(mut config: Kubeconfig) -> Kubeconfig {
+    for cluster in config.clusters.iter_mut().filter_map(|named| named.cluster.as_mut()) {
+        let server = cluster.server.as_ref().and_then(|server| server.parse().ok());
+        let named = cluster.proxy_url.take().filter(|proxy| !proxy.is_empty());
+        cluster.proxy_url =
+            named.or_else(|| proxy_from_environment(&server?, |name| std::env::var(name).ok()));
+    }
+    config
 }
 
 /// Refuses a cluster that has anything which the run would make, and so remove: the

@@ -8,6 +8,7 @@
 //! writes the first. They are dated when the head of the answer was read.
 
 mod page;
+mod source;
 mod table;
 
 use std::sync::Arc;
@@ -19,11 +20,12 @@ use kab_evidence::clock::{Mono, thread_cpu};
 use kab_evidence::exposition::Lines;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::series::{Sample, UP, WAIT};
-use kab_lab::local::{Client, ClientError};
+use kab_lab::local::ClientError;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::MissedTickBehavior;
 
 use page::{Changes, Page, Wanted};
+pub use source::Source;
 use table::{APISERVER, ETCD};
 
 /// How often every server is asked.
@@ -53,19 +55,19 @@ pub struct Scraper {
 #[derive(Debug)]
 pub struct Server {
     of: &'static str,
-    client: Client,
+    client: Source,
     path: String,
     table: &'static [table::Kept],
 }
 
 impl Server {
     /// An apiserver.
-    pub fn apiserver(client: Client) -> Self {
+    pub fn apiserver(client: Source) -> Self {
         Self { of: "kube-apiserver", client, path: "/metrics".to_owned(), table: APISERVER }
     }
 
     /// An etcd, whose metrics `client` finds at `path`.
-    pub fn etcd(client: Client, path: &str) -> Self {
+    pub fn etcd(client: Source, path: &str) -> Self {
         Self { of: "etcd", client, path: path.to_owned(), table: ETCD }
     }
 }
@@ -74,7 +76,7 @@ impl Server {
 #[derive(Debug)]
 struct Target {
     of: &'static str,
-    client: Client,
+    client: Source,
     path: String,
     wanted: Wanted,
     changes: Changes,
@@ -253,9 +255,6 @@ pub enum ScrapeError {
     /// A client of a server.
     #[error(transparent)]
     Client(#[from] ClientError),
-    /// The administrator's credentials.
-    #[error(transparent)]
-    Credentials(#[from] kab_backend::client::ClientError),
     /// Its thread.
     #[error("cannot start the thread that reads the servers' metrics: {0}")]
     Thread(#[from] std::io::Error),

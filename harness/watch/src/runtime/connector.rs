@@ -6,12 +6,11 @@
 //! their own. kube's retries of 429, 503 and 504 are not in this stack.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use hyper_rustls::HttpsConnector;
-use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use kab_evidence::watch::Watcher;
+use kab_route::{Dialer, Route};
 use kube::Client;
 use kube::client::{Body, ConfigExt};
 use kube::config::Config;
@@ -24,50 +23,19 @@ use crate::watchers::WatchError;
 /// Watchers on one connection. An apiserver allows at least 100 streams.
 const ON_ONE: u32 = 80;
 
-/// How long a TCP connection may take to come up.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-
-type Http = hyper_util::client::legacy::Client<HttpsConnector<HttpConnector>, Body>;
+type Http = hyper_util::client::legacy::Client<HttpsConnector<Dialer>, Body>;
 
 /// Makes clients of one apiserver.
 pub(super) struct Connector {
     config: Config,
-    tls: rustls_config::Tls,
+    tls: HttpsConnector<Dialer>,
     http: std::sync::Mutex<Vec<Http>>,
-}
-
-/// The TLS configuration, kept as the connector wants it.
-mod rustls_config {
-    use super::{Config, ConfigExt, HttpConnector, HttpsConnector, WatchError};
-
-    #[derive(Clone)]
-    pub struct Tls(HttpsConnector<HttpConnector>);
-
-    impl Tls {
-        pub fn new(config: &Config, tcp: HttpConnector) -> Result<Self, WatchError> {
-            let tls = config.rustls_client_config();
-            let tls = tls.map_err(|e| WatchError::Config(e.to_string()))?;
-            let connector = hyper_rustls::HttpsConnectorBuilder::new()
-                .with_tls_config(tls)
-                .https_or_http()
-                .enable_http2()
-                .wrap_connector(tcp);
-            Ok(Self(connector))
-        }
-
-        pub fn connector(&self) -> HttpsConnector<HttpConnector> {
-            self.0.clone()
-        }
-    }
 }
 
 impl Connector {
     pub fn new(config: &Config) -> Result<Self, WatchError> {
-        let mut tcp = HttpConnector::new();
-        tcp.enforce_http(false);
-        tcp.set_nodelay(true);
-        tcp.set_connect_timeout(Some(CONNECT_TIMEOUT));
-        let tls = rustls_config::Tls::new(config, tcp)?;
+        let route = Route::of(config).map_err(|e| WatchError::Config(e.to_string()))?;
+        let tls = route.https().enable_http2().wrap_connector(route.dialer());
         let connector = Self { config: config.clone(), tls, http: std::sync::Mutex::default() };
         // What cannot be used is found now, not in a thread.
         connector.config.auth_layer().map_err(|e| WatchError::Config(e.to_string()))?;
@@ -92,7 +60,7 @@ impl Connector {
             let http = hyper_util::client::legacy::Client::builder(TokioExecutor::new())
                 .pool_timer(TokioTimer::new())
                 .http2_only(true)
-                .build(self.tls.connector());
+                .build(self.tls.clone());
             all.push(http);
         }
         all[wanted].clone()

@@ -34,6 +34,10 @@ spec:
         - { scenario: defrag-stall }
         - { scenario: crd-count-cost }
         - { scenario: entity-count-cost }
+    - title: Costs
+      run:
+        - { scenario: cost-of-objects }
+        - { scenario: cost-of-requests }
     - title: Watches and events
       run:
         - { scenario: watch-fan-out }
@@ -45,6 +49,7 @@ spec:
         - { scenario: no-consumer-semantics }
         - { scenario: no-cross-resource-order }
         - { scenario: stale-reads }
+        - { scenario: stale-cache-delete }
         - { scenario: poison-object }
     - title: Permissions and data protection
       run:
@@ -70,6 +75,10 @@ spec:
         - { scenario: cascade-delete }
         - { scenario: stuck-deletes }
         - { scenario: crash-durability }
+        - scenario: crash-durability
+          as: crash-durability-of-three
+          systems: [hardened]
+          set: [cluster.etcd.members=3]
         - { scenario: restore-time-travel }
         - { scenario: restore-one-application }
         - { scenario: no-multi-region }

@@ -2,8 +2,10 @@
 #![allow(clippy::unwrap_used)]
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use kab_report::matrix::State;
+use kab_report::needs::Support;
 use kab_report::publish::{Publication, RunData};
 use kab_scenario::load_suite;
 use kab_verdict::experiment::Class;
@@ -11,11 +13,14 @@ use kab_verdict::tone::Tone;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
-/// The suites whose pages have `data.json.gz`, and their folders.
-const SUITES: [(&str, &str); 1] = [("nightly", "reports/published")];
-
-/// How many findings the README shows.
-const SHOWN: usize = 10;
+/// Each suite, and its folder in `reports`.
+const SUITES: [(&str, &str); 5] = [
+    ("nightly", "published"),
+    ("thresholds", "thresholds"),
+    ("nodes", "nodes"),
+    ("datastores", "datastores"),
+    ("upgrade", "upgrade"),
+];
 
 fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
@@ -35,104 +40,92 @@ fn shows(name: &str, text: &str) {
     assert_eq!(shown, text, "run with UPDATE=1 to update the README");
 }
 
-/// The first rows of the table in the published README, with links from the folder above.
-fn findings() -> String {
-    let published = read("reports/published/README.md");
-    let lines = published.lines().filter(|line| line.starts_with('|')).take(2 + SHOWN);
-    lines.map(|line| line.replace("](", "](reports/published/") + "\n").collect()
+fn folder(name: &str) -> PathBuf {
+    Path::new(ROOT).join("reports").join(name)
 }
 
-// One test, because both change the same file.
+fn files(path: PathBuf) -> Vec<PathBuf> {
+    match fs::read_dir(&path) {
+        Ok(entries) => entries.flat_map(|entry| files(entry.unwrap().path())).collect(),
+        Err(_) => vec![path],
+    }
+}
+
 #[test]
 fn the_readme_shows_what_is_published() {
-    let scales = read("reports/thresholds/README.md");
-    let rows = scales.lines().filter(|line| line.starts_with('|'));
-    let table: String =
-        rows.map(|line| line.replace("](", "](reports/thresholds/") + "\n").collect();
-    assert!(table.lines().count() > 10, "{table}");
-    shows("scales", &table);
-
-    let published = read("reports/published/README.md");
-    let answer = published.lines().find(|line| line.starts_with("**")).unwrap();
-    let answer = answer.replace("](", "](reports/published/");
-    shows("findings", &format!("{answer}\n\n{}", findings()));
+    let published = read("reports/published/README.md")
+        .replace("](", "](reports/published/")
+        .replace("reports/published/https:", "https:");
+    let (answer, costs) = published.split_once("\n## What it costs").unwrap();
+    shows("answer", answer.split_once("\n\n").unwrap().1);
+    shows(
+        "costs",
+        &format!("{}\n", costs.split("\n\n").find(|part| part.starts_with('|')).unwrap()),
+    );
+    assert!(read("README.md").lines().count() <= 120);
 }
 
 #[test]
-fn each_number_is_on_the_page_that_its_link_opens() {
-    let findings = findings();
-    assert_eq!(findings.lines().count(), 2 + SHOWN, "{findings}");
-    for finding in findings.lines().skip(2) {
-        let link = finding.split_once("](").unwrap().1.split_once(')').unwrap().0;
-        let page = read(link).replace('`', "");
-        // The title, and the numbers if there are any, are bold.
-        let said: Vec<_> = finding.split("**").skip(1).step_by(2).collect();
-        assert!(!said.is_empty());
-        for said in said {
-            assert!(page.contains(said.trim_end_matches('.')), "{said}: {link}");
+fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findings() {
+    let again = tempfile::tempdir().unwrap();
+    for (_, name) in SUITES {
+        // These give the earlier limits, and the links between the suites.
+        fs::create_dir(again.path().join(name)).unwrap();
+        for file in ["README.md", "matrix.json", "published.json"] {
+            fs::copy(folder(name).join(file), again.path().join(name).join(file)).unwrap();
         }
     }
-}
-
-#[test]
-fn each_headline_claim_came_out_both_ways_or_says_why_not() {
-    let mut one_way = Vec::new();
-    for (suite, folder) in SUITES {
-        for run in load_suite(suite, &[], &[]).unwrap().runs {
-            let data = RunData::read(&Path::new(ROOT).join(folder).join(&run.name)).unwrap();
-            let risk = data.and_then(|data| data.judged().risk);
-            if !risk.is_some_and(|risk| risk.both_outcomes || risk.one_outcome.is_some()) {
-                one_way.push(run.name);
-            }
-        }
-    }
-    assert_eq!(one_way, Vec::<String>::new());
-}
-
-#[test]
-fn the_pages_are_those_of_todays_scenarios_and_the_worst_findings_have_tested_remedies() {
-    for (suite, folder) in SUITES {
-        let mut publication = Publication::read(&Path::new(ROOT).join(folder)).unwrap().unwrap();
+    for (suite, name) in SUITES {
+        let mut publication = Publication::read(&folder(name)).unwrap().unwrap();
         publication.revise(&load_suite(suite, &[], &[]).unwrap()).unwrap();
-        let again = tempfile::tempdir().unwrap();
-        let matrix = publication.write(again.path()).unwrap();
-        for row in matrix.rows() {
-            let page = format!("{}/report.md", row.name);
-            let is_current = fs::read_to_string(again.path().join(&page)).unwrap()
-                == read(&format!("{folder}/{page}"));
+        let matrix = publication.write(&again.path().join(name)).unwrap();
+        let runs = matrix.rows().map(|row| format!("{}/report.md", row.name));
+        for page in runs.chain(["README.md".to_owned(), "index.html".to_owned()]) {
             assert!(
-                is_current,
-                "{page} is outdated: run `kab publish {folder} {folder} --suite {suite}`"
+                fs::read_to_string(again.path().join(name).join(&page)).unwrap()
+                    == read(&format!("reports/{name}/{page}")),
+                "{page} is outdated: run `kab publish reports/{name} reports/{name} --suite {suite}`"
             );
-            assert!(row.gap().is_none() && !row.untrusted, "{}", row.name);
+        }
+        // The answer rests on the nightly suite, so that one must be whole. The others name what has not run.
+        let rows = || matrix.rows().filter(|row| suite == "nightly" || row.state != State::NotRun);
+        assert!(rows().count() > 0 && rows().all(|row| row.gap().is_none()), "{suite}");
+        // Comparisons repeat scenarios without their remedies, and one of the compared may fail a control check.
+        if matrix.versions.is_some() || matrix.datastores.is_some() {
+            continue;
+        }
+        for row in rows() {
+            assert!(!row.untrusted, "{}", row.name);
+            assert!(
+                row.is_falsifiable,
+                "the headline claim of {} had one outcome, and no `oneOutcome`",
+                row.name
+            );
         }
         for row in matrix.findings().into_iter().filter(|row| row.tone == Tone::Bad).take(15) {
             assert_ne!(row.class(), Some(Class::RemedyNotTested), "{}", row.name);
         }
+        assert_eq!(matrix.needs.is_empty(), suite != "nightly");
+        assert!(
+            matrix.needs.iter().all(|need| need.support != Support::NotTested),
+            "{:#?}",
+            matrix.needs
+        );
     }
 }
 
 #[test]
 fn pages_name_no_folder_of_the_machine_and_stay_small() {
-    for published in ["reports/published", "reports/thresholds"] {
-        let mut open = vec![Path::new(ROOT).join(published)];
-        let mut size = 0;
-        while let Some(next) = open.pop() {
-            if next.is_dir() {
-                open.extend(fs::read_dir(next).unwrap().map(|entry| entry.unwrap().path()));
-                continue;
-            }
-            let text = match next.ends_with("data.json.gz") {
-                true => {
-                    serde_json::to_string(&RunData::read(next.parent().unwrap()).unwrap()).unwrap()
-                }
-                false => fs::read_to_string(&next).unwrap(),
-            };
-            size += next.metadata().unwrap().len();
-            for folder in ["/root/", "/home/", "/tmp/"] {
-                assert!(!text.contains(folder), "{folder} in {}", next.display());
-            }
+    let mut size = 0;
+    for file in SUITES.iter().flat_map(|(_, name)| files(folder(name))) {
+        let text = match file.ends_with("data.json.gz") {
+            true => serde_json::to_string(&RunData::read(file.parent().unwrap()).unwrap()).unwrap(),
+            false => fs::read_to_string(&file).unwrap(),
+        };
+        size += file.metadata().unwrap().len();
+        for folder in ["/root/", "/home/", "/tmp/"] {
+            assert!(!text.contains(folder), "{folder} in {}", file.display());
         }
-        assert!(size < 10_000_000, "{published}: {size} bytes");
     }
+    assert!(size < 10_000_000, "{size} bytes");
 }

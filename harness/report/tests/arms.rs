@@ -1,4 +1,4 @@
-//! Findings with three arms: their class, the overall answer, and publishing them again.
+//! Findings with three arms: their class, and publishing them again.
 
 use std::path::Path;
 
@@ -136,27 +136,9 @@ fn without_a_risk_or_a_problem_a_verdict_is_neutral() {
 }
 
 #[test]
-fn the_answer_changes_with_the_verdicts_up_to_no() {
-    let retry = scenario(RETRY);
-    let answer = |first: &[u64], second: &[u64]| {
-        let answer = matrix(&[(&retry, first), (&retry, second)]).answer();
-        format!("{} {}", answer.found, answer.not)
-    };
-    assert_eq!(answer(&[0, 0, 0], &[0, 0, 0]), "Yes for the tested needs. ");
-    assert!(answer(&[8, 0, 0], &[0, 0, 0]).contains("with the measured remedies"));
-    assert!(answer(&[8, 0, 0], &[8, 0]).starts_with("Not known yet"));
-    assert!(answer(&[8, 0, 0], &[60, 0, 0]).starts_with("Not known yet"));
-    assert_eq!(
-        answer(&[8, 0, 0], &[8, 0, 8]),
-        "Only for some applications. Use another system if you need every change."
-    );
-    assert!(answer(&[8, 0, 8], &[8, 0, 8]).starts_with("No:"));
-}
-
-#[test]
 fn one_cause_counts_once_and_hides_no_problem() {
     let (main, part) = (scenario(NO_REMEDY), scenario("partOf: lost"));
-    assert_eq!(matrix(&[(&main, &[8]), (&part, &[8])]).answer().fine, "Results: 1 inherent.");
+    assert_eq!(matrix(&[(&main, &[8]), (&part, &[8])]).findings().len(), 1);
     assert_eq!(matrix(&[(&main, &[0]), (&part, &[8])]).findings()[0].name, "other");
 }
 
@@ -166,8 +148,8 @@ fn published_pages_are_drawn_again_replaced_and_revised_without_evidence() {
     let at = |name: &str| dir.path().join(name);
     let (retry, pages) = (scenario(RETRY), at("pages"));
     suite(&[(&retry, &[8, 0, 0]), (&retry, &[7, 0, 0])], &at("suite"));
-    let original = read(&at("suite/other/report.md"));
     publish(&at("suite"), &pages).unwrap();
+    let original = read(&at("pages/other/report.md"));
     std::fs::remove_dir_all(at("suite")).unwrap();
     let published = || Publication::read(&pages).unwrap().unwrap();
 

@@ -8,10 +8,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 
 use crate::history::history;
 use crate::suite::suite;
 use crate::versions::copy;
+
+/// A test of the CLI keeps this file equal to what today's code draws.
+pub(crate) const FRONT_PAGE: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../../reports/published/index.html");
 
 /// Opens everything that is collapsed, and tells what is wrong.
 const PROBE: &str = r#"<!DOCTYPE html><meta charset="utf-8"><iframe width="390" height="844" src="PAGE"></iframe><pre></pre>
@@ -27,8 +32,6 @@ onload = () => {
     width: root.scrollWidth, wide: wide.slice(0, 5),
     links: links.filter((link) => !/^(https:|#)/.test(link)),
     lost: links.filter((link) => link[0] === '#' && !page.getElementById(link.slice(1))),
-    yours: [...page.querySelectorAll('.yours')].map((line) => line.textContent),
-    command: page.getElementById('command')?.textContent ?? '',
   });
 };
 </script>"#;
@@ -40,11 +43,9 @@ struct Seen {
     wide: Vec<String>,
     links: Vec<String>,
     lost: Vec<String>,
-    yours: Vec<String>,
-    command: String,
 }
 
-fn chromium() -> Option<PathBuf> {
+pub(crate) fn chromium() -> Option<PathBuf> {
     let named = std::env::var_os("KAB_CHROMIUM").map(PathBuf::from);
     let path = std::env::var_os("PATH").unwrap_or_default();
     let names = ["chromium", "chromium-browser", "google-chrome"];
@@ -60,9 +61,18 @@ fn chromium() -> Option<PathBuf> {
 
 /// What `page` looks like on a phone, and what the browser complains of.
 fn look(chromium: &Path, page: &Path) -> (Seen, Vec<String>) {
+    run_probe(chromium, PROBE, page)
+}
+
+/// Opens `html`, with the URL of `page` in place of `PAGE`. Returns the JSON in its `<pre>`, and the console's messages.
+pub(crate) fn run_probe<T: DeserializeOwned>(
+    chromium: &Path,
+    html: &str,
+    page: &Path,
+) -> (T, Vec<String>) {
     let profile = tempfile::tempdir().unwrap();
     let probe = profile.path().join("probe.html");
-    std::fs::write(&probe, PROBE.replace("PAGE", &format!("file://{}", page.display()))).unwrap();
+    std::fs::write(&probe, html.replace("PAGE", &format!("file://{}", page.display()))).unwrap();
     let mut command = Command::new(chromium);
     command.args([
         "--headless",
@@ -99,7 +109,7 @@ fn pages_are_whole_on_a_phone_and_ask_nobody_for_anything() {
     let past = copy("version-2/suite");
     let page = history(&[past.path(), past.path()]).html().unwrap();
     std::fs::write(dir.path().join("history.html"), page).unwrap();
-    for name in ["index.html", "late/report.html", "lost/report.html", "history.html"] {
+    for name in ["index.html", "late/report.html", "lost/report.html", "history.html", FRONT_PAGE] {
         let page = dir.path().join(name);
         let (seen, complaints) = look(&chromium, &page);
         assert_eq!(complaints, Vec::<String>::new(), "{name}");
@@ -108,13 +118,6 @@ fn pages_are_whole_on_a_phone_and_ask_nobody_for_anything() {
         for link in &seen.links {
             let target = page.parent().unwrap().join(link);
             assert!(target.is_file(), "{name} leads to {link}");
-        }
-        if name == "index.html" {
-            // 80 writes/s to 400 subscribers.
-            let first = "Beyond the limit: your 32,000 deliveries/s. The problem was found at 80.";
-            assert!(seen.yours[0].starts_with(first), "{:?}", seen.yours);
-            let command = "kab run workload --set objects=30000 --set size=4kB --set writes=80/s --set subscribers=400";
-            assert_eq!(seen.command, command);
         }
     }
 }

@@ -153,15 +153,13 @@ fn the_worst_finding_comes_first_and_says_from_where_on() {
     let reach = rows[0].finding.as_ref().unwrap().reach.as_ref().unwrap();
     assert_eq!((reach.passed, reach.failed, reach.most), (Some(40.0), Some(80.0), 80.0));
     let answer = rendered.matrix.answer();
-    assert_eq!(answer.found, "Not known yet: a problem has no measured remedy.");
-    let fine = "Results: 1 remedy not tested, 1 without a problem, 1 not decided.";
-    assert_eq!(answer.fine, fine);
+    assert_eq!(answer.verdict, "1 of 3 scenarios found a problem.");
+    assert_eq!(answer.reason, "Not decided: 1 of 3.");
 
     let page = read(&rendered.html);
     for said in [
         "Writes take longer as the write rate grows",
         "between 40 and 80 deliveries/s",
-        "data-passed=\"40\" data-failed=\"80\"",
         "Not so in this test: “Subscribers miss changes”",
         "What about absent?",
         "<code>broker</code>",
@@ -189,7 +187,7 @@ fn a_comparison_of_databases_says_what_becomes_of_each_problem() {
     kab_report::render(&systems::save(&runs, &dir.path().join("late"))).unwrap();
     let rendered = render_matrix(&folder, &record).unwrap();
     let answer = "All problems disappear with SQLite. Of 1 found with etcd, these stay: 1 with NATS, 0 with SQLite.";
-    assert_eq!(rendered.matrix.answer().found, answer);
+    assert_eq!(rendered.matrix.answer().verdict, answer);
     let page = read(&rendered.html);
     for said in [
         "<h1>Does another database below the API server solve the problems?</h1>",
@@ -208,7 +206,7 @@ fn a_run_shows_what_is_true_and_never_a_false_sentence() {
     let page = read(&dir.path().join("report.html"));
     for said in [
         "<h1>Writes take longer as the write rate grows</h1>",
-        "A problem from rate 80/s on; none at 40/s.",
+        "Kubernetes, hardened: A problem from rate 80/s on; none at 40/s.",
         "At least 99 % of writes take 25 ms at most.",
         "5 of 6 combinations",
         "The control check passed",
@@ -239,13 +237,15 @@ fn pages_are_published_without_evidence_and_never_over_other_files() {
             "README.md",
             "index.html",
             "late/data.json.gz",
+            "late/finding.svg",
             "late/report.html",
             "late/report.md",
             "lost/data.json.gz",
             "lost/report.html",
             "lost/report.md",
             "matrix.json",
-            "published.json"
+            "published.json",
+            "report.css"
         ]
     );
     let readme = read(&to.join("README.md"));
@@ -266,6 +266,19 @@ fn pages_are_published_without_evidence_and_never_over_other_files() {
     let refused = publish(&from, &to).unwrap_err();
     assert!(matches!(refused, PublishError::Occupied(_)), "{refused}");
     assert_eq!(read(&to.join("README.md")), "# My own");
+}
+
+#[test]
+fn front_pages_lead_to_the_other_suites_beside_them() {
+    let dir = tempfile::tempdir().unwrap();
+    let publish = |suite: &str, folder: &str| {
+        let record = SuiteRecord { suite: suite.into(), ..record(&["absent"]) };
+        Publication::new(record).write(&dir.path().join(folder)).unwrap();
+        read(&dir.path().join(folder).join("index.html"))
+    };
+    publish("one", "old");
+    assert!(!publish("one", "new").contains("../old/"));
+    assert!(publish("two", "other").contains("../new/index.html"));
 }
 
 /// Every file below `folder`.

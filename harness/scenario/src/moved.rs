@@ -14,7 +14,8 @@ enum Now {
 }
 
 /// By scenario and old path.
-const MOVED: [(&str, &str, Now); 6] = [
+const MOVED: [(&str, &str, Now); 7] = [
+    ("workload", "steps.consumers.subscribe.count", Now::At("steps.watchers.subscribe.count")),
     (
         "crd-count-cost",
         "steps.last.apply.first",

@@ -105,7 +105,7 @@ fn conclude(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Resul
     let RenderedMatrix { matrix, html } =
         render_matrix(folder, record).or_exit(Exit::Environment)?;
     let answer = matrix.answer();
-    for sentence in [answer.found, answer.not, answer.fine] {
+    for sentence in [answer.verdict, answer.reason] {
         if !sentence.is_empty() {
             anstream::eprintln!("{sentence}");
         }

@@ -5,8 +5,9 @@ use std::fmt::Write as _;
 use kab_scenario::model::LimitScope;
 use kab_verdict::tone::Tone;
 
-use super::{Limit, Matrix, Outcomes, Row, Scale, VersionChange, Versions};
+use super::{LIMITS_CAPTION, Limit, Matrix, Outcomes, Row, Scale, VersionChange, Versions};
 use crate::markdown::{parts, text};
+use crate::needs::{self, Answer, NeedResult};
 use crate::words::Status;
 
 pub(super) fn markdown(matrix: &Matrix) -> String {
@@ -17,15 +18,10 @@ pub(super) fn markdown(matrix: &Matrix) -> String {
 }
 
 fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
-    let answer = matrix.answer();
     writeln!(out, "# kab, suite {}\n\n{}\n", text(&matrix.suite), text(&matrix.summary))?;
-    writeln!(out, "{}\n\n{}\n", answer.markdown(), text(&answer.fine))?;
     writeln!(out, "Started {}. {}.\n", text(&matrix.began), text(&matrix.conditions))?;
-    matrix.comparisons().try_for_each(|of| compared(out, of))?;
-    let scales = scales(matrix);
-    if !scales.is_empty() {
-        writeln!(out, "## How far it scales\n\n{scales}\n## Findings\n")?;
-    }
+    overview(out, matrix)?;
+    writeln!(out, "## Findings\n")?;
     let heads: String =
         matrix.systems.iter().map(|id| format!(" {} |", crate::words::system(id))).collect();
     writeln!(out, "| finding |{heads} what to do |")?;
@@ -36,10 +32,52 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
         .try_for_each(|row| line(out, matrix, row))
 }
 
+/// The answer, with the tables that it rests on.
+pub(super) fn overview(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
+    let Answer { verdict, reason } = matrix.answer();
+    writeln!(out, "{}\n", format!("**{}** {}", text(&verdict), text(&reason)).trim_end())?;
+    if !matrix.needs.is_empty() {
+        needs(out, &matrix.needs)?;
+    }
+    matrix.comparisons().try_for_each(|of| compared(out, of))?;
+    let scales = scales(matrix);
+    if !scales.is_empty() {
+        writeln!(out, "## How far it scales\n\n{scales}\n{LIMITS_CAPTION}\n")?;
+    }
+    Ok(())
+}
+
+fn needs(out: &mut String, needs: &[NeedResult]) -> std::fmt::Result {
+    writeln!(
+        out,
+        "| You need | Custom resources | What kab measured | PostgreSQL and NATS |\n|---|---|---|---|"
+    )?;
+    for row in needs {
+        let need = row
+            .run
+            .map_or_else(|| text(row.need), |run| format!("[{}]({run}/report.md)", text(row.need)));
+        let managed = if row.managed { "" } else { "<br>❌ No on a managed cluster" };
+        write!(out, "| {need} | {} {}{managed} ", row.support.emoji(), text(row.label))?;
+        writeln!(
+            out,
+            "| {} | {} {} |",
+            text(&row.sentence),
+            row.baseline.emoji(),
+            text(&row.baseline_text)
+        )?;
+    }
+    writeln!(out, "\n{}\n", needs::caption())?;
+    for note in needs::background() {
+        let source = note.url.as_ref().map(|url| format!(" ([source]({url}))")).unwrap_or_default();
+        writeln!(out, "- **{}:** {}{source}", note.title, note.text)?;
+    }
+    writeln!(out)
+}
+
 /// How far everything scales whose limit was searched, in the form in which SIG Scalability publishes the
 /// limits of Kubernetes (kubernetes/community, sig-scalability/configs-and-limits/thresholds.md); empty if
 /// nothing was.
-pub(crate) fn scales(matrix: &Matrix) -> String {
+fn scales(matrix: &Matrix) -> String {
     let rows = matrix.scales().into_iter().map(|Scale { run, what, objective, scope, limits }| {
         let limits: Vec<_> = limits.iter().map(limit).collect();
         let (limits, none) = (limits.join("<br>"), "–".to_owned());
@@ -102,7 +140,7 @@ fn compared(out: &mut String, of: &Versions) -> std::fmt::Result {
         }
         writeln!(out)?;
     }
-    writeln!(out, "## Findings\n")
+    Ok(())
 }
 
 fn line(out: &mut String, matrix: &Matrix, row: &Row) -> std::fmt::Result {

@@ -10,42 +10,45 @@
 
 mod answer;
 mod earlier;
+mod html;
 mod junit;
 mod markdown;
 mod outcomes;
+mod readme;
+mod related;
 mod risk_group;
 mod row;
 mod versions;
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use askama::Template;
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use kab_evidence::folder::replace;
 use kab_evidence::suite::{SuiteFolder, SuiteRecord};
 use kab_scenario::model::LimitScope;
+use kab_verdict::cost::CostModel;
 use kab_verdict::extent::axis;
 use kab_verdict::results::RunResults;
 use schemars::JsonSchema;
 use serde::Serialize;
-use sha2::{Digest, Sha256};
 
-pub use answer::Answer;
 pub use earlier::Earlier;
-pub(crate) use markdown::scales;
 pub use outcomes::{Outcome, Outcomes};
+pub(crate) use readme::README_HEADING;
 pub use risk_group::RiskGroup;
 pub(crate) use row::Report;
 pub use row::{Cell, Row, State};
 pub use versions::{Compared, VersionChange, Versions};
 
 use crate::ReportError;
+use crate::needs::{self, NeedResult};
 use crate::page::thresholds;
 use crate::past;
-use crate::prose::{Prose, prose};
 use crate::words;
+
+const LIMITS_CAPTION: &str = "Each limit is the highest tested value below the first failure. It holds for its own load, \
+    duration and objective on this machine, so other scenarios find other limits. Do not combine the limits.";
 
 /// The runs of a suite.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
@@ -61,6 +64,14 @@ pub struct Matrix {
     pub conditions: String,
     /// The systems on trial, in the order of the columns.
     pub systems: Vec<String>,
+    /// What applications need, the worst result first; empty if the suite tests none of it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub needs: Vec<NeedResult>,
+    /// Costs per unit, if the suite measured them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub costs: Option<CostModel>,
+    #[serde(skip)]
+    related: Vec<related::Related>,
     /// Its parts.
     pub parts: Vec<Part>,
     /// What changed between versions of Kubernetes, if it tested several.
@@ -120,38 +131,6 @@ struct Limit {
     footprint: String,
 }
 
-#[derive(Template)]
-#[template(path = "matrix.html")]
-struct Page<'a> {
-    matrix: &'a Matrix,
-    answer: Answer,
-    systems: Prose,
-    style: &'static str,
-    script: &'static str,
-    /// The script's SHA-256, by which the page allows it and no other.
-    hash: String,
-}
-
-impl<'a> Page<'a> {
-    fn of(matrix: &'a Matrix) -> Self {
-        let script = include_str!("../../templates/matrix.js");
-        Self {
-            matrix,
-            answer: matrix.answer(),
-            systems: prose(&words::systems(matrix.systems.iter().map(String::as_str))),
-            style: include_str!("../../templates/style.css"),
-            script,
-            hash: STANDARD.encode(Sha256::digest(script)),
-        }
-    }
-
-    /// The system `id` as an architect calls it.
-    #[allow(clippy::unused_self)]
-    fn label<'s>(&self, id: &'s str) -> &'s str {
-        words::system(id)
-    }
-}
-
 /// Reads the runs of the suite in `folder` and writes the matrix beside them.
 ///
 /// # Errors
@@ -169,7 +148,7 @@ pub fn render_matrix(
     put("matrix.json", &matrix.json()?)?;
     put("matrix.md", &markdown::markdown(&matrix))?;
     put("junit.xml", &junit::junit(&matrix)?)?;
-    Ok(RenderedMatrix { html: put("index.html", &matrix.page()?)?, matrix })
+    Ok(RenderedMatrix { html: put("index.html", &html::html(&matrix)?)?, matrix })
 }
 
 impl Matrix {
@@ -198,7 +177,13 @@ impl Matrix {
         // In the order in which the format knows them.
         let systems = kab_scenario::model::System::ALL.map(|system| system.to_string());
         let there = |system: &String| rows().any(|row| row.cell(system).is_some());
+        // Scenarios without a severity are older than the table of needs, and had other steps.
+        let is_current =
+            |run: &&RunResults| rows().any(|row| row.name == run.name && row.severity.is_some());
         Self {
+            needs: needs::evaluate(&runs.iter().filter(is_current).collect::<Vec<_>>()),
+            costs: CostModel::fit(runs),
+            related: Vec::new(),
             suite: record.suite.clone(),
             summary: record.summary.clone(),
             began: record.began.wall.to_string(),
@@ -217,9 +202,21 @@ impl Matrix {
         Ok(serde_json::to_string_pretty(self)? + "\n")
     }
 
-    /// For readers, in a browser.
-    pub(crate) fn page(&self) -> Result<String, ReportError> {
-        Ok(Page::of(self).render()?)
+    /// The names and contents of the front pages for the folder `to`.
+    pub(crate) fn published_files(
+        &mut self,
+        to: &Path,
+    ) -> Result<Vec<(&'static str, String)>, ReportError> {
+        self.related = related::beside(to, &self.suite);
+        let mut files = vec![
+            ("README.md", readme::readme(self)),
+            ("index.html", html::html(self)?),
+            ("matrix.json", self.json()?),
+        ];
+        files.extend(
+            self.costs.as_ref().map(|model| (readme::MEMORY_CHART, readme::memory_chart(model))),
+        );
+        Ok(files)
     }
 
     /// What was compared, if anything was.
@@ -277,19 +274,14 @@ impl Matrix {
         scales
     }
 
-    /// What its page answers.
-    fn question(&self) -> String {
-        if let Some(compared) = self.comparisons().next() {
-            return compared.question();
+    /// The name, meaning and number of findings of each class that occurs.
+    fn classes(&self) -> Vec<(&'static str, &'static str, usize)> {
+        let mut counts = BTreeMap::new();
+        for class in self.findings().into_iter().filter_map(Row::class) {
+            *counts.entry(class).or_default() += 1;
         }
-        let any = |is: fn(&Row) -> bool| self.rows().any(is);
-        let question = match (any(|row| row.risk.is_some()), any(|row| !row.thresholds.is_empty()))
-        {
-            (true, _) => "Can Kubernetes be the backend of your application?",
-            (false, true) => "How far does it scale?",
-            (false, false) => "What did the tests find?",
-        };
-        question.to_owned()
+        let named = counts.into_iter().map(|(class, count)| (words::class(class), count));
+        named.map(|((name, meaning), count)| (name, meaning, count)).collect()
     }
 
     /// Every row that is no part of another finding, the worst first.

@@ -48,7 +48,7 @@ impl Outcome {
 
 /// What a write costs, and where that is measured in a step.
 const COSTS: [(&str, &str); 4] = [
-    ("Requests/s", "rate.achieved"),
+    ("Requests sent per second, failed ones included", "rate.achieved"),
     ("Response time, p99", "response.p99"),
     ("CPU time per request, of all servers", "cost.cpuPerOp"),
     ("Written to the disk per request", "cost.bytesPerOp"),

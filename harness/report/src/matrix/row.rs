@@ -71,6 +71,9 @@ pub struct Row {
     pub controls: String,
     /// Whether a control did not.
     pub untrusted: bool,
+    /// Whether the headline claim came out both ways, or the scenario says why it cannot.
+    #[serde(skip)]
+    pub is_falsifiable: bool,
     /// Every verdict that is not what the scenario expects.
     pub surprises: Vec<String>,
     /// What its conditions have of their own.
@@ -151,6 +154,7 @@ impl Row {
             evidence: Vec::new(),
             controls: String::new(),
             untrusted: false,
+            is_falsifiable: false,
             surprises: Vec::new(),
             conditions: String::new(),
             harness: None,
@@ -188,6 +192,7 @@ impl Row {
         row.mitigation.clone_from(&risk.mitigation);
         row.evidence.clone_from(&risk.evidence);
         row.untrusted = risk.controls_held < risk.controls;
+        row.is_falsifiable = risk.both_outcomes || risk.one_outcome.is_some();
         row.controls = match risk.controls {
             0 => "no control checks".to_owned(),
             all => format!("{} of {all} control checks passed", risk.controls_held),
@@ -295,7 +300,7 @@ fn shared(of: &Conditions) -> String {
 /// What a run's conditions have of their own.
 fn own(of: &Conditions, record: &RunRecord) -> String {
     let mut parts = Vec::new();
-    if of.etcd_quota_bytes > 0 {
+    if of.has_etcd() && of.etcd_quota_bytes > 0 {
         parts.push(format!(
             "etcd quota {}",
             bytes(i64::try_from(of.etcd_quota_bytes).unwrap_or(i64::MAX))

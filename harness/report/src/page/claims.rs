@@ -113,8 +113,6 @@ fn card(judged: &Judged, claim: &Claim) -> Option<Card> {
         .collect();
     let details = all.iter().map(detail).collect();
     let grid = grid(claim, &all);
-    let tones: Vec<_> =
-        all.iter().filter_map(|one| Some((&one.cell?.0.axes, one.status.tone))).collect();
     let surprises = all.iter().filter(|one| !one.verdict.as_expected());
     let surprise = |one: &Judgement<'_>| {
         let expected = one.verdict.expected.map(|verdict| verdict.to_string()).unwrap_or_default();
@@ -126,7 +124,7 @@ fn card(judged: &Judged, claim: &Claim) -> Option<Card> {
     let card = Card {
         claim: claim.id.clone(),
         control: claim.control,
-        extent: if claim.control { Vec::new() } else { extent(&tones) },
+        extent: if claim.control { Vec::new() } else { extents(&all) },
         grid,
         threshold: claim.threshold.as_deref().map(prose),
         surprises: surprises.map(surprise).collect(),
@@ -136,6 +134,21 @@ fn card(judged: &Judged, claim: &Claim) -> Option<Card> {
     };
     all.sort_by_key(|one| one.status.tone);
     (!all.is_empty()).then(|| Card { outcomes: outcomes(&all), ..card })
+}
+
+/// From which values on the problem occurs, for each system.
+fn extents(all: &[Judgement<'_>]) -> Vec<String> {
+    let mut systems = std::collections::BTreeMap::<_, Vec<_>>::new();
+    for one in all {
+        let tone = one.cell.map(|(cell, _)| (&cell.axes, one.status.tone));
+        systems.entry(words::system(&one.verdict.system)).or_default().extend(tone);
+    }
+    let mut lines = Vec::new();
+    for (system, tones) in &systems {
+        let prefix = if systems.len() > 1 { format!("{system}: ") } else { String::new() };
+        lines.extend(extent(tones).iter().map(|line| format!("{prefix}{line}")));
+    }
+    lines
 }
 
 fn name(of: &Judgement<'_>) -> String {

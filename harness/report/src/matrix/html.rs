@@ -1,0 +1,62 @@
+//! `index.html`, with its styles and scripts inline.
+
+use askama::Template;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use kab_verdict::cost::CostModel;
+use serde_json::json;
+use sha2::{Digest, Sha256};
+
+use super::{Matrix, State};
+use crate::needs::Answer;
+use crate::page::Table;
+use crate::prose::{Prose, prose};
+use crate::{ReportError, costs, words};
+
+const FILTERS: &str = include_str!("../../templates/matrix.js");
+const YOUR_CASE: &str = concat!(
+    include_str!("../../templates/vendor/js-yaml.min.js"),
+    include_str!("../../templates/cost.js"),
+    include_str!("../../templates/decision.js"),
+    include_str!("../../templates/case.js"),
+);
+
+#[derive(Template)]
+#[template(path = "matrix.html")]
+struct FrontPage<'a> {
+    matrix: &'a Matrix,
+    answer: Answer,
+    costs: Vec<Table>,
+    /// The needs and the cost model as JSON, for the script.
+    results: String,
+    systems: Prose,
+    style: &'static str,
+    script: String,
+    /// The script's SHA-256, by which the page allows it and no other.
+    hash: String,
+}
+
+impl FrontPage<'_> {
+    fn label<'s>(&self, system: &'s str) -> &'s str {
+        words::system(system)
+    }
+}
+
+pub(super) fn html(matrix: &Matrix) -> Result<String, ReportError> {
+    let script = [FILTERS, if matrix.needs.is_empty() { "" } else { YOUR_CASE }].concat();
+    let model = matrix.costs.clone().unwrap_or_else(CostModel::published);
+    let page = FrontPage {
+        matrix,
+        answer: matrix.answer(),
+        costs: matrix.costs.iter().flat_map(costs::tables).collect(),
+        results: json!({ "needs": matrix.needs, "model": model }).to_string(),
+        systems: prose(&words::systems(matrix.systems.iter().map(String::as_str))),
+        style: concat!(
+            include_str!("../../templates/style.css"),
+            include_str!("../../templates/matrix.css")
+        ),
+        hash: STANDARD.encode(Sha256::digest(&script)),
+        script,
+    };
+    Ok(page.render()?)
+}

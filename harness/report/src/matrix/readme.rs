@@ -1,0 +1,123 @@
+//! The README of published pages: the answer, the costs, and each problem with its three numbers.
+
+use std::fmt::Write as _;
+
+use kab_verdict::cost::CostModel;
+use kab_verdict::tone::Tone;
+
+use super::markdown::overview;
+use super::{Matrix, Row};
+use crate::arms::{self, ArmRow};
+use crate::markdown::{parts, table, text};
+use crate::prose::prose;
+use crate::{costs, plot};
+
+/// Folders that kab published are known by this heading.
+pub(crate) const README_HEADING: &str = "# Findings of kab, suite ";
+
+pub(super) const MEMORY_CHART: &str = "memory.svg";
+
+const TABLE_HEAD: &str = "| Finding | Class | Kubernetes | With the best remedy tested | PostgreSQL and NATS |\n|---|---|---|---|---|\n";
+
+pub(super) fn readme(matrix: &Matrix) -> String {
+    let mut out = String::new();
+    // Writing to a String cannot fail.
+    let _ = write(&mut out, matrix);
+    out
+}
+
+fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
+    writeln!(out, "{README_HEADING}{}\n", text(&matrix.suite))?;
+    overview(out, matrix)?;
+    if let Some(model) = &matrix.costs {
+        writeln!(out, "## What it costs\n\n![API server memory per object]({MEMORY_CHART})")?;
+        costs::tables(model).iter().take(3).try_for_each(|costs| table(out, costs))?;
+        writeln!(out)?;
+    }
+    let (problems, others): (Vec<_>, Vec<_>) =
+        matrix.findings().into_iter().partition(|row| row.tone == Tone::Bad);
+    // A comparison has its own table of problems, and runs no remedies.
+    let is_comparison = matrix.comparisons().next().is_some();
+    if !problems.is_empty() && !is_comparison {
+        let rows: String = problems.iter().copied().map(finding).collect();
+        writeln!(out, "## Problems, the worst first\n\n{TABLE_HEAD}{rows}")?;
+        for (name, meaning, count) in matrix.classes() {
+            writeln!(out, "- *{name}* ({count}): {meaning}")?;
+        }
+        writeln!(out)?;
+    }
+    writeln!(out, "## More results\n")?;
+    for other in &matrix.related {
+        writeln!(
+            out,
+            "- [**suite:{}**](../{}/README.md): {}",
+            text(&other.suite),
+            other.folder,
+            text(&other.summary)
+        )?;
+    }
+    for row in matrix.rows().filter(|row| row.cells.is_empty()) {
+        writeln!(out, "- {}: `{}`", row.status().1, row.name)?;
+    }
+    let merged = matrix.findings().into_iter().flat_map(|row| matrix.merged_into(row));
+    for row in merged.chain(others).filter(|row| row.thresholds.is_empty() && !row.cells.is_empty())
+    {
+        let (status, verdict) = row.status();
+        writeln!(
+            out,
+            "- {} {verdict}: [{}]({}/report.md)",
+            status.sign,
+            text(row.heading()),
+            row.name
+        )?;
+    }
+    writeln!(
+        out,
+        "\nMeasured from {} on, with {}. Open `index.html` for all results, with charts and the cost of each remedy. \
+         `kab publish` made these pages.",
+        matrix.began.split('T').next().unwrap_or_default(),
+        text(&matrix.conditions)
+    )
+}
+
+pub(super) fn memory_chart(model: &CostModel) -> String {
+    let samples = model.objects.samples.iter();
+    let mut bars: Vec<_> = samples
+        .map(|of| (costs::described(&of.name, &of.shape), of.many.heap, costs::size(of.many.heap)))
+        .collect();
+    bars.sort_by(|a, b| a.1.total_cmp(&b.1));
+    plot::bar_file("Live heap of each API server per stored object", &bars)
+}
+
+fn finding(row: &Row) -> String {
+    let result = |arm: ArmRow| match arm.number {
+        Some(number) => format!("{} **{}**", arm.status.sign, text(&number.text)),
+        None => format!("{} {}", arm.status.sign, arm.status.words),
+    };
+    let number = row.finding.as_ref().and_then(|found| found.number.as_ref());
+    let [problem, remedy, baseline] = match &row.experiment {
+        Some(of) => {
+            let best = of.remedies.iter().rev().max_by_key(|remedy| remedy.effect);
+            let remedy = best.map_or_else(
+                || "–".to_owned(),
+                |remedy| {
+                    let limit = if remedy.managed { "" } else { " Not on a managed cluster." };
+                    format!(
+                        "{}<br>{}{limit}",
+                        result(arms::remedy(remedy)),
+                        parts(&prose(&remedy.what))
+                    )
+                },
+            );
+            [result(arms::problem(of)), remedy, result(arms::baseline(of))]
+        }
+        None => [number.map_or("problem", |number| &number.text), "–", "–"].map(text),
+    };
+    format!(
+        "| [**{}**]({}/report.md){} | {} | {problem} | {remedy} | {baseline} |\n",
+        text(row.heading().trim_end_matches('.')),
+        row.name,
+        number.map(|number| format!("<br>{}", text(&number.what))).unwrap_or_default(),
+        row.class_words().map_or("–", |(name, _)| name),
+    )
+}

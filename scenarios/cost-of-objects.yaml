@@ -4,11 +4,11 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: cost-of-objects
-  title: Each object adds a constant number of bytes to etcd
+  title: Objects of the same shape each add about the same number of bytes to etcd
   summary: How many bytes does an object use in etcd and in the API server?
 spec:
   question: >-
-    kab stores 1,000 objects of each shape, then ten times as many, and then updates one object. It
+    kab stores 1,000 objects of each shape, then 9,000 more, and then updates one object. It
     fits the costs per unit to the first 1,000 objects of seven shapes. Three other shapes are held
     out to test the fit. One is the spec of a cert-manager Certificate. etcd runs without fsync.
   headline:

@@ -14,7 +14,7 @@ spec:
     (`x-kubernetes-preserve-unknown-fields`), and the webhook does not reject the object. Can new clients
     still start? etcd runs without fsync.
     In PostgreSQL, kab drops a CHECK constraint and stores the time `infinity`, which the gateway's type
-    cannot hold. Five clients then start with a list.
+    cannot hold. kab then requests five lists from the gateway.
   evidence:
     - says: A typed watcher fails if one object cannot be deserialised
       url: https://github.com/kube-rs/kube/issues/774
@@ -26,7 +26,7 @@ spec:
   impact: outage
   affects: { when: "the CRD accepts values that a client's type cannot hold" }
   headline:
-    what: typed clients that could not start
+    what: typed clients that could not start (in PostgreSQL, failed lists without the constraint)
     value: late.watchers - late.openedWatchers
     of: late.watchers
     for: { conventional: lists.attempts - lists.outcomes.applied }

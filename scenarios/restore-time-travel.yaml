@@ -14,7 +14,8 @@ spec:
     from their last resourceVersion. Do they receive the next 150 creates? The watchers are kab's own
     clients; client-go informers are not tested.
     In the conventional system, the administrator restores the volumes of both PostgreSQL and NATS, and
-    ten subscribers keep running.
+    ten subscribers keep running. Unlike the watchers, they keep their position on the server, so the
+    restore resets it, too.
   evidence:
     - says: After a restore, nodes missed changes for hours, because their watches were ahead of the database
       url: https://github.com/kubernetes/kubernetes/issues/107457

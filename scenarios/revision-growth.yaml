@@ -13,7 +13,8 @@ spec:
     starts every five minutes. Old versions count towards etcd's quota. How much does the database
     file grow when 20 objects of 20 kB get 600 updates within one such interval?
     kab lowers the quota from 2 GiB to 18 MiB: do 240 more updates fill etcd? PostgreSQL gets the same
-    600 updates. Write-ahead logs do not count.
+    600 updates, and stores each twice: in its table and its outbox. It has no quota, and kab runs no
+    VACUUM. Write-ahead logs do not count.
   evidence:
     - says: About 24 GB per day are written to etcd
       url: https://github.com/deckhouse/deckhouse/issues/22175
@@ -27,7 +28,7 @@ spec:
   impact: outage
   affects: { when: the updates of ten minutes can reach etcd's quota (2 GiB by default) }
   headline:
-    what: growth of the database files during 600 updates of 20 kB
+    what: growth of the database files during 600 updates of 20 kB (PostgreSQL with its outbox)
     value: after.after.size - before.after.size
     unit: bytes
     for: { conventional: databaseAfter.number - databaseBefore.number }

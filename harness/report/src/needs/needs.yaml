@@ -37,7 +37,7 @@ needs:
     run: etcd-quota-brownout
     plain: { cell: hardened, metIf: { business-data-stop-the-cluster: refuted } }
     yes: The cluster kept working when the application wrote more than etcd's quota.
-    no: etcd holds 2 GiB by default and advises 8 at most. When it was full, {plain} writes failed.
+    no: etcd holds 2 GiB by default and advises 8 at most. With a full 32 MiB quota, {plain} Lease renewals failed.
 
   - id: transactions
     need: Changing two objects together
@@ -72,7 +72,7 @@ needs:
     run: object-size-ceiling
     plain: { cell: hardened, metIf: { etcd-refuses-first: refuted } }
     yes: etcd stored a record above 1.5 MiB.
-    no: etcd rejected records above {plain:create.accepted.body}. Keep files elsewhere, and store a link.
+    no: By default, etcd rejected records above {plain:create.accepted.body}. Keep files elsewhere, and store a link.
 
   - id: erasure
     need: Erasing deleted data from disk at once
@@ -83,7 +83,7 @@ needs:
       cell: hardened-encryption=false
       metIf: { not-even-after-the-upkeep: refuted, rewriting-leaves-it: refuted }
     yes: After compaction and defragmentation, etcd's files no longer contained the deleted value.
-    no: After compaction and defragmentation, etcd's files still contained the deleted value.
+    no: After compaction and defragmentation, etcd's write-ahead log still contained the deleted value.
     baseline:
       test:
         cell: conventional-encryption=false
@@ -105,7 +105,7 @@ needs:
       with: With a ResourceQuota and size limits
       says: >-
         Too many objects blocked {plain} Lease renewals (node heartbeats); with limits, {remedy}. Frequent updates
-        can still fill etcd.
+        still filled etcd.
 
   - id: mass-delete
     need: Protection from deleting everything
@@ -137,7 +137,7 @@ needs:
       test: { cell: hardened-with_remedy=keep-history, metIf: { changes-are-never-heard-of: refuted } }
       with: With daily compaction and no watch cache
       managed: false
-      says: A subscriber missed {plain} changes; with the remedy, {remedy}. Two days of writes must then fit in etcd.
+      says: After a long outage, a subscriber missed {plain} changes; with the remedy, {remedy}. Two days of writes must then fit in etcd.
     baseline:
       test: { cell: conventional, metIf: { changes-are-never-heard-of: refuted } }
       yes: "{baseline}"
@@ -173,7 +173,7 @@ needs:
       with: With resourceVersion and retries
       says: >-
         Plain patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} increments. With the version,
-        none was lost, but 16 writers had {remedy} conflicts.
+        none was lost, but 16 writers without backoff had {remedy} conflicts.
     baseline:
       test: { cell: conventional, metIf: { adding-conflicts: refuted, who-looks-loses-nothing: confirmed } }
       yes: "{baseline:increment.with.w16.conflictRate} conflicts with an atomic increment"
@@ -208,7 +208,7 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=forbid-field-removal, metIf: { an-unrelated-write-deletes-the-field: refuted } }
       with: With an admission policy against removing fields
-      says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}.
+      says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}. Nested fields stay unprotected.
     baseline:
       test: { cell: conventional, metIf: { dropping-the-column-deletes-it: refuted } }
       yes: "{baseline} of 40"
@@ -225,7 +225,7 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=rewrite-owner-references, metIf: { data-are-missing: refuted } }
       with: With rewritten owner references
-      says: Restoring an export lost {plain} of 20 dependent objects; with the remedy, {remedy}. UIDs change.
+      says: Restoring an unchanged export lost {plain} of 20 dependent objects; with the remedy, {remedy}. UIDs change.
     baseline:
       test: { cell: conventional, metIf: { rows-are-missing: refuted } }
       yes: "{baseline} of 20"
@@ -242,7 +242,7 @@ needs:
     remedy:
       test: { cell: hardenedPolicy, metIf: { writes-fail-or-skip-validation: refuted } }
       with: With CEL rules instead of a webhook
-      says: While the webhook was down, {plain} writes got the wrong result; with CEL, {remedy}.
+      says: While the only webhook replica was down, {plain} writes got the wrong result; with CEL, {remedy}.
 
   - id: tenant-load
     need: Protection from a busy tenant
@@ -256,7 +256,7 @@ needs:
       test: { cell: hardened-with_remedy=small-priority-level, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
       with: With a small API priority level for it
       says: >-
-        Its LISTs delayed another tenant to {plain:crowded.response.p99} (p99); with the remedy, to
+        Its 32 parallel LISTs delayed another tenant to {plain:crowded.response.p99} (p99); with the remedy, to
         {remedy:crowded.response.p99}.
     baseline:
       test: { cell: conventional, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
@@ -302,12 +302,12 @@ needs:
     no: More than 1 % of the events did not arrive within 1 s.
     baseline:
       test: { cell: conventional-rate=50_s-watchers=500, metIf: { subscribers-hear-late: refuted } }
-      yes: "{baseline:watch.lag.p99}, with smaller messages"
+      yes: "{baseline:watch.lag.p99}, with smaller messages and no TLS"
       no: more than 1 s
 
 caption: >-
   Within each answer, the worst harm comes first. Faults and races were provoked: the counts show what can happen, not
-  how often. Remedies for PostgreSQL were not tested.
+  how often. Where PostgreSQL fails, no remedy was tested.
 
 background:
   - title: What you get for free
@@ -319,6 +319,6 @@ background:
     url: https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/
   - title: Between yes and no
     text: >-
-      A control plane of its own protects other workloads and allows all remedies (measured: the runs above use one).
+      A control plane of its own protects other workloads and allows all remedies (the protection was not measured).
       An aggregated API server with its own database avoids etcd's limits (not measured). A read model in SQL, or a
       client's cache, adds queries (not measured).

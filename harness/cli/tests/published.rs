@@ -62,6 +62,16 @@ fn the_readme_shows_what_is_published() {
         "costs",
         &format!("{}\n", costs.split("\n\n").find(|part| part.starts_with('|')).unwrap()),
     );
+    let cpu = costs
+        .split("\n## ")
+        .next()
+        .unwrap()
+        .lines()
+        .filter(|row| row.starts_with('|') && row.contains("CPU time"));
+    shows(
+        "cpu",
+        &cpu.fold("| Unit | Cost |\n|---|---|\n".to_owned(), |table, row| table + row + "\n"),
+    );
     assert!(read("README.md").lines().count() <= 120);
 }
 

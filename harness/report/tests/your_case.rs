@@ -22,7 +22,7 @@ const CASES: [(&str, &str, &str); 14] = [
     ("objects=30000&size=100&fields=1", "Yes,", "Raise etcd's quota"),
     ("objects=30000&size=100&fields=1&managed=on", "No:", "cannot raise the quota"),
     ("objects=10000&size=100&fields=1&shared=on", "Yes,", "a cluster of its own"),
-    ("objects=800000&size=1", "Not known yet.", "Extrapolated: objects"),
+    ("objects=800000&size=2", "Not known yet.", "Extrapolated: objects"),
     ("writes=200&subscribers=100000", "No:", "cannot check so large a case"),
 ];
 

@@ -37,7 +37,7 @@ needs:
     run: etcd-quota-brownout
     plain: { cell: hardened, metIf: { business-data-stop-the-cluster: refuted } }
     yes: The cluster kept working when the application wrote more than etcd's quota.
-    no: etcd holds 2 GiB by default and advises 8 at most. With a full 32 MiB quota, {plain} Lease renewals failed.
+    no: etcd holds 2 GiB by default and advises 8 at most. Once full (32 MiB here), it rejected {plain} of the cluster's own writes.
 
   - id: transactions
     need: Changing two objects together
@@ -102,10 +102,10 @@ needs:
     no: Even with limits, {remedy} Lease renewals (node heartbeats) failed.
     remedy:
       test: { cell: hardened-with_remedy=count-and-size-limits, metIf: { business-data-stop-the-cluster: refuted } }
-      with: With a ResourceQuota and size limits
+      with: With a ResourceQuota and size limits, if updates are rare
       says: >-
         Too many objects blocked {plain} Lease renewals (node heartbeats); with limits, {remedy}. Frequent updates
-        still filled etcd.
+        still filled etcd: count their old versions.
 
   - id: mass-delete
     need: Protection from deleting everything
@@ -137,7 +137,7 @@ needs:
       test: { cell: hardened-with_remedy=keep-history, metIf: { changes-are-never-heard-of: refuted } }
       with: With daily compaction and no watch cache
       managed: false
-      says: After a long outage, a subscriber missed {plain} changes; with the remedy, {remedy}. Two days of writes must then fit in etcd.
+      says: After a long outage, a subscriber missed {plain} changes; with the remedy, {remedy}. etcd must then hold old versions for two days, not ten minutes.
     baseline:
       test: { cell: conventional, metIf: { changes-are-never-heard-of: refuted } }
       yes: "{baseline}"
@@ -154,7 +154,7 @@ needs:
     remedy:
       test: { cell: hardened-with_remedy=name-as-key, metIf: { duplicates-get-in: refuted } }
       with: With the value as the object's name
-      says: With a webhook, {plain} racing creates stored a duplicate; with the name, {remedy}. This covers one fixed field.
+      says: With a webhook, {plain} racing creates stored a duplicate; with the name, {remedy}. This covers one fixed field, within a namespace.
     baseline:
       test: { cell: conventional, metIf: { duplicates-get-in: refuted } }
       yes: "{baseline}"
@@ -284,7 +284,7 @@ needs:
     harm: major
     run: write-throughput
     plain: { cell: hardened, metIf: { no-hundred-writes-a-second: refuted } }
-    yes: The highest rate of creates with a p99 below 1 s was {plain}, held for 6 s.
+    yes: The limit on this machine was {plain} (creates for 6 s, p99 below 1 s).
     no: At 100 creates/s, writes failed or p99 was above 1 s.
     baseline:
       test: { cell: conventional, metIf: { no-hundred-writes-a-second: refuted } }
@@ -319,6 +319,6 @@ background:
     url: https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/
   - title: Between yes and no
     text: >-
-      A control plane of its own protects other workloads and allows all remedies (the protection was not measured).
+      A separate control plane that you run yourself protects other workloads and allows all remedies (the protection was not measured).
       An aggregated API server with its own database avoids etcd's limits (not measured). A read model in SQL, or a
       client's cache, adds queries (not measured).

@@ -89,7 +89,9 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
         let mut publication = Publication::read(&folder(name)).unwrap().unwrap();
         publication.revise(&load_suite(suite, &[], &[]).unwrap()).unwrap();
         let matrix = publication.write(&again.path().join(name)).unwrap();
-        let runs = matrix.rows().map(|row| format!("{}/report.md", row.name));
+        // The answer rests on the nightly suite, so that one must be whole. The others name what has not run.
+        let rows = || matrix.rows().filter(|row| suite == "nightly" || row.state != State::NotRun);
+        let runs = rows().map(|row| format!("{}/report.md", row.name));
         for page in runs.chain(["README.md".to_owned(), "index.html".to_owned()]) {
             assert!(
                 fs::read_to_string(again.path().join(name).join(&page)).unwrap()
@@ -97,8 +99,6 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
                 "{page} is outdated: run `kab publish reports/{name} reports/{name} --suite {suite}`"
             );
         }
-        // The answer rests on the nightly suite, so that one must be whole. The others name what has not run.
-        let rows = || matrix.rows().filter(|row| suite == "nightly" || row.state != State::NotRun);
         assert!(rows().count() > 0 && rows().all(|row| row.gap().is_none()), "{suite}");
         // Comparisons repeat scenarios without their remedies, and one of the compared may fail a control check.
         if matrix.versions.is_some() || matrix.datastores.is_some() {

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: crash-durability
-  title: A process crash of the database loses acknowledged writes
+  title: Acknowledged writes are missing after a run with process crashes
   summary: Does a process crash of the database lose acknowledged writes?
 spec:
   risk: crash-durability
@@ -25,7 +25,7 @@ spec:
   impact: dataLoss
   affects: { when: the database process can crash while clients write }
   headline:
-    what: acknowledged writes that a process crash lost
+    what: acknowledged writes that are missing at the end
     value: before.stored.missing + write.stored.missing
     of: before.stored.expected + write.stored.expected
   tier: quick

@@ -32,7 +32,7 @@ spec:
     that forwards changes through a broker.
   impact: delay
   affects: { when: thousands of clients watch the same frequently changing objects }
-  headline: { what: "delivery latency of received events, p99 (NATS with smaller messages and no TLS)", value: watch.lag.p99 }
+  headline: { what: "delivery latency of received events, p99", value: watch.lag.p99 }
   tier: nightly
   # Watchers connect to the API server directly, so one Kubernetes system is enough.
   systems: [naive, conventional]

@@ -220,16 +220,6 @@ pub(crate) fn limited(claim: &Claim, of: &CellMeasurements) -> Option<(String, N
     limited.reduce(|one, other| if share(&other) > share(&one) { other } else { one })
 }
 
-/// The measurement that decides `claim`, if it can be read alone: it has a limit, or says of how many it is.
-pub fn decisive(claim: &Claim, of: &CellMeasurements) -> Option<Number> {
-    let part = || {
-        let reads = Expression::compile(&claim.confirmed).ok()?.reads().clone();
-        let mut numbers = reads.into_iter().filter_map(|path| Number::at(&path, of));
-        numbers.find(|number| number.text.contains(" of "))
-    };
-    limited(claim, of).map(|(_, number, _)| number).or_else(part)
-}
-
 /// The measurement with a limit, as a share of it.
 pub fn share_of_limit(claim: &Claim, of: &CellMeasurements) -> Option<f64> {
     let (_, number, limit) = limited(claim, of)?;

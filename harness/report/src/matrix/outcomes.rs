@@ -3,7 +3,7 @@
 use kab_evidence::record::VerdictRecord;
 use kab_scenario::model::{Claim, ProblemIf};
 use kab_verdict::CellMeasurements;
-use kab_verdict::number::{Number, decisive};
+use kab_verdict::number::Number;
 use kab_verdict::results::RunResults;
 use kab_verdict::tone::Tone;
 use schemars::JsonSchema;
@@ -93,9 +93,9 @@ fn outcome(run: &RunResults, claim: &Claim, cell: &str) -> Option<Outcome> {
     let is_it = |verdict: &&VerdictRecord| verdict.claim == claim.id && verdict.cell == cell;
     let verdict = run.record.verdicts.iter().find(is_it)?;
     let measured = run.cells.iter().find(|measured| measured.cell == cell)?;
+    // Only the headline number is known to count what the sentence says.
     let first = run.claims.iter().find(|claim| !claim.control);
     let number = first.filter(|one| one.id == claim.id).and_then(|_| run.headline_of(measured));
-    let number = number.or_else(|| decisive(claim, measured));
     let text = number.map(|number| number.text).unwrap_or_default();
     let tone = Tone::of(claim, verdict.verdict);
     // Without a sign, the verdict needs its word.
@@ -130,5 +130,8 @@ pub(super) fn costs(by_version: &[Vec<RunResults>]) -> Vec<Outcomes> {
         let (run, system) = (by_version[0][place].name.clone(), of_cell(system, cell));
         Outcomes { run, system, what: (*what).to_owned(), found: found.collect() }
     });
-    rows.collect()
+    let rows: Vec<_> = rows.collect();
+    // A step in which servers crash has no costs, and its response times are those of the outage.
+    let is_measured = |row: &Outcomes| row.found.iter().any(|one| !one.text.is_empty());
+    if rows.iter().all(is_measured) { rows } else { Vec::new() }
 }

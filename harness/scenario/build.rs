@@ -1,16 +1,16 @@
-//! Lists the scenarios and suites of the repository, so that kab carries them
-//! along: a file in `scenarios/` is all that a new one takes.
+//! Embeds all scenarios and suites of the repository in the binary, so that adding one needs only a
+//! file in `scenarios/`.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-/// Where they are, seen from this crate, where cargo runs this.
+/// Relative to this crate, where cargo runs the build script.
 const SCENARIOS: &str = "../../scenarios";
 
-#[allow(clippy::print_stdout, reason = "this is how cargo is spoken to")]
+#[allow(clippy::print_stdout, reason = "cargo reads instructions from stdout")]
 fn main() -> io::Result<()> {
-    // Relative to this crate, there and in what is written: a build folder that came from
-    // another checkout must not bring that one's scenarios.
+    // All paths are relative, so that a target folder copied from another checkout does not embed
+    // that checkout's scenarios.
     println!("cargo::rerun-if-changed={SCENARIOS}");
     let scenarios = Path::new(SCENARIOS);
     let list = format!(

@@ -1,76 +1,40 @@
-//! Scenario files: what to run, and what would confirm or refute what is claimed.
+//! Reads scenario files, validates them, and expands them into the plan that the runner executes.
 //!
 //! ```text
-//! file ─ read ─> text ─ yaml ─> tree ─ path (--set) ─> tree ─ shape, references, claim ─> Loaded ─ plan ─> Plan
+//! file ─ parse ─> tree ─ expand ─> tree ─ check ─> Loaded ─ plan ─> Plan
 //! ```
 //!
-//! The JSON schema is generated from the Rust types and checks the file first, so editors and kab agree.
+//! Start at [`load_text`], which runs the first three stages, and at [`Plan::new`]. [`model`] has
+//! the types of the format, and [`measure`] the measurements that claims can use.
+//!
+//! The JSON schema is generated from the types and is checked first, so editors and kab agree.
 //! All errors are reported at once, each with its place in the text.
 
-mod bulk;
-pub mod catalogue;
+mod check;
 pub mod condition;
-pub mod cost;
+mod diagnostic;
+mod expand;
+pub mod init;
+mod listing;
 pub mod load;
 pub mod measure;
 pub mod model;
+mod parse;
 pub mod plan;
-pub mod problem;
-pub mod schema;
-pub mod source;
 pub mod suite;
-pub mod unit;
-mod unquoted;
+#[cfg(test)]
+mod testing;
 
-mod aggregation;
-mod audit;
-pub mod axis;
-mod claim;
-mod consent;
-mod curve;
-mod datastore;
-mod defaults;
-mod defects;
-pub mod describe;
-mod entity;
-mod files;
-pub mod init;
-mod inside;
-mod listing;
-mod lists;
-mod minor;
-mod moved;
-mod operator;
-mod optional;
-mod parameters;
-mod path;
-mod provider;
-mod read;
-mod references;
-mod remedy;
-pub mod renamed;
-mod risk;
-mod scalar;
-mod servers;
-mod shape;
-mod steps;
-mod suggest;
-mod suite_format;
-mod system;
-mod system_checks;
-mod targets;
-mod traffic;
-mod tree;
-mod view;
-mod yaml;
-mod zero_checks;
-
-pub use aggregation::{aggregates, needs_aggregation};
+pub use diagnostic::problem::{self, Problem, Problems, Style};
+pub use diagnostic::source;
+pub use expand::axis;
 pub use listing::{Entry, catalogue};
-pub use load::{Loaded, load, load_text, plain};
-pub use plan::{Cell, Plan, PlanError};
-pub use problem::{Problem, Problems, Style};
-pub use read::{read, read_manifests};
-pub use schema::schema;
-pub use steps::{measured, results};
+pub use load::{Loaded, load, load_text, parse_yaml};
+pub use model::schema::{self, schema};
+pub use model::steps::{measured, results};
+pub use model::{cost, unit};
+pub use parse::read::{read, read_manifests};
+pub use parse::{catalogue, renamed};
+pub use plan::aggregation::{aggregates, needs_aggregation};
+pub use plan::{Cell, Plan, PlanError, describe};
 pub use suite::{LoadedSuite, SuiteRun, load_suite};

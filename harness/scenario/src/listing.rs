@@ -1,28 +1,26 @@
-//! The scenarios that can be run by their names.
+//! Lists the local and built-in scenarios for `kab list`.
 
 use std::path::{Path, PathBuf};
 
-use crate::catalogue::{SCENARIOS, stem};
+use crate::diagnostic::problem::Problems;
 use crate::load::{Loaded, load, load_text};
 use crate::model::Tier;
-use crate::problem::Problems;
-use crate::read::yaml_files;
+use crate::parse::catalogue::{SCENARIOS, stem};
+use crate::parse::read::yaml_files;
 
 /// A scenario that can be run by its name.
 #[derive(Debug, Clone)]
 pub struct Entry {
-    /// Its name.
     pub name: String,
-    /// Its file; none if it is built in.
+    /// `None` for a built-in scenario.
     pub path: Option<PathBuf>,
-    /// What it is about, or why it cannot be run.
+    /// The description, or the errors if the scenario is invalid.
     pub about: Result<About, Problems>,
 }
 
-/// What a scenario is about.
+/// The description of a scenario in the list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct About {
-    /// In a line.
     pub summary: String,
     /// How long the scenario takes.
     pub tier: Tier,
@@ -37,8 +35,8 @@ impl From<Loaded> for About {
     }
 }
 
-/// The scenarios in the folder `dir`, then those built in whose names are not
-/// taken, each sorted by name. A folder that does not exist holds none.
+/// Returns the scenarios in `dir`, then the built-in ones that they do not shadow, each sorted by
+/// name. A missing folder counts as empty.
 pub fn catalogue(dir: &Path) -> Vec<Entry> {
     let files = yaml_files(dir).into_iter().map(|file| {
         let path = dir.join(&file);

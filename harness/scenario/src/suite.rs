@@ -1,113 +1,110 @@
-//! Suites: scenarios that are run one after the other and answered on one page.
+//! Loads suites: lists of scenarios that run in sequence and share one report.
 
 use std::path::{Path, PathBuf};
 
-use crate::catalogue::{self, FOLDER, SUITES};
+use crate::check::schema;
+use crate::diagnostic::problem::{Problem, Problems};
+use crate::diagnostic::source::{Place, Source};
+use crate::diagnostic::suggest::suggestion;
 use crate::load::{Loaded, load};
-use crate::problem::{Problem, Problems};
-use crate::read::{read, yaml_files};
-use crate::shape;
-use crate::source::{Place, Source};
-use crate::suggest::suggestion;
-pub use crate::suite_format::{Item, Part, Suite, SuiteKind, SuiteMetadata, SuiteSpec};
-use crate::tree::Node;
-use crate::yaml;
+use crate::parse::catalogue::{self, FOLDER, SUITES};
+use crate::parse::read::{read, yaml_files};
+use crate::parse::tree::{Data, Node};
+use crate::parse::yaml;
 
-/// How a suite is named on the command line: `suite:quick`.
+pub use crate::model::suite::{Item, Part, Suite, SuiteKind, SuiteMetadata, SuiteSpec};
+
+/// Marks a suite on the command line, as in `suite:quick`.
 pub const PREFIX: &str = "suite:";
 
-/// A suite, found right, with its scenarios.
+/// A validated suite with its loaded scenarios.
 #[derive(Debug, Clone)]
 pub struct LoadedSuite {
-    /// What it says.
     pub suite: Suite,
-    /// The scenarios, in this order.
+    /// In execution order.
     pub runs: Vec<SuiteRun>,
-    /// Scenarios and values of axes that the provider cannot do.
+    /// Warnings for the scenarios and axis values that the provider does not support.
     pub left_out: Vec<Problem>,
 }
 
 /// One run of a suite.
 #[derive(Debug, Clone)]
 pub struct SuiteRun {
-    /// The title of its part.
+    /// Title of the report section that contains the run.
     pub part: String,
-    /// What it is called, and its folder.
+    /// Name of the run and of its folder.
     pub name: String,
-    /// The scenario.
     pub loaded: Loaded,
 }
 
-/// Loads the suite `path_or_name`, with `sets` in each of its scenarios and, if
-/// any are named, with these `systems`.
+/// Loads a suite and applies `sets` to each scenario. A non-empty `systems` overrides the systems
+/// under test.
 ///
 /// # Errors
-/// Everything that is wrong with it or with a scenario, at once.
+/// Returns all problems in the suite and its scenarios.
 pub fn load_suite(
     path_or_name: &str,
     sets: &[String],
     systems: &[String],
 ) -> Result<LoadedSuite, Problems> {
-    let (name_of_file, text) = find(path_or_name)?;
-    let source = Source::new(&name_of_file, &text);
+    let (file_name, text) = find(path_or_name)?;
+    let source = Source::new(&file_name, &text);
     let (root, mut problems) = yaml::parse(&source);
     let root = root.unwrap_or_else(|| Node {
         place: Place::new(&source, 0..source.text().len()).first_line(),
-        data: crate::tree::Data::Null,
+        data: Data::Null,
     });
-    problems.extend(shape::problems(&root, shape::Document::Suite));
-    Problems::none_in(problems)?;
-    let suite: Suite = serde_json::from_value(root.to_json()).map_err(|why| {
-        Problem::new(root.place.first_line(), format!("this is not a suite: {why}"))
-    })?;
+    problems.extend(schema::problems(&root, schema::Document::Suite));
+    Problems::check(problems)?;
+    let suite: Suite = serde_json::from_value(root.to_json())
+        .map_err(|why| root.problem(format!("this is not a suite: {why}")))?;
     let (mut runs, mut problems) = (Vec::<SuiteRun>::new(), Vec::new());
     let mut left_out = Vec::<Problem>::new();
-    for (part, node) in suite.spec.parts.iter().zip(items(&root, "/spec/parts")) {
-        for (item, node) in part.run.iter().zip(items(node, "/run")) {
+    for (part, node) in suite.spec.parts.iter().zip(root.items_at("/spec/parts")) {
+        for (item, node) in part.run.iter().zip(node.items_at("/run")) {
             let place = || node.get("scenario").unwrap_or(node).place.first_line();
             let name = item.name.clone().unwrap_or_else(|| stem(&item.scenario));
             if runs.iter().any(|run| run.name == name) {
                 let message = format!("this suite already contains `{name}`");
-                problems.push(Problem::new(place(), message).help(
-                    "give one of them another name \
-                    with `as`",
-                ));
+                problems.push(
+                    Problem::new(place(), message).help("give one of them another name with `as`"),
+                );
                 continue;
             }
             match load(
-                &beside(&name_of_file, &item.scenario),
+                &resolve_scenario(&file_name, &item.scenario),
                 &all_sets(&suite, item, sets, systems),
             ) {
                 Ok(loaded) => {
-                    let of_it = loaded.warnings.iter().filter(|one| one.is_of_provider());
+                    let unsupported = loaded.warnings.iter().filter(|one| one.is_unsupported());
                     // A scenario can be in the suite twice.
                     let new: Vec<_> =
-                        of_it.filter(|one| !left_out.contains(one)).cloned().collect();
+                        unsupported.filter(|one| !left_out.contains(one)).cloned().collect();
                     left_out.extend(new);
                     runs.push(SuiteRun { part: part.title.clone(), name, loaded });
                 }
-                Err(wrong) if wrong.iter().all(Problem::is_of_provider) => {
-                    let of_it = wrong.iter().cloned();
-                    left_out.extend(of_it.map(|one| one.leaves_out(format!("`{name}`"))));
+                Err(errors) if errors.iter().all(Problem::is_unsupported) => {
+                    let unsupported = errors.iter().cloned();
+                    left_out.extend(unsupported.map(|one| one.leaves_out(format!("`{name}`"))));
                 }
-                Err(wrong) => {
+                Err(errors) => {
                     problems.push(Problem::new(place(), "this scenario is invalid"));
-                    problems.extend(wrong.iter().cloned());
+                    problems.extend(errors.iter().cloned());
                 }
             }
         }
     }
     if runs.is_empty() && !left_out.is_empty() {
         let message = "this provider can run none of the scenarios";
-        problems.push(Problem::new(root.place.first_line(), message));
+        problems.push(root.problem(message));
         problems.append(&mut left_out);
     }
-    Problems::none_in(problems)?;
+    Problems::check(problems)?;
     Ok(LoadedSuite { suite, runs, left_out })
 }
 
-/// The scenario `named` in the suite `file`: a path is seen from there, as one in a scenario is.
-fn beside(file: &str, named: &str) -> String {
+/// Resolves a scenario path relative to the suite `file`. Plain names are unchanged.
+fn resolve_scenario(file: &str, named: &str) -> String {
     if catalogue::is_name(named) {
         return named.to_owned();
     }
@@ -121,15 +118,11 @@ fn all_sets(suite: &Suite, item: &Item, sets: &[String], systems: &[String]) -> 
     suite.spec.set.iter().chain(&item.set).chain(sets).cloned().chain(systems).collect()
 }
 
-fn items<'a>(root: &'a Node, pointer: &str) -> &'a [Node] {
-    root.at(pointer).map(|found| found.node.items()).unwrap_or_default()
-}
-
 fn stem(scenario: &str) -> String {
     Path::new(scenario).file_stem().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-/// The suites that there are: those in the folder, then those built in.
+/// Returns the sorted names of all local and built-in suites.
 pub fn suites(scenarios: &Path) -> Vec<String> {
     let files = yaml_files(&scenarios.join("suites"));
     let built_in = SUITES.iter().map(|(name, _)| (*name).to_owned());
@@ -139,7 +132,7 @@ pub fn suites(scenarios: &Path) -> Vec<String> {
     names
 }
 
-/// Where the suite comes from, and its text.
+/// Returns the file name and the text of a suite.
 fn find(path_or_name: &str) -> Result<(String, String), Problem> {
     let path = match path_or_name.contains(['/', '\\', '.']) {
         true => PathBuf::from(path_or_name),

@@ -1,8 +1,5 @@
-//! Every file of `tests/bad` is refused, and the message is what it was when
-//! somebody last looked at it: `INSTA_UPDATE=always cargo test -p kab-scenario`
-//! and read the difference.
-
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+//! Snapshot tests of the error messages for invalid files (`tests/bad`) and arguments. To update
+//! them, run `INSTA_UPDATE=always cargo test -p kab-scenario` and read the diff.
 
 use std::fs;
 

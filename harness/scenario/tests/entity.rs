@@ -1,11 +1,9 @@
-//! Scenarios with an entity of one's own: its manifest in a file, and what goes
-//! without saying where there is nothing but an apiserver.
-
-#![allow(clippy::unwrap_used, clippy::panic)]
+//! Tests scenarios with a user's own CRD: embedded files, defaults of the system `bare`, template
+//! validation, and `kab init`.
 
 use std::fs;
 
-use kab_scenario::init::{Draft, Tested, draft};
+use kab_scenario::init::{Draft, OperatorOptions, draft};
 use kab_scenario::model::{SubscribeClient, Verb, Via};
 use kab_scenario::{Loaded, Plan, Style, load, load_text};
 
@@ -55,7 +53,7 @@ fn a_manifest_in_a_file_becomes_a_part_of_the_text() {
         let loaded = load(path.to_str().unwrap(), &[]).unwrap();
         let outline = loaded.scenario.spec.entity.as_ref().unwrap().outline();
         assert_eq!((outline.version.as_str(), outline.plural.as_str()), ("v1", "orders"));
-        // What a run keeps is enough, wherever it is read.
+        // The stored text loads without the CRD file.
         let kept = load_text("scenario.yaml", loaded.text.clone(), None, &[]).unwrap();
         assert_eq!((kept.scenario, kept.sha256), (loaded.scenario, loaded.sha256));
         assert!(kept.text.contains("# beside this file"));
@@ -70,7 +68,7 @@ fn a_manifest_in_a_file_becomes_a_part_of_the_text() {
     assert!(problems(path).contains("small.yaml:9:"), "{}", problems(path));
 }
 
-/// `--set` comes after the file is read, but says what is read from it.
+/// `--set` is applied after files are embedded, but must still select what is read.
 #[test]
 fn set_chooses_among_the_crds_and_columns_of_a_file() {
     let folder = tempfile::tempdir().unwrap();
@@ -88,11 +86,11 @@ fn set_chooses_among_the_crds_and_columns_of_a_file() {
         (kind("entity.name=Bill"), kind("entity.name=orders")),
         ("Bill".into(), "Order".into())
     );
-    let told = with("entity.name=Invoice").unwrap_err().render(Style::Plain);
-    assert!(told.contains("no CRD `Invoice`"), "{told}");
+    let message = with("entity.name=Invoice").unwrap_err().render(Style::Plain);
+    assert!(message.contains("no CRD `Invoice`"), "{message}");
     let axis = "matrix.kind={path: entity.name, values: [Bill, Order]}";
-    let told = load(path, &["entity.name=Bill".to_owned(), axis.to_owned()]).unwrap_err();
-    assert!(told.render(Style::Plain).contains("cannot vary what kab reads from a file"));
+    let message = load(path, &["entity.name=Bill".to_owned(), axis.to_owned()]).unwrap_err();
+    assert!(message.render(Style::Plain).contains("cannot vary what kab reads from a file"));
 
     fs::write(folder.path().join("rates.csv"), "time,rate\n0,60\n60,120\n").unwrap();
     let replay = folder.path().join("replay.yaml");
@@ -100,8 +98,8 @@ fn set_chooses_among_the_crds_and_columns_of_a_file() {
     let with = |set: &str| load(replay.to_str().unwrap(), &[set.to_owned()]);
     let loaded = with("steps.write.load.arrivals.replay.per=1m").unwrap();
     assert!(loaded.text.contains("\"1/s\""), "{}", loaded.text);
-    let told = with("steps.write.load.arrivals.replay.series=rates.csv").unwrap_err();
-    assert!(told.render(Style::Plain).contains("you cannot name a file here"));
+    let message = with("steps.write.load.arrivals.replay.series=rates.csv").unwrap_err();
+    assert!(message.render(Style::Plain).contains("you cannot name a file here"));
 }
 
 #[test]
@@ -120,7 +118,7 @@ fn files_may_be_in_utf_16_as_powershell_writes_them() {
         let loaded = load(path.to_str().unwrap(), &[]).unwrap();
         assert_eq!((&loaded.text, &loaded.sha256), (&plain.text, &plain.sha256));
     }
-    // Half a character at the end, and half of a pair.
+    // Half a code unit, and half a surrogate pair.
     for end in [&[0x41][..], &[0x00, 0xd8]] {
         fs::write(&path, [&write(SMALL, u16::to_le_bytes), end].concat()).unwrap();
         let problem = load(path.to_str().unwrap(), &[]).unwrap_err().render(Style::Plain);
@@ -130,7 +128,7 @@ fn files_may_be_in_utf_16_as_powershell_writes_them() {
 
 /// Also in the cells of a matrix that replaces a whole step.
 #[test]
-fn nobody_but_the_apiserver_is_asked() {
+fn bare_steps_default_to_the_api_server() {
     let axis = "matrix.load={path: steps.trade.load, values: [{rate: 1/s, duration: 1s}]}";
     for sets in [
         &[][..],
@@ -157,7 +155,7 @@ fn nobody_but_the_apiserver_is_asked() {
 }
 
 #[test]
-fn what_is_written_can_be_set_and_varied() {
+fn templates_and_manifests_can_be_set_and_varied() {
     let loaded = own_crd(&[
         "entity.template.spec.items.0.article=coffee",
         "matrix.most={path: entity.manifest.spec.versions.v1.schema.openAPIV3Schema.properties.spec.properties.note.maxLength, values: [2048, 4096]}",
@@ -171,34 +169,35 @@ fn what_is_written_can_be_set_and_varied() {
     assert_eq!(entity(1).manifest.pointer(most).unwrap(), 4096);
 }
 
-fn refused(sets: &[&str]) -> String {
+fn load_error(sets: &[&str]) -> String {
     let sets: Vec<_> = sets.iter().map(|&set| set.to_owned()).collect();
     load("own-crd", &sets).unwrap_err().render(Style::Plain)
 }
 
 #[test]
-fn a_template_that_does_not_fit_its_crd_is_refused() {
+fn rejects_a_template_that_violates_its_crd() {
     assert!(own_crd(&[]).warnings.is_empty());
-    let told = refused(&["entity.template.spec={customer: 5, note: \"{text}\"}"]);
-    assert!(told.contains("\"items\" is a required property"), "{told}");
-    assert!(told.contains("5 is not of type \"string\""), "{told}");
+    let message = load_error(&["entity.template.spec={customer: 5, note: \"{text}\"}"]);
+    assert!(message.contains("\"items\" is a required property"), "{message}");
+    assert!(message.contains("5 is not of type \"string\""), "{message}");
     // A misspelt field would be dropped, and every write would succeed.
-    let told = refused(&[
+    let message = load_error(&[
         "entity.template.spec={customer: anna, items: [{article: tea, quantity: 1}], nte: \"{text}\"}",
     ]);
     assert!(
-        told.contains("the CRD does not define `nte`") && told.contains("did you mean `note`?"),
-        "{told}"
+        message.contains("the CRD does not define `nte`")
+            && message.contains("did you mean `note`?"),
+        "{message}"
     );
     // `{number}` goes to 100, and `{text}` is as long as the payload.
     let quantity = "entity.manifest.spec.versions.v1.schema.openAPIV3Schema.properties.spec.properties.items.items.properties.quantity.maximum=50";
     assert!(
-        refused(&[quantity]).contains("100 is greater than the maximum of 50"),
+        load_error(&[quantity]).contains("100 is greater than the maximum of 50"),
         "{}",
-        refused(&[quantity])
+        load_error(&[quantity])
     );
-    let told = refused(&["steps.trade.load.payload.size=5kB"]);
-    assert!(told.contains("is longer than 4096 characters"), "{told}");
+    let message = load_error(&["steps.trade.load.payload.size=5kB"]);
+    assert!(message.contains("is longer than 4096 characters"), "{message}");
 }
 
 #[test]
@@ -216,7 +215,7 @@ fn defaults_and_free_fields_count_as_the_api_server_counts_them() {
     ]);
 }
 
-/// What `kab init` and scenarios make of a file with CRDs.
+/// Runs `kab init` on `text`.
 fn drafted(text: &str, name: Option<&str>) -> Result<Draft, String> {
     draft("crds.yaml", text.to_owned(), name, None, "crds.yaml", None)
         .map_err(|p| p.render(Style::Plain))
@@ -267,12 +266,15 @@ items:
 
 #[test]
 fn one_of_several_crds_is_selected_by_its_name() {
-    let told = drafted(TWO, None).unwrap_err();
-    assert!(told.contains("2 CRDs") && told.contains("`carts.shop.example.com`"), "{told}");
-    let told = drafted(TWO, Some("Regions")).unwrap_err();
+    let message = drafted(TWO, None).unwrap_err();
     assert!(
-        told.contains("no CRD `Regions`") && told.contains("regions.shop.example.com"),
-        "{told}"
+        message.contains("2 CRDs") && message.contains("`carts.shop.example.com`"),
+        "{message}"
+    );
+    let message = drafted(TWO, Some("Regions")).unwrap_err();
+    assert!(
+        message.contains("no CRD `Regions`") && message.contains("regions.shop.example.com"),
+        "{message}"
     );
     for name in ["Region", "regions", "regions.shop.example.com"] {
         assert_eq!(drafted(TWO, Some(name)).unwrap().name, "regions", "{name}");
@@ -295,8 +297,9 @@ fn a_drafted_scenario_is_valid_and_small() {
     assert_eq!((outline.kind.as_str(), outline.namespaced), ("Region", false));
     assert_eq!(entity.template["spec"], serde_json::json!({ "code": "A", "stores": 3 }));
     // Another version would need the webhook.
-    let told = load(path.to_str().unwrap(), &["entity.version=v1alpha1".to_owned()]).unwrap_err();
-    assert!(told.render(Style::Plain).contains("conversion webhook"));
+    let message =
+        load(path.to_str().unwrap(), &["entity.version=v1alpha1".to_owned()]).unwrap_err();
+    assert!(message.render(Style::Plain).contains("conversion webhook"));
 }
 
 #[test]
@@ -306,7 +309,7 @@ fn a_drafted_scenario_can_test_an_operator() {
     fs::create_dir(folder.path().join("rbac")).unwrap();
     let account = "apiVersion: v1\nkind: ServiceAccount\nmetadata: { name: manager }\n";
     fs::write(folder.path().join("rbac/account.yaml"), account).unwrap();
-    let tested = Tested {
+    let tested = OperatorOptions {
         command: vec!["bin/manager".into(), "--leader-elect=false".into()],
         manifests: vec!["rbac".into()],
         ready: "object.status.phase == \"Ready\"".into(),
@@ -325,13 +328,13 @@ fn a_drafted_scenario_can_test_an_operator() {
     assert!(loaded.scenario.spec.cluster.apiserver.audit.is_some());
     assert!(Plan::new(&loaded, 1).is_ok());
     let wrong = ["steps.reconciled.subscribe.when=\"status.phase\"".to_owned()];
-    let told = load(path.to_str().unwrap(), &wrong).unwrap_err().render(Style::Plain);
-    assert!(told.contains("does not read `object`"), "{told}");
+    let message = load(path.to_str().unwrap(), &wrong).unwrap_err().render(Style::Plain);
+    assert!(message.contains("does not read `object`"), "{message}");
 }
 
 #[test]
-fn files_that_are_no_crds_are_refused_with_the_way_out() {
-    for (text, wanted) in [
+fn unusable_crd_files_are_rejected_with_advice() {
+    for (text, expected) in [
         ("{{- if .Values.crds }}\napiVersion: v1\n{{ end }}", "helm template"),
         (
             "kind: CustomResourceDefinition\nmetadata: { name: \"a{{.Iteration}}.example.com\" }",
@@ -355,8 +358,8 @@ fn files_that_are_no_crds_are_refused_with_the_way_out() {
         ("kind: Pod", "it contains `Pod`"),
         ("", "empty"),
     ] {
-        let told = drafted(text, None).unwrap_err();
-        assert!(told.contains(wanted), "{text}: {told}");
+        let message = drafted(text, None).unwrap_err();
+        assert!(message.contains(expected), "{text}: {message}");
     }
 }
 
@@ -374,7 +377,7 @@ spec:
     - { id: some, statement: Some., confirmed: run.valid, refuted: "!run.valid" }
 "#;
 
-/// The points that `csv` becomes, or why it does not.
+/// Returns the points read from `csv`, or the error.
 fn replayed(csv: &str, more: &str) -> Result<Vec<(String, f64)>, String> {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("rates.csv"), csv).unwrap();
@@ -398,12 +401,12 @@ fn rates_are_replayed_from_tables_as_people_save_them() {
         "zeit;anfragen je minute\r\n18.12.2026 09:00;120,0\r\n18.12.2026 09:01;1.800,5\r\n";
     let found = replayed(german, ", per: 1m").unwrap();
     assert_eq!(found, [seconds("0us", 2.0), seconds("1s", 30.008333333333333)]);
-    let told = replayed(tool, "").unwrap_err();
-    assert!(told.contains("select the rate with `column`"), "{told}");
-    let told = replayed(tool, ", column: Request/s").unwrap_err();
-    assert!(told.contains("did you mean `Requests/s`?"), "{told}");
-    let told = replayed("time,rate\nnoon,1\n", "").unwrap_err();
-    assert!(told.contains("`noon` is not a time"), "{told}");
+    let message = replayed(tool, "").unwrap_err();
+    assert!(message.contains("select the rate with `column`"), "{message}");
+    let message = replayed(tool, ", column: Request/s").unwrap_err();
+    assert!(message.contains("did you mean `Requests/s`?"), "{message}");
+    let message = replayed("time,rate\nnoon,1\n", "").unwrap_err();
+    assert!(message.contains("`noon` is not a time"), "{message}");
 }
 
 #[test]

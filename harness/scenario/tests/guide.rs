@@ -1,6 +1,5 @@
-//! The examples of the manual load and can be planned, fragments in a frame, and every verb has one.
-
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+//! Tests that every YAML example in the manual loads and can be planned, and that every verb has an
+//! example.
 
 use crate::blocks;
 
@@ -12,8 +11,8 @@ use blocks::{Block, examples};
 use kab_scenario::model::{Scenario, Verb};
 use kab_scenario::{Plan, Style, load, load_text};
 
-/// What fragments stand in. Whatever they say themselves is left out of it.
-const FRAME: [(&str, &str); 4] = [
+/// Default fields that complete a fragment, unless it sets them itself.
+const DEFAULTS: [(&str, &str); 4] = [
     ("question", "question: Is this fragment right?\n"),
     ("systems", "systems: [naive, hardened]\n"),
     (
@@ -64,19 +63,19 @@ fn indented(text: &str) -> String {
     text.lines().map(|line| format!("  {line}\n")).collect()
 }
 
-/// A whole scenario of a fragment: of `steps`, of `claims`, or of `spec`.
-fn framed(fragment: &Block) -> String {
+/// Completes a fragment of `steps`, `claims`, `spec` or `template` to a whole scenario.
+fn completed(fragment: &Block) -> String {
     let text = &fragment.text;
-    let said = match fragment.info.as_str() {
-        "steps" => format!("{}{}", FRAME[2].1, indented(text)),
+    let fields = match fragment.info.as_str() {
+        "steps" => format!("{}{}", DEFAULTS[2].1, indented(text)),
         "claims" => format!("claims:\n{}", indented(text)),
         "spec" => text.clone(),
         "template" => format!("{ENTITY}{}", indented(&indented(text))),
         other => panic!("{}: a fragment of {other:?}; see CONTRIBUTING.md", fragment.place),
     };
-    let says = |key: &str| said.lines().any(|line| line.starts_with(&format!("{key}:")));
-    let rest = FRAME.iter().filter(|(key, _)| !says(key)).map(|(_, text)| *text);
-    let spec: String = rest.chain([said.as_str()]).collect();
+    let has_field = |key: &str| fields.lines().any(|line| line.starts_with(&format!("{key}:")));
+    let rest = DEFAULTS.iter().filter(|(key, _)| !has_field(key)).map(|(_, text)| *text);
+    let spec: String = rest.chain([fields.as_str()]).collect();
     format!(
         "apiVersion: kab.dev/v1alpha1\nkind: Scenario\n\
          metadata: {{ name: fragment, summary: A fragment }}\nspec:\n{}",
@@ -99,7 +98,7 @@ fn every_example_works_and_every_verb_has_one() {
     let crd = folder.path().join("coupon-crd.yaml");
     fs::copy(&crd, crd.with_file_name("coupon-crd-next.yaml")).unwrap();
     let mut shown = BTreeSet::new();
-    let mut wrong = String::new();
+    let mut errors = String::new();
     let scenarios = files.iter().filter(|file| file.text.contains("\nkind: Scenario\n"));
     let files = scenarios.map(|file| {
         let path = folder.path().join(file.title().unwrap());
@@ -110,12 +109,12 @@ fn every_example_works_and_every_verb_has_one() {
     fs::create_dir_all(&roles).unwrap();
     let account = "apiVersion: v1\nkind: ServiceAccount\nmetadata: { name: manager }\n";
     fs::write(roles.join("account.yaml"), account).unwrap();
-    let framed = fragments.iter().map(|fragment| {
+    let completed = fragments.iter().map(|fragment| {
         let path = Some(folder.path().join("fragment.yaml"));
-        let loaded = load_text("fragment.yaml", framed(fragment), path, &[]);
+        let loaded = load_text("fragment.yaml", completed(fragment), path, &[]);
         (&fragment.place, loaded)
     });
-    for (place, loaded) in files.chain(framed) {
+    for (place, loaded) in files.chain(completed) {
         match loaded {
             Ok(loaded) => {
                 assert!(loaded.warnings.is_empty(), "{place}: {:?}", loaded.warnings);
@@ -124,11 +123,11 @@ fn every_example_works_and_every_verb_has_one() {
                 shown.extend(verbs(&loaded.scenario));
             }
             Err(problems) => {
-                write!(wrong, "{place}\n{}\n", problems.render(Style::Plain)).unwrap();
+                write!(errors, "{place}\n{}\n", problems.render(Style::Plain)).unwrap();
             }
         }
     }
-    assert!(wrong.is_empty(), "{wrong}");
+    assert!(errors.is_empty(), "{errors}");
     let missing: Vec<_> = Verb::NAMES.iter().filter(|verb| !shown.contains(*verb)).collect();
     assert!(
         missing.is_empty(),

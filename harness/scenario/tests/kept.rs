@@ -1,6 +1,5 @@
-//! Scenarios and suites as they were at commits 4f2b9ad and e29a8d0: what could be run then can be run
-//! by every later kab.
-#![allow(clippy::unwrap_used, clippy::panic)]
+//! Backward compatibility: the scenarios, suites and arguments of earlier versions, stored in
+//! `tests/kept`, must still load and plan.
 
 use std::path::PathBuf;
 
@@ -8,7 +7,7 @@ use kab_scenario::model::Spec;
 use kab_scenario::{Plan, Style, load, load_suite, load_text};
 
 #[test]
-fn every_scenario_of_then_can_be_planned() {
+fn old_scenarios_can_be_planned() {
     let kept = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept"));
     let mut planned = 0;
     for folder in [kept.clone(), kept.join("must-find"), kept.join("e29a8d0")] {
@@ -18,7 +17,7 @@ fn every_scenario_of_then_can_be_planned() {
             }
             let path = file.to_str().unwrap();
             let loaded = load(path, &[]);
-            let loaded = loaded.unwrap_or_else(|wrong| panic!("{}", wrong.render(Style::Plain)));
+            let loaded = loaded.unwrap_or_else(|errors| panic!("{}", errors.render(Style::Plain)));
             assert!(Plan::new(&loaded, 1).is_ok(), "{path}");
             planned += 1;
         }
@@ -27,13 +26,13 @@ fn every_scenario_of_then_can_be_planned() {
 }
 
 #[test]
-fn every_suite_of_then_can_be_run() {
+fn old_suites_can_be_planned() {
     for name in
         ["nightly", "nodes", "quick", "nightly-e29a8d0", "thresholds", "datastores", "upgrade"]
     {
         let file = format!("{}/tests/kept/suites/{name}.yaml", env!("CARGO_MANIFEST_DIR"));
         let suite = load_suite(&file, &[], &[]);
-        let suite = suite.unwrap_or_else(|wrong| panic!("{}", wrong.render(Style::Plain)));
+        let suite = suite.unwrap_or_else(|errors| panic!("{}", errors.render(Style::Plain)));
         assert!(!suite.runs.is_empty());
         for run in &suite.runs {
             Plan::new(&run.loaded, 1).unwrap();
@@ -46,37 +45,37 @@ fn assert_planned(file: &str) {
     let path = format!("{}/tests/kept/e29a8d0/{file}", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(path).unwrap();
     let lines = text.lines().filter(|line| !line.starts_with('#'));
-    let wrong: String = lines.filter_map(why_not_planned).collect();
-    assert!(wrong.is_empty(), "{wrong}");
+    let errors: String = lines.filter_map(why_not_planned).collect();
+    assert!(errors.is_empty(), "{errors}");
 }
 
 fn why_not_planned(line: &str) -> Option<String> {
     let words: Vec<_> = line.split(' ').map(str::to_owned).collect();
     let why = match load(&words[0], &words[1..]) {
         Ok(loaded) => Plan::new(&loaded, 1).err()?.to_string(),
-        Err(wrong) => wrong.render(Style::Plain),
+        Err(errors) => errors.render(Style::Plain),
     };
     Some(format!("{line}: {why}\n"))
 }
 
 #[test]
-fn the_documented_arguments_of_then_can_be_planned() {
+fn old_documented_arguments_can_be_planned() {
     assert_planned("arguments.txt");
     assert!(why_not_planned("quickstart steps.fill3.seed.count=1").is_some());
 }
 
 #[test]
-fn every_scenario_can_be_planned_where_it_could_then() {
+fn scenarios_still_support_their_providers() {
     assert_planned("providers.txt");
 }
 
 #[test]
-fn a_moved_path_reaches_its_new_place_but_not_in_the_scenario_of_then() {
+fn moved_paths_are_translated_only_for_current_scenarios() {
     let steps = |name: &str, set: &str| load(name, &[set.to_owned()]).unwrap().scenario.spec.steps;
     let (old, new) = ("steps.fill3.seed.count=7", "steps.more.seed.count=7");
     assert_eq!(steps("defrag-stall", old), steps("defrag-stall", new));
-    let then = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept/defrag-stall.yaml");
-    assert_ne!(steps(then, old), steps(then, "tier=quick"));
+    let old_file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept/defrag-stall.yaml");
+    assert_ne!(steps(old_file, old), steps(old_file, "tier=quick"));
 }
 
 /// A scenario with each name that was replaced, and the same with the new ones.
@@ -104,7 +103,7 @@ fn old_names_mean_the_same() {
     };
     let loaded = |names, set: &str| {
         let loaded = load_text("names.yaml", text(names), None, &[set.to_owned()]);
-        loaded.unwrap_or_else(|wrong| panic!("{}", wrong.render(Style::Plain))).scenario.spec
+        loaded.unwrap_or_else(|errors| panic!("{}", errors.render(Style::Plain))).scenario.spec
     };
     let old = [
         "mayDie",

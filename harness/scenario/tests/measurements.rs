@@ -1,5 +1,5 @@
-//! Generates the tables of `docs/measurements.md`: names and types are those that claims are checked
-//! against, and meanings stay as they are written in the page.
+//! Generates and checks the tables in `docs/measurements.md`. Names and types come from the code;
+//! the descriptions in the page are kept.
 
 use std::fs;
 
@@ -13,7 +13,7 @@ const NO_MEANING: &str = "|  |";
 struct Table {
     heading: String,
     kind: Kind,
-    /// What another table lists, and this one leaves out.
+    /// Fields to omit, because another table lists them.
     base: Option<Kind>,
 }
 

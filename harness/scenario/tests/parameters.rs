@@ -1,6 +1,4 @@
-//! Values that users change by name.
-
-#![allow(clippy::unwrap_used, clippy::panic)]
+//! Tests `spec.parameters`: setting values by name, precedence over defaults, and error messages.
 
 use kab_scenario::{Loaded, Plan, Problems, Style, load, load_text};
 
@@ -56,7 +54,7 @@ fn the_plan_shows_and_keeps_what_was_set() {
 }
 
 #[test]
-fn a_workload_of_ones_own_can_be_planned() {
+fn the_workload_scenario_accepts_parameters() {
     let sets = ["objects=30000", "size=4kB", "writes=80/s", "subscribers=400"];
     let loaded = load("workload", &sets.map(str::to_owned));
     let loaded = loaded.unwrap_or_else(|p| panic!("{}", p.render(Style::Plain)));
@@ -67,14 +65,15 @@ fn a_workload_of_ones_own_can_be_planned() {
 
 #[test]
 fn mistakes() {
-    let refused = |text: &str, sets: &[&str]| loaded(text, sets).unwrap_err().render(Style::Plain);
+    let load_error =
+        |text: &str, sets: &[&str]| loaded(text, sets).unwrap_err().render(Style::Plain);
     let all = [
-        refused(SCENARIO, &["sise=4kB", "colour=red"]),
+        load_error(SCENARIO, &["sise=4kB", "colour=red"]),
         // One value in two fields is one mistake.
-        refused(SCENARIO, &["size=much"]),
-        refused(SCENARIO, &["questio=1"]),
-        refused(&SCENARIO.replace("steps.write.load.rate", "steps.write.load.raet"), &[]),
-        refused(&SCENARIO.replace("    writes:", "    tier:"), &[]),
+        load_error(SCENARIO, &["size=much"]),
+        load_error(SCENARIO, &["questio=1"]),
+        load_error(&SCENARIO.replace("steps.write.load.rate", "steps.write.load.raet"), &[]),
+        load_error(&SCENARIO.replace("    writes:", "    tier:"), &[]),
     ];
     insta::with_settings!({ omit_expression => true, prepend_module_to_snapshot => false }, {
         insta::assert_snapshot!("parameters", all.join("\n"));

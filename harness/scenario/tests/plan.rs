@@ -1,6 +1,4 @@
-//! What a scenario becomes before it is run.
-
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+//! Tests planning: matrix expansion, cell ids, `--set`, cost estimates and the `--dry-run` text.
 
 use kab_scenario::cost::Cost;
 use kab_scenario::{Loaded, Plan, PlanError, load, load_text};
@@ -18,7 +16,7 @@ const RATE: &str = "matrix.rate={path: steps.write.load.rate, values: [40/s, 80/
 const SIZE: &str = "matrix.size={path: steps.write.load.payload.size, values: [256B, 64KiB, 1MiB]}";
 
 #[test]
-fn a_scenario_without_a_matrix_has_a_cell_a_system() {
+fn without_a_matrix_each_system_has_one_cell() {
     let plan = plan(&[]);
     let ids: Vec<_> = plan.cells.iter().map(|cell| cell.id.as_str()).collect();
     assert_eq!(ids, ["naive"]);
@@ -67,7 +65,7 @@ fn ids_are_distinct_folder_names() {
 }
 
 #[test]
-fn a_set_reaches_what_the_file_leaves_out() {
+fn set_can_add_omitted_fields() {
     let scenario =
         quickstart(&["cluster.etcd.quota=64MiB", "steps.5.load.deadline=2s", "systems.0=naive"])
             .scenario;
@@ -82,21 +80,21 @@ fn the_last_of_two_sets_counts() {
 }
 
 #[test]
-fn plans_that_cannot_be_meant_are_refused() {
+fn rejects_oversized_plans() {
     let values: Vec<_> = (1..=100).map(|i| format!("{i}/s")).collect();
     let rates =
         format!("matrix.rate={{path: steps.write.load.rate, values: [{}]}}", values.join(", "));
     let counts: Vec<_> = (1..=101).map(|i| i.to_string()).collect();
     let seeds =
         format!("matrix.seed={{path: steps.fill.seed.count, values: [{}]}}", counts.join(", "));
-    let refused = |sets: &[&str]| Plan::new(&quickstart(sets), 1).unwrap_err();
-    assert!(matches!(refused(&[&rates, &seeds]), PlanError::TooManyCells { .. }));
+    let plan_error = |sets: &[&str]| Plan::new(&quickstart(sets), 1).unwrap_err();
+    assert!(matches!(plan_error(&[&rates, &seeds]), PlanError::TooManyCells { .. }));
     for (set, word) in [
         ("steps.write.load.duration=1000h", "days"),
         ("steps.write.load.rate=999999999/s", "requests"),
         ("steps.write.load.payload.size=99GiB", "TB"),
     ] {
-        let error = refused(&[set]);
+        let error = plan_error(&[set]);
         assert!(matches!(error, PlanError::TooMuch { .. }), "{error}");
         assert!(error.to_string().contains(word), "{error}");
     }
@@ -130,8 +128,7 @@ fn a_misnamed_scenario_is_a_warning() {
     assert!(quickstart(&[]).warnings.is_empty());
 }
 
-/// Every form of load is planned, said in words, and survives being written
-/// and read.
+/// Every form of load can be planned and described, and round-trips through JSON.
 #[test]
 fn loads_of_every_form() {
     let steady = "{rate: 600/m, duration: 10s}";
@@ -169,7 +166,7 @@ fn loads_of_every_form() {
     insta::assert_snapshot!("loads", sentences);
 }
 
-/// Not in the quickstart, which looks for Todos in the store.
+/// Uses its own scenario, because the quickstart's `check` step supports only Todos.
 #[test]
 fn loads_of_built_in_kinds() {
     let text = r#"
@@ -196,8 +193,7 @@ fn a_search_is_planned_with_all_its_probes() {
     insta::assert_snapshot!("capacity", Plan::new(&loaded, 42).unwrap().describe());
 }
 
-/// What runs side by side is as long as the longest, a probe as long as its
-/// schedule; and a step that a system does not have costs its cell nothing.
+/// A parallel group lasts until its last step ends, and a skipped step costs nothing.
 #[test]
 fn groups_probes_and_steps_for_some_systems_are_planned_as_they_run() {
     let text = r#"
@@ -227,8 +223,8 @@ spec:
     let loaded = load_text("groups.yaml", text.to_owned(), None, &[]).unwrap();
     let plan = Plan::new(&loaded, 1).unwrap();
     let costs: Vec<_> = plan.cells.iter().map(|cell| Cost::of(&cell.spec.steps)).collect();
-    // After the 5 s a group that ends with `late`, whether the storm is in it or not:
-    // `probe` then begins it, and does not join `quiet`.
+    // 5 s, then a group that ends with `late`. Without `storm`, `probe` starts the group and does
+    // not join `quiet`.
     let facts = |cost: &Cost| (cost.expected.as_secs(), cost.requests, cost.writes, cost.bytes);
     assert_eq!(facts(&costs[0]), (5 + 28, 40, 10, 80));
     assert_eq!(facts(&costs[1]), (5 + 28, 240, 210, 200 * 256 + 80));

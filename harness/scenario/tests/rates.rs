@@ -1,4 +1,5 @@
-//! Files of rates as people save them: each gives the points of the clean file, or a message with row and cause.
+//! Tests CSV files of rates in many export formats. Each must give the same points, or a message
+//! with the row and the cause.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Remedies in the plan, and mistakes in them.
+//! Tests which cells a remedy adds to the plan, and the errors for invalid remedies.
 
 use kab_scenario::{Plan, Style, load_text};
 

@@ -1,7 +1,5 @@
-//! Whatever is in a file, it is either a scenario or a problem with a place
-//! inside the file; never a panic, never a hang.
-
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+//! Tests with random and extreme input. Loading must return a scenario or an error with a valid
+//! location, and never panic or hang.
 
 use kab_scenario::{Plan, Problems, Style, load_text};
 use proptest::prelude::*;
@@ -16,14 +14,14 @@ fn survives(text: &str) -> Result<(), TestCaseError> {
                 prop_assert!(!plan.describe().is_empty());
             }
         }
-        Err(problems) => placed(&problems, text)?,
+        Err(problems) => check_locations(&problems, text)?,
     }
     Ok(())
 }
 
-fn placed(problems: &Problems, text: &str) -> Result<(), TestCaseError> {
+fn check_locations(problems: &Problems, text: &str) -> Result<(), TestCaseError> {
     prop_assert!(problems.iter().count() > 0);
-    // Finding a line takes time; those that are shown will do.
+    // Locating a line is slow, so check only the problems that are printed.
     for problem in problems.iter().take(20) {
         let (line, column) = problem.place().line_column();
         let lines: Vec<_> = text.trim_start_matches('\u{feff}').split('\n').collect();
@@ -31,13 +29,13 @@ fn placed(problems: &Problems, text: &str) -> Result<(), TestCaseError> {
         let width = lines.get(line - 1).map_or(0, |line| line.chars().count());
         prop_assert!(column <= width + 1, "{problem}: {line}:{column} of {width}");
     }
-    let drawn = problems.render(Style::Plain);
-    prop_assert!(drawn.contains("a.yaml:"), "{drawn}");
-    prop_assert!(!drawn.contains("Failed to read"), "{drawn}");
+    let rendered = problems.render(Style::Plain);
+    prop_assert!(rendered.contains("a.yaml:"), "{rendered}");
+    prop_assert!(!rendered.contains("Failed to read"), "{rendered}");
     Ok(())
 }
 
-/// Pieces that YAML, CEL and the format react to.
+/// Generates tokens that have a meaning in YAML, CEL or the scenario format.
 fn piece() -> impl Strategy<Value = String> {
     let words = prop::sample::select(vec![
         "\n",
@@ -107,7 +105,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(32))]
 
     #[test]
-    fn a_scenario_with_an_accident(at: prop::sample::Index, cut in 0usize..40, piece in piece()) {
+    fn a_scenario_with_a_random_edit(at: prop::sample::Index, cut in 0usize..40, piece in piece()) {
         let at = QUICKSTART.floor_char_boundary(at.index(QUICKSTART.len()));
         let end = QUICKSTART.floor_char_boundary(at + cut);
         survives(&format!("{}{piece}{}", &QUICKSTART[..at], &QUICKSTART[end..]))?;

@@ -1,7 +1,5 @@
-//! What kab brings along: every scenario can be run, and those that examine a
-//! risk say all that the risk matrix shows.
-
-#![allow(clippy::unwrap_used, clippy::panic)]
+//! Tests the built-in scenarios and suites: each can be planned, and each risk has all the fields
+//! that reports show.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -19,48 +17,48 @@ fn names(folder: &Path) -> BTreeSet<String> {
 
 #[test]
 fn every_risk_has_its_evidence_its_arms_and_a_control() {
-    // Those that need nodes are a suite of their own, as not everybody has an engine; so are those for
-    // one's own operator, and those that take hours or compare databases.
+    // Scenarios that need containers or an operator, take hours, or compare databases have their
+    // own suites.
     let suites = ["nightly", "nodes", "operator", "thresholds", "datastores"].map(|name| {
-        load_suite(name, &[], &[]).unwrap_or_else(|wrong| {
-            panic!("{}", wrong.render(kab_scenario::Style::Plain));
+        load_suite(name, &[], &[]).unwrap_or_else(|errors| {
+            panic!("{}", errors.render(kab_scenario::Style::Plain));
         })
     });
     let runs = || suites.iter().flat_map(|suite| &suite.runs);
-    let mut wrong = Vec::new();
+    let mut errors = Vec::new();
     for run in runs() {
         let spec = &run.loaded.scenario.spec;
-        let mut missing = |what: &str, there: bool| {
-            if !there {
-                wrong.push(format!("{} has no {what}", run.name));
+        let mut require = |what: &str, present: bool| {
+            if !present {
+                errors.push(format!("{} has no {what}", run.name));
             }
         };
-        missing("plan", Plan::new(&run.loaded, 1).is_ok());
-        missing(
+        require("plan", Plan::new(&run.loaded, 1).is_ok());
+        require(
             "`problem` in each claim",
             spec.claims.iter().all(|c| c.control || c.problem.is_some()),
         );
         if spec.risk.is_none() {
             continue;
         }
-        missing("public evidence", !spec.evidence.is_empty() || spec.documented.is_some());
-        missing("mitigation", spec.mitigation.is_some());
+        require("public evidence", !spec.evidence.is_empty() || spec.documented.is_some());
+        require("mitigation", spec.mitigation.is_some());
         let is_finding = spec.documented.is_none() && spec.part_of.is_none();
         let is_whole = run.loaded.sets.is_empty();
         let has_baseline = spec.systems.contains(&kab_scenario::model::System::Conventional);
-        missing("severity", !is_finding || spec.severity.is_some());
-        missing(
+        require("severity", !is_finding || spec.severity.is_some());
+        require(
             "baseline",
             !(is_finding && is_whole) || has_baseline || spec.no_baseline.is_some(),
         );
-        missing(
+        require(
             "known `partOf`",
             spec.part_of.as_deref().is_none_or(kab_scenario::catalogue::is_built_in),
         );
-        missing("control", spec.claims.iter().any(|claim| claim.control));
-        missing("claim of the risk first", spec.claims.first().is_some_and(|c| !c.control));
+        require("control", spec.claims.iter().any(|claim| claim.control));
+        require("claim of the risk first", spec.claims.first().is_some_and(|c| !c.control));
     }
-    assert_eq!(wrong, Vec::<String>::new());
+    assert_eq!(errors, Vec::<String>::new());
 
     let run: BTreeSet<String> =
         runs().map(|run| run.loaded.scenario.metadata.name.clone()).collect();
@@ -109,12 +107,13 @@ fn a_suite_runs_what_the_provider_can_do() {
     // kab cannot give the API server of another cluster one core only.
     assert_eq!(cells(&suite, "threshold-writes") * 2, cells(&whole, "threshold-writes"));
     let left_out: Vec<_> = suite.left_out.iter().map(ToString::to_string).collect();
-    let says = |what: &str| left_out.iter().any(|one| one.ends_with(what));
+    let has_warning = |what: &str| left_out.iter().any(|one| one.ends_with(what));
     assert!(
-        says("leaves out `threshold-restart`") && says("leaves out `cores` = one"),
+        has_warning("leaves out `threshold-restart`") && has_warning("leaves out `cores` = one"),
         "{left_out:?}"
     );
     assert!(whole.left_out.is_empty());
-    // Without consent, nothing is left out: the user decides.
+    // Without `--allow-disruptive`, the suite fails instead of skipping steps: the user must
+    // decide.
     assert!(load_suite("thresholds", &sets("existing")[..2], &[]).is_err());
 }

@@ -16,17 +16,17 @@ use serde::{Deserialize, Deserializer};
 /// A value in CEL that borrows the text it was decoded from.
 pub(super) type Borrowed<'de> = Box<dyn Val + 'de>;
 
-/// Everything, or some fields and what is read of each.
+/// A tree of the fields to decode. As a `DeserializeSeed`, it skips all other fields.
 #[derive(Debug, Default)]
 pub(super) struct Fields {
     all: bool,
-    some: Vec<(String, Fields)>,
-    /// What is read of each item, if it is a list.
+    children: Vec<(String, Fields)>,
+    /// For a list, the fields to decode in each item.
     items: Option<Box<Fields>>,
 }
 
 impl Fields {
-    /// What `expression` reads of the variable `name`.
+    /// Collects the fields of the variable `name` that `expression` reads.
     pub fn of(name: &str, expression: &IdedExpr) -> Self {
         let mut fields = Self::default();
         fields.add(name, &expression.expr);
@@ -69,27 +69,27 @@ impl Fields {
         }
     }
 
-    /// What is read of a field, if it is read at all.
-    fn of_field(&self, name: &str) -> Option<&Self> {
-        // The items of a map are the names of its fields.
+    /// Returns the subtree for a field, or `None` to skip it.
+    fn child(&self, name: &str) -> Option<&Self> {
+        // Iterating over a map needs all its keys.
         if self.all || self.items.is_some() {
             return Some(EVERYTHING);
         }
-        self.some.iter().find(|(field, _)| field == name).map(|(_, of)| of)
+        self.children.iter().find(|(field, _)| field == name).map(|(_, of)| of)
     }
 
-    /// The field that `expression` names, if that is one of `name`: `object.status.phase`.
+    /// If `expression` is a path such as `object.status.phase`, adds it and returns its subtree.
     fn read(&mut self, name: &str, expression: &Expr) -> Option<&mut Self> {
         match expression {
             Expr::Ident(variable) if variable == name => Some(self),
             Expr::Select(select) => {
                 let parent = self.read(name, &select.operand.expr)?;
-                let known = parent.some.iter().position(|(field, _)| *field == select.field);
+                let known = parent.children.iter().position(|(field, _)| *field == select.field);
                 let at = known.unwrap_or_else(|| {
-                    parent.some.push((select.field.clone(), Self::default()));
-                    parent.some.len() - 1
+                    parent.children.push((select.field.clone(), Self::default()));
+                    parent.children.len() - 1
                 });
-                Some(&mut parent.some[at].1)
+                Some(&mut parent.children[at].1)
             }
             _ => None,
         }
@@ -100,7 +100,7 @@ impl Fields {
 #[derive(Deserialize)]
 struct Name<'a>(#[serde(borrow)] Cow<'a, str>);
 
-const EVERYTHING: &Fields = &Fields { all: true, some: Vec::new(), items: None };
+const EVERYTHING: &Fields = &Fields { all: true, children: Vec::new(), items: None };
 
 impl<'de> DeserializeSeed<'de> for &Fields {
     type Value = Borrowed<'de>;
@@ -161,7 +161,7 @@ impl<'de> Visitor<'de> for &Fields {
     fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<Self::Value, A::Error> {
         let mut map = HashMap::new();
         while let Some(Name(name)) = fields.next_key()? {
-            match self.of_field(&name) {
+            match self.child(&name) {
                 Some(wanted) => {
                     let value = fields.next_value_seed(wanted)?;
                     map.insert(CelMapKey::String(name.into()), value);

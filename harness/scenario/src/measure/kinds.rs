@@ -1,10 +1,10 @@
-//! What is measured of each kind of operation that a step sends.
+//! The measurements under `STEP.kinds`, which split a mixed load by kind of operation.
 
 use super::Kind::{self, Group, Int, Old};
 use super::latency::LATENCIES_AND_OK;
 
-/// One kind of operation: how many of its operations are due is not known.
-const OF_KIND: Kind = Group(&[
+/// Measurements of one kind. `ops.scheduled` is known only for the whole step.
+const PER_KIND: Kind = Group(&[
     (
         "ops",
         Group(&[
@@ -20,12 +20,11 @@ const OF_KIND: Kind = Group(&[
     ("service", LATENCIES_AND_OK),
 ]);
 
-/// All of them, by name.
 pub(super) const KINDS: Kind = Group(&[
-    ("create", OF_KIND),
-    ("get", OF_KIND),
-    ("list", OF_KIND),
-    ("update", OF_KIND),
-    ("patch", OF_KIND),
-    ("delete", OF_KIND),
+    ("create", PER_KIND),
+    ("get", PER_KIND),
+    ("list", PER_KIND),
+    ("update", PER_KIND),
+    ("patch", PER_KIND),
+    ("delete", PER_KIND),
 ]);

@@ -1,21 +1,20 @@
-//! Distributions of durations: with intervals and without, each name written
-//! down once.
+//! The fields of latency measurements: percentiles, with or without confidence intervals.
 
 use super::Kind::{self, Duration, Group, Int, Samples};
 
-/// What is under a name.
+/// Name and type of a measurement.
 pub(super) type Field = (&'static str, Kind);
 
-/// The names of `some`, and then `more`: `ALL` in all.
-pub(super) const fn with<const N: usize, const M: usize, const ALL: usize>(
-    some: [Field; N],
-    more: [Field; M],
+/// Concatenates two arrays at compile time. `ALL` must be `N + M`.
+pub(super) const fn concat<const N: usize, const M: usize, const ALL: usize>(
+    first: [Field; N],
+    second: [Field; M],
 ) -> [Field; ALL] {
     assert!(N + M == ALL, "as many names as there are");
     let mut all = [("", Int); ALL];
     let mut at = 0;
     while at < ALL {
-        all[at] = if at < N { some[at] } else { more[at - N] };
+        all[at] = if at < N { first[at] } else { second[at - N] };
         at += 1;
     }
     all
@@ -24,8 +23,7 @@ pub(super) const fn with<const N: usize, const M: usize, const ALL: usize>(
 /// A 95 % interval.
 const INTERVAL: Kind = Group(&[("low", Duration), ("high", Duration)]);
 
-/// The 95 % intervals of a distribution. One has no value where too few
-/// independent samples speak of it.
+/// 95 % confidence intervals. An interval is absent if there are too few independent samples.
 const INTERVALS: Kind = Group(&[
     ("p50", INTERVAL),
     ("p90", INTERVAL),
@@ -40,7 +38,7 @@ const BOUND: Kind = Group(&[("low", Duration), ("high", Duration), ("effectiveSa
 
 const BOUNDS: Kind = Group(&[("p90", BOUND), ("p99", BOUND), ("p999", BOUND)]);
 
-const NUMBERS: [Field; 7] = [
+const STATISTICS: [Field; 7] = [
     ("count", Samples),
     ("p50", Duration),
     ("p90", Duration),
@@ -50,17 +48,16 @@ const NUMBERS: [Field; 7] = [
     ("mean", Duration),
 ];
 
-const SURE_NUMBERS: [Field; 10] =
-    with(NUMBERS, [("effectiveSamples", Int), ("interval", INTERVALS), ("bound", BOUNDS)]);
+const WITH_INTERVALS: [Field; 10] =
+    concat(STATISTICS, [("effectiveSamples", Int), ("interval", INTERVALS), ("bound", BOUNDS)]);
 
-const SURE_NUMBERS_AND_OK: [Field; 11] = with(SURE_NUMBERS, [("ok", SAMPLED)]);
+const WITH_INTERVALS_AND_OK: [Field; 11] = concat(WITH_INTERVALS, [("ok", SAMPLED)]);
 
 /// A distribution of durations.
-pub(super) const LATENCIES: Kind = Group(&NUMBERS);
+pub(super) const LATENCIES: Kind = Group(&STATISTICS);
 
-/// The same with intervals.
-pub(super) const SAMPLED: Kind = Group(&SURE_NUMBERS);
+/// A distribution with confidence intervals.
+pub(super) const SAMPLED: Kind = Group(&WITH_INTERVALS);
 
-/// A distribution over all operations whose end is known, and over the
-/// acknowledged ones.
-pub(super) const LATENCIES_AND_OK: Kind = Group(&SURE_NUMBERS_AND_OK);
+/// A distribution over all completed operations, with `ok` for the acknowledged ones.
+pub(super) const LATENCIES_AND_OK: Kind = Group(&WITH_INTERVALS_AND_OK);

@@ -1,10 +1,10 @@
-//! What is measured of watch streams: of all, of those of one step, and while a
-//! load ran.
+//! The names and types of watch measurements: for a whole cell, for one `subscribe` step, and
+//! during one load.
 
 use super::Kind::{self, Bool, Duration, Group, Int, Old, Share};
-use super::latency::{Field, LATENCIES, with};
+use super::latency::{Field, LATENCIES, concat};
 
-/// What became of the events that were due, and what happened to streams.
+/// Outcomes of expected events, and counts of watchers and streams.
 const COUNTS: [Field; 22] = [
     ("expected", Int),
     ("delivered", Int),
@@ -26,12 +26,12 @@ const COUNTS: [Field; 22] = [
     ("bookmarks", Int),
     ("endedEarly", Int),
     ("lag", LATENCIES),
-    // From the end of a stream until its watcher had another.
+    // Time from the end of a stream until its watcher reconnected.
     ("disconnected", LATENCIES),
     ("away", Old("disconnected")),
 ];
 
-const OF_ALL: [Field; 9] = [
+const GUARANTEES: [Field; 9] = [
     ("ordered", Bool),
     ("unique", Bool),
     ("atomic", Bool),
@@ -40,23 +40,20 @@ const OF_ALL: [Field; 9] = [
     ("bookmarkable", Bool),
     ("violations", Int),
     ("coverage", Share),
-    // Of consumers that watch several kinds: events that came after one of another
-    // kind that had happened later, and how long after it at most.
+    // Order across kinds: events that arrived after a newer event of another kind, and the longest
+    // such delay.
     ("across", Group(&[("received", Int), ("inverted", Int), ("longest", Duration)])),
 ];
 
-const ALL: [Field; 31] = with(COUNTS, OF_ALL);
+const ALL: [Field; 31] = concat(COUNTS, GUARANTEES);
 
-/// What watch streams received, and which guarantees they kept, under `watch`.
+/// `watch`: the events of all watchers, and which watch guarantees held.
 pub const WATCH: Kind = Group(&ALL);
 
-/// The same of the watchers of one `subscribe` step, under its name. Informers
-/// are none of them.
+/// Measurements of the watchers of one `subscribe` step. Informers are not included.
 pub const WATCHERS: Kind = Group(&COUNTS);
 
-/// Of a load's writes, what watchers received; and of the streams that ended
-/// while it ran, how long it took until their watchers had others, and whether
-/// they had to list before.
+/// `STEP.watched`: events for the writes of a load, and the disconnects and relists during it.
 pub(super) const WATCHED: Kind = Group(&[
     ("received", Int),
     ("lag", LATENCIES),

@@ -1,5 +1,5 @@
-//! The examples of the manual: its fenced blocks. A title in the first line names a
-//! file, as in ```` ```yaml title="smallest.yaml" ````; another word says what a fragment is of.
+//! Extracts the fenced code blocks of the manual, so that tests can run them. After the language, a
+//! block has either a file name (`title="smallest.yaml"`) or the kind of fragment (`steps`).
 
 use std::fs;
 
@@ -7,16 +7,15 @@ const DOCS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
 
 /// A fenced block.
 pub struct Block {
-    /// Its page and first line.
+    /// Page and line number.
     pub place: String,
-    /// What its first line says behind the language.
+    /// The rest of the opening line, after the language.
     pub info: String,
-    /// What is in it.
     pub text: String,
 }
 
 impl Block {
-    /// The file's name, if it is one.
+    /// Returns the file name, if the block is a whole file.
     pub fn title(&self) -> Option<&str> {
         self.info.strip_prefix("title=\"")?.strip_suffix('"')
     }

@@ -1,0 +1,232 @@
+//! Checks that the cluster provider supports the settings, steps and faults of a scenario, and that
+//! the user allowed disruptive steps on an existing cluster.
+
+use crate::check::disruption::{disruption, rate, too_fast};
+use crate::diagnostic::problem::Problem;
+use crate::model::provider::is_control_plane_process;
+use crate::model::step_view::StepView;
+use crate::model::steps::fault::STORE;
+use crate::model::unit::Bytes;
+use crate::model::{Etcd, Provider};
+use crate::parse::tree::{Data, Node};
+
+/// Provider-specific settings: the pointer below `cluster`, the providers that support it, and the
+/// help text.
+const SETTINGS: [(&str, &[Provider], &str); 19] = [
+    (
+        "/kubernetes",
+        &[Provider::Local, Provider::Kind],
+        "k3s and existing clusters have their own version; for k3s, select it with `--node-image`",
+    ),
+    ("/datastore", &[Provider::Local], HELP_LOCAL_ONLY),
+    ("/etcd/version", &[Provider::Local], HELP_LOCAL_ONLY),
+    ("/workers", &[Provider::Kind], "a cluster with several nodes needs `provider: kind`"),
+    ("/kind", &[Provider::Kind], "this field needs `provider: kind`"),
+    ("/image", &[Provider::Kind, Provider::K3s], "other providers do not use an image"),
+    (
+        "/context",
+        &[Provider::Existing],
+        "`context` selects an existing cluster: add `--provider existing`",
+    ),
+    ("/allowDisruptive", &[Provider::Existing], "only `provider: existing` needs a confirmation"),
+    ("/etcd/members", &[Provider::Local], HELP_LOCAL_ONLY),
+    ("/apiserver/replicas", &[Provider::Local], HELP_LOCAL_ONLY),
+    ("/apiserver/cpus", &[Provider::Local], HELP_LOCAL_ONLY),
+    ("/apiserver/tracing", &[Provider::Local], HELP_LOCAL_ONLY),
+    ("/apiserver/encryption", &[Provider::Local], HELP_LOCAL_ONLY),
+    ("/apiserver/audit", &[Provider::Local], HELP_LOCAL_ONLY),
+    ("/disk", MANAGED, HELP_UNMANAGED),
+    ("/apiserver/flags", MANAGED, HELP_UNMANAGED),
+    ("/controllerManager/flags", MANAGED, HELP_UNMANAGED),
+    ("/etcd/flags", MANAGED, HELP_UNMANAGED),
+    ("/etcd/quota", MANAGED, HELP_UNMANAGED),
+];
+
+/// Providers whose control plane kab configures. Others may ignore `etcd.fsync: false`, which only
+/// saves time.
+const MANAGED: &[Provider] = &[Provider::Local, Provider::Kind];
+
+const HELP_UNMANAGED: &str =
+    "kab does not manage its control plane; use `--provider local` or `kind`";
+
+const HELP_LOCAL_ONLY: &str =
+    "only the provider `local` supports this; remove `--provider`, or this field";
+
+/// Verbs that need a local control plane, with the reason.
+const LOCAL_ONLY_VERBS: [(&str, &str); 3] = [
+    ("etcd", "it connects to etcd directly"),
+    ("scanFiles", "it reads the servers' own files"),
+    ("webhook", "the API server must reach it at 127.0.0.1"),
+];
+
+/// Reports the settings and steps that the provider does not support, or that need
+/// `--allow-disruptive`.
+pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
+    let cluster = root.at("/spec/cluster");
+    let provider = cluster.and_then(|cluster| cluster.node.text_at("provider"));
+    // Schema validation reports an unknown provider.
+    let Some(provider) = Provider::from_name(provider.unwrap_or("local")) else {
+        return Vec::new();
+    };
+    let name = provider.name();
+    let mut problems = Vec::new();
+    for (path, known, help) in SETTINGS {
+        let Some(found) = cluster.and_then(|cluster| cluster.node.at(path)) else { continue };
+        // Every provider supports the defaults, such as one member and no tracing.
+        let default = match &found.node.data {
+            Data::Bool(on) => !on,
+            // A larger quota only lets a test run longer, so it can be ignored.
+            Data::String(quota) if path == "/etcd/quota" => {
+                quota.parse().is_ok_and(|quota: Bytes| quota > Etcd::default().quota)
+            }
+            Data::Number(number) => {
+                !["/workers", "/apiserver/cpus"].contains(&path) && number.as_u64() == Some(1)
+            }
+            _ => false,
+        };
+        if !default && !known.contains(&provider) {
+            let message = format!("the provider `{name}` does not support this setting");
+            problems.push(mark_unsupported(provider, found.problem(message).help(help)));
+        }
+    }
+    // Requests per second of the steps that run at the same time.
+    let mut total_rate = 0.0;
+    for step in steps {
+        let Some((verb, node)) = step.verb else { continue };
+        total_rate = rate(verb, node) + if step.parallel { total_rate } else { 0.0 };
+        let local_only = LOCAL_ONLY_VERBS.iter().find(|(local_only, _)| *local_only == verb);
+        let place = || node.head();
+        if let (Some((_, why)), false) = (local_only, provider.is_local()) {
+            let message = format!("the provider `{name}` does not support `{verb}`: {why}");
+            problems.push(mark_unsupported(
+                provider,
+                Problem::new(place(), message).help(HELP_LOCAL_ONLY),
+            ));
+        }
+        let text = |key: &str| cluster.and_then(|cluster| cluster.node.text_at(key));
+        if provider == Provider::Existing
+            && text("allowDisruptive") != text("context")
+            && let Some(why) =
+                disruption(verb, node).or_else(|| step.parallel.then(|| too_fast(total_rate))?)
+        {
+            let context = text("context").unwrap_or("NAME");
+            let message = format!("`{verb}` can disrupt your existing cluster: {why}");
+            let help = format!("to allow it, add `--allow-disruptive {context}`");
+            problems.push(Problem::new(place(), message).help(help));
+        }
+        if verb == "fault" {
+            problems.extend(unmanaged_process(node, provider));
+        }
+        if let Some(fault) = node.get("node").filter(|_| verb == "fault") {
+            problems.extend(unsupported_node(fault, provider));
+            let disk = cluster.and_then(|cluster| cluster.node.get("disk"));
+            problems.extend(missing_disk(fault).filter(|_| disk.is_none()));
+        }
+    }
+    let lacks_context =
+        provider == Provider::Existing && cluster.is_some_and(|c| c.node.get("context").is_none());
+    if let (true, Some(cluster)) = (lacks_context, cluster) {
+        problems.push(cluster.problem("no cluster is selected").help(
+            "select a context of your kubeconfig with `--context NAME`; `kubectl config \
+             get-contexts` lists them",
+        ));
+    }
+    problems
+}
+
+/// Marks `problem` as a provider limitation, except with the default provider: a scenario that
+/// needs kind must say so.
+fn mark_unsupported(provider: Provider, problem: Problem) -> Problem {
+    if provider.is_local() { problem } else { problem.unsupported() }
+}
+
+/// Reports a fault on a control plane process that kab does not manage.
+fn unmanaged_process(fault: &Node, provider: Provider) -> Option<Problem> {
+    let (_, process) = fault.entries().first()?;
+    process.text().filter(|name| is_control_plane_process(name) && !MANAGED.contains(&provider))?;
+    let message = format!("with the provider `{}`, kab cannot stop this process", provider.name());
+    let place = process.head();
+    Some(Problem::new(place, message).help(HELP_UNMANAGED).unsupported())
+}
+
+/// Reports a node fault that the provider cannot inject. With `local`, each control plane process
+/// counts as a node.
+fn unsupported_node(fault: &Node, provider: Provider) -> Option<Problem> {
+    let member = |name: &str| name == STORE || is_control_plane_process(name);
+    let name = fault.get("name")?;
+    let supported = match provider {
+        Provider::Kind => true,
+        Provider::Local => {
+            name.text().is_some_and(member) && fault.text_at("becomes") != Some("drained")
+        }
+        Provider::K3s | Provider::Existing => false,
+    };
+    (!supported).then(|| {
+        let message = format!("the provider `{}` has no node with this name", provider.name());
+        let help = "use `--provider kind`, or write `cluster: { provider: kind }`";
+        mark_unsupported(provider, name.problem(message).help(help))
+    })
+}
+
+/// Reports `becomes: full`. Without `cluster.disk`, it would fill the host's disk.
+fn missing_disk(fault: &Node) -> Option<Problem> {
+    let becomes = fault.get("becomes").filter(|state| state.text() == Some("full"))?;
+    let message = "etcd or PostgreSQL needs its own disk, so that kab can fill it";
+    let help = "add a disk in memory with `cluster: { disk: 256MiB }`";
+    Some(becomes.problem(message).help(help))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::{load_errors, scenario};
+
+    fn errors(cluster: &str, step: &str) -> String {
+        let text = scenario(&format!(
+            "systems: [naive], cluster: {cluster}, steps: [{{ name: s, {step} }}]"
+        ));
+        load_errors(text)
+    }
+
+    #[test]
+    fn rejects_what_the_provider_does_not_support() {
+        let load = "load: { rate: 1/s, duration: 1s }";
+        assert_eq!(errors("{ provider: kind, workers: 2 }", load), "");
+        assert_eq!(errors("{ provider: kind, apiserver: { tracing: false } }", load), "");
+        assert!(errors("{ workers: 2 }", load).contains("`provider: kind`"));
+        assert!(
+            errors("{ provider: kind, apiserver: { tracing: true } }", load).contains("`local`")
+        );
+        assert!(errors("{ provider: existing }", load).contains("--context"));
+        let search = "search: { rate: { from: 1/s, upTo: 2/s }, hold: ops.failed == 0 }";
+        assert!(
+            errors("{ provider: existing, context: a }", search).contains("--allow-disruptive a")
+        );
+        assert_eq!(errors("{ provider: existing, context: a, consent: a }", search), "");
+        let copy = "copy: { of: /api/v1/nodes/a-0, count: 2000 }";
+        assert!(errors("{ provider: existing, context: a }", copy).contains("more than 1000"));
+        assert_eq!(errors("{ provider: existing, context: a, consent: a }", copy), "");
+        // A larger quota can be ignored, but a smaller one needs a provider that can set it.
+        let quota =
+            |size: &str| errors(&format!("{{ provider: k3s, etcd: {{ quota: {size} }} }}"), load);
+        assert_eq!(quota("8GiB"), "");
+        assert!(quota("64MiB").contains("does not support this setting"));
+        let restart = "fault: { restart: kube-apiserver }";
+        assert!(errors("{ provider: k3s }", restart).contains("kab cannot stop this process"));
+        assert_eq!(errors("{}", restart), "");
+        let compact = "etcd: { compact: {} }";
+        assert!(errors("{ provider: k3s }", compact).contains("etcd directly"));
+        let freeze = "fault: { node: { name: worker, becomes: frozen } }";
+        assert_eq!(errors("{ provider: kind, workers: 1 }", freeze), "");
+        assert!(errors("{}", freeze).contains("--provider kind"));
+        let cut = "fault: { node: { name: etcd-1, becomes: cut } }";
+        assert_eq!(errors("{ etcd: { members: 3 } }", cut), "");
+        assert!(errors("{ provider: k3s }", cut).contains("--provider kind"));
+        let fill = "fault: { node: { name: store, becomes: full } }";
+        assert_eq!(errors("{ disk: 256MiB }", fill), "");
+        assert!(errors("{}", fill).contains("`cluster: { disk: 256MiB }`"));
+        assert!(
+            errors("{ provider: k3s, disk: 256MiB }", fill)
+                .contains("does not support this setting")
+        );
+    }
+}

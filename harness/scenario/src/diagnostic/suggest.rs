@@ -1,0 +1,57 @@
+//! Helpers for wording messages: "did you mean" suggestions, quoting and plurals.
+
+/// Returns the candidate most similar to `wrong`, if it is close enough to be a typo.
+pub fn nearest<'a>(wrong: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let lower = wrong.to_lowercase();
+    // A third of the letters may differ: `raet` is `rate`, `sync` is not `seed`.
+    let tolerance = wrong.chars().count().div_ceil(3).max(1);
+    let distance = |candidate: &str| strsim::osa_distance(&lower, &candidate.to_lowercase());
+    let ranked = candidates.into_iter().map(|candidate| (distance(candidate), candidate));
+    ranked.min().filter(|(distance, _)| *distance <= tolerance).map(|(_, candidate)| candidate)
+}
+
+/// Suggests the nearest name, or else lists all names.
+pub fn suggestion<'a>(wrong: &str, names: impl IntoIterator<Item = &'a str>) -> Option<String> {
+    let names: Vec<_> = names.into_iter().collect();
+    match nearest(wrong, names.iter().copied()) {
+        Some(name) => Some(format!("did you mean {}?", quoted(name))),
+        None => one_of(&names),
+    }
+}
+
+/// Lists the valid names in a sentence. Returns `None` if there are none.
+pub fn one_of(names: &[&str]) -> Option<String> {
+    let quoted: Vec<_> = names.iter().map(|name| quoted(name)).collect();
+    match quoted.as_slice() {
+        [] => None,
+        [only] => Some(format!("it can only be {only}")),
+        [all @ .., last] => Some(format!("it can be {} or {last}", all.join(", "))),
+    }
+}
+
+/// Puts `text` in backticks, and truncates it if it is long.
+pub fn quoted(text: &str) -> String {
+    let line = text.lines().next().unwrap_or_default();
+    let short: String = line.chars().take(40).collect();
+    if short.len() == text.len() { format!("`{short}`") } else { format!("`{short}...`") }
+}
+
+/// Formats a count with its noun: `1 write`, `2 writes`.
+pub fn counted(count: u64, what: &str) -> String {
+    format!("{count} {what}{}", if count == 1 { "" } else { "s" })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn suggests_only_similar_names() {
+        let names = ["rate", "duration", "payload", "seed"];
+        assert_eq!(nearest("raet", names), Some("rate"));
+        assert_eq!(nearest("Rate", names), Some("rate"));
+        assert_eq!(nearest("payloads", names), Some("payload"));
+        assert_eq!(nearest("colour", names), None);
+        assert_eq!(nearest("", names), None);
+    }
+}

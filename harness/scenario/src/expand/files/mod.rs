@@ -1,0 +1,210 @@
+//! Embeds the files that a scenario refers to (CRDs, manifests, rates) in the scenario itself.
+//! Reports and resumed runs have only the scenario's text, so it must be self-contained.
+
+mod kustomize;
+mod series;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+
+use crate::diagnostic::problem::Problem;
+use crate::diagnostic::source::Source;
+use crate::expand::parameters;
+use crate::parse::crd::{choose, clean, definitions};
+use crate::parse::lists::items;
+use crate::parse::read::{read_manifests, yaml_files};
+use crate::parse::tree::Node;
+use crate::parse::{renamed, yaml};
+
+/// The lists in a step whose items can be file names.
+const OBJECTS: [&str; 2] = ["access/objects", "apply/manifests"];
+
+/// The expected content of a referenced file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Content {
+    /// A CRD, alone or among other manifests.
+    Definition,
+    /// Manifests to apply; also a folder of them.
+    Objects,
+    /// Rates over time, as CSV.
+    Series,
+}
+
+/// Replaces each file name with the file's content, both in `root` and, as JSON, in `text`. Names
+/// are relative to the scenario's `path`. Returns errors and warnings.
+pub fn embed(
+    root: &mut Node,
+    text: &mut String,
+    path: Option<&Path>,
+    sets: &[String],
+) -> Vec<Problem> {
+    let file_references = file_references(root);
+    if file_references.is_empty() {
+        return Vec::new();
+    }
+    // `--set` can select a CRD or a column, so apply it to a copy. Its errors are reported later.
+    let mut chosen = root.clone();
+    renamed::normalize(&mut chosen);
+    parameters::apply(&mut chosen, sets);
+    let mut problems = Vec::new();
+    let mut found = Vec::new();
+    for (pointer, content) in file_references {
+        let Some(slot) = root.at(&pointer).map(|found| found.node.clone()) else { continue };
+        // If `--set` replaces the file name itself, read the file with the scenario's own options.
+        let same = chosen.at(&pointer).is_some_and(|found| found.node.text() == slot.text());
+        let from = if same { &chosen } else { &*root };
+        match contents(from, &pointer, &slot, content, path, &mut problems) {
+            Ok(node) => found.push((pointer, slot, node)),
+            Err(errors) => problems.extend(errors),
+        }
+    }
+    // Replace from the end, so that earlier offsets stay valid.
+    found.sort_by_key(|(_, slot, _)| std::cmp::Reverse(slot.place.range().start));
+    for (pointer, slot, node) in found {
+        // The tree was read from the text without its byte order mark.
+        let mark = if text.starts_with('\u{feff}') { '\u{feff}'.len_utf8() } else { 0 };
+        let start = slot.place.range().start + mark;
+        let name = start..start + name_len(slot.place.text());
+        text.replace_range(name, &node.to_json().to_string());
+        if let Some(place) = root.at_mut(&pointer) {
+            *place = node;
+        }
+    }
+    problems
+}
+
+/// Reports file names that `--set` introduced. They cannot be embedded in the stored text.
+pub fn names_from_set(root: &Node) -> Vec<Problem> {
+    let file_references =
+        file_references(root).into_iter().filter(|(_, content)| *content != Content::Definition);
+    let problem = |(pointer, _): (String, Content)| {
+        let place = root.at(&pointer)?.node.place.clone();
+        let help = "write the name of the file in the scenario";
+        Some(Problem::new(place, "you cannot name a file here").help(help))
+    };
+    file_references.filter_map(problem).collect()
+}
+
+/// Returns the JSON pointer and content type of each file name in `root`.
+fn file_references(root: &Node) -> Vec<(String, Content)> {
+    let is_name = |pointer: &str| root.at(pointer).is_some_and(|found| found.node.text().is_some());
+    let mut all = vec![("/spec/entity/manifest".to_owned(), Content::Definition)];
+    let steps = root.at("/spec/steps").map_or(0, |steps| steps.node.items().len());
+    for step in 0..steps {
+        let step = format!("/spec/steps/{step}");
+        all.push((format!("{step}/load/arrivals/replay/series"), Content::Series));
+        all.extend(
+            OBJECTS.iter().flat_map(|objects| manifest_pointers(root, format!("{step}/{objects}"))),
+        );
+    }
+    all.extend(manifest_pointers(root, "/spec/operator/manifests".to_owned()));
+    all.retain(|(pointer, _)| is_name(pointer));
+    all
+}
+
+/// The items of the list of manifests at `pointer`.
+fn manifest_pointers(
+    root: &Node,
+    pointer: String,
+) -> impl Iterator<Item = (String, Content)> + use<> {
+    let count = root.at(&pointer).map_or(0, |objects| objects.node.items().len());
+    (0..count).map(move |at| (format!("{pointer}/{at}"), Content::Objects))
+}
+
+/// Reads and parses the file named by `slot`, the node at `pointer`.
+fn contents(
+    root: &Node,
+    pointer: &str,
+    slot: &Node,
+    content: Content,
+    path: Option<&Path>,
+    warnings: &mut Vec<Problem>,
+) -> Result<Node, Vec<Problem>> {
+    let place = slot.place.clone();
+    let Some(path) = path else {
+        let message = "this scenario was not read from a folder, so kab cannot find the file";
+        let help = match content {
+            Content::Definition => "write the whole CRD under `manifest`",
+            Content::Objects => "write the whole object here",
+            Content::Series => "write the points of the series here",
+        };
+        return Err(vec![Problem::new(place, message).help(help)]);
+    };
+    let file = path.parent().unwrap_or(Path::new("")).join(slot.text().unwrap_or_default());
+    match content {
+        Content::Definition => {
+            let found = definitions(&source(&file, slot)?)?;
+            let name = root.at("/spec/entity/name").map(|found| found.node);
+            let mut node =
+                choose(found, name, &place, "entity.name").map_err(|problem| vec![problem])?;
+            clean(&mut node);
+            Ok(node)
+        }
+        Content::Objects => {
+            let sources = match file.is_dir() {
+                true if kustomize::is_kustomization(&file) => {
+                    vec![build_kustomization(&file, slot)?]
+                }
+                true => {
+                    let files = yaml_files(&file).into_iter().map(|name| file.join(name));
+                    files.map(|file| source(&file, slot)).collect::<Result<_, _>>()?
+                }
+                false => vec![source(&file, slot)?],
+            };
+            let mut objects = Vec::new();
+            for source in &sources {
+                objects.extend(manifests(source)?);
+            }
+            if objects.is_empty() {
+                return Err(vec![Problem::new(place, "there are no manifests in this folder")]);
+            }
+            let list = json!({ "apiVersion": "v1", "kind": "List", "items": objects });
+            Ok(Node::from_json(&list, &place))
+        }
+        Content::Series => {
+            let replay = pointer.strip_suffix("/series").and_then(|replay| root.at(replay));
+            let points =
+                series::points(&source(&file, slot)?, replay.map(|found| found.node), warnings);
+            Ok(Node::from_json(&points.map_err(|problem| vec![problem])?, &place))
+        }
+    }
+}
+
+/// Reads the file at `path`. Errors point at its name, `slot`.
+fn source(path: &Path, slot: &Node) -> Result<Arc<Source>, Vec<Problem>> {
+    let name = path.display().to_string();
+    read_manifests(path).map(|text| Source::new(name.clone(), text)).map_err(|problem| {
+        let message = format!("cannot read {name}: {problem}");
+        let help = "name a file relative to the folder of the scenario";
+        vec![Problem::new(slot.place.clone(), message).help(help)]
+    })
+}
+
+/// Builds `folder` with kustomize. Errors point at its name, `slot`.
+fn build_kustomization(folder: &Path, slot: &Node) -> Result<Arc<Source>, Vec<Problem>> {
+    let name = folder.display();
+    let text = kustomize::build(folder).map_err(|why| {
+        let message = format!("cannot build {name} with kustomize: {why}");
+        vec![Problem::new(slot.place.clone(), message)]
+    })?;
+    Ok(Source::new(format!("{name} (kustomize)"), text))
+}
+
+/// The objects in `source`.
+fn manifests(source: &Arc<Source>) -> Result<Vec<Value>, Vec<Problem>> {
+    let (documents, problems) = yaml::parse_all(source);
+    if !problems.is_empty() {
+        return Err(problems);
+    }
+    Ok(documents.into_iter().flat_map(items).map(|object| object.to_json()).collect())
+}
+
+/// Returns the length of the file name, with quotes. The parser's span of a quoted string can
+/// include a trailing comment.
+fn name_len(text: &str) -> usize {
+    let quote = text.chars().next().filter(|c| ['"', '\''].contains(c));
+    let end = quote.and_then(|quote| text[1..].find(quote)).map(|end| end + 2);
+    end.unwrap_or(text.trim_end().len())
+}

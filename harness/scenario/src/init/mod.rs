@@ -1,0 +1,235 @@
+//! `kab init`: generates a first scenario from a user's CRD, optionally with a test of its
+//! operator.
+
+mod template;
+
+use std::sync::Arc;
+
+use serde_json::{Map, Value, json};
+
+use crate::check::entity::manifest_problems;
+use crate::diagnostic::problem::{Problem, Problems};
+use crate::diagnostic::source::{Place, Source};
+use crate::model::Entity;
+use crate::parse::crd::{choose, clean, definitions};
+use crate::parse::tree::{Data, Node};
+
+/// The payload size in bytes, unless the CRD has a lower limit.
+const DEFAULT_SIZE: u64 = 1_000;
+
+/// A generated scenario.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Draft {
+    /// Name of the scenario and of its file.
+    pub name: String,
+    /// The scenario as YAML.
+    pub text: String,
+    /// Fields for which kab could not derive a valid value from the CRD.
+    pub unknown: Vec<String>,
+    /// False if the CRD makes the API server prune all fields of `spec`.
+    pub has_spec: bool,
+}
+
+/// An operator to test with the CRD.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct OperatorOptions {
+    /// The program and its arguments.
+    pub command: Vec<String>,
+    /// Files and folders with its manifests, relative to the scenario.
+    pub manifests: Vec<String>,
+    /// The condition that a reconciled object meets.
+    pub ready: String,
+}
+
+/// Generates a scenario for the CRD in `text`, which was read from `file`. `name` selects one of
+/// several CRDs. `scenario_name` defaults to the CRD's plural. `manifest` is the path by which the
+/// scenario refers to the CRD.
+///
+/// # Errors
+/// If the file has no CRD that a current API server accepts, or several and no `name`.
+pub fn draft(
+    file: &str,
+    text: String,
+    name: Option<&str>,
+    scenario_name: Option<&str>,
+    manifest: &str,
+    operator: Option<&OperatorOptions>,
+) -> Result<Draft, Problems> {
+    let source = Source::new(file, text);
+    let place = Place::new(&source, 0..source.text().len()).first_line();
+    let found = definitions(&source).map_err(|problems| into_problems(problems, &place))?;
+    let several = found.len() > 1;
+    let selector = name.map(argument);
+    let mut definition = choose(found, selector.as_ref(), &place, "--name")?;
+    clean(&mut definition);
+    let entity = Entity { manifest: definition.to_json(), ..Entity::default() };
+    let problems = manifest_problems(&definition);
+    if !problems.is_empty() {
+        return Err(into_problems(problems, &place));
+    }
+    let empty = json!({});
+    let schema = entity.schema().unwrap_or(&empty);
+    let is_open = |of: &Value| of["x-kubernetes-preserve-unknown-fields"] == true;
+    let has_spec = is_open(schema)
+        || schema.pointer("/properties/spec").is_some_and(|spec| {
+            let has = |key: &str| spec.get(key).is_some();
+            is_open(spec) || has("properties") || has("additionalProperties")
+        });
+    let (template, max_size, unknown) = template::generate(schema);
+    let outline = entity.outline();
+    let name = scenario_name.unwrap_or(&outline.plural).to_owned();
+    let size = max_size.map_or(DEFAULT_SIZE, |max_size| max_size.min(DEFAULT_SIZE));
+    let choice = if several { format!("\n    name: {}", outline.kind) } else { String::new() };
+    let steps = match operator {
+        None => WITHOUT_OPERATOR.to_owned(),
+        Some(OperatorOptions { command, manifests, ready }) => WITH_OPERATOR
+            .replace("COMMAND", &json!(command).to_string())
+            .replace("MANIFESTS", &json!(manifests).to_string())
+            .replace("READY", &json!(ready).to_string()),
+    };
+    let (summary, question) = match operator {
+        None => (
+            "Does the cluster store every KIND and deliver every change?",
+            "Is every acknowledged KIND stored, and does each watcher receive every change?",
+        ),
+        Some(_) => (
+            "Does the operator reconcile every KIND, in time and with few requests?",
+            "How long does the operator take for each KIND? What does it ask of the API server? Does \
+             it recover after a crash?",
+        ),
+    };
+    let text = [SCENARIO, &steps].concat();
+    let text = text
+        .replace("SUMMARY", summary)
+        .replace("QUESTION", question)
+        .replace("NAME", &name)
+        .replace("KIND", &outline.kind)
+        .replace("MANIFEST", &json!(manifest).to_string())
+        .replace("CHOICE", &choice)
+        .replace("SIZE", &format!("{size}B"))
+        .replace("    TEMPLATE\n", &indented(&template));
+    Ok(Draft { name, text, unknown, has_spec })
+}
+
+/// Returns true if `text` contains the CRD `name`, or any CRD if no name is given.
+pub fn has_definition(text: String, name: Option<&str>) -> bool {
+    let source = Source::new("FILE", text);
+    let place = Place::new(&source, 0..0);
+    let selector = name.map(argument);
+    definitions(&source).is_ok_and(|found| {
+        selector.is_none() || choose(found, selector.as_ref(), &place, "--name").is_ok()
+    })
+}
+
+/// Wraps the `--name` argument in a node that errors can point to.
+fn argument(name: &str) -> Node {
+    let source: Arc<Source> = Source::new("--name", name);
+    let place = Place::new(&source, 0..name.len());
+    Node { place, data: Data::String(name.to_owned()) }
+}
+
+fn into_problems(problems: Vec<Problem>, place: &Place) -> Problems {
+    let unknown = || Problem::new(place.clone(), "this file cannot be used").into();
+    Problems::check(problems).err().unwrap_or_else(unknown)
+}
+
+/// Formats `template` as YAML, indented to fit below `template:`.
+fn indented(template: &Map<String, Value>) -> String {
+    let text = serde_saphyr::to_string(template).unwrap_or_default();
+    text.lines().filter(|line| !line.is_empty()).map(|line| format!("      {line}\n")).collect()
+}
+
+const SCENARIO: &str = r#"apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata:
+  name: NAME
+  summary: SUMMARY
+spec:
+  question: QUESTION
+  systems: [bare] # an API server with your CRD
+  entity:
+    manifest: MANIFESTCHOICE
+    # The object to write. kab replaces {text}, {name}, {number} and {time}.
+    template:
+    TEMPLATE
+"#;
+
+const WITHOUT_OPERATOR: &str = r#"  steps:
+    - name: listen
+      subscribe: { count: 10 }
+    - name: fill
+      seed: { count: 50, payload: { size: SIZE } }
+    - name: write
+      load:
+        rate: 20/s
+        duration: 20s
+        mix: { create: 3, get: 5, update: 2 }
+        keys: { of: fill }
+        payload: { size: SIZE }
+    - name: settle
+      wait: { until: delivered, atMost: 15s }
+    - name: stored
+      check: { stored: write }
+  claims:
+    - id: nothing-is-lost
+      statement: Every acknowledged KIND is stored, and each watcher receives every change.
+      problem: refuted
+      needs: [write.ops.ok >= 300, watch.openedWatchers == 10, write.stored.expected > 0]
+      confirmed: write.stored.missing == 0 && watch.lost == 0 && watch.pending == 0
+      refuted: write.stored.missing > 0 || watch.lost > 0
+    - id: writes-are-fast
+      statement: 99 % of the requests get a response within 1 s.
+      problem: refuted
+      confirmed: write.response.bound.p99.high <= duration("1s")
+      refuted: write.response.bound.p99.low > duration("1s")
+"#;
+
+const WITH_OPERATOR: &str = r#"  operator:
+    command: COMMAND # relative to the folder where you run kab
+    manifests: MANIFESTS
+    reconciled: READY # true when the operator is done with an object: check it
+  steps:
+    - name: reconciled # a change counts as delivered when the condition above is true
+      subscribe: { when: reconciled }
+    - name: write
+      load: { rate: 10/s, duration: 20s, payload: { size: SIZE } }
+    - name: settle
+      wait: { until: delivered, atMost: 1m }
+    - name: requests
+      audit: {}
+    - name: idle
+      audit: { for: 20s }
+    - name: crash
+      fault: { kill: operator }
+    - name: missed
+      load: { rate: 10/s, duration: 2s, payload: { size: SIZE } }
+    - name: back
+      fault: { restart: operator }
+    - name: recover
+      wait: { until: delivered, atMost: 1m }
+  claims:
+    - id: reconciled-in-time
+      statement: The operator reconciles each KIND, 99 % of them within 5 s.
+      problem: refuted
+      needs: [write.delivery.expected >= 190]
+      confirmed: write.delivery.lost == 0 && write.delivery.lag.p99 <= duration("5s")
+      refuted: write.delivery.lost > 0 || write.delivery.lag.p99 > duration("5s")
+    - id: quiet-when-idle
+      statement: The operator writes nothing while no KIND changes.
+      problem: refuted
+      needs: [requests.requests > 0]
+      confirmed: idle.writes == 0
+      refuted: idle.writes > 0
+    - id: permissions-are-enough
+      statement: The operator has all permissions that it uses.
+      problem: refuted
+      needs: [requests.requests > 0]
+      confirmed: requests.denied == 0
+      refuted: requests.denied > 0
+    - id: recovers-from-a-crash
+      statement: After a crash, the operator reconciles what changed in the meantime.
+      problem: refuted
+      needs: [missed.delivery.expected >= 19]
+      confirmed: missed.delivery.lost == 0
+      refuted: missed.delivery.lost > 0
+"#;

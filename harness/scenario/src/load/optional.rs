@@ -1,0 +1,114 @@
+//! Removes the parts listed in `spec.optional` if the provider, or servers in containers, cannot
+//! run them.
+//!
+//! They are removed from the document before it is checked, so the plan, the verdicts and the report all see
+//! the scenario that ran.
+
+use crate::check;
+use crate::diagnostic::problem::Problem;
+use crate::diagnostic::suggest::quoted;
+use crate::expand::path::Path;
+use crate::model::optional::MAX_GROUPS;
+use crate::parse::substring;
+use crate::parse::tree::{Data, Node};
+
+/// Removes the groups that cannot run from the document `root`. Returns a warning for each.
+pub(crate) fn leave_out(root: &mut Node) -> Vec<Problem> {
+    let mut warnings = Vec::new();
+    for group in groups(root) {
+        let before = unsupported(root);
+        if before.is_empty() {
+            break;
+        }
+        let mut reduced = root.clone();
+        let removed = parts(&group).filter(|(_, path)| path.remove(&mut reduced));
+        let removed: Vec<_> =
+            removed.filter_map(|(part, _)| part.text()).map(|text| format!("`{text}`")).collect();
+        let after = unsupported(&reduced);
+        let Some(cause) = before.into_iter().find(|one| !after.contains(one)) else { continue };
+        *root = reduced;
+        if let Some(Node { data: Data::String(question), .. }) = root.at_mut("/spec/question") {
+            question.push(' ');
+            question.push_str(group.text_at("without").unwrap_or_default());
+        }
+        warnings.push(cause.leaves_out(removed.join(", ")));
+    }
+    warnings
+}
+
+/// Reports optional parts that do not exist. Call it before `--set`, which may remove some.
+pub(crate) fn problems(root: &Node) -> Vec<Problem> {
+    let groups = groups(root);
+    let missing = groups.iter().flat_map(parts).filter(|(_, path)| !path.is_in(root));
+    let problem = |(part, _): (&Node, Path)| {
+        let message = format!("this scenario has no {}", quoted(part.text().unwrap_or_default()));
+        part.problem(message).help("write a path below `spec`, such as `steps.NAME`")
+    };
+    missing.map(problem).collect()
+}
+
+fn groups(root: &Node) -> Vec<Node> {
+    let groups = root.items_at("/spec/optional");
+    groups.iter().take(MAX_GROUPS).cloned().collect()
+}
+
+fn parts(group: &Node) -> impl Iterator<Item = (&Node, Path)> {
+    let parts = group.items_of("parts").iter();
+    parts.filter_map(|at| Some((at, Path::parse(at.text()?, |range| substring::place(at, range)))))
+}
+
+fn unsupported(root: &Node) -> Vec<Problem> {
+    check::problems(root).into_iter().filter(Problem::is_unsupported).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::model::Start;
+    use crate::{Loaded, Style, load_text};
+
+    const K3S: &str = "cluster.provider=k3s";
+    const ALL: &str = "steps.compacted, claims.fast, cluster.apiserver.flags.v";
+
+    fn loaded(parts: &str, sets: &[&str]) -> Result<Loaded, String> {
+        let text = format!(
+            "
+apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata: {{ name: a, summary: b }}
+spec:
+  question: Fast?
+  systems: [naive]
+  cluster: {{ apiserver: {{ flags: {{ v: '2' }} }} }}
+  optional: [{{ parts: [{parts}], without: No compaction. }}]
+  steps:
+    - {{ name: fill, seed: {{ count: 1 }} }}
+    - {{ name: compacted, etcd: compact }}
+    - {{ name: more, parallel: true, after: 1s, seed: {{ count: 1 }} }}
+  claims:
+    - {{ id: ok, statement: c, confirmed: more.ops.ok == 1, refuted: more.ops.ok == 0 }}
+    - {{ id: fast, statement: d, confirmed: compacted.alarms == 0, refuted: compacted.alarms > 0 }}
+"
+        );
+        let sets: Vec<_> = sets.iter().map(|set| (*set).to_owned()).collect();
+        load_text("a.yaml", text, None, &sets).map_err(|wrong| wrong.render(Style::Plain))
+    }
+
+    #[test]
+    fn parts_are_left_out_only_where_they_cannot_run() {
+        let whole = loaded(ALL, &[]).unwrap();
+        assert_eq!((whole.scenario.spec.steps.len(), whole.warnings.len()), (3, 0));
+        let reduced = loaded(ALL, &[K3S]).unwrap();
+        let spec = &reduced.scenario.spec;
+        assert_eq!((spec.steps.len(), spec.claims.len()), (2, 1));
+        assert_eq!(spec.steps[1].start, Start::Next, "it must not join `fill`");
+        assert_eq!(spec.question, "Fast? No compaction.");
+        assert!(reduced.warnings[0].to_string().contains("leaves out `steps.compacted`"));
+    }
+
+    #[test]
+    fn other_settings_and_unknown_parts_are_errors() {
+        let own_flag = loaded(ALL, &[K3S, "cluster.apiserver.flags.profiling=true"]).unwrap_err();
+        assert!(own_flag.contains("does not support this setting"), "{own_flag}");
+        assert!(loaded("steps.compact", &[]).unwrap_err().contains("has no `steps.compact`"));
+    }
+}

@@ -1,0 +1,166 @@
+//! The format of `spec.cluster`: the provider, and the settings of etcd, the API server and the
+//! controller manager.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::model::defaults::{is_one, is_zero, one, yes};
+use crate::model::unit::Bytes;
+use crate::model::{Datastore, EtcdMinor, KindConfig, Minor, Provider};
+
+/// Settings of the cluster.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Cluster {
+    /// How kab gets the cluster; `--provider` overrides it.
+    #[serde(default, skip_serializing_if = "Provider::is_local")]
+    pub provider: Provider,
+    /// Minor version of Kubernetes, with `provider: local` or `kind` [default: 1.37]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Minor")]
+    pub kubernetes: Option<Minor>,
+    /// Number of worker nodes.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 9))]
+    pub workers: u32,
+    /// Image of the nodes [default: from the provider].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub image: Option<String>,
+    /// Additional settings for kind.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "KindConfig")]
+    pub kind: Option<KindConfig>,
+    /// Context of your kubeconfig, with `provider: existing`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub context: Option<String>,
+    /// Repeat the context name to allow steps that can disrupt this cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub allow_disruptive: Option<String>,
+    /// Size of a separate disk for each etcd member, or for PostgreSQL. Only such a disk can be
+    /// filled. It is in memory, so it needs root and is faster than a real disk. etcd reserves 128
+    /// MiB of it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Bytes")]
+    pub disk: Option<Bytes>,
+    /// Database of the API server.
+    #[serde(default, skip_serializing_if = "Datastore::is_etcd")]
+    pub datastore: Datastore,
+    /// Settings of etcd.
+    #[serde(default)]
+    pub etcd: Etcd,
+    /// Settings of the API server.
+    #[serde(default)]
+    pub apiserver: Apiserver,
+    /// Settings of the controller manager, which runs only if this is set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Component")]
+    pub controller_manager: Option<Component>,
+}
+
+/// Settings of etcd.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Etcd {
+    /// Minor version of etcd [default: the one that installers of this Kubernetes version choose].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "EtcdMinor")]
+    pub version: Option<EtcdMinor>,
+    /// Number of members: 1, or 3, which tolerate the loss of one.
+    #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[schemars(range(min = 1, max = 3))]
+    pub members: u32,
+    /// Database size at which etcd rejects writes. etcd's own default is 2 GiB.
+    #[serde(default = "two_gib")]
+    pub quota: Bytes,
+    /// Waits for the disk before each acknowledgement. Switch it off only if durability does not
+    /// matter; the report mentions it.
+    #[serde(default = "yes")]
+    pub fsync: bool,
+    /// Additional flags, without the leading dashes.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub flags: BTreeMap<String, String>,
+}
+
+impl Default for Etcd {
+    fn default() -> Self {
+        Self { version: None, members: 1, quota: two_gib(), fsync: true, flags: BTreeMap::new() }
+    }
+}
+
+fn two_gib() -> Bytes {
+    Bytes::from(2 << 30)
+}
+
+/// Settings of the API server.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Apiserver {
+    /// Number of API servers.
+    #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[schemars(range(min = 1, max = 3))]
+    pub replicas: u32,
+    /// Number of CPU cores that each API server can use, like the limit of a container [default: all].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u32", range(min = 1, max = 1024))]
+    pub cpus: Option<u32>,
+    /// Traces every request, to show where the time goes inside the API server. This uses CPU time.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub tracing: bool,
+    /// Encrypts all resources at rest, with a key that kab creates (`secretbox`: XSalsa20 and
+    /// Poly1305).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub encryption: bool,
+    /// Level of the audit log [default: no audit log].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Audit")]
+    pub audit: Option<Audit>,
+    /// Flags, without the leading dashes.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub flags: BTreeMap<String, String>,
+}
+
+impl Default for Apiserver {
+    fn default() -> Self {
+        let (cpus, tracing, encryption, audit, flags) = Default::default();
+        Self { replicas: 1, cpus, tracing, encryption, audit, flags }
+    }
+}
+
+/// Settings of a component.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Component {
+    /// Flags, without the leading dashes.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub flags: BTreeMap<String, String>,
+}
+
+/// Level of the audit log.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum Audit {
+    /// Only user, request and status.
+    Metadata,
+    /// The same, and what operators changed: which writes had no effect. The default with `operator`.
+    Changes,
+    /// Also the body of the request.
+    Request,
+    /// Also the body of the response.
+    RequestResponse,
+}
+
+impl Audit {
+    /// Returns the name of the level in a Kubernetes audit policy.
+    pub const fn level(self) -> &'static str {
+        match self {
+            Self::Metadata | Self::Changes => "Metadata",
+            Self::Request => "Request",
+            Self::RequestResponse => "RequestResponse",
+        }
+    }
+}

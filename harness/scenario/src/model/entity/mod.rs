@@ -1,0 +1,102 @@
+//! The format of `spec.entity`: a user's own custom resource, which replaces the Todo of the
+//! built-in systems.
+//!
+//! An entity consists of a CRD and a template for its objects. The system `bare` is a control plane
+//! with only this CRD installed.
+
+pub mod placeholder;
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+/// Your own custom resource, and the content of each object.
+///
+/// Placeholders in `template`, `patch` and `status`: `{name}` is the object's name, `{text}` a text of the
+/// size in `payload`, `{number}` an integer from 1 to 100, `{number:5..10}` one from 5 to 10,
+/// `{digits:5..10}` the same as text, `{time}` a time such as 2030-01-31T12:00:00Z, and `{op}` the
+/// id of the request. `{ "{oneOf}": [a, b] }` is one of the values, and `- "{repeat:1..5}": ITEM`
+/// one to five items of a list. For a text in brackets, write `{{text}}`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Entity {
+    /// The CRD: the whole manifest, or the path of its file relative to the scenario. The run
+    /// folder contains a copy.
+    pub manifest: Value,
+    /// Name of the CRD, if the file contains several: its kind, or its full name such as
+    /// `certificates.cert-manager.io`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub name: Option<String>,
+    /// Version of the CRD [default: the stored version].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub version: Option<String>,
+    /// The object to write, without `apiVersion`, `kind` and `metadata.name`. kab adds these, and
+    /// an annotation with the id of the request.
+    pub template: Map<String, Value>,
+    /// Fields that a `patch` changes [default: all fields of `template`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "BTreeMap<String, Value>")]
+    pub patch: Option<Map<String, Value>>,
+    /// The status that a load with `resource: status` writes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "BTreeMap<String, Value>")]
+    pub status: Option<Map<String, Value>>,
+}
+
+/// The API coordinates and templates of an entity: all that a client needs to read and write its
+/// objects.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Outline {
+    pub group: String,
+    pub version: String,
+    /// The kind: `Order`.
+    pub kind: String,
+    /// The resource: `orders`.
+    pub plural: String,
+    #[serde(default = "crate::model::defaults::yes")]
+    pub namespaced: bool,
+    /// Template for creates and updates.
+    pub template: Map<String, Value>,
+    /// Template for patches.
+    pub patch: Map<String, Value>,
+    /// Template for writes to the status subresource.
+    #[serde(default)]
+    pub status: Map<String, Value>,
+}
+
+impl Entity {
+    /// The schema of the version that is written, if the CRD has one.
+    pub fn schema(&self) -> Option<&Value> {
+        let version = self.outline().version;
+        let versions = self.manifest.pointer("/spec/versions").and_then(Value::as_array)?;
+        let version = versions.iter().find(|known| known["name"] == version.as_str())?;
+        version.pointer("/schema/openAPIV3Schema")
+    }
+
+    /// Extracts the [`Outline`]. Fields missing from the CRD are empty, which cannot happen in a
+    /// validated scenario.
+    pub fn outline(&self) -> Outline {
+        let text = |pointer: &str| {
+            let found = self.manifest.pointer(pointer).and_then(Value::as_str);
+            found.unwrap_or_default().to_owned()
+        };
+        let versions = self.manifest.pointer("/spec/versions").and_then(Value::as_array);
+        let stored = versions.into_iter().flatten().find(|version| version["storage"] == true);
+        let stored = stored.and_then(|version| version["name"].as_str()).map(str::to_owned);
+        Outline {
+            group: text("/spec/group"),
+            version: self.version.clone().or(stored).unwrap_or_default(),
+            kind: text("/spec/names/kind"),
+            plural: text("/spec/names/plural"),
+            namespaced: text("/spec/scope") != "Cluster",
+            template: self.template.clone(),
+            patch: self.patch.clone().unwrap_or_else(|| self.template.clone()),
+            status: self.status.clone().unwrap_or_default(),
+        }
+    }
+}

@@ -1,0 +1,17 @@
+//! The format of `spec.optional`: parts of a scenario that kab skips where they are not supported.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Steps, claims and settings that kab leaves out together, if one of them is not supported.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Optional {
+    /// Their paths below `spec`, such as `steps.compacted`.
+    #[schemars(length(min = 1, max = 100))]
+    pub parts: Vec<String>,
+    /// What is different without them, as a sentence. Reports add it to the question.
+    pub without: String,
+}
+
+pub(crate) const MAX_GROUPS: usize = 10;

@@ -1,0 +1,98 @@
+//! The format of `spec.remedies`. A remedy runs the same steps again, with a change that should
+//! remove the problem.
+//!
+//! A remedy runs in matrix cells of its own, which have its name on the axis [`REMEDY`]. So the runner, the
+//! evidence and comparisons of runs treat them like all other cells.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::model::axis::REMEDY;
+use crate::model::{Expectation, Headline, Minor, Spec, System};
+use crate::parse::tree::Node;
+
+/// The name in `arms` for the cells without a remedy.
+pub(crate) const PROBLEM_ARM: &str = "problem";
+
+/// A change that should remove the problem. kab runs the steps again with it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Remedy {
+    /// Name in reports, and in the `arms` of steps and claims.
+    #[schemars(regex(pattern = r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"))]
+    pub name: String,
+    /// What to do, in one sentence.
+    pub what: String,
+    /// What it costs, or does not cover.
+    pub cost: String,
+    /// Whether it is available on a managed cluster: it needs no server flags and no access to etcd.
+    pub managed: bool,
+    /// The system that runs it [default: the last one on Kubernetes in `systems`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "System")]
+    pub system: Option<System>,
+    /// The first minor version of Kubernetes that has it. With an older `--kubernetes`, it does not run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Minor")]
+    pub since: Option<Minor>,
+    /// Fields to change, by their paths below `spec`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub set: BTreeMap<String, Value>,
+    /// Matrix cells to run again, by axis values [default: all].
+    #[serde(default, rename = "where", skip_serializing_if = "BTreeMap::is_empty")]
+    pub only: BTreeMap<String, Value>,
+    /// The remedy also counts if the problem stays, but the headline number is lower by this share.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "f64", range(min = 0.1, max = 1.0))]
+    pub reduces_by: Option<f64>,
+    /// A measurement of its cost. Reports show it without and with the remedy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Headline")]
+    pub overhead: Option<Headline>,
+    /// Expected result of the first claim in its own cells. Another result ends kab with exit code 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Expectation")]
+    pub expect: Option<Expectation>,
+}
+
+impl Remedy {
+    /// Returns the system that runs the remedy, if that system is under test.
+    pub fn system_in(&self, spec: &Spec) -> Option<System> {
+        let mut systems = spec.systems.iter().copied();
+        systems.rfind(|&one| self.system.map_or(one != System::Conventional, |own| own == one))
+    }
+
+    /// Returns false if the remedy is just another system, whose ordinary cells measure it.
+    pub fn has_own_cells(&self, spec: &Spec) -> bool {
+        !self.set.is_empty() || spec.steps.iter().any(|step| step.arms.contains(&self.name))
+    }
+
+    /// Returns false if the scenario `root` has a Kubernetes that is too old for it, or no etcd to configure.
+    pub(crate) fn is_possible(&self, root: &Node) -> bool {
+        let setting = |pointer| root.at(pointer).map(|found| found.node.to_json());
+        let minor = setting("/spec/cluster/kubernetes")
+            .and_then(|minor| serde_json::from_value::<Minor>(minor).ok());
+        let has_etcd =
+            setting("/spec/cluster/datastore").is_none_or(|datastore| datastore == "etcd");
+        minor.zip(self.since).is_none_or(|(minor, since)| minor >= since)
+            && (has_etcd || !self.set.keys().any(|path| path.starts_with("cluster.etcd")))
+    }
+
+    /// Returns true if `where` allows the cell with these `axes`.
+    pub fn covers(&self, axes: &BTreeMap<String, Value>) -> bool {
+        self.only.iter().all(|(axis, value)| axes.get(axis) == Some(value))
+    }
+}
+
+/// The name of the remedy that the cell with these `axes` runs.
+pub fn remedy_of(axes: &BTreeMap<String, Value>) -> Option<&str> {
+    axes.get(REMEDY)?.as_str()
+}
+
+/// Returns true if a step or claim with these `arms` applies to the cell with these `axes`.
+pub(crate) fn arms_include(arms: &[String], axes: &BTreeMap<String, Value>) -> bool {
+    arms.is_empty() || arms.iter().any(|arm| arm == remedy_of(axes).unwrap_or(PROBLEM_ARM))
+}

@@ -1,0 +1,153 @@
+//! The `apply` step: creates, changes or deletes objects.
+
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use super::{Action, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, TRIVIAL_TIME};
+use crate::measure::Kind::{self, Group, Int};
+use crate::measure::{COST, SERVER};
+use crate::model::cost::Cost;
+use crate::model::defaults::{eight, is_one, is_zero, one};
+use crate::model::unit::{Bytes, Span};
+
+/// Applies objects as an administrator (server-side apply), one after the other, and fails if one
+/// is rejected.
+///
+/// Placeholders: `{i}` is the number of the object, `{filler}` a text of the size in `filler`,
+/// `{namespace}` the system's namespace, and `{STEP}` the value that the earlier step STEP
+/// selected.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Apply {
+    /// The manifests.
+    #[schemars(length(min = 1, max = 100))]
+    pub manifests: Vec<Manifest>,
+    /// Number of objects for each manifest.
+    #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[schemars(range(min = 1, max = 1_000_000))]
+    pub count: u32,
+    /// Number of the first object.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 1_000_000))]
+    pub first: u32,
+    /// Number of parallel requests.
+    #[serde(default = "eight")]
+    #[schemars(range(min = 1, max = 1_000))]
+    pub in_flight: u32,
+    /// Size of `{filler}`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Bytes")]
+    pub filler: Option<Bytes>,
+    /// Deletes the objects instead; missing objects are ignored.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub delete: bool,
+    /// Condition to wait for, for each object.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Ready")]
+    pub until: Option<Ready>,
+    /// Timeout of each request and each wait.
+    #[serde(default = "minute")]
+    pub at_most: Span,
+}
+
+/// An object, as for kubectl [default namespace: the system's].
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Manifest {
+    /// Group and version, such as `apps/v1`.
+    pub api_version: String,
+    /// Kind, such as `ConfigMap`.
+    pub kind: String,
+    /// Metadata, with at least the name.
+    pub metadata: Named,
+    /// Everything else.
+    #[serde(flatten)]
+    pub rest: Map<String, Value>,
+}
+
+/// Metadata of an object.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Named {
+    /// Name of the object.
+    pub name: String,
+    /// Everything else.
+    #[serde(flatten)]
+    pub rest: Map<String, Value>,
+}
+
+/// A condition for an applied or deleted object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum Ready {
+    /// For a CRD: clients can list its objects.
+    Served,
+    /// For a CRD: its kind is in the OpenAPI document (v3) of its group.
+    Published,
+    /// The object is deleted.
+    Gone,
+}
+
+impl Ready {
+    /// Completes the phrase "until each ...".
+    pub const fn description(self) -> &'static str {
+        match self {
+            Self::Served => "is served",
+            Self::Published => "is in the OpenAPI document",
+            Self::Gone => "is deleted",
+        }
+    }
+}
+
+fn minute() -> Span {
+    Duration::from_secs(60).into()
+}
+
+impl Apply {
+    /// Returns the total number of objects.
+    pub fn objects(&self) -> u64 {
+        u64::from(self.count) * self.manifests.len() as u64
+    }
+}
+
+/// `ready` is the time from an object's acknowledgement until it met `until`.
+const RESULTS: Kind = Group(&[
+    ("objects", Int),
+    ("bytes", Kind::Bytes),
+    ("took", Kind::Duration),
+    ("ready", Group(&[("p50", Kind::Duration), ("max", Kind::Duration)])),
+    ("server", SERVER),
+    ("cost", COST),
+]);
+
+impl Action for Apply {
+    const ALWAYS_NEEDS_API_SERVER: bool = true;
+    const ALWAYS_DISRUPTIVE: bool = true;
+    const RESULTS: Option<Kind> = Some(RESULTS);
+    const NONZERO: NonZeroRules = &[("/atMost", HELP_ZERO_TIMEOUT)];
+
+    fn summary(&self) -> String {
+        let kinds: Vec<_> = self.manifests.iter().map(|manifest| manifest.kind.as_str()).collect();
+        let verb = if self.delete { "delete" } else { "apply" };
+        let kinds = kinds.join(", ");
+        let what = match self.count {
+            1 => format!("{verb} {kinds}"),
+            count => format!("{verb} {count} each of {kinds}, {} in parallel", self.in_flight),
+        };
+        let filler = self.filler.map(|size| format!(", with {size} of filler"));
+        let until = self.until.map(|until| format!(", until each {}", until.description()));
+        what + &filler.unwrap_or_default() + &until.unwrap_or_default()
+    }
+
+    fn cost(&self) -> Cost {
+        let batches = self.objects().div_ceil(u64::from(self.in_flight));
+        let batches = u32::try_from(batches).unwrap_or(u32::MAX);
+        let time = REQUEST_TIME.saturating_mul(batches).max(TRIVIAL_TIME);
+        let writes = if self.delete { 0.0 } else { 1.0 };
+        let size = self.filler.unwrap_or_else(|| Bytes::from(0));
+        let worst = time.saturating_add(self.at_most.duration());
+        Cost::between(time, worst).sending(self.objects(), writes, &size.into())
+    }
+}

@@ -1,0 +1,101 @@
+//! The `audit` step: counts the requests of an account.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{Action, Context, NonZeroRules};
+use crate::diagnostic::problem::Problem;
+use crate::diagnostic::suggest::{quoted, suggestion};
+use crate::measure::Kind::{self, Bytes, Double, Duration, Group, Int, Text};
+use crate::model::cost::Cost;
+use crate::model::unit::Span;
+use crate::parse::tree::Node;
+
+/// Counts the requests that your operator sent, from the API server's audit log.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct AuditCount {
+    /// Counts since the start of this step [default: since the operator started].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub since: Option<String>,
+    /// Counts for this time from now on instead, for example to measure an idle operator.
+    #[serde(default, rename = "for", skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Span")]
+    pub time: Option<Span>,
+    /// Account to count [default: your operator], such as
+    /// `system:serviceaccount:kube-system:generic-garbage-collector`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub user: Option<String>,
+}
+
+const RESULTS: Kind = Group(&[
+    ("requests", Int),
+    ("perMinute", Double),
+    ("reads", Int),
+    // Without renewals of leases, as for leader election.
+    ("writes", Int),
+    ("renewals", Int),
+    // Writes that changed nothing, as far as the audit log shows.
+    ("unchanged", Int),
+    // The most frequent request, with its count.
+    ("most", Text),
+    // Requests rejected for a stale version, a rate limit, or a missing permission.
+    ("conflicts", Int),
+    ("throttled", Int),
+    ("denied", Int),
+    // Permissions that the account has but did not use, excluding wildcards.
+    ("unusedPermissions", Int),
+    // The operator's usage since its start, or during `for`. Absent with `since` or `user`.
+    ("cpu", Duration),
+    ("memory", Bytes),
+]);
+
+impl Action for AuditCount {
+    const ALWAYS_NEEDS_API_SERVER: bool = true;
+    const RESULTS: Option<Kind> = Some(RESULTS);
+    const NONZERO: NonZeroRules = &[("/for", "remove `for` to count past requests")];
+
+    fn summary(&self) -> String {
+        let who = self.user.as_deref().unwrap_or("the operator");
+        let when = match (self.time, &self.since) {
+            (Some(time), _) => format!(" in {time}"),
+            (None, Some(step)) => format!(" since step {step}"),
+            (None, None) => String::new(),
+        };
+        format!("count the requests of {who}{when}")
+    }
+
+    fn cost(&self) -> Cost {
+        match self.time {
+            Some(time) => Cost::between(time.duration(), time.duration()),
+            None => Cost::trivial(),
+        }
+    }
+
+    fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
+        let mut problems = Vec::new();
+        if let (Some(since), Some(time)) = (step.get("since"), step.get("for")) {
+            problems.push(
+                since
+                    .problem("these exclude each other")
+                    .also(time.head(), "the other")
+                    .help("remove one of the two"),
+            );
+        }
+        if let Some(since) = step.get("since") {
+            let name = since.text().unwrap_or_default();
+            let known = || context.earlier.iter().filter_map(|step| step.name);
+            if !known().any(|known| known == name) {
+                let message = format!("no earlier step is named {}", quoted(name));
+                problems.push(since.problem(message).maybe_help(suggestion(name, known())));
+            }
+        }
+        if step.get("user").is_none() && context.spec.get("operator").is_none() {
+            let help = "name the account with `user`, or add `operator` to the scenario";
+            problems.push(step.problem("whose requests?").help(help));
+        }
+        problems
+    }
+}

@@ -1,0 +1,273 @@
+//! The `contend` step: updates the same objects concurrently.
+
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules};
+use crate::diagnostic::problem::Problem;
+use crate::measure::Kind::{self, Double, Each, Group, Int, Share};
+use crate::model::cost::Cost;
+use crate::model::defaults::{is_one, one, ten_seconds};
+use crate::model::traffic::{Pick, one_key};
+use crate::model::unit::{Bytes, Span};
+use crate::parse::tree::Node;
+
+/// Expected attempts per second to change the same few objects.
+const ATTEMPT_RATE: f64 = 200.0;
+
+/// Lets writers increment counters as fast as they can. Each writer reads a counter, writes it back
+/// plus one, and retries after a conflict. In the end, kab compares the counters with the
+/// acknowledged increments.
+///
+/// Each number of writers is a separate round with its own counters.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Contend {
+    /// How a counter is written.
+    pub strategy: Strategy,
+    /// Numbers of concurrent writers, with one round for each.
+    #[schemars(length(min = 1, max = 20), inner(range(min = 1, max = 256)))]
+    pub writers: Vec<u32>,
+    /// Number of counters.
+    #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[schemars(range(min = 1, max = 10_000))]
+    pub keys: u32,
+    /// How a writer selects the next counter.
+    #[serde(default)]
+    pub pick: Pick,
+    /// Kind of object that contains the counter.
+    #[serde(default, skip_serializing_if = "Counter::is_todo")]
+    pub counter: Counter,
+    /// Duration of each round.
+    #[serde(rename = "for")]
+    pub time: Span,
+    /// Maximum number of attempts for each increment. client-go's `retry.RetryOnConflict` uses 5.
+    #[serde(default = "five")]
+    #[schemars(range(min = 1, max = 1_000))]
+    pub attempts: u32,
+    /// Timeout of each request.
+    #[serde(default = "ten_seconds")]
+    pub deadline: Span,
+}
+
+const fn five() -> u32 {
+    5
+}
+
+/// How a counter is written.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum Strategy {
+    /// PUT with the resourceVersion that was read; rejected if the object has changed.
+    Put,
+    /// PUT without a resourceVersion.
+    BlindPut,
+    /// A JSON merge patch (RFC 7386) of the one field.
+    MergePatch,
+    /// A JSON patch (RFC 6902) that first tests the value that was read.
+    JsonPatch,
+    /// Server-side apply, with a separate field manager for each writer.
+    Apply,
+    /// Server-side apply with `force`, which takes over the field from other writers.
+    ForceApply,
+    /// `UPDATE ... SET n = n + 1`, without reading first.
+    SqlIncrement,
+    /// `UPDATE ... WHERE version = ...`, with the version that was read.
+    SqlVersion,
+    /// `UPDATE ... SET n = ...`, without a version check.
+    SqlBlind,
+}
+
+impl Strategy {
+    /// Returns the name used in scenario files.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Put => "put",
+            Self::BlindPut => "blindPut",
+            Self::MergePatch => "mergePatch",
+            Self::JsonPatch => "jsonPatch",
+            Self::Apply => "apply",
+            Self::ForceApply => "forceApply",
+            Self::SqlIncrement => "sqlIncrement",
+            Self::SqlVersion => "sqlVersion",
+            Self::SqlBlind => "sqlBlind",
+        }
+    }
+
+    /// Returns true if the counters are rows of the conventional system's database.
+    pub const fn is_sql(self) -> bool {
+        matches!(self, Self::SqlIncrement | Self::SqlVersion | Self::SqlBlind)
+    }
+
+    /// Returns true if the write fails when the counter has changed since it was read. Only then
+    /// does the model of optimistic concurrency apply.
+    pub const fn is_optimistic(self) -> bool {
+        matches!(self, Self::Put | Self::JsonPatch | Self::SqlVersion)
+    }
+}
+
+/// Kind of object that contains the counter.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(transform = one_key)]
+pub enum Counter {
+    /// A Todo, which is validated like all Todos. Its message contains the counter.
+    #[default]
+    Todo,
+    /// A ConfigMap, a built-in kind without validation.
+    ConfigMap,
+    /// An integer field of your own objects: `{field: spec.replicas}`, or `{field: status.replicas}` in the
+    /// status subresource.
+    Field(String),
+}
+
+impl Counter {
+    const fn is_todo(&self) -> bool {
+        matches!(self, Self::Todo)
+    }
+}
+
+impl Contend {
+    pub fn total_duration(&self) -> Duration {
+        let rounds = u32::try_from(self.writers.len()).unwrap_or(u32::MAX);
+        self.time.duration().saturating_mul(rounds)
+    }
+}
+
+/// Measurements of one round. Requests and bytes are wasted if they led to no increment.
+const ROUND: &[(&str, Kind)] = &[
+    ("writers", Int),
+    // Increments by outcome.
+    ("acknowledged", Int),
+    ("givenUp", Int),
+    ("indeterminate", Int),
+    // Rejected for a reason other than a conflict.
+    ("refused", Int),
+    ("attempts", Int),
+    ("conflicts", Int),
+    // As a share of the attempts that got a response.
+    ("conflictRate", Share),
+    ("attemptsPerSuccess", Double),
+    // Acknowledged increments per second.
+    ("goodput", Double),
+    ("requests", Int),
+    ("wastedRequests", Int),
+    ("bytes", Kind::Bytes),
+    ("wastedBytes", Kind::Bytes),
+    // Acknowledged but missing from the counter: a lower and an upper bound, which differ if some
+    // outcomes are unknown.
+    ("lost", Int),
+    ("lostAtMost", Int),
+    ("lostRate", Share),
+    // Increments in the counter that no writer sent.
+    ("invented", Int),
+    // New generations of the counters, and acknowledged writes without one.
+    ("generations", Int),
+    ("unchanged", Int),
+    // Per acknowledged increment, including retries.
+    (
+        "latency",
+        Group(&[("p50", Kind::Duration), ("p99", Kind::Duration), ("max", Kind::Duration)]),
+    ),
+    // From a read until the response to the write that is based on it.
+    ("window", Group(&[("p50", Kind::Duration)])),
+    // Simulated with the times that were measured.
+    ("model", Group(&[("conflictRate", Share), ("difference", Double)])),
+];
+
+/// Totals, each round by its number of writers, and the fitted conflict curve p(n) = e(n-1) / (1 +
+/// e(n-1)).
+const RESULTS: Kind = Group(&[
+    ("acknowledged", Int),
+    ("conflicts", Int),
+    ("lost", Int),
+    ("invented", Int),
+    ("indeterminate", Int),
+    ("refused", Int),
+    ("with", Each(ROUND)),
+    ("curve", Group(&[("exposure", Double), ("largestError", Share)])),
+    // The largest difference between the simulated and the measured conflict rate.
+    ("model", Group(&[("largestError", Share)])),
+]);
+
+impl Action for Contend {
+    const ALWAYS_DISRUPTIVE: bool = true;
+    const RESULTS: Option<Kind> = Some(RESULTS);
+    const NONZERO: NonZeroRules = &[
+        ("/for", "the writers need time; write a duration for each round"),
+        ("/deadline", HELP_ZERO_TIMEOUT),
+    ];
+
+    fn summary(&self) -> String {
+        let writers: Vec<_> = self.writers.iter().map(ToString::to_string).collect();
+        let counters = match self.keys {
+            1 => "one counter".to_owned(),
+            keys => format!("{keys} counters"),
+        };
+        format!(
+            "{} writers on {counters} with {}, {} each; at most {} attempts per increment",
+            writers.join(", then "),
+            self.strategy.name(),
+            self.time,
+            self.attempts
+        )
+    }
+
+    fn cost(&self) -> Cost {
+        // The last request of a round may end after the round.
+        let rounds = u32::try_from(self.writers.len()).unwrap_or(u32::MAX);
+        let late = self.deadline.duration().saturating_mul(rounds);
+        let time = self.total_duration();
+        // The cast saturates, so the plan still rejects an oversized step.
+        #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
+        let attempts = (time.as_secs_f64() * ATTEMPT_RATE) as u64;
+        Cost::between(time, time.saturating_add(late)).sending(
+            attempts,
+            1.0,
+            &Bytes::from(0).into(),
+        )
+    }
+
+    fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
+        wrong_counter(step, context).into_iter().collect()
+    }
+
+    fn needs_api_server(step: &Node) -> Option<&Node> {
+        step.get("strategy").filter(|_| !is_sql(step))
+    }
+
+    fn needs_database(step: &Node) -> Option<&Node> {
+        step.get("strategy").filter(|_| is_sql(step))
+    }
+}
+
+fn is_sql(step: &Node) -> bool {
+    step.text_at("strategy").is_some_and(|strategy| strategy.starts_with("sql"))
+}
+
+/// Reports a counter that the scenario's objects do not have.
+fn wrong_counter(step: &Node, context: &Context<'_>) -> Option<Problem> {
+    let counter = step.get("counter");
+    let field = counter.and_then(|counter| counter.get("field"));
+    let has_entity = context.spec.get("entity").is_some();
+    let help = "write a field of your objects, such as `counter: {field: spec.replicas}`";
+    match field {
+        Some(field) if !has_entity => {
+            let message = "only your own objects have this field";
+            Some(field.problem(message).help("add `entity` with your CRD"))
+        }
+        Some(field) => {
+            let path = field.text().unwrap_or_default();
+            let known = path.starts_with("spec.") || path.starts_with("status.");
+            let message = "the path of the field must start with `spec.` or `status.`";
+            (!known).then(|| field.problem(message).help(help))
+        }
+        None if has_entity && counter.is_none_or(|counter| counter.text() == Some("todo")) => {
+            let place = counter.map_or_else(|| step.head(), Node::head);
+            Some(Problem::new(place, "this scenario has no Todos").help(help))
+        }
+        None => None,
+    }
+}

@@ -1,0 +1,456 @@
+//! The step verbs. Each has a file here with its format, its checks, its cost and its measurements,
+//! and a file of the same name in `kab-runner`, which runs it.
+//!
+//! A new verb is these two files, a line in [`verbs!`] below, and a line in the runner's `steps/mod.rs`.
+
+pub(crate) mod access;
+pub(crate) mod apply;
+pub(crate) mod audit;
+pub(crate) mod boundary;
+pub(crate) mod check;
+pub(crate) mod contend;
+pub(crate) mod copy;
+pub(crate) mod etcd;
+pub(crate) mod fault;
+pub(crate) mod load;
+pub(crate) mod request;
+pub(crate) mod scan_files;
+pub(crate) mod search;
+pub(crate) mod seed;
+pub(crate) mod servers;
+pub(crate) mod sql;
+pub(crate) mod subscribe;
+pub(crate) mod transfer;
+pub(crate) mod wait;
+pub(crate) mod webhook;
+
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::diagnostic::problem::Problem;
+use crate::diagnostic::suggest::{quoted, suggestion};
+use crate::measure::Kind;
+use crate::model::cost::Cost;
+use crate::model::step_view::StepView;
+use crate::model::system::System;
+use crate::model::traffic::Load;
+use crate::model::unit::{Bytes, Span};
+use crate::parse::tree::{Data, Node};
+use crate::parse::{renamed, substring};
+use access::Access;
+use apply::Apply;
+use audit::AuditCount;
+use boundary::Boundary;
+use check::Check;
+use contend::Contend;
+use copy::Copies;
+use etcd::Maintenance;
+use fault::Fault;
+use request::{SingleRequest, placeholders};
+use scan_files::ScanFiles;
+use search::Search;
+use seed::Seed;
+use servers::ServersTask;
+use sql::Sql;
+use subscribe::Subscribe;
+use transfer::Transfer;
+use wait::Wait;
+use webhook::Webhook;
+
+pub(crate) use crate::model::cost::TRIVIAL_TIME;
+
+/// The static description of a verb: its measurements, cost and checks.
+pub(crate) trait Action {
+    /// The measurements that claims can use under the name of the step.
+    const MEASURED: Option<Kind> = Self::RESULTS;
+    /// The measurements that the step itself writes to the run record.
+    const RESULTS: Option<Kind> = None;
+    /// Fields that must not be 0.
+    const NONZERO: NonZeroRules = &[];
+    /// True if every step with this verb can disrupt a shared cluster.
+    const ALWAYS_DISRUPTIVE: bool = false;
+    /// True if every step with this verb needs an API server.
+    const ALWAYS_NEEDS_API_SERVER: bool = false;
+
+    /// Describes the step for `--dry-run`.
+    fn summary(&self) -> String;
+
+    /// Estimates the time, requests and bytes of the step. The default is one quick action.
+    fn cost(&self) -> Cost {
+        Cost::trivial()
+    }
+
+    /// Returns the reason why the step can disrupt a shared cluster, apart from its data volume.
+    fn disruption(&self) -> Option<String> {
+        let reason = "it tests limits, or changes more than the application";
+        Self::ALWAYS_DISRUPTIVE.then(|| reason.to_owned())
+    }
+
+    /// Runs the checks that the schema cannot express.
+    fn problems(_step: &Node, _context: &Context<'_>) -> Vec<Problem> {
+        Vec::new()
+    }
+
+    /// The part of `step` that needs an API server.
+    fn needs_api_server(step: &Node) -> Option<&Node> {
+        Self::ALWAYS_NEEDS_API_SERVER.then_some(step)
+    }
+
+    /// The part of `step` that needs the conventional system's database.
+    fn needs_database(_step: &Node) -> Option<&Node> {
+        None
+    }
+}
+
+/// Pairs of a JSON pointer and the help text for a value of 0. `*` matches any item or key.
+pub(crate) type NonZeroRules = &'static [(&'static str, &'static str)];
+
+const HELP_ZERO_DURATION: &str = "the step would send nothing; write a duration, such as 20s";
+const HELP_ZERO_TIMEOUT: &str =
+    "every request would time out; write a duration such as 10s, or remove the field";
+
+/// Expected time of a request.
+const REQUEST_TIME: Duration = Duration::from_millis(20);
+
+/// The most objects, watchers or requests that need no `--allow-disruptive` on an existing cluster.
+const MAX_SAFE_COUNT: u64 = 1_000;
+
+fn too_many(count: u64, what: &str) -> Option<String> {
+    (count > MAX_SAFE_COUNT).then(|| format!("more than {MAX_SAFE_COUNT} {what}"))
+}
+
+/// The rest of the scenario, for checking one step.
+pub(crate) struct Context<'a> {
+    pub spec: &'a Node,
+    /// The steps before it.
+    pub earlier: &'a [StepView<'a>],
+    /// The steps after it.
+    pub later: &'a [StepView<'a>],
+    /// Number of instances of the system.
+    pub instances: u64,
+}
+
+/// The constants and checks of an [`Action`], for lookup by verb name.
+pub(crate) struct VerbInfo {
+    pub measured: Option<Kind>,
+    pub results: Option<Kind>,
+    pub nonzero: NonZeroRules,
+    pub problems: fn(&Node, &Context<'_>) -> Vec<Problem>,
+    pub needs_api_server: fn(&Node) -> Option<&Node>,
+    pub needs_database: fn(&Node) -> Option<&Node>,
+}
+
+impl VerbInfo {
+    const fn of<A: Action>() -> Self {
+        Self {
+            measured: A::MEASURED,
+            results: A::RESULTS,
+            nonzero: A::NONZERO,
+            problems: A::problems,
+            needs_api_server: A::needs_api_server,
+            needs_database: A::needs_database,
+        }
+    }
+}
+
+/// A step: a name and exactly one action.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(try_from = "StepForm", into = "StepForm")]
+#[schemars(transform = exactly_one_verb)]
+pub struct Step {
+    /// Name of the step. Claims use it to read the measurements.
+    pub name: String,
+    /// The systems that run the step; empty means all.
+    pub systems: Vec<System>,
+    /// The remedies that run the step; empty means all cells.
+    pub arms: Vec<String>,
+    pub start: Start,
+    pub verb: Verb,
+}
+
+/// When a step begins.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Start {
+    /// After all earlier steps have ended.
+    Next,
+    /// In the previous step's group, with this delay from the start of the group. The next group
+    /// waits for all its steps.
+    Parallel(Span),
+}
+
+/// Generates [`Verb`] and [`StepForm`] from the list of verbs. In the file, each verb is an
+/// optional key, so that editors can complete it and serde can reject unknown ones.
+macro_rules! verbs {
+    ($($(#[$doc:meta])* $verb:ident($type:ty, $schema:literal) = $key:ident;)*) => {
+        /// What a step can do. In the file, the verb is a key beside `name`.
+        #[derive(Debug, Clone, PartialEq)]
+        pub enum Verb {
+            $($(#[$doc])* $verb($type),)*
+        }
+
+        impl Verb {
+            /// Every verb, as written in the file.
+            pub const NAMES: [&'static str; [$(stringify!($key)),*].len()] =
+                [$(stringify!($key)),*];
+
+            /// Returns the name used in scenario files.
+            pub const fn name(&self) -> &'static str {
+                match self {
+                    $(Self::$verb(_) => stringify!($key),)*
+                }
+            }
+        }
+
+        #[allow(non_snake_case)] // The keys as they are in the file.
+        #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+        #[serde(deny_unknown_fields)]
+        struct StepForm {
+            /// Name of the step. Claims use it to read the measurements.
+            #[schemars(regex(pattern = r"^[a-z][a-zA-Z0-9]*$"))]
+            name: String,
+            /// Systems that run this step [default: all]. Others skip it.
+            #[serde(default, skip_serializing_if = "Vec::is_empty")]
+            systems: Vec<System>,
+            /// Remedies that run this step; `problem` means without a remedy [default: all].
+            #[serde(default, skip_serializing_if = "Vec::is_empty")]
+            arms: Vec<String>,
+            /// Starts in parallel with the previous step, not after it.
+            #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+            parallel: bool,
+            /// Delay after the start of the parallel steps.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            #[schemars(with = "Span")]
+            after: Option<Span>,
+            $(
+                $(#[$doc])*
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                #[schemars(with = $schema)]
+                $key: Option<$type>,
+            )*
+        }
+
+        impl Verb {
+            pub(crate) fn summary(&self) -> String {
+                match self {
+                    $(Self::$verb(action) => action.summary(),)*
+                }
+            }
+
+            pub(crate) fn cost(&self) -> Cost {
+                match self {
+                    $(Self::$verb(action) => action.cost(),)*
+                }
+            }
+
+            pub(crate) fn disruption(&self) -> Option<String> {
+                match self {
+                    $(Self::$verb(action) => action.disruption(),)*
+                }
+            }
+        }
+
+        /// Looks up a verb by its current or old name.
+        pub(crate) fn verb_info(name: &str) -> Option<VerbInfo> {
+            match renamed::current(name) {
+                $(stringify!($key) => Some(VerbInfo::of::<$type>()),)*
+                _ => None,
+            }
+        }
+
+        impl StepForm {
+            /// Takes the verbs that are set.
+            fn verbs(&mut self) -> impl Iterator<Item = Verb> {
+                [$(self.$key.take().map(Verb::$verb)),*].into_iter().flatten()
+            }
+
+            fn put(&mut self, verb: Verb) {
+                match verb {
+                    $(Verb::$verb(verb) => self.$key = Some(verb),)*
+                }
+            }
+        }
+    };
+}
+
+verbs! {
+    /// Create objects before the measurement.
+    Seed(Seed, "Seed") = seed;
+    /// Receive changes until the end of the scenario.
+    Subscribe(Subscribe, "Subscribe") = subscribe;
+    /// Send requests on a schedule.
+    Load(Load, "Load") = load;
+    /// Find the highest rate that meets an objective.
+    Search(Search, "Search") = search;
+    /// Wait for deliveries, or for a fixed time.
+    Wait(Wait, "Wait") = wait;
+    /// Check that acknowledged writes are stored.
+    Check(Check, "Check") = check;
+    /// Send single requests.
+    Request(SingleRequest, "SingleRequest") = request;
+    /// Stop or restart processes, nodes or subscribers.
+    Fault(Fault, "Fault") = fault;
+    /// Create, change or delete objects.
+    Apply(Apply, "Apply") = apply;
+    /// Write many copies of an object directly into etcd.
+    Copy(Copies, "Copies") = copy;
+    /// Find the exact size at which requests are rejected.
+    Boundary(Boundary, "Boundary") = boundary;
+    /// Run maintenance of etcd.
+    Etcd(Maintenance, "Maintenance") = etcd;
+    /// Update the same objects concurrently.
+    Contend(Contend, "Contend") = contend;
+    /// Kill clients during a change of two objects.
+    Transfer(Transfer, "Transfer") = transfer;
+    /// Find unintended permissions by trying all requests.
+    Access(Access, "Access") = access;
+    /// Search the servers' files for a text.
+    ScanFiles(ScanFiles, "ScanFiles") = scanFiles;
+    /// Count the requests of your operator.
+    Audit(AuditCount, "AuditCount") = audit;
+    /// Query the conventional system's database.
+    Sql(Sql, "Sql") = sql;
+    /// Start a webhook that works or fails.
+    Webhook(Webhook, "Webhook") = webhook;
+    /// Back up, restore or reconfigure PostgreSQL and NATS.
+    Servers(ServersTask, "ServersTask") = servers;
+}
+
+impl TryFrom<StepForm> for Step {
+    type Error = String;
+
+    fn try_from(mut form: StepForm) -> Result<Self, Self::Error> {
+        let start = match form.parallel {
+            true => Start::Parallel(form.after.unwrap_or_default()),
+            false => Start::Next,
+        };
+        let mut verbs = form.verbs();
+        let (first, second) = (verbs.next(), verbs.next());
+        drop(verbs);
+        let StepForm { name, systems, arms, .. } = form;
+        match (first, second) {
+            (Some(verb), None) => Ok(Self { name, systems, arms, start, verb }),
+            _ => Err(format!("step {name:?} needs exactly one of {}", Verb::NAMES.join(", "))),
+        }
+    }
+}
+
+impl From<Step> for StepForm {
+    fn from(Step { name, systems, arms, start, verb }: Step) -> Self {
+        let mut form = Self { name, systems, arms, ..Self::default() };
+        if let Start::Parallel(after) = start {
+            form.parallel = true;
+            form.after = Some(after).filter(|after| !after.duration().is_zero());
+        }
+        form.put(verb);
+        form
+    }
+}
+
+impl Step {
+    /// Returns true if the step runs for `system`.
+    pub fn is_for(&self, system: System) -> bool {
+        self.systems.is_empty() || self.systems.contains(&system)
+    }
+
+    /// Splits `steps` into groups. Groups run in sequence, and the steps of a group in parallel.
+    pub fn groups(steps: &[Self]) -> impl Iterator<Item = &[Self]> {
+        steps.chunk_by(|_, next| matches!(next.start, Start::Parallel(_)))
+    }
+}
+
+/// The keys of a step that are not verbs.
+pub const COMMON_KEYS: [&str; 5] = ["name", "systems", "arms", "parallel", "after"];
+
+/// Makes the schema require exactly one of [`StepForm`]'s verbs.
+fn exactly_one_verb(schema: &mut schemars::Schema) {
+    let each = Verb::NAMES.map(|verb| serde_json::json!({ "required": [verb] }));
+    schema.insert("oneOf".to_owned(), each.to_vec().into());
+}
+
+impl Context<'_> {
+    /// Reports unknown placeholders in a request `path`.
+    fn unknown_placeholders(&self, path: Option<&Node>) -> Vec<Problem> {
+        let Self { earlier, instances, .. } = *self;
+        let Some(path) = path else { return Vec::new() };
+        let requests: Vec<_> = earlier
+            .iter()
+            .filter(|step| step.is(&["request"]))
+            .filter_map(|step| step.name)
+            .collect();
+        let known = |name: &str| match name.strip_prefix("namespace") {
+            None if ["i", "turn", "filler"].contains(&name) => true,
+            Some("" | "1") => true,
+            Some(number) => number.parse::<u64>().is_ok_and(|n| (1..=instances).contains(&n)),
+            None => requests.contains(&name),
+        };
+        let text = path.text().unwrap_or_default();
+        let unknown = placeholders(text).into_iter().filter(|(name, _)| !known(name));
+        unknown
+            .map(|(name, range)| {
+                let place = substring::place(path, range);
+                if name.starts_with("namespace") {
+                    return Problem::new(place, format!("`{{{name}}}` has no instance"))
+                        .help("raise `instances`");
+                }
+                let names = requests.iter().copied().chain(["namespace"]);
+                Problem::new(place, format!("no earlier `request` is named {}", quoted(name)))
+                    .maybe_help(suggestion(name, names))
+            })
+            .collect()
+    }
+}
+
+impl Cost {
+    /// Estimates the cost of `steps`. A parallel group lasts until its last step ends.
+    pub fn of(steps: &[Step]) -> Self {
+        let group = |group: &[Step]| {
+            let add_parallel = |all: Self, step: &Step| {
+                let one = Self::of_step(step);
+                let later = match step.start {
+                    Start::Next => Duration::ZERO,
+                    Start::Parallel(after) => after.duration(),
+                };
+                Self {
+                    expected: all.expected.max(one.expected.saturating_add(later)),
+                    worst: all.worst.max(one.worst.saturating_add(later)),
+                    ..all + one
+                }
+            };
+            group.iter().fold(Self::default(), add_parallel)
+        };
+        Step::groups(steps).map(group).sum()
+    }
+
+    pub fn of_step(step: &Step) -> Self {
+        step.verb.cost()
+    }
+}
+
+/// Returns the measurements of a verb, if it has any.
+pub fn measured(verb: &str) -> Option<Kind> {
+    verb_info(verb)?.measured
+}
+
+/// Returns the measurements that a step with this verb writes to the run record itself.
+pub fn results(verb: &str) -> Option<Kind> {
+    verb_info(verb)?.results
+}
+
+/// Returns an error message if `node` is a duration, size or count of 0.
+pub(crate) fn zero(node: &Node) -> Option<&'static str> {
+    match &node.data {
+        Data::String(text) => {
+            let no_time = text.parse::<Span>().is_ok_and(|span| span.duration().is_zero());
+            let no_size = text.parse::<Bytes>().is_ok_and(|size| size.get() == 0);
+            match (no_time, no_size) {
+                (true, _) => Some("must be longer than 0 s"),
+                (_, true) => Some("must be larger than 0 bytes"),
+                _ => None,
+            }
+        }
+        Data::Number(number) => (number.as_u64() == Some(0)).then_some("must be more than 0"),
+        _ => None,
+    }
+}

@@ -1,0 +1,363 @@
+//! The `request` step: sends single requests.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::load::MAX_SAFE_RATE;
+use super::{
+    Action, Context, HELP_ZERO_DURATION, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, too_many,
+};
+use crate::diagnostic::problem::Problem;
+use crate::measure::{Kind, SINGLE_REQUEST};
+use crate::model::cost::Cost;
+use crate::model::defaults::{is_one, is_zero, one, ten_seconds};
+use crate::model::traffic::{CopyChoice, Via};
+use crate::model::unit::{Bytes, Rate, Span};
+use crate::parse::tree::Node;
+
+/// Sends single requests and records the results. A rejected request does not stop the run.
+///
+/// Placeholders in `path`, `body` and header values: `{namespace}` is the system's namespace,
+/// `{namespace2}` that of the second instance, `{STEP}` the value that the earlier step STEP
+/// selected, `{i}` the number of the request, from 0, `{filler}` a text of the size in `filler`,
+/// and `{turn}` is 0, or 1 for the repetition with `twice`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct SingleRequest {
+    /// Receiver of the requests.
+    #[serde(default)]
+    pub via: Via,
+    /// Account for requests to the API server. The gateway needs no credentials.
+    #[serde(default, rename = "as", skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Identity")]
+    pub identity: Option<Identity>,
+    /// Number of the API server, from 0, if there are several.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 2))]
+    pub server: u32,
+    /// HTTP method.
+    #[serde(default)]
+    pub method: Method,
+    /// Path and query.
+    #[schemars(regex(pattern = r"^/"))]
+    pub path: String,
+    /// Body: a text is sent unchanged, anything else as JSON.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "serde_json::Value")]
+    pub body: Option<serde_json::Value>,
+    /// Additional headers. Without `content-type`, a body is JSON (RFC 8259), or for PATCH a merge
+    /// patch (RFC 7386).
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub headers: BTreeMap<String, String>,
+    /// Value to select from a JSON response: a JSON pointer (RFC 6901) such as `/items/0/id`, or an
+    /// empty text for the whole response. The response of a watch is a list of its events. In
+    /// Prometheus metrics or a Go profile, `/NAME` selects the sum of the values with this name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String", regex(pattern = r"^(/.*)?$"))]
+    pub select: Option<String>,
+    /// Reads all pages of a list by their `continue` tokens. They count as one request, whose
+    /// response has the `items` of all pages.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub all_pages: bool,
+    /// Size of `{filler}`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Bytes")]
+    pub filler: Option<Bytes>,
+    /// Number of requests. Claims can use the result of the last one and the response times of all.
+    #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[schemars(range(min = 1, max = 100_000))]
+    pub repeat: u32,
+    /// Makes `{STEP}` the value that the request with the same number in STEP selected, instead of
+    /// the last one. For example, each write can send the resourceVersion of its own object.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub paired: bool,
+    /// Makes `{i}` the number of a copy, of those that the last `copy` step wrote.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "CopyChoice")]
+    pub copies: Option<CopyChoice>,
+    /// Number of parallel requests.
+    #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[schemars(range(min = 1, max = 1_000))]
+    pub in_flight: u32,
+    /// Fixed rate that does not depend on earlier responses. Response times then start at the
+    /// scheduled time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Rate")]
+    pub rate: Option<Rate>,
+    /// Sends each request a second time after this delay, like a double click.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Span")]
+    pub twice: Option<Span>,
+    /// Maximum time to start requests; the rest of `repeat` is skipped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Span")]
+    pub within: Option<Span>,
+    /// Skips the rest of `repeat` after a response that took longer than this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Span")]
+    pub until_slower: Option<Span>,
+    /// Repeats the request until the response has this status. `response` is then the time since
+    /// the first request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Until")]
+    pub until: Option<Until>,
+    /// Timeout of each request.
+    #[serde(default = "ten_seconds")]
+    pub deadline: Span,
+}
+
+/// The awaited response.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[schemars(rename = "RequestUntil")]
+pub struct Until {
+    /// HTTP status to wait for.
+    #[schemars(range(min = 100, max = 599))]
+    pub status: u16,
+    /// Also waits until `select` finds something in the response.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub found: bool,
+    /// Maximum time. Reaching it does not stop the run.
+    pub at_most: Span,
+}
+
+/// Account for requests to the API server.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum Identity {
+    /// The gateway's service account.
+    Gateway,
+    /// The informers' service account.
+    Informer,
+    /// A service account that may read and write the system's objects.
+    Load,
+    /// A service account that may read the system's objects.
+    Watcher,
+    /// An administrator with all permissions.
+    Admin,
+    /// Anonymous, without credentials.
+    Anonymous,
+}
+
+impl Identity {
+    /// Returns the name used in scenario files.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Gateway => "gateway",
+            Self::Informer => "informer",
+            Self::Load => "load",
+            Self::Watcher => "watcher",
+            Self::Admin => "admin",
+            Self::Anonymous => "anonymous",
+        }
+    }
+}
+
+/// The method of a request.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum Method {
+    /// Read.
+    #[default]
+    Get,
+    /// Create, or start an action.
+    Post,
+    /// Replace.
+    Put,
+    /// Change some fields.
+    Patch,
+    /// Delete.
+    Delete,
+}
+
+impl fmt::Display for Method {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Get => "GET",
+            Self::Post => "POST",
+            Self::Put => "PUT",
+            Self::Patch => "PATCH",
+            Self::Delete => "DELETE",
+        })
+    }
+}
+
+impl SingleRequest {
+    /// Returns the account for requests to the API server, with the default applied.
+    pub fn effective_identity(&self) -> Identity {
+        self.identity.unwrap_or(Identity::Load)
+    }
+
+    /// Describes the target for `--dry-run`.
+    pub(super) fn receiver(&self) -> String {
+        match self.via {
+            Via::Gateway => "the gateway".to_owned(),
+            Via::Apiserver => format!("the API server as {}", self.effective_identity().name()),
+        }
+    }
+
+    /// Returns the duration of the schedule, if the step has a rate.
+    pub fn scheduled(&self) -> Option<Duration> {
+        let seconds = f64::from(self.repeat) / self.rate?.per_second();
+        Some(Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX))
+    }
+}
+
+/// Finds each `{name}` in `text`. Returns the names and their byte ranges, including the braces.
+pub fn placeholders(text: &str) -> Vec<(&str, std::ops::Range<usize>)> {
+    let mut found = Vec::new();
+    let mut from = 0;
+    while let Some(open) = text[from..].find('{').map(|at| at + from) {
+        let rest = &text[open + 1..];
+        let word = rest.find(|c: char| !c.is_ascii_alphanumeric()).unwrap_or(rest.len());
+        let named = rest.starts_with(|c: char| c.is_ascii_lowercase());
+        if named && rest[word..].starts_with('}') {
+            found.push((&rest[..word], open..open + word + 2));
+        }
+        from = open + 1;
+    }
+    found
+}
+
+/// Replaces each placeholder for which `lookup` returns a value.
+pub fn fill_placeholders(text: &str, lookup: impl Fn(&str) -> Option<String>) -> String {
+    let mut out = String::with_capacity(text.len());
+    let mut done = 0;
+    for (name, range) in placeholders(text) {
+        if let Some(value) = lookup(name) {
+            out.push_str(&text[done..range.start]);
+            out.push_str(&value);
+            done = range.end;
+        }
+    }
+    out.push_str(&text[done..]);
+    out
+}
+
+impl Action for SingleRequest {
+    const MEASURED: Option<Kind> = Some(SINGLE_REQUEST);
+    const NONZERO: NonZeroRules = &[
+        ("/deadline", HELP_ZERO_TIMEOUT),
+        ("/until/atMost", "remove `until` to send the request once"),
+        ("/within", HELP_ZERO_DURATION),
+        ("/untilSlower", "no response takes no time; remove the field to send all requests"),
+    ];
+
+    fn summary(&self) -> String {
+        let receiver = self.receiver();
+        let times = match (self.repeat, self.in_flight, self.rate) {
+            (1, ..) => String::new(),
+            (repeat, _, Some(rate)) => format!(", {repeat} times, {rate}"),
+            (repeat, 1, None) => format!(", {repeat} times"),
+            (repeat, at_once, None) => format!(", {repeat} times, {at_once} in parallel"),
+        };
+        let twice = self.twice.map(|after| format!(", each repeated after {after}"));
+        let until = self.until.as_ref().map(|until| {
+            format!(", until the status is {}, at most {}", until.status, until.at_most)
+        });
+        format!("{} {} to {receiver}{times}", self.method, self.path)
+            + if self.all_pages { ", all pages" } else { "" }
+            + &twice.unwrap_or_default()
+            + &until.unwrap_or_default()
+    }
+
+    fn cost(&self) -> Cost {
+        let (repeat, deadline) = (self.repeat, self.deadline.duration());
+        let until = self.until.as_ref().map_or(Duration::ZERO, |u| u.at_most.duration());
+        let batches = repeat.div_ceil(self.in_flight);
+        let (expected, worst) = match self.scheduled() {
+            Some(scheduled) => (scheduled, scheduled.saturating_add(deadline)),
+            None => {
+                let worst = deadline.saturating_add(until).saturating_mul(batches);
+                (REQUEST_TIME.saturating_mul(batches), worst)
+            }
+        };
+        let within = self.within.map_or(Duration::MAX, |within| within.duration());
+        let times = if self.twice.is_some() { 2 } else { 1 };
+        let filler = self.filler.map_or(0, Bytes::get);
+        let size = self.body.as_ref().map_or(0, |body| body_size(body, filler));
+        let share = if self.body.is_some() { 1.0 } else { 0.0 };
+        Cost::between(expected.min(within), worst.min(within.saturating_add(deadline))).sending(
+            u64::from(repeat) * times,
+            share,
+            &Bytes::from(size).into(),
+        )
+    }
+
+    fn disruption(&self) -> Option<String> {
+        let writes = self.method != Method::Get;
+        if writes && self.effective_identity() == Identity::Admin {
+            return Some("it writes as an administrator".to_owned());
+        }
+        let fast = self.rate.is_some_and(|rate| rate.per_second() > MAX_SAFE_RATE);
+        match fast {
+            true => Some(format!("more than {MAX_SAFE_RATE} requests a second")),
+            false => too_many(self.cost().requests, "requests"),
+        }
+    }
+
+    fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
+        let mut problems = context.unknown_placeholders(step.get("path"));
+        problems.extend(identity_at_gateway(step));
+        problems.extend(no_copies(step, context));
+        problems
+    }
+
+    fn needs_api_server(step: &Node) -> Option<&Node> {
+        step.get("via").filter(|via| via.text() == Some("apiserver"))
+    }
+}
+
+/// Reports `copies` without an earlier `copy` step.
+fn no_copies(request: &Node, context: &Context<'_>) -> Option<Problem> {
+    let choice = request.get("copies")?;
+    let has_copies = context.earlier.iter().any(|step| step.is(&["copy"]));
+    (!has_copies).then(|| {
+        choice
+            .problem("there are no copies to choose from")
+            .help("add an earlier `copy` step, or remove `copies`")
+    })
+}
+
+/// Reports `as` on a request to the gateway, which needs no credentials.
+pub(super) fn identity_at_gateway(request: &Node) -> Option<Problem> {
+    let identity = request.get("as")?;
+    let via = request.text_at("via").unwrap_or("gateway");
+    (via == "gateway").then(|| {
+        identity.problem("the gateway needs no credentials").help(
+            "write `via: apiserver` to send requests to the API server directly, or remove \
+                   `as`",
+        )
+    })
+}
+
+/// Estimates the body size, with `filler` bytes for each `{filler}`.
+fn body_size(body: &serde_json::Value, filler: u64) -> u64 {
+    let text = body.as_str().map_or_else(|| body.to_string(), str::to_owned);
+    let fillers = text.matches("{filler}").count() as u64;
+    (text.len() as u64).saturating_add(fillers.saturating_mul(filler))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn json_braces_are_not_placeholders() {
+        let names = |text| placeholders(text).into_iter().map(|(name, _)| name).collect::<Vec<_>>();
+        assert_eq!(names("/ns/{namespace}/x/{made}"), ["namespace", "made"]);
+        assert_eq!(names(r#"{"spec":{"a":1}} {} {A} {a b} {{a}"#), ["a"]);
+        assert_eq!(names("é{x}é"), ["x"]);
+    }
+
+    #[test]
+    fn unknown_placeholders_are_unchanged() {
+        let lookup = |name: &str| (name == "a").then(|| "1{b}".to_owned());
+        assert_eq!(fill_placeholders("x{a}y{c}z{a}", lookup), "x1{b}y{c}z1{b}");
+        assert_eq!(fill_placeholders("", lookup), "");
+    }
+}

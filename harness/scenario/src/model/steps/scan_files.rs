@@ -1,0 +1,60 @@
+//! The `scanFiles` step: searches the servers' files for a text.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{Action, Context};
+use crate::diagnostic::problem::Problem;
+use crate::measure::Kind::{self, Bytes, Group, Int};
+use crate::parse::tree::Node;
+
+/// Searches the servers' files for a text, in plain form and in base64: database files, write-ahead
+/// log, a new backup, and logs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ScanFiles {
+    /// A unique text to search for.
+    #[schemars(length(min = 12, max = 1_000))]
+    pub find: String,
+}
+
+/// Matches and bytes searched in one location.
+const PLACE: Kind = Group(&[("found", Int), ("searched", Bytes)]);
+
+/// Each system has only some of these locations.
+const RESULTS: Kind = Group(&[
+    // etcd's database, or PostgreSQL's tables.
+    ("data", PLACE),
+    // The write-ahead log.
+    ("wal", PLACE),
+    // A snapshot of etcd that this step takes.
+    ("backup", PLACE),
+    // The API server's audit log.
+    ("audit", PLACE),
+    // Output of the servers and applications.
+    ("logs", PLACE),
+    // The broker's files.
+    ("broker", PLACE),
+]);
+
+impl Action for ScanFiles {
+    const RESULTS: Option<Kind> = Some(RESULTS);
+
+    fn summary(&self) -> String {
+        format!("search all files of the servers for {:?}", self.find)
+    }
+
+    fn problems(_: &Node, context: &Context<'_>) -> Vec<Problem> {
+        compressed(context.spec).into_iter().collect()
+    }
+}
+
+/// Reports compressed audit logs, which cannot be searched.
+fn compressed(spec: &Node) -> Option<Problem> {
+    let flag = spec.at("/cluster/apiserver/flags/audit-log-compress")?;
+    let on = flag.node.text() != Some("false") && flag.node.to_json() != false;
+    on.then(|| {
+        flag.problem("`scanFiles` cannot search compressed audit logs")
+            .help("remove `audit-log-compress`")
+    })
+}

@@ -1,0 +1,106 @@
+//! The `seed` step: creates objects before the measurement.
+
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::load::{self, HELP_ZERO_SIZE};
+use super::{Action, Context, NonZeroRules, too_many};
+use crate::diagnostic::problem::Problem;
+use crate::measure::{Kind, STEP};
+use crate::model::cost::Cost;
+use crate::model::defaults::eight;
+use crate::model::traffic::{Payload, Resource};
+use crate::model::unit::Bytes;
+use crate::parse::tree::Node;
+
+/// Expected objects per second, through the naive gateway and its webhook on two cores.
+const RATE: f64 = 100.0;
+
+/// Expected objects and bytes per second with `bulk`, until the API server has them in its cache.
+const BULK_RATE: f64 = 4_000.0;
+const BULK_BYTES_RATE: f64 = 20e6;
+
+/// Sizes of a message that every system accepts.
+const MESSAGE_BYTES: std::ops::RangeInclusive<u64> = 1..=1 << 20;
+
+/// Creates objects as fast as `inFlight` allows, and fails if one is rejected.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Seed {
+    /// Number of objects.
+    #[schemars(range(min = 1, max = 1_000_000))]
+    pub count: u64,
+    /// Number of parallel requests.
+    #[serde(default = "eight")]
+    #[schemars(range(min = 1, max = 1_000))]
+    pub in_flight: u32,
+    /// Content of each object.
+    #[serde(default)]
+    pub payload: Payload,
+    /// Kind of the objects. Built-in kinds are created through the API server, without
+    /// notifications.
+    #[serde(default, skip_serializing_if = "Resource::is_entity")]
+    pub resource: Resource,
+    /// Creates only the first Todo through the gateway, and writes the others directly into etcd or
+    /// PostgreSQL: thousands per second. The step measures only the first. With another provider or
+    /// datastore, or with encryption, kab creates all custom resources through the gateway.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub bulk: bool,
+}
+
+impl Action for Seed {
+    const MEASURED: Option<Kind> = Some(STEP);
+    const NONZERO: NonZeroRules = &[("/payload/size/lognormal/median", HELP_ZERO_SIZE)];
+
+    fn summary(&self) -> String {
+        let what = match self.resource.is_entity() {
+            true => "entities".to_owned(),
+            false => format!("{} objects", self.resource.name()),
+        };
+        let Self { count, payload, in_flight, .. } = self;
+        match self.bulk {
+            true => format!("{count} {what} of {}, directly into the database", payload.size),
+            false => format!("{count} {what} of {}, {in_flight} in parallel", payload.size),
+        }
+    }
+
+    fn cost(&self) -> Cost {
+        let each = match self.bulk {
+            true => 1.0 / BULK_RATE + self.payload.size.mean() / BULK_BYTES_RATE,
+            false => 1.0 / RATE,
+        };
+        // Counts are far below 2^53.
+        #[allow(clippy::cast_precision_loss)]
+        let time = Duration::from_secs_f64(self.count as f64 * each);
+        Cost::between(time, time).sending(self.count, 1.0, &self.payload.size)
+    }
+
+    fn disruption(&self) -> Option<String> {
+        too_many(self.count, "objects")
+    }
+
+    fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
+        let problems = load::bad_sizes(step).into_iter().chain(load::status(step, context.spec));
+        problems.chain(bad_bulk(step, context)).collect()
+    }
+}
+
+fn bad_bulk(step: &Node, context: &Context<'_>) -> Option<Problem> {
+    let bulk = step.get("bulk").filter(|bulk| bulk.to_json() == true)?;
+    if load::resource(step) != "entity" || context.spec.get("entity").is_some() {
+        let problem = bulk.problem("`bulk` supports only Todos");
+        return Some(problem.help("for other objects, use a `copy` step"));
+    }
+    if context.earlier.iter().any(|step| step.is(&["subscribe"])) {
+        let problem = bulk.problem("`bulk` must run before all subscribers");
+        return Some(problem.help("move this step up: NATS does not announce these objects"));
+    }
+    let size = step.get("payload")?.get("size")?;
+    let bytes: Bytes = serde_json::from_value(size.to_json()).ok()?;
+    (!MESSAGE_BYTES.contains(&bytes.get())).then(|| {
+        size.problem("the size of a Todo must be 1B to 1MiB")
+            .help("`kab run object-size-ceiling` tests larger objects")
+    })
+}

@@ -1,0 +1,210 @@
+//! The `subscribe` step: starts subscribers.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{Action, Context, too_many};
+use crate::condition::Condition;
+use crate::diagnostic::problem::Problem;
+use crate::diagnostic::suggest::counted;
+use crate::measure::{Kind, WATCHERS};
+use crate::model::defaults::{is_one, one};
+use crate::model::traffic::Resource;
+use crate::model::unit::Span;
+use crate::parse::tree::Node;
+
+/// Starts subscribers that receive changes of objects.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Subscribe {
+    /// Number of subscribers: up to 100 informers, or up to 20,000 other clients. With 0 other
+    /// clients, kab leaves out the claims about `watch`.
+    #[serde(default = "one")]
+    #[schemars(range(min = 0, max = 20_000))]
+    pub count: u32,
+    /// Type of the subscribers.
+    #[serde(default)]
+    pub client: SubscribeClient,
+    /// Number of informer replicas for each subscriber.
+    #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[schemars(range(min = 1, max = 10))]
+    pub replicas: u32,
+    /// Kind of object to watch, with `client: raw`.
+    #[serde(default, skip_serializing_if = "Resource::is_entity")]
+    pub resource: Resource,
+    /// Condition on an object, in CEL: the subscriber counts a change as received when it is true, such
+    /// as `object.status.phase == "Ready"`. So the delivery latency is the time until your operator
+    /// has reconciled the object. Only with your own CRD, and with `count: 1`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub when: Option<String>,
+    /// Lets watchers stop reading, while their watches stay open; with `client: raw`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Stall")]
+    pub stall: Option<Stall>,
+}
+
+/// A time in which watchers do not read.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Stall {
+    /// Delay after all watchers are connected.
+    #[serde(default, skip_serializing_if = "Span::is_zero")]
+    pub after: Span,
+    /// Duration [default: until the end of the scenario, and `wait` ignores these watchers].
+    #[serde(default, rename = "for", skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Span")]
+    pub time: Option<Span>,
+}
+
+/// Informers are limited, because each is a separate process.
+pub const MAX_INFORMERS: u32 = 100;
+
+/// Type of the subscribers.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum SubscribeClient {
+    /// Subscribers of the system under test, each with its own informer process that notifies it.
+    #[default]
+    Informer,
+    /// Plain watches of the API server. In the conventional system, plain NATS subscribers, each
+    /// with its own JetStream consumer.
+    Raw,
+    /// Watches of the kube-rs library (`kube::runtime::watcher`), as operators use them.
+    Runtime,
+    /// Like `runtime`, but with a Rust type for the objects: `spec.message` and `spec.when` must be
+    /// texts.
+    Typed,
+}
+
+impl Action for Subscribe {
+    const MEASURED: Option<Kind> = Some(WATCHERS);
+
+    fn summary(&self) -> String {
+        let what = match self.client {
+            SubscribeClient::Informer => "subscriber",
+            SubscribeClient::Raw => "plain watcher",
+            SubscribeClient::Runtime => "kube::runtime watcher",
+            SubscribeClient::Typed => "typed kube::runtime watcher",
+        };
+        let replicas = match self.replicas {
+            1 => String::new(),
+            replicas => format!(", each with {replicas} informer replicas"),
+        };
+        let of = match self.resource {
+            Resource::Entity => String::new(),
+            other => format!(" of every {}", other.name()),
+        };
+        let stall = self.stall.map_or_else(String::new, |Stall { after, time }| {
+            let after =
+                if after.is_zero() { "at once".to_owned() } else { format!("after {after}") };
+            let time = time.map_or_else(String::new, |time| format!(" for {time}"));
+            format!(", which stop reading {after}{time}")
+        });
+        if let Some(when) = &self.when {
+            return format!(
+                "1 watcher that waits until {when}, for each object, until the scenario ends"
+            );
+        }
+        let who = counted(self.count.into(), what);
+        format!("{who}{of}{replicas}{stall}, until the scenario ends")
+    }
+
+    fn disruption(&self) -> Option<String> {
+        too_many(self.count.into(), "subscribers")
+    }
+
+    fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
+        let mut problems = unsupported_by_client(step);
+        problems.extend(too_many_informers(step));
+        problems.extend(no_informers(step));
+        problems.extend(unsupported_replicas(step));
+        problems.extend(condition_problems(step, context));
+        problems
+    }
+
+    fn needs_api_server(step: &Node) -> Option<&Node> {
+        if step.text_at("client") == Some("raw") {
+            let resource = step.get("resource").filter(|kind| kind.text() != Some("entity"));
+            return resource.or_else(|| step.get("stall"));
+        }
+        step.get("client").filter(|_| !starts_informers(step))
+    }
+}
+
+/// Returns true if the step starts subscribers that get notifications, and false for watchers.
+pub(crate) fn starts_informers(subscribe: &Node) -> bool {
+    let client = subscribe.text_at("client");
+    subscribe.get("when").is_some() || client.is_none_or(|client| client == "informer")
+}
+
+fn too_many_informers(subscribe: &Node) -> Option<Problem> {
+    let count = subscribe.get("count")?;
+    let max = u64::from(MAX_INFORMERS);
+    let many = count.to_json().as_u64().is_some_and(|count| count > max);
+    (many && starts_informers(subscribe)).then(|| {
+        let message = format!("the maximum is {max} informers");
+        let help = "each informer is a separate process; for more watchers, add `client: raw`";
+        count.problem(message).help(help)
+    })
+}
+
+fn no_informers(subscribe: &Node) -> Option<Problem> {
+    let count = subscribe.get("count").filter(|count| count.to_json() == 0)?;
+    starts_informers(subscribe).then(|| count.problem("`count` must be at least 1"))
+}
+
+/// Reports `replicas` on a client that is not an informer.
+fn unsupported_replicas(subscribe: &Node) -> Option<Problem> {
+    let replicas = subscribe.get("replicas")?;
+    (!starts_informers(subscribe) && replicas.count().is_some_and(|n| n > 1)).then(|| {
+        replicas
+            .problem("only informers have replicas")
+            .help("remove `replicas`, or increase `count`")
+    })
+}
+
+/// Checks a subscriber with `when`.
+fn condition_problems(subscribe: &Node, context: &Context<'_>) -> Vec<Problem> {
+    let Some(when) = subscribe.get("when") else { return Vec::new() };
+    let mut problems = Vec::new();
+    if let Err(why) = Condition::compile(when.text().unwrap_or_default()) {
+        let help = "write a condition such as object.status.phase == \"Ready\"";
+        problems.push(when.problem(why).help(help));
+    }
+    if context.spec.get("entity").is_none() {
+        let help = "add `entity` with your CRD, and `systems: [bare]`";
+        problems.push(when.problem("only your own objects have conditions").help(help));
+    }
+    let others = [("count", "1"), ("client", "raw"), ("resource", "entity")];
+    let other = others.iter().find_map(|(key, usual)| {
+        subscribe.get(key).filter(|node| node.to_json().to_string().trim_matches('"') != *usual)
+    });
+    if let Some(other) = other.or_else(|| subscribe.get("stall")) {
+        let message = "a subscriber with a condition does not support this";
+        problems.push(other.problem(message).help("remove it, or use `count: 1`"));
+    }
+    problems
+}
+
+/// Reports settings that the selected client does not support.
+fn unsupported_by_client(subscribe: &Node) -> Vec<Problem> {
+    let client = subscribe.text_at("client").unwrap_or("informer");
+    let mut problems = Vec::new();
+    if let Some(stall) = subscribe.get("stall").filter(|_| client != "raw") {
+        problems.push(
+            stall
+                .problem("only plain watches (`client: raw`) can stop reading")
+                .help("add `client: raw`"),
+        );
+    }
+    let other = subscribe.get("resource").filter(|resource| resource.text() != Some("entity"));
+    if let Some(resource) = other.filter(|_| ["informer", "typed"].contains(&client)) {
+        problems.push(
+            resource
+                .problem("this client supports only Todos")
+                .help("add `client: raw` or `client: runtime`"),
+        );
+    }
+    problems
+}

@@ -1,0 +1,12 @@
+//! The first stage of loading: finds a file, reads it, and parses it into a [`tree::Node`] that
+//! keeps source locations.
+
+pub mod catalogue;
+pub mod crd;
+pub mod lists;
+pub mod read;
+pub mod renamed;
+mod scalar;
+pub mod substring;
+pub mod tree;
+pub mod yaml;

@@ -1,0 +1,132 @@
+//! Reads users' text files. Handles encodings, and rejects folders, binary files and oversized
+//! files with a helpful error.
+
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::path::Path;
+use std::string::FromUtf8Error;
+
+use crate::diagnostic::problem::Problem;
+use crate::diagnostic::source::{Place, Source};
+use crate::diagnostic::suggest::one_of;
+
+/// About a hundred times the size of the longest scenario.
+const MAX_SCENARIO_BYTES: u64 = 1 << 20;
+
+/// One object can have 1.5 MiB as JSON, and a release file contains many, as YAML.
+const MAX_MANIFEST_BYTES: u64 = 32 << 20;
+
+/// Reads a scenario or suite in UTF-8, or in UTF-16 with a byte order mark, as Windows PowerShell
+/// writes it.
+///
+/// # Errors
+/// Fails if the file is unreadable, too large, or not text.
+pub fn read(path: &Path) -> Result<String, Problem> {
+    read_up_to(
+        path,
+        "SCENARIO",
+        MAX_SCENARIO_BYTES,
+        "a scenario is a few hundred lines; is this the right file?",
+    )
+}
+
+/// Like [`read`], with a higher size limit.
+///
+/// # Errors
+/// Fails if the file is unreadable, too large, or not text.
+pub fn read_manifests(path: &Path) -> Result<String, Problem> {
+    read_up_to(path, "FILE", MAX_MANIFEST_BYTES, "write the CRD to a file of its own")
+}
+
+/// `argument` is the name of the command-line argument, for error messages.
+fn read_up_to(path: &Path, argument: &str, max_bytes: u64, help: &str) -> Result<String, Problem> {
+    if path.is_dir() {
+        let files = yaml_files(path);
+        let names: Vec<_> = files.iter().take(10).map(String::as_str).collect();
+        return Err(file_problem(path, argument, "this is a directory, not a file")
+            .maybe_help(one_of(&names)));
+    }
+    let unreadable = |why: io::Error| {
+        file_problem(path, argument, format!("cannot read this file: {why}"))
+            .help("check its name and permissions")
+    };
+    let mut bytes = Vec::new();
+    let file = File::open(path).map_err(unreadable)?;
+    file.take(max_bytes + 1).read_to_end(&mut bytes).map_err(unreadable)?;
+    let name = path.display().to_string();
+    if bytes.len() as u64 > max_bytes {
+        let excerpt = String::from_utf8_lossy(&bytes[..200]);
+        let source = Source::new(name, printable(&excerpt));
+        let place = Place::new(&source, 0..source.text().len()).first_line();
+        return Err(Problem::new(
+            place,
+            format!("this file is larger than {} MiB", max_bytes >> 20),
+        )
+        .help(help));
+    }
+    let text = match decode(bytes) {
+        Ok(text) => text,
+        Err(e) => {
+            let (good, bad) = e.as_bytes().split_at(e.utf8_error().valid_up_to());
+            let good = String::from_utf8_lossy(good).into_owned();
+            let at = find_control_char(&good).unwrap_or(good.len());
+            let rest = String::from_utf8_lossy(&bad[..bad.len().min(40)]);
+            return Err(binary_file(&name, &format!("{good}{rest}"), at));
+        }
+    };
+    find_control_char(&text).map_or(Ok(()), |at| Err(binary_file(&name, &text, at)))?;
+    Ok(text)
+}
+
+/// The text of `bytes`, without its byte order mark.
+fn decode(mut bytes: Vec<u8>) -> Result<String, FromUtf8Error> {
+    let utf16 = |units: &[u8], unit: fn([u8; 2]) -> u16| -> String {
+        // A truncated file can end with half a code unit.
+        let units = units.chunks(2).map(|two| two.try_into().map_or(0, unit));
+        // Invalid units become NUL, which the caller rejects as a control character.
+        char::decode_utf16(units).map(|found| found.unwrap_or('\0')).collect()
+    };
+    match bytes.as_slice() {
+        [0xff, 0xfe, units @ ..] => return Ok(utf16(units, u16::from_le_bytes)),
+        [0xfe, 0xff, units @ ..] => return Ok(utf16(units, u16::from_be_bytes)),
+        [0xef, 0xbb, 0xbf, ..] => drop(bytes.drain(..3)),
+        _ => {}
+    }
+    String::from_utf8(bytes)
+}
+
+/// Finds the first control character that YAML forbids (section 5.1).
+fn find_control_char(text: &str) -> Option<usize> {
+    text.find(|c: char| c.is_control() && !matches!(c, '\t' | '\n' | '\r' | '\u{85}'))
+}
+
+/// Reports binary data at byte `at`, with a printable excerpt.
+fn binary_file(name: &str, text: &str, at: usize) -> Problem {
+    let (before, rest) = text.split_at(at);
+    let rest: String = rest.chars().take(40).collect();
+    let source = Source::new(name, format!("{before}{}", printable(&rest)));
+    let first = source.text()[at..].chars().next().map_or(0, char::len_utf8);
+    Problem::new(Place::new(&source, at..at + first), "this is not a text file")
+        .label("invalid in UTF-8 text")
+        .help("a scenario is YAML in UTF-8 or UTF-16; check the file and its encoding")
+}
+
+fn printable(text: &str) -> String {
+    text.chars().map(|c| if c.is_control() && c != '\n' { '\u{fffd}' } else { c }).collect()
+}
+
+/// Creates a problem that points at the file name.
+fn file_problem(path: &Path, argument: &str, message: impl Into<String>) -> Problem {
+    let name = path.display().to_string();
+    let source = Source::new(argument, &*name);
+    Problem::new(Place::new(&source, 0..name.len()), message)
+}
+
+/// Names of the YAML files in `folder`, sorted.
+pub(crate) fn yaml_files(folder: &Path) -> Vec<String> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
+    let mut names: Vec<_> = names.filter(|n| n.ends_with(".yaml") || n.ends_with(".yml")).collect();
+    names.sort();
+    names
+}

@@ -1,0 +1,18 @@
+//! Helpers for unit tests that need a small, complete scenario.
+
+use crate::{Style, load_text};
+
+/// Wraps `fields` of `spec`, in YAML's flow style, in a scenario with a trivial claim.
+pub fn scenario(fields: &str) -> String {
+    format!(
+        "{{ apiVersion: kab.dev/v1alpha1, kind: Scenario, metadata: {{ name: a, summary: b }}, \
+         spec: {{ question: c, {fields}, \
+         claims: [{{ id: d, statement: e, confirmed: run.valid, refuted: '!run.valid' }}] }} }}"
+    )
+}
+
+/// Returns the rendered errors of a scenario, or an empty string if it is valid.
+pub fn load_errors(text: String) -> String {
+    let problems = load_text("a.yaml", text, None, &[]).err();
+    problems.map(|problems| problems.render(Style::Plain)).unwrap_or_default()
+}

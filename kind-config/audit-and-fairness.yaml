@@ -1,12 +1,12 @@
-# The apiserver prints who asked for what (`kubectl -n kube-system logs kube-apiserver-...`),
-# and serves 20 requests that read and 10 that write at a time (its defaults: 400 and 200), so
-# that priority and fairness has something to decide.
+# The API server prints an audit log (`kubectl -n kube-system logs kube-apiserver-...`). It allows
+# only 20 concurrent reads and 10 writes (default: 400 and 200), so that API Priority and
+# Fairness takes effect.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 nodes:
   - role: control-plane
     extraMounts:
-      # Relative to where kind, or kab, is started: the project's folder.
+      # Relative to the working directory of kind or kab, which must be the repository root.
       - hostPath: kind-config/audit-policy.yaml
         containerPath: /etc/kubernetes/audit-policy.yaml
         readOnly: true

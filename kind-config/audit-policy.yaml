@@ -1,4 +1,4 @@
-# Every request once, without its body: who, what, when, and what came of it.
+# Logs each request once, with its metadata and status but without bodies.
 apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived]

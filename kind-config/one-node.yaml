@@ -1,4 +1,4 @@
-# One node that does everything: what kab makes without a file.
+# A single node, which is also kab's default.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 nodes:

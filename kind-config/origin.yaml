@@ -1,5 +1,4 @@
-# The cluster in which the reference system was first tried: pods run on two workers, and
-# none beside the control plane.
+# The cluster of the original application: pods run on two workers, and not on the control plane.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 nodes:

@@ -1,5 +1,5 @@
-# The apiserver has etcd forget old revisions every 30 seconds (its default: 5 minutes), so
-# that a watch that was away for a minute finds that it cannot go on.
+# The API server compacts etcd every 30 seconds (default: 5 minutes), so a watch that was
+# disconnected for a minute cannot resume.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 kubeadmConfigPatches:

@@ -1,5 +1,5 @@
-# An etcd that refuses writes once its file has 32 MiB (its own default: 2 GiB), to see what
-# becomes of a cluster whose store is full. Compaction and defragmentation make room again.
+# etcd rejects writes at 32 MiB (default: 2 GiB), to test a cluster whose database is full.
+# Compaction and defragmentation free the space again.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 kubeadmConfigPatches:

@@ -16,5 +16,5 @@ jobs:
           path: |
             ~/.cache
             ~/.cargo/registry
-          key: kab-${{ hashFiles('Cargo.lock', '*/go.sum', 'controlplane/*/go.sum') }}
+          key: kab-${{ hashFiles('Cargo.lock', 'harness/lab/*/go.sum', 'harness/lab/controlplane/*/go.sum') }}
       - run: sudo --preserve-env=PATH,HOME,CI bash .ci/run

@@ -11,7 +11,7 @@ trap 'rm -rf "$work"' EXIT
 
 echo "building nats-server"
 mkdir "$work/nats"
-(cd "$here/../../broker" && CGO_ENABLED=0 go build -trimpath -ldflags "-s -w" -o "$work/nats/nats-server")
+(cd "$here/../../harness/lab/broker" && CGO_ENABLED=0 go build -trimpath -ldflags "-s -w" -o "$work/nats/nats-server")
 tar -C "$work/nats" -c . |
     podman import --quiet --change 'ENTRYPOINT ["/nats-server"]' - localhost/nats-stand-in:1 > /dev/null
 

@@ -1,8 +1,8 @@
-//! Containers of a lab beside those of kind: k3s, PostgreSQL and nats-server.
+//! Runs k3s, PostgreSQL and nats-server in containers.
 //!
-//! Everything goes through the engine's own command, as it does for kind: so there is one
-//! engine, whatever contexts, sockets and variables it is configured with. Containers are
-//! labelled with the lab's name, and go with the lab's folder.
+//! Like kind, this module uses the engine's CLI, so both reach the same engine whatever its
+//! contexts, sockets and variables are. Containers carry the lab's name as a label, and are removed
+//! with the lab's folder.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -10,109 +10,86 @@ use std::time::Duration;
 use async_recursion::async_recursion as boxed;
 
 use crate::engine::{Engine, EngineError, LAB_LABEL};
-use crate::keep::{KeepError, LabDir};
-use crate::kind::{KindError, Node, Running};
-use crate::process::{ChildSpec, Ended, ProcessError, Supervisor};
+use crate::kind::{KindError, Node};
+use crate::process::{ChildSpec, Ended, KillOnDrop, ProcessError, Supervisor};
+use crate::state::{LabDir, StateError};
 
-/// Where a server has its data, in a folder of its name: a volume that goes with the
-/// container.
+/// The mount point of an anonymous volume. Each server stores its data in a subfolder.
 pub const DATA: &str = "/var/lib/kab";
 
-/// Where nats-server finds its configuration.
 const NATS_CONFIG: &str = "/kab-nats.conf";
 
-/// A variable of each container whose value is known to this kab alone: a process that has
-/// it is the container's, and not one of this machine that happens to have its number.
-const MARK: &str = "KAB_CONTAINER";
+/// An environment variable with a random value per container. It proves that the reported PID is
+/// the container's, and not an unrelated local process while the engine is remote.
+const MARKER_VARIABLE: &str = "KAB_CONTAINER";
 
-/// How long what runs in a container may take to become ready, once its image is there.
+/// Does not include the time to pull the image.
 const READY_TIMEOUT: Duration = Duration::from_secs(180);
 
-/// A container could not be started.
+/// An error from starting a container.
 #[derive(Debug, thiserror::Error)]
 pub enum ContainerError {
-    /// The container engine.
     #[error(transparent)]
     Engine(#[from] EngineError),
-    /// It was not created, or ended before it was ready.
     #[error(
         "{name} did not start in a container ({ended}): {}\nIf the engine cannot pull the image, \
          select a local one with {option}", ended.log_tail.join("\n  ")
     )]
-    Died {
-        /// What was to run in it.
+    Exited {
         name: &'static str,
-        /// How its start ended.
         ended: Ended,
-        /// The option that names its image.
+        /// The command-line option that selects the image.
         option: &'static str,
     },
-    /// It runs, but is not ready.
     #[error("{name} was not ready in its container after {} s; check its log {}", READY_TIMEOUT.as_secs(), log.display())]
-    NotReady {
-        /// What runs in it.
-        name: &'static str,
-        /// What it printed.
-        log: PathBuf,
-    },
-    /// Its processes are not processes of this machine.
+    NotReady { name: &'static str, log: PathBuf },
     #[error(
         "the container engine runs {name} on another machine, where kab cannot measure it; use an \
          engine on this machine (KAB_ENGINE, docker context use), or run the servers as processes"
     )]
-    Remote {
-        /// What runs in it.
-        name: &'static str,
-    },
-    /// The container, or a file of the lab's.
+    Remote { name: &'static str },
     #[error(transparent)]
     Container(#[from] KindError),
-    /// The lab's folder.
     #[error(transparent)]
-    Keep(#[from] KeepError),
-    /// A process.
+    Keep(#[from] StateError),
     #[error(transparent)]
     Process(#[from] ProcessError),
 }
 
-/// What runs in a container.
+/// A server to run in a container, with its settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Server {
-    /// k3s.
     K3s {
-        /// The folder that it writes its kubeconfig into.
+        /// The host folder that receives the kubeconfig.
         folder: PathBuf,
     },
-    /// PostgreSQL.
     Postgres {
-        /// Its administrator's, who is called `postgres`.
+        /// The password of the superuser `postgres`.
         password: String,
-        /// The server's arguments.
         args: Vec<String>,
     },
-    /// nats-server.
     Nats {
         /// The text of its configuration file.
         config: String,
     },
 }
 
-/// How an image is told to run a server.
-struct Recipe {
-    /// Options of `create`.
+/// How to start a server's image, and how to detect that it is ready.
+struct LaunchSpec {
+    /// Options for the engine's `create` command.
     options: Vec<String>,
-    /// Secrets, which must not show in a list of processes.
+    /// Passed through the environment, to keep them out of process listings.
     secrets: Vec<(&'static str, String)>,
-    /// What follows the image.
+    /// Arguments after the image name.
     args: Vec<String>,
-    /// The last line that it prints before it is ready has this in it.
+    /// The log text that signals readiness.
     ready: &'static str,
-    /// How often it prints such a line.
+    /// How many times that text must appear.
     times: usize,
 }
 
 impl Server {
-    /// The name of its process in a local lab.
+    /// Returns the process name, which is the same as without containers.
     pub const fn name(&self) -> &'static str {
         match self {
             Self::K3s { .. } => "k3s",
@@ -130,14 +107,14 @@ impl Server {
         }
     }
 
-    fn recipe(&self) -> Recipe {
+    fn launch_spec(&self) -> LaunchSpec {
         let owned = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
         match self {
             Self::K3s { folder } => {
                 let mut options: Vec<_> = owned(&["--privileged", "--userns", "host"]);
                 options.push(format!("--volume={}:/etc/rancher/k3s/", folder.display()));
                 options.push("--env=K3S_KUBECONFIG_MODE=644".to_owned());
-                Recipe {
+                LaunchSpec {
                     options,
                     secrets: Vec::new(),
                     args: owned(&["server", "--snapshotter=native"]),
@@ -145,20 +122,20 @@ impl Server {
                     times: 1,
                 }
             }
-            Self::Postgres { password, args } => Recipe {
+            Self::Postgres { password, args } => LaunchSpec {
                 options: vec![
                     format!("--volume={DATA}"),
                     format!("--env=PGDATA={DATA}/postgres"),
-                    // As kab sets up its own.
+                    // The same settings as for PostgreSQL without a container.
                     "--env=POSTGRES_INITDB_ARGS=--encoding=UTF8 --locale=C".to_owned(),
                 ],
                 secrets: vec![("POSTGRES_PASSWORD", password.clone())],
                 args: args.clone(),
-                // The image starts it once to set it up, and then for good.
+                // The image starts a temporary server first, to initialize the database.
                 ready: "database system is ready to accept connections",
                 times: 2,
             },
-            Self::Nats { .. } => Recipe {
+            Self::Nats { .. } => LaunchSpec {
                 options: vec![format!("--volume={DATA}")],
                 secrets: Vec::new(),
                 args: owned(&["--config", NATS_CONFIG]),
@@ -175,15 +152,12 @@ pub struct Starter<'a> {
     owner: String,
     logs: &'a Path,
     supervisor: &'a Supervisor,
-    /// The engine's network that containers are to be in; none for its usual one.
+    /// The network to join. `None` means the engine's default.
     pub network: Option<String>,
 }
 
 impl<'a> Starter<'a> {
-    /// Finds the engine, and writes down that what is started is the lab's, `dir`.
-    ///
-    /// # Errors
-    /// If no engine answers.
+    /// Finds the container engine, and registers the containers in `dir` for cleanup.
     pub fn new(
         dir: &LabDir,
         logs: &'a Path,
@@ -191,25 +165,21 @@ impl<'a> Starter<'a> {
     ) -> Result<Self, ContainerError> {
         let engine = Engine::find()?;
         let owner = format!("kab-{}", dir.name());
-        dir.owns_containers(&engine, &owner)?;
+        dir.register_containers(&engine, &owner)?;
         Ok(Self { engine, owner, logs, supervisor, network: None })
     }
 
-    /// The engine.
     pub const fn engine(&self) -> &Engine {
         &self.engine
     }
 
-    /// Starts `server` in a container of `image`, and waits until it is ready.
-    ///
-    /// # Errors
-    /// If it does not come up, or cannot be reached.
+    /// Starts `server` from `image` and waits until it is ready. Fails if the engine is remote.
     #[boxed]
     pub async fn start(&self, server: &Server, image: &str) -> Result<Node, ContainerError> {
-        let Recipe { options, secrets, args, ready, times } = server.recipe();
-        let mark = crate::servers::secret();
+        let LaunchSpec { options, secrets, args, ready, times } = server.launch_spec();
+        let marker = crate::secrets::secret();
         let mut create = vec!["create".to_owned(), format!("--label={LAB_LABEL}={}", self.owner)];
-        create.push(format!("--env={MARK}={mark}"));
+        create.push(format!("--env={MARKER_VARIABLE}={marker}"));
         create.extend(self.network.iter().map(|network| format!("--network={network}")));
         create.extend(options);
         create.extend(secrets.iter().map(|(name, _)| format!("--env={name}")));
@@ -217,41 +187,43 @@ impl<'a> Starter<'a> {
         create.extend(args);
         let spec = secrets
             .into_iter()
-            .fold(self.call(server, create), |spec, (name, value)| spec.env(name, value));
+            .fold(self.engine_command(server, create), |spec, (name, value)| spec.env(name, value));
         let id = self.last_line(server, spec.lines()).await?;
         if let Server::Nats { config } = server {
-            // With a password in it: in a folder that nobody else may enter.
+            // The file contains a password, so it exists only until it is copied.
             let folder = tempfile::tempdir().map_err(KindError::io("making", Path::new("/tmp")))?;
             let file = folder.path().join("nats.conf");
             std::fs::write(&file, config).map_err(KindError::io("writing", &file))?;
             let (from, to) = (file.display().to_string(), format!("{id}:{NATS_CONFIG}"));
-            self.last_line(server, self.call(server, vec!["cp".to_owned(), from, to])).await?;
+            self.last_line(server, self.engine_command(server, vec!["cp".to_owned(), from, to]))
+                .await?;
         }
-        self.last_line(server, self.call(server, vec!["start".to_owned(), id.clone()])).await?;
+        self.last_line(server, self.engine_command(server, vec!["start".to_owned(), id.clone()]))
+            .await?;
         self.ready(server, &id, ready, times).await?;
         let node = Node::of(&self.engine, &id)?;
-        if !has_mark(node.pid, &mark) {
+        if !has_marker(node.pid, &marker) {
             return Err(ContainerError::Remote { name: server.name() });
         }
         Ok(node)
     }
 
-    /// A call of the engine that ends with kab, however long it takes: it may pull an image.
-    fn call(&self, server: &Server, args: Vec<String>) -> ChildSpec {
+    /// Describes an engine command. It may pull an image for a long time, so it must die with kab.
+    fn engine_command(&self, server: &Server, args: Vec<String>) -> ChildSpec {
         let name = format!("kab-starts-{}", server.name());
-        self.child(name, &self.engine.make().to_string(), server).args(args)
+        self.child(name, &self.engine.kind().to_string(), server).args(args)
     }
 
-    /// A process that finds the engine as kab does, and logs to the file of `server`.
+    /// Describes a process that has the engine's environment and writes to the log of `server`.
     fn child(&self, name: String, program: &str, server: &Server) -> ChildSpec {
         let spec = ChildSpec::new(name, program, self.log(server.name())).unannounced();
         let environment = self.engine.environment().into_iter();
         environment.fold(spec, |spec, (name, value)| spec.env(name, value))
     }
 
-    /// The last line that a call prints, which is the id of what it made.
+    /// Runs a command and returns its last line of output, such as the ID of a new container.
     async fn last_line(&self, server: &Server, spec: ChildSpec) -> Result<String, ContainerError> {
-        let Running { child } = &Running::new(self.supervisor.spawn(spec)?);
+        let KillOnDrop(child) = &KillOnDrop(self.supervisor.spawn(spec)?);
         let mut last = String::new();
         if let Some(mut lines) = child.take_lines() {
             while let Some(line) = lines.recv().await {
@@ -261,12 +233,12 @@ impl<'a> Starter<'a> {
         let ended = child.ended().await;
         if !ended.success() {
             let (name, option) = (server.name(), server.option());
-            return Err(ContainerError::Died { name, ended, option });
+            return Err(ContainerError::Exited { name, ended, option });
         }
         Ok(last)
     }
 
-    /// Reads its log until it has said that it is ready.
+    /// Follows the container's log until `line` has appeared `times` times.
     async fn ready(
         &self,
         server: &Server,
@@ -275,11 +247,11 @@ impl<'a> Starter<'a> {
         times: usize,
     ) -> Result<(), ContainerError> {
         // Some images log to stdout, some to stderr, and one to both.
-        let script = format!("exec {} logs --follow {id} 2>&1", self.engine.make());
+        let script = format!("exec {} logs --follow {id} 2>&1", self.engine.kind());
         let follow = self.child("kab-reads-a-log".to_owned(), "sh", server);
         let follow = follow.args(["-c".to_owned(), script]).lines();
-        let Running { child } = &Running::new(self.supervisor.spawn(follow)?);
-        let said = async {
+        let KillOnDrop(child) = &KillOnDrop(self.supervisor.spawn(follow)?);
+        let wait = async {
             let mut lines = child.take_lines()?;
             let mut left = times;
             while left > 0 {
@@ -288,27 +260,27 @@ impl<'a> Starter<'a> {
             Some(())
         };
         let name = server.name();
-        match tokio::time::timeout(READY_TIMEOUT, said).await {
+        match tokio::time::timeout(READY_TIMEOUT, wait).await {
             Ok(Some(())) => Ok(()),
-            // Its log is at its end, and so is the container.
+            // The log ends when the container exits.
             Ok(None) => {
                 let (ended, option) = (child.ended().await, server.option());
-                Err(ContainerError::Died { name, ended, option })
+                Err(ContainerError::Exited { name, ended, option })
             }
             Err(_) => Err(ContainerError::NotReady { name, log: self.log(name) }),
         }
     }
 
-    /// The file for what `name` prints.
+    /// Returns the log file of the server `name`.
     pub fn log(&self, name: &str) -> PathBuf {
         self.logs.join(format!("{name}.log"))
     }
 }
 
-/// Whether the process `pid` of this machine was started with that mark.
-fn has_mark(pid: u32, mark: &str) -> bool {
+/// Returns true if the local process `pid` has this value for [`MARKER_VARIABLE`].
+fn has_marker(pid: u32, marker: &str) -> bool {
     let environment = std::fs::read(format!("/proc/{pid}/environ")).unwrap_or_default();
-    let wanted = format!("{MARK}={mark}");
+    let wanted = format!("{MARKER_VARIABLE}={marker}");
     environment.split(|byte| *byte == 0).any(|variable| variable == wanted.as_bytes())
 }
 
@@ -319,25 +291,29 @@ mod tests {
 
     use super::*;
 
-    /// A process that runs: one that has only been started may have no environment yet.
-    fn running(mark: &str) -> Child {
+    /// Starts `cat` and waits for an echo. Before that, its environment may still be empty.
+    fn running(marker: &str) -> Child {
         let (stdin, stdout) = (Stdio::piped(), Stdio::piped());
-        let mut child =
-            Command::new("cat").env(MARK, mark).stdin(stdin).stdout(stdout).spawn().unwrap();
+        let mut child = Command::new("cat")
+            .env(MARKER_VARIABLE, marker)
+            .stdin(stdin)
+            .stdout(stdout)
+            .spawn()
+            .unwrap();
         child.stdin.as_mut().unwrap().write_all(b"x").unwrap();
         child.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
         child
     }
 
     #[test]
-    fn a_process_is_a_containers_only_if_it_has_the_containers_mark() {
+    fn identifies_process_by_marker() {
         let (mut ours, mut other) = (running("one"), running("two"));
-        let found = [&ours, &other].map(|child| has_mark(child.id(), "one"));
+        let found = [&ours, &other].map(|child| has_marker(child.id(), "one"));
         for child in [&mut ours, &mut other] {
             child.kill().unwrap();
             child.wait().unwrap();
         }
         assert_eq!(found, [true, false]);
-        assert!(!has_mark(0, "one"));
+        assert!(!has_marker(0, "one"));
     }
 }

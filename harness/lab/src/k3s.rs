@@ -1,32 +1,29 @@
-//! The provider `k3s`: a Kubernetes in one container, for whoever has a container engine
-//! and nothing else. It stores in SQLite, through a layer that speaks etcd's language.
+//! The `k3s` provider: Kubernetes in one container, which needs only a container engine.
+//!
+//! k3s stores its data in SQLite, through kine's emulation of the etcd API.
 
 use std::path::PathBuf;
 
 use async_recursion::async_recursion as boxed;
 
 use crate::container::{ContainerError, Server, Starter};
-use crate::keep::LabDir;
 use crate::kind::KindError;
 use crate::progress::Progress;
+use crate::state::LabDir;
 
-/// The image, unless another is named: its Kubernetes must know what the hardened system
-/// uses (1.30).
+/// The default image. The hardened system needs Kubernetes 1.30 or later.
 const IMAGE: &str = "rancher/k3s:v1.34.1-k3s1";
 
-/// A k3s that runs.
+/// A running k3s cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct K3s {
-    /// Its administrator's.
+    /// A kubeconfig with administrator credentials.
     pub kubeconfig: PathBuf,
-    /// The first of its processes, as this machine numbers them.
+    /// The host PID of the container's init process.
     pub pid: u32,
 }
 
-/// Starts k3s for the lab `dir`, of the image `image` or the usual one.
-///
-/// # Errors
-/// If it does not come up.
+/// Starts k3s from `image`, or from the default image, and waits until it is ready.
 #[boxed]
 pub async fn start(
     image: Option<&str>,
@@ -36,12 +33,12 @@ pub async fn start(
 ) -> Result<K3s, ContainerError> {
     let folder = dir.path().join("k3s");
     std::fs::create_dir_all(&folder).map_err(KindError::io("making", &folder))?;
-    progress.say("starting k3s in a container; this takes about a minute");
+    progress.status("starting k3s in a container; this takes about a minute");
     let server = Server::K3s { folder: folder.clone() };
     let node = starter.start(&server, image.unwrap_or(IMAGE)).await?;
     let written = folder.join("k3s.yaml");
     let text = std::fs::read_to_string(&written).map_err(KindError::io("reading", &written))?;
-    // It names the container's own loopback.
+    // k3s writes the container's loopback address, which the host cannot reach.
     let text = text.replace("127.0.0.1", &node.address.to_string());
     let kubeconfig = dir.path().join("kubeconfig");
     std::fs::write(&kubeconfig, text).map_err(KindError::io("writing", &kubeconfig))?;

@@ -1,44 +1,43 @@
-//! How long work tells what it is doing.
+//! Lets slow operations report progress without depending on how it is displayed.
 
 use std::sync::{Mutex, PoisonError};
 
-/// Hears what is being done, and how far it is.
+/// Receives progress updates.
 pub trait Progress: Send + Sync {
-    /// A sentence for people.
-    fn say(&self, sentence: &str);
+    /// Reports the current activity to the user.
+    fn status(&self, message: &str);
 
-    /// Something that happens meanwhile: what was being done still is.
-    fn aside(&self, sentence: &str) {
-        self.say(sentence);
+    /// Reports an event that does not replace the current activity.
+    fn notice(&self, message: &str) {
+        self.status(message);
     }
 
-    /// `done` of `total` bytes of `what` are there; the total may be unknown.
+    /// Reports that `done` of `total` bytes of the download `what` have arrived.
     fn bytes(&self, what: &str, done: u64, total: Option<u64>);
 }
 
-/// Says nothing.
+/// Discards all updates.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Silent;
 
 impl Progress for Silent {
-    fn say(&self, _: &str) {}
+    fn status(&self, _: &str) {}
     fn bytes(&self, _: &str, _: u64, _: Option<u64>) {}
 }
 
-/// Keeps what was said.
+/// Collects the messages, for tests.
 #[derive(Debug, Default)]
 pub struct Collected(Mutex<Vec<String>>);
 
 impl Collected {
-    /// The sentences so far.
-    pub fn sentences(&self) -> Vec<String> {
+    pub fn messages(&self) -> Vec<String> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
 impl Progress for Collected {
-    fn say(&self, sentence: &str) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(sentence.to_owned());
+    fn status(&self, message: &str) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(message.to_owned());
     }
 
     fn bytes(&self, _: &str, _: u64, _: Option<u64>) {}

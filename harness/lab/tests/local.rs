@@ -1,6 +1,4 @@
-//! Local control planes, with the real programs.
-
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test may")]
+//! Tests the `local` provider with real etcd and Kubernetes binaries.
 
 use crate::support;
 
@@ -10,10 +8,10 @@ use std::process::Command;
 use std::time::Duration;
 
 use kab_lab::assets::Component;
-use kab_lab::local::{Client, ComponentSpec, LabError, Local, LocalSpec, Wire};
+use kab_lab::local::{Client, ComponentSpec, LabError, LinkState, Local, LocalSpec};
 use kab_lab::process::Supervisor;
 use rustix::process::Signal;
-use support::{TIMEOUT, Traces, start};
+use support::{Footprint, TIMEOUT, start};
 
 #[tokio::test]
 async fn a_lab_works_and_leaves_nothing_when_it_is_stopped() {
@@ -40,8 +38,8 @@ async fn a_lab_works_and_leaves_nothing_when_it_is_stopped() {
         .output()
     {
         Ok(kubectl) => {
-            let said = String::from_utf8_lossy(&kubectl.stdout);
-            assert!(said.contains("namespace/kube-system"), "{kubectl:?}");
+            let output = String::from_utf8_lossy(&kubectl.stdout);
+            assert!(output.contains("namespace/kube-system"), "{kubectl:?}");
         }
         Err(error) => eprintln!("kubectl was not tried: {error}"),
     }
@@ -55,34 +53,34 @@ async fn a_lab_works_and_leaves_nothing_when_it_is_stopped() {
     assert_eq!((conditions.fsync, conditions.etcd_quota_bytes), (true, 64 << 20));
     assert_eq!(conditions.assets.len(), 3);
 
-    let traces = Traces::of(lab.pids().into_values());
-    assert_eq!(traces.processes.len(), 3);
+    let footprint = Footprint::of(lab.pids().into_values());
+    assert_eq!(footprint.processes.len(), 3);
     lab.stop().await;
-    traces.assert_gone();
+    footprint.assert_gone();
     assert!(supervisor.deaths().try_recv().is_err(), "an end that was asked for is no death");
 }
 
 #[tokio::test]
-async fn an_etcd_client_of_the_cluster_is_turned_away() {
+async fn etcd_and_apiserver_credentials_are_separate() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let lab = start(&LocalSpec::default(), dir.path(), &supervisor).await.unwrap();
-    // The right authority for etcd's certificate, but the cluster's client.
+    // Credentials from one CA must not work for servers of the other.
     let stranger = Client::new(lab.etcd_url(), lab.admin()).unwrap();
     assert!(stranger.get("/version").await.is_err());
     assert!(Client::new(lab.server(), lab.etcd_client()).unwrap().get("/readyz").await.is_err());
 
-    let traces = Traces::of(lab.pids().into_values());
+    let footprint = Footprint::of(lab.pids().into_values());
     drop(lab);
-    traces.assert_gone();
+    footprint.assert_gone();
 }
 
 #[tokio::test]
-async fn what_is_written_into_etcd_the_apiserver_has_and_nothing_is_overwritten() {
+async fn direct_etcd_writes_are_visible_and_never_overwrite() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let lab = start(&LocalSpec::default(), dir.path(), &supervisor).await.unwrap();
     let key = |name: &str| format!("/registry/namespaces/{name}");
     let default = lab.stored_value(&key("default")).await.unwrap().unwrap();
-    // As long as `default`: protobuf says how long a text is.
+    // The new name has the same length, because protobuf strings are length-prefixed.
     let at = memchr::memmem::find(&default, b"default").unwrap();
     let copy = [&default[..at], b"another", &default[at + 7..]].concat();
     let entry = || [(key("another"), copy.clone())].into_iter();
@@ -98,7 +96,7 @@ async fn what_is_written_into_etcd_the_apiserver_has_and_nothing_is_overwritten(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_restore_brings_back_what_was_there_and_only_that() {
+async fn restore_discards_writes_after_backup() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let lab = start(&LocalSpec::default(), dir.path(), &supervisor).await.unwrap();
     assert!(
@@ -117,14 +115,14 @@ async fn a_restore_brings_back_what_was_there_and_only_that() {
 }
 
 #[tokio::test]
-async fn a_death_is_told_with_the_end_of_its_log() {
+async fn unexpected_exit_includes_log_tail() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let lab = start(&LocalSpec::default(), dir.path(), &supervisor).await.unwrap();
     let mut deaths = supervisor.deaths();
     let apiserver = lab.child(Component::Apiserver).unwrap();
     apiserver.signal(Signal::KILL);
     let death = tokio::time::timeout(TIMEOUT, deaths.recv()).await.unwrap().unwrap();
-    assert_eq!((death.name.as_str(), death.how.as_str()), ("kube-apiserver", "signal 9"));
+    assert_eq!((death.name.as_str(), death.exit.as_str()), ("kube-apiserver", "signal 9"));
     assert_eq!(death.pid, apiserver.pid());
     assert!(!death.log_tail.is_empty());
     lab.stop_now().await;
@@ -132,12 +130,12 @@ async fn a_death_is_told_with_the_end_of_its_log() {
 }
 
 #[tokio::test]
-async fn a_flag_that_is_none_ends_the_start_with_the_end_of_the_log() {
+async fn unknown_flag_fails_start_with_log_tail() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let flags = BTreeMap::from([("no-such-flag".to_owned(), "1".to_owned())]);
     let spec = LocalSpec { apiserver: ComponentSpec { flags }, ..LocalSpec::default() };
     let error = start(&spec, dir.path(), &supervisor).await.unwrap_err();
-    assert!(matches!(&error, LabError::Died { name, .. } if name == "kube-apiserver"), "{error}");
+    assert!(matches!(&error, LabError::Exited { name, .. } if name == "kube-apiserver"), "{error}");
     assert!(error.to_string().contains("unknown flag: --no-such-flag"), "{error}");
     assert!(supervisor.children().is_empty(), "etcd was left running");
     assert!(supervisor.deaths().try_recv().is_err(), "the error tells it already");
@@ -148,7 +146,7 @@ async fn leadership_returns_to_the_first_member(lab: &Local) {
     let first = Client::new(lab.etcd_url(), lab.etcd_client()).unwrap();
     let call = async |path: &str, request: serde_json::Value| {
         let mut body = Vec::new();
-        first.post(path, &request, TIMEOUT, |piece| body.extend_from_slice(piece)).await.unwrap();
+        first.post(path, &request, TIMEOUT, |chunk| body.extend_from_slice(chunk)).await.unwrap();
         serde_json::from_slice::<serde_json::Value>(&body).unwrap()
     };
     let status = async || call("/v3/maintenance/status", serde_json::json!({})).await;
@@ -167,7 +165,6 @@ async fn leadership_returns_to_the_first_member(lab: &Local) {
     tokio::time::timeout(TIMEOUT, leads(&own)).await.unwrap();
 }
 
-/// Two of three members may not be lost, and one may; and it is all one cluster.
 #[tokio::test]
 async fn three_members_outlive_the_loss_of_one_and_not_of_two() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
@@ -178,9 +175,9 @@ async fn three_members_outlive_the_loss_of_one_and_not_of_two() {
     assert_eq!((lab.conditions().etcd_members, lab.conditions().apiservers), (3, 2));
     let other = Client::new(lab.server_of(1).unwrap(), lab.admin()).unwrap();
     let api = Client::new(lab.server(), lab.admin()).unwrap();
-    let make = async |name: &str, patience: Duration| {
+    let make = async |name: &str, timeout: Duration| {
         let namespace = serde_json::json!({ "metadata": { "name": name } });
-        api.post("/api/v1/namespaces", &namespace, patience, |_| {}).await
+        api.post("/api/v1/namespaces", &namespace, timeout, |_| {}).await
     };
     let made = async |name: &str| {
         while make(name, TIMEOUT).await.is_err_and(|error| !error.to_string().contains("exists")) {}
@@ -191,8 +188,7 @@ async fn three_members_outlive_the_loss_of_one_and_not_of_two() {
     killed.ended().await;
     tokio::time::timeout(TIMEOUT, made("one")).await.unwrap();
     let found = async {
-        // The members that are left may be electing again: a busy machine keeps them waiting
-        // for each other.
+        // On a busy machine, the remaining members may still be electing a leader.
         loop {
             if let Ok(found) = other.json::<serde_json::Value>("/api/v1/namespaces/one").await {
                 return found;
@@ -202,19 +198,19 @@ async fn three_members_outlive_the_loss_of_one_and_not_of_two() {
     let found = tokio::time::timeout(TIMEOUT, found).await.unwrap();
     assert_eq!(found["metadata"]["name"], "one");
 
-    lab.wire("etcd-1", Wire::Cut).unwrap();
+    lab.set_link("etcd-1", LinkState::Isolated).unwrap();
     assert!(make("two", Duration::from_secs(3)).await.is_err(), "there was no quorum");
-    lab.wire("etcd-1", Wire::Well).unwrap();
+    lab.set_link("etcd-1", LinkState::Healthy).unwrap();
     tokio::time::timeout(TIMEOUT, made("two")).await.unwrap();
 
     lab.restart("etcd-2", &supervisor).await.unwrap();
-    let none = lab.wire("etcd-3", Wire::Cut).unwrap_err().to_string();
+    let none = lab.set_link("etcd-3", LinkState::Isolated).unwrap_err().to_string();
     assert!(none.contains("etcd-3") && none.contains("members: 3"), "{none}");
     lab.stop_now().await;
 }
 
 #[tokio::test]
-async fn two_labs_at_once_are_two() {
+async fn concurrent_labs_are_independent() {
     let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let supervisor = Supervisor::new().unwrap();
     let spec = LocalSpec::default();
@@ -222,20 +218,20 @@ async fn two_labs_at_once_are_two() {
         tokio::join!(start(&spec, one.path(), &supervisor), start(&spec, two.path(), &supervisor));
     let (one, two) = (one.unwrap(), two.unwrap());
     assert_ne!(one.server(), two.server());
-    // Each has an authority of its own.
+    // Each lab has its own CA.
     assert!(Client::new(one.server(), two.admin()).unwrap().get("/readyz").await.is_err());
-    let traces = Traces::of(one.pids().into_values().chain(two.pids().into_values()));
-    assert_eq!(traces.processes.len(), 4);
+    let footprint = Footprint::of(one.pids().into_values().chain(two.pids().into_values()));
+    assert_eq!(footprint.processes.len(), 4);
     drop((one, two));
-    traces.assert_gone();
+    footprint.assert_gone();
 }
 
 #[tokio::test]
-async fn the_supervisors_end_is_the_labs() {
+async fn dropping_supervisor_stops_lab() {
     let dir = tempfile::tempdir().unwrap();
     let supervisor = Supervisor::new().unwrap();
     let lab = start(&LocalSpec::default(), dir.path(), &supervisor).await.unwrap();
-    let traces = Traces::of(lab.pids().into_values());
+    let footprint = Footprint::of(lab.pids().into_values());
     drop(supervisor);
-    traces.assert_gone();
+    footprint.assert_gone();
 }

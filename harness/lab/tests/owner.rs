@@ -1,40 +1,39 @@
-//! However the owner of a lab ends, nothing of the lab is left.
-
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test may")]
+//! Tests that a lab leaves no processes, ports or files behind, however its owner process exits.
 
 use crate::support;
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kab_lab::keep::{Down, KeepError, LabNote, Labs, ProcessId, start_keeper};
+use kab_lab::process::ProcessId;
+use kab_lab::state::{DownOutcome, LabRecord, Labs, StateError, start_keeper};
 use rustix::process::{Pid, Signal, kill_process};
-use support::{TIMEOUT, Traces, assets};
+use support::{Footprint, TIMEOUT, assets};
 
-/// An owner of a lab, in a process of its own.
+/// A running `kab-lab-owner` process and its lab.
 struct Owner {
     state: tempfile::TempDir,
     labs: Labs,
     pid: u32,
-    traces: Traces,
+    footprint: Footprint,
     folder: PathBuf,
 }
 
 impl Owner {
-    fn start(way: &str) -> Self {
-        // Found, or even built, before the owner looks for them.
+    fn start(exit_mode: &str) -> Self {
+        // Build the binaries first if necessary, so that the owner finds them cached.
         assets();
         let state = tempfile::tempdir().unwrap();
         let labs = Labs::at(state.path());
         let env = format!("KAB_STATE={}", state.path().display());
-        let args = [env.as_str(), env!("CARGO_BIN_EXE_kab-lab-owner"), "lab", way];
+        let args = [env.as_str(), env!("CARGO_BIN_EXE_kab-lab-owner"), "lab", exit_mode];
         let keeper = start_keeper(Path::new("/usr/bin/env"), args, &labs.keeper_log("lab"));
         let keeper = keeper.unwrap();
-        let note = PathBuf::from(&keeper.said);
-        let folder = note.parent().unwrap().to_owned();
-        let note: LabNote = serde_json::from_slice(&fs::read(&note).unwrap()).unwrap();
-        let traces = Traces::of_processes(note.processes.into_values());
-        Self { state, labs, pid: keeper.pid, traces, folder }
+        let record = PathBuf::from(&keeper.ready_line);
+        let folder = record.parent().unwrap().to_owned();
+        let record: LabRecord = serde_json::from_slice(&fs::read(&record).unwrap()).unwrap();
+        let footprint = Footprint::of_processes(record.processes.into_values());
+        Self { state, labs, pid: keeper.pid, footprint, folder }
     }
 
     fn signal(&self, signal: Signal) {
@@ -47,7 +46,7 @@ impl Owner {
 fn nothing_is_left_after_sigterm() {
     let owner = Owner::start("clean");
     owner.signal(Signal::TERM);
-    owner.traces.assert_gone_soon();
+    owner.footprint.assert_gone_soon();
     assert!(ended(owner.pid));
     assert!(!owner.folder.exists());
 }
@@ -56,7 +55,7 @@ fn nothing_is_left_after_sigterm() {
 fn nothing_is_left_after_ctrl_c() {
     let owner = Owner::start("clean");
     owner.signal(Signal::INT);
-    owner.traces.assert_gone_soon();
+    owner.footprint.assert_gone_soon();
     assert!(ended(owner.pid));
     assert!(!owner.folder.exists());
 }
@@ -65,7 +64,7 @@ fn nothing_is_left_after_ctrl_c() {
 fn nothing_is_left_after_a_panic() {
     let owner = Owner::start("panic");
     owner.signal(Signal::TERM);
-    owner.traces.assert_gone_soon();
+    owner.footprint.assert_gone_soon();
     assert!(ended(owner.pid));
     assert!(!owner.folder.exists());
 }
@@ -74,7 +73,7 @@ fn nothing_is_left_after_a_panic() {
 fn no_process_is_left_after_an_exit_without_destructors() {
     let owner = Owner::start("exit");
     owner.signal(Signal::TERM);
-    owner.traces.assert_gone_soon();
+    owner.footprint.assert_gone_soon();
     sweep_finds_the_folder(&owner);
 }
 
@@ -82,7 +81,7 @@ fn no_process_is_left_after_an_exit_without_destructors() {
 fn no_process_is_left_after_sigkill_and_the_folder_is_swept() {
     let owner = Owner::start("clean");
     owner.signal(Signal::KILL);
-    owner.traces.assert_gone_soon();
+    owner.footprint.assert_gone_soon();
     sweep_finds_the_folder(&owner);
 }
 
@@ -90,24 +89,24 @@ fn no_process_is_left_after_sigkill_and_the_folder_is_swept() {
 fn down_ends_the_owner_and_all_of_its_lab() {
     let owner = Owner::start("clean");
     let taken = owner.labs.create(Some("lab")).unwrap_err();
-    assert!(matches!(taken, KeepError::Taken { owner: Some(o), .. } if o.pid == owner.pid));
+    assert!(matches!(taken, StateError::NameInUse { owner: Some(o), .. } if o.pid == owner.pid));
     let listed = owner.labs.list().unwrap();
     assert!(listed.len() == 1 && listed[0].held, "{listed:?}");
     assert!(owner.labs.sweep().unwrap().is_empty(), "it is held");
 
-    assert_eq!(owner.labs.down("lab").unwrap(), Down::Stopped { killed: vec![] });
-    // Not soon, but now.
-    owner.traces.assert_gone();
+    assert_eq!(owner.labs.down("lab").unwrap(), DownOutcome::Stopped { killed: vec![] });
+    // `down` must have waited for the processes.
+    owner.footprint.assert_gone();
     assert!(!owner.folder.exists());
-    assert!(matches!(owner.labs.down("lab"), Err(KeepError::NoSuchLab { .. })));
+    assert!(matches!(owner.labs.down("lab"), Err(StateError::NoSuchLab { .. })));
 }
 
 #[test]
 fn a_component_that_dies_ends_the_lab() {
     let owner = Owner::start("clean");
-    let component = owner.traces.processes[0].pid;
+    let component = owner.footprint.processes[0].pid;
     kill_process(Pid::from_raw(component.try_into().unwrap()).unwrap(), Signal::KILL).unwrap();
-    owner.traces.assert_gone_soon();
+    owner.footprint.assert_gone_soon();
     assert!(ended(owner.pid));
     let log = fs::read_to_string(owner.labs.keeper_log("lab")).unwrap();
     assert!(log.contains("died: signal 9"), "{log}");
@@ -122,9 +121,9 @@ fn a_keeper_that_fails_says_why() {
     assert!(error.contains("exit status: 3") && error.contains("it went wrong"), "{error}");
 }
 
-/// Waits for the end of an owner that ends by itself.
+/// Waits for the owner to exit, and returns false on timeout.
 fn ended(pid: u32) -> bool {
-    ProcessId::of(pid).is_none_or(|process| process.ends_within(TIMEOUT))
+    ProcessId::of(pid).is_none_or(|process| process.exits_within(TIMEOUT))
 }
 
 fn sweep_finds_the_folder(owner: &Owner) {

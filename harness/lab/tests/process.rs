@@ -1,12 +1,9 @@
-//! Children: their deaths, their logs, their ends.
-
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test may")]
+//! Tests process supervision with shell scripts: output, signals, exit reports and cleanup.
 
 use std::path::Path;
 use std::time::Duration;
 
-use kab_lab::keep::ProcessId;
-use kab_lab::process::{Child, ChildSpec, Supervisor};
+use kab_lab::process::{Child, ChildSpec, ProcessId, Supervisor};
 use rustix::process::Signal;
 
 /// Long enough for a loaded machine; reached only when a test fails.
@@ -16,7 +13,7 @@ fn sh(dir: &Path, script: &str) -> ChildSpec {
     ChildSpec::new("sh", "/bin/sh", dir.join("sh.log")).args(["-c", script])
 }
 
-/// A child that runs `script` and has printed its first line.
+/// Starts `script` and waits for its first line of output.
 async fn started(supervisor: &Supervisor, dir: &Path, script: &str) -> (Child, String) {
     let child = supervisor.spawn(sh(dir, script).lines()).unwrap();
     let line = child.take_lines().unwrap().recv().await.unwrap();
@@ -24,7 +21,7 @@ async fn started(supervisor: &Supervisor, dir: &Path, script: &str) -> (Child, S
 }
 
 #[tokio::test]
-async fn a_death_comes_with_its_status_and_the_end_of_the_log() {
+async fn exit_report_has_status_and_log_tail() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let script =
         "i=0; while [ $i -lt 50 ]; do echo line $i; i=$((i+1)); done; echo bad >&2; exit 3";
@@ -32,13 +29,13 @@ async fn a_death_comes_with_its_status_and_the_end_of_the_log() {
     let child = supervisor.spawn(sh(dir.path(), script)).unwrap();
     let death = deaths.recv().await.unwrap();
     assert_eq!(
-        (death.name.as_str(), death.pid, death.how.as_str()),
+        (death.name.as_str(), death.pid, death.exit.as_str()),
         ("sh", child.pid(), "exit status 3")
     );
     assert_eq!(death.log_tail.len(), 15);
     assert_eq!(death.log_tail[13..], ["line 49", "bad"]);
     assert_eq!(child.ended().await.status, Some(3));
-    // Those who listen later hear of it too.
+    // Later subscribers receive it, too.
     assert_eq!(supervisor.deaths().recv().await.unwrap(), death);
     assert!(supervisor.children().is_empty());
 }
@@ -61,7 +58,7 @@ async fn lines_are_handed_out_and_logged() {
 }
 
 #[tokio::test]
-async fn stop_asks_first_and_an_end_that_was_asked_for_is_no_death() {
+async fn graceful_stop_is_not_reported() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let script = "trap 'echo bye; exit 0' TERM; echo ready; while :; do sleep 0.01; done";
     let (child, _) = started(&supervisor, dir.path(), script).await;
@@ -73,7 +70,7 @@ async fn stop_asks_first_and_an_end_that_was_asked_for_is_no_death() {
 }
 
 #[tokio::test]
-async fn stop_kills_what_does_not_listen_and_what_is_paused() {
+async fn stop_handles_unresponsive_and_paused_children() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let script = "trap '' TERM; echo ready; while :; do sleep 0.01; done";
     let (deaf, _) = started(&supervisor, dir.path(), script).await;
@@ -87,16 +84,16 @@ async fn stop_kills_what_does_not_listen_and_what_is_paused() {
 }
 
 #[tokio::test]
-async fn a_signal_that_is_a_fault_is_a_death() {
+async fn exit_by_injected_signal_is_reported() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let (child, _) = started(&supervisor, dir.path(), "echo ready; exec sleep 1000").await;
     child.signal(Signal::KILL);
-    assert_eq!(supervisor.deaths().recv().await.unwrap().how, "signal 9");
+    assert_eq!(supervisor.deaths().recv().await.unwrap().exit, "signal 9");
     child.signal(Signal::KILL);
 }
 
 #[tokio::test]
-async fn an_unannounced_death_is_its_holders_until_it_is_announced() {
+async fn unannounced_exit_is_reported_once_announced() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let child = supervisor.spawn(sh(dir.path(), "exit 1").unannounced()).unwrap();
     child.ended().await;
@@ -109,19 +106,19 @@ async fn an_unannounced_death_is_its_holders_until_it_is_announced() {
 }
 
 #[tokio::test]
-async fn helpers_end_with_the_child() {
+async fn kill_includes_descendants() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let script = "sleep 1000 & echo $!; wait";
     let (child, helper) = started(&supervisor, dir.path(), script).await;
     let helper = ProcessId::of(helper.parse().unwrap()).unwrap();
     child.kill();
     child.ended().await;
-    assert!(helper.ends_within(TIMEOUT));
+    assert!(helper.exits_within(TIMEOUT));
 }
 
-/// As PostgreSQL's for each connection.
+/// PostgreSQL starts such a process for each connection.
 #[tokio::test]
-async fn helpers_in_sessions_of_their_own_stand_still_go_on_and_end_with_the_child() {
+async fn pause_resume_and_kill_reach_other_sessions() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let script = "setsid sh -c 'echo $$; while :; do :; done' & wait";
     let (child, helper) = started(&supervisor, dir.path(), script).await;
@@ -132,12 +129,12 @@ async fn helpers_in_sessions_of_their_own_stand_still_go_on_and_end_with_the_chi
     };
     child.pause();
     assert_eq!(state(), 'T');
-    child.go_on();
+    child.resume();
     assert_ne!(state(), 'T');
     child.pause();
     child.kill();
     child.ended().await;
-    assert!(helper.ends_within(TIMEOUT));
+    assert!(helper.exits_within(TIMEOUT));
 }
 
 #[tokio::test]
@@ -176,7 +173,7 @@ async fn children_outlive_the_thread_that_asked_for_them() {
 }
 
 #[test]
-fn a_program_that_is_none_is_said_to_be() {
+fn spawn_error_names_missing_program() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let spec = ChildSpec::new("gateway", "/nonexistent/program", dir.path().join("log"));
     let error = supervisor.spawn(spec).unwrap_err().to_string();
@@ -195,7 +192,7 @@ async fn stop_all_stops_all_at_once() {
 }
 
 #[tokio::test]
-async fn a_child_that_is_given_a_stdin_reads_it_and_another_has_none() {
+async fn stdin_is_piped_only_on_request() {
     use std::io::Write;
 
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());

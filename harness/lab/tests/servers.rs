@@ -1,6 +1,4 @@
-//! PostgreSQL and nats-server, the real ones, and what is left of them.
-
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test may")]
+//! Tests startup, faults and cleanup with real PostgreSQL and nats-server processes.
 
 use crate::support;
 
@@ -9,12 +7,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use kab_lab::assets::{ServerFinder, ServerPrograms};
-use kab_lab::keep::{LabDir, LabNote, Labs, ProcessId, start_keeper};
-use kab_lab::process::{Account, Supervisor};
+use kab_lab::process::{Account, ProcessId, Supervisor};
 use kab_lab::progress::Silent;
 use kab_lab::servers::{NatsSpec, PostgresSpec, Servers, ServersError, ServersSpec};
+use kab_lab::state::{LabDir, LabRecord, Labs, start_keeper};
 use rustix::process::{Pid, Signal, kill_process};
-use support::{TIMEOUT, Traces, server_programs};
+use support::{Footprint, TIMEOUT, server_programs};
 use tokio_postgres::NoTls;
 
 async fn programs() -> &'static ServerPrograms {
@@ -39,7 +37,7 @@ fn spec(dir: &LabDir) -> ServersSpec {
     }
 }
 
-/// Servers that run, and what they need to.
+/// Starts both servers. The first value must be kept alive while they run.
 async fn started() -> ((Supervisor, LabDir, tempfile::TempDir), Servers) {
     let (state, _labs, dir) = lab();
     let supervisor = Supervisor::new().unwrap();
@@ -48,8 +46,8 @@ async fn started() -> ((Supervisor, LabDir, tempfile::TempDir), Servers) {
     ((supervisor, dir, state), servers)
 }
 
-/// The processes below `pid`.
-fn below(pid: u32) -> Vec<ProcessId> {
+/// Returns the direct children of `pid`.
+fn children_of(pid: u32) -> Vec<ProcessId> {
     let parent = |process: &procfs::process::Process| process.stat().map(|stat| stat.ppid).ok();
     let pid = i32::try_from(pid).unwrap();
     let all = procfs::process::all_processes().unwrap().flatten();
@@ -59,7 +57,7 @@ fn below(pid: u32) -> Vec<ProcessId> {
 
 #[tokio::test]
 async fn servers_work_and_leave_nothing_when_they_are_stopped() {
-    let (_place, servers) = started().await;
+    let (_guards, servers) = started().await;
 
     let (client, connection) =
         tokio_postgres::connect(servers.postgres_url(), NoTls).await.unwrap();
@@ -67,12 +65,12 @@ async fn servers_work_and_leave_nothing_when_they_are_stopped() {
     let one: i32 = client.query_one("SELECT 1", &[]).await.unwrap().get(0);
     assert_eq!(one, 1);
 
-    let told = &servers.conditions().settings;
+    let settings = &servers.conditions().settings;
     for on in ["fsync", "synchronous_commit", "full_page_writes"] {
-        assert_eq!(told[&format!("postgres {on}")], "on", "{told:?}");
+        assert_eq!(settings[&format!("postgres {on}")], "on", "{settings:?}");
     }
-    assert_eq!(told["postgres shared_buffers"], "64MB");
-    assert_eq!(told["nats-server jetstream.config.sync_always"], "true", "{told:?}");
+    assert_eq!(settings["postgres shared_buffers"], "64MB");
+    assert_eq!(settings["nats-server jetstream.config.sync_always"], "true", "{settings:?}");
     let conditions = servers.conditions();
     let line = conditions.command_lines["postgres"].join(" ");
     assert!(line.contains("fsync=on") && line.contains("shared_buffers=64MB"), "{line}");
@@ -80,27 +78,27 @@ async fn servers_work_and_leave_nothing_when_they_are_stopped() {
     assert!(conditions.versions["postgres"].starts_with(char::is_numeric));
 
     let postgres = servers.pids()["postgres"];
-    let traces = Traces::of(servers.pids().into_values());
-    let backends = below(postgres);
+    let footprint = Footprint::of(servers.pids().into_values());
+    let backends = children_of(postgres);
     assert!(backends.len() > 3, "{backends:?}");
     if let Some(account) = Account::unprivileged() {
         let process = procfs::process::Process::new(postgres.try_into().unwrap()).unwrap();
         assert_eq!(process.uid().unwrap(), account.uid, "it does not run as root");
     }
     servers.stop_now().await;
-    traces.assert_gone();
+    footprint.assert_gone();
     for backend in backends {
-        assert!(backend.ends_within(TIMEOUT), "{backend:?}");
+        assert!(backend.exits_within(TIMEOUT), "{backend:?}");
     }
 }
 
-/// Whether every process of PostgreSQL's stands still.
-fn all_still(postgres: u32) -> bool {
+/// Returns true if all PostgreSQL processes are paused.
+fn all_paused(postgres: u32) -> bool {
     let state = |pid: u32| {
         let process = procfs::process::Process::new(pid.try_into().unwrap()).unwrap();
         process.stat().unwrap().state
     };
-    let backends = below(postgres);
+    let backends = children_of(postgres);
     assert!(backends.len() > 3, "{backends:?}");
     backends
         .iter()
@@ -110,32 +108,32 @@ fn all_still(postgres: u32) -> bool {
 }
 
 #[tokio::test]
-async fn a_connection_to_postgresql_stands_still_and_ends_with_the_server() {
+async fn pause_and_kill_affect_open_connections() {
     let (place, servers) = started().await;
     let (client, connection) =
         tokio_postgres::connect(servers.postgres_url(), NoTls).await.unwrap();
     tokio::spawn(connection);
     let client = std::sync::Arc::new(client);
-    let ask = || {
+    let query = || {
         let client = client.clone();
         async move { client.query_one("SELECT 1", &[]).await.map(|row| row.get::<_, i32>(0)) }
     };
-    assert_eq!(ask().await.unwrap(), 1);
+    assert_eq!(query().await.unwrap(), 1);
     let postgres = servers.postgres().unwrap().child();
-    assert!(!all_still(postgres.pid()));
+    assert!(!all_paused(postgres.pid()));
     postgres.pause();
-    assert!(all_still(postgres.pid()));
-    let asked = tokio::spawn(ask());
-    postgres.go_on();
-    assert_eq!(asked.await.unwrap().unwrap(), 1, "what was asked meanwhile is answered");
+    assert!(all_paused(postgres.pid()));
+    let pending = tokio::spawn(query());
+    postgres.resume();
+    assert_eq!(pending.await.unwrap().unwrap(), 1, "what was asked meanwhile is answered");
 
-    let backends = below(postgres.pid());
+    let backends = children_of(postgres.pid());
     postgres.kill();
     postgres.ended().await;
     for backend in backends {
-        assert!(backend.ends_within(TIMEOUT), "{backend:?}");
+        assert!(backend.exits_within(TIMEOUT), "{backend:?}");
     }
-    ask().await.unwrap_err();
+    query().await.unwrap_err();
 
     // It can be started again, and restarted while it runs.
     for _ in 0..2 {
@@ -157,8 +155,8 @@ async fn a_restarted_broker_keeps_its_address() {
 }
 
 #[tokio::test]
-async fn nobody_comes_in_without_the_password() {
-    let (_place, servers) = started().await;
+async fn rejects_wrong_password() {
+    let (_guards, servers) = started().await;
     let mut config: tokio_postgres::Config = servers.postgres_url().parse().unwrap();
     let error = config.password("guessed").connect(NoTls).await.err().unwrap();
     assert_eq!(error.code().unwrap().code(), "28P01", "{error}");
@@ -166,8 +164,8 @@ async fn nobody_comes_in_without_the_password() {
 }
 
 #[tokio::test]
-async fn a_given_server_is_used_and_not_ended() {
-    let (_place, theirs) = started().await;
+async fn external_server_is_used_but_not_stopped() {
+    let (_guards, theirs) = started().await;
     let user = Supervisor::new().unwrap();
     let (_state, _labs, dir) = lab();
     let mut given = spec(&dir);
@@ -186,7 +184,7 @@ async fn a_given_server_is_used_and_not_ended() {
 }
 
 #[tokio::test]
-async fn a_setting_that_is_none_is_told_with_the_log() {
+async fn unknown_setting_appears_in_error() {
     let (_state, _labs, dir) = lab();
     let supervisor = Supervisor::new().unwrap();
     let mut spec = spec(&dir);
@@ -206,31 +204,31 @@ fn a_given_folder_without_postgres_is_an_error_that_says_so() {
     assert!(error.contains("KAB_POSTGRES_BIN") && error.contains("/nonexistent"), "{error}");
 }
 
-/// An owner of servers, in a process of its own.
-fn owner(way: &str) -> (tempfile::TempDir, Labs, u32, PathBuf, Traces, Vec<ProcessId>) {
+/// Starts a `kab-lab-owner` process that runs both servers.
+fn owner(exit_mode: &str) -> (tempfile::TempDir, Labs, u32, PathBuf, Footprint, Vec<ProcessId>) {
     server_programs();
     let state = tempfile::tempdir().unwrap();
     let labs = Labs::at(state.path());
     let env = format!("KAB_STATE={}", state.path().display());
-    let args = [env.as_str(), env!("CARGO_BIN_EXE_kab-lab-owner"), "lab", way, "servers"];
+    let args = [env.as_str(), env!("CARGO_BIN_EXE_kab-lab-owner"), "lab", exit_mode, "servers"];
     let keeper = start_keeper(Path::new("/usr/bin/env"), args, &labs.keeper_log("lab")).unwrap();
-    let note = PathBuf::from(&keeper.said);
-    let folder = note.parent().unwrap().to_owned();
-    let note: LabNote = serde_json::from_slice(&fs::read(&note).unwrap()).unwrap();
-    let backends = below(note.processes["postgres"].pid);
-    let traces = Traces::of_processes(note.processes.into_values());
-    (state, labs, keeper.pid, folder, traces, backends)
+    let record = PathBuf::from(&keeper.ready_line);
+    let folder = record.parent().unwrap().to_owned();
+    let record: LabRecord = serde_json::from_slice(&fs::read(&record).unwrap()).unwrap();
+    let backends = children_of(record.processes["postgres"].pid);
+    let footprint = Footprint::of_processes(record.processes.into_values());
+    (state, labs, keeper.pid, folder, footprint, backends)
 }
 
-fn ends_by(way: &str, signal: Signal, swept: usize) {
-    let (_state, labs, pid, folder, traces, backends) = owner(way);
+fn assert_cleanup(exit_mode: &str, signal: Signal, swept: usize) {
+    let (_state, labs, pid, folder, footprint, backends) = owner(exit_mode);
     let elsewhere = fs::read_to_string(folder.join("elsewhere")).unwrap_or_default();
     kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
-    traces.assert_gone_soon();
+    footprint.assert_gone_soon();
     for backend in backends {
-        assert!(backend.ends_within(TIMEOUT), "{backend:?}");
+        assert!(backend.exits_within(TIMEOUT), "{backend:?}");
     }
-    assert!(ProcessId::of(pid).is_none_or(|process| process.ends_within(TIMEOUT)));
+    assert!(ProcessId::of(pid).is_none_or(|process| process.exits_within(TIMEOUT)));
     assert_eq!(labs.sweep().unwrap().len(), swept);
     assert!(!folder.exists());
     for place in elsewhere.lines() {
@@ -240,15 +238,15 @@ fn ends_by(way: &str, signal: Signal, swept: usize) {
 
 #[test]
 fn nothing_is_left_after_sigterm() {
-    ends_by("clean", Signal::TERM, 0);
+    assert_cleanup("clean", Signal::TERM, 0);
 }
 
 #[test]
 fn nothing_is_left_after_a_panic() {
-    ends_by("panic", Signal::TERM, 0);
+    assert_cleanup("panic", Signal::TERM, 0);
 }
 
 #[test]
 fn no_process_is_left_after_sigkill_and_the_data_is_swept() {
-    ends_by("clean", Signal::KILL, 1);
+    assert_cleanup("clean", Signal::KILL, 1);
 }

@@ -1,5 +1,7 @@
-//! The way to an API server as kubectl takes it. All of kab's clients get it from here, so that none of them
-//! bypasses a proxy or checks another name in the certificate.
+//! Derives the proxy and TLS settings for an API server from a kubeconfig, as kubectl does.
+//!
+//! All of kab's clients use this crate, so that none bypasses a proxy or verifies a different
+//! server name.
 
 mod environment;
 
@@ -29,15 +31,14 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Opens TCP connections for hyper.
 pub type Dialer = BoxCloneSyncService<Uri, TokioIo<TcpStream>, BoxError>;
 
-/// A setting of a kubeconfig that kab cannot honour.
+/// A kubeconfig setting is invalid or unsupported.
 #[derive(Debug, thiserror::Error)]
 pub enum RouteError {
-    /// Has the proxy's scheme, and not its URL, which can contain a password.
+    /// Contains only the scheme, because the proxy URL can include a password.
     #[error(
         "kab supports only http:// proxies, not {0}://; change `proxy-url` or HTTPS_PROXY, or add the server to NO_PROXY"
     )]
     ProxyScheme(String),
-    /// No certificate can have this name.
     #[error("{0:?} is no valid host name; correct `server` or `tls-server-name`")]
     ServerName(String),
     /// The certificates or credentials are unusable.
@@ -53,7 +54,7 @@ impl From<kube::Error> for RouteError {
 
 /// How to connect to one API server.
 pub struct Route {
-    /// Trusted certificates, and the client's own.
+    /// The trusted CAs and the client certificate.
     pub tls: ClientConfig,
     /// The name that the server's certificate must have.
     pub server_name: ServerName<'static>,
@@ -63,9 +64,6 @@ pub struct Route {
 
 impl Route {
     /// Reads the route from `config`.
-    ///
-    /// # Errors
-    /// If kab cannot honour one of its settings.
     pub fn of(config: &Config) -> Result<Self, RouteError> {
         let scheme = config.proxy_url.as_ref().and_then(Uri::scheme_str);
         if let Some(scheme) = scheme.filter(|scheme| *scheme != "http") {

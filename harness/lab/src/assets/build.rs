@@ -1,59 +1,60 @@
-//! Building programs with Go: the last resort, which needs no release files,
-//! only Go modules.
+//! Builds binaries from the Go modules that are embedded in kab.
+//!
+//! This is the last resort: it takes minutes, but needs only Go modules and no release downloads.
 
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use sha2::{Digest, Sha256};
 
-use super::known::hex;
-use super::oldest;
+use super::min_version;
 use super::pins::Release;
-use super::probe::{Unusable, series};
-use crate::process::{Child, ChildSpec, Ended, ProcessError, Supervisor};
+use super::probe::{Unusable, minor_version};
+use crate::digest::hex;
+use crate::process::{ChildSpec, ProcessError, Supervisor};
 use crate::progress::Progress;
 
-/// A Go module that kab carries, and what is made of it.
+/// An embedded Go module and its build settings.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct GoModule {
-    /// Its folder in kab's sources, and what its program is called.
+    /// The module's folder in this crate, and the name of its binary.
     pub(super) name: &'static str,
-    /// What it is, in a sentence.
-    pub(super) what: &'static str,
-    /// How long it takes, in a sentence.
-    pub(super) takes: &'static str,
-    /// What is in the folder: each file's name and text.
+    /// What the binary contains, for the progress message.
+    pub(super) description: &'static str,
+    /// How long the build takes, for the progress message.
+    pub(super) build_time: &'static str,
+    /// The name and content of each source file.
     pub(super) files: &'static [(&'static str, &'static str)],
     /// Build tags, separated by commas.
     pub(super) tags: &'static str,
-    /// Whether it has parts in C, if there is a compiler for them.
-    pub(super) c: bool,
+    /// Whether to compile its C parts if a C compiler is installed.
+    pub(super) cgo: bool,
 }
 
-/// The sources with the module files in the folder `$minor` of `controlplane/`.
+/// Embeds `controlplane/` with the `go.mod` and `go.sum` of Kubernetes version `$minor`.
 macro_rules! sources {
     ($minor:literal) => {
         &[
-            ("main.go", include_str!("../../../../controlplane/main.go")),
-            ("manager.go", include_str!("../../../../controlplane/manager.go")),
-            ("go.mod", include_str!(concat!("../../../../controlplane/", $minor, "/go.mod"))),
-            ("go.sum", include_str!(concat!("../../../../controlplane/", $minor, "/go.sum"))),
+            ("main.go", include_str!("../../controlplane/main.go")),
+            ("manager.go", include_str!("../../controlplane/manager.go")),
+            ("go.mod", include_str!(concat!("../../controlplane/", $minor, "/go.mod"))),
+            ("go.sum", include_str!(concat!("../../controlplane/", $minor, "/go.sum"))),
         ]
     };
 }
 
-/// etcd and the API server of `release` in one program: all that most scenarios need. With `manager`
-/// also the controller manager.
+/// Returns the module that builds etcd and the API server into one binary.
+///
+/// With `manager` it also includes the controller manager, which few scenarios need.
 pub(super) fn control_plane(release: Release, manager: bool) -> GoModule {
-    let files = match series(release.kubernetes) {
+    let files = match minor_version(release.kubernetes) {
         "1.34" => sources!("1.34"),
         "1.35" => sources!("1.35"),
         "1.36" => sources!("1.36"),
         _ => sources!("1.37"),
     };
-    let (what, takes, tags) = match manager {
+    let (description, build_time, tags) = match manager {
         false => (
             "etcd and kube-apiserver",
             "the first build takes about 5 minutes on two CPU cores",
@@ -65,65 +66,53 @@ pub(super) fn control_plane(release: Release, manager: bool) -> GoModule {
             "manager",
         ),
     };
-    GoModule { name: "controlplane", what, takes, files, tags, c: false }
+    GoModule { name: "controlplane", description, build_time, files, tags, cgo: false }
 }
 
-/// The flags with which the programs of `release` are told their version.
+/// Returns the linker flags that set the Kubernetes version of the binary.
 pub(super) fn control_plane_flags(release: Release) -> String {
-    let said_version = "k8s.io/component-base/version.git";
+    let prefix = "k8s.io/component-base/version.git";
     let version = release.kubernetes;
-    let (major, minor) = series(version).split_once('.').unwrap_or(("1", "0"));
+    let (major, minor) = minor_version(version).split_once('.').unwrap_or(("1", "0"));
     format!(
-        "-s -w -X {said_version}Version={version} -X {said_version}Major={major} \
-         -X {said_version}Minor={minor}"
+        "-s -w -X {prefix}Version={version} -X {prefix}Major={major} \
+         -X {prefix}Minor={minor}"
     )
 }
 
-/// The build did not work out.
+/// An error from building a Go module.
 #[derive(Debug, thiserror::Error)]
 pub enum BuildError {
-    /// There is no Go.
     #[error("Go is not on PATH")]
     NoGo,
-    /// It is too old.
-    #[error("{} cannot build it: {why}", go.display())]
-    Old {
-        /// The program `go`.
-        go: PathBuf,
-        /// Why it is.
-        why: Unusable,
-    },
-    /// The sources could not be written.
+    #[error("{} cannot build it: {reason}", go.display())]
+    GoTooOld { go: PathBuf, reason: Unusable },
     #[error("cannot write the sources to {}: {source}", folder.display())]
-    Sources {
-        /// Where.
-        folder: PathBuf,
-        /// What the operating system said.
-        source: io::Error,
-    },
-    /// Go could not be run.
+    Sources { folder: PathBuf, source: io::Error },
     #[error(transparent)]
     Process(#[from] ProcessError),
-    /// Go failed.
-    #[error("`go {command}` failed with {how}:\n  {}", log_tail.join("\n  "))]
-    Failed {
-        /// What it was to do.
-        command: String,
-        /// How it ended.
-        how: String,
-        /// The last lines of what it printed.
-        log_tail: Vec<String>,
-    },
+    #[error("`go {command}` failed with {exit}:\n  {}", log_tail.join("\n  "))]
+    Failed { command: String, exit: String, log_tail: Vec<String> },
+}
+
+impl BuildError {
+    /// The build succeeded, but its binary does not work.
+    pub(super) fn unusable(reason: Unusable) -> Self {
+        Self::Failed {
+            command: "build".into(),
+            exit: "a binary that does not work".into(),
+            log_tail: vec![reason.to_string()],
+        }
+    }
 }
 
 impl GoModule {
-    /// The text of one of its files.
     #[cfg(test)]
     pub(super) fn file(&self, name: &str) -> &'static str {
         self.files.iter().find(|file| file.0 == name).unwrap().1
     }
 
-    /// What the built program is called in the cache: it changes with its sources.
+    /// Returns the cache key of the binary, which includes a hash of the sources and build tags.
     pub(super) fn cache_name(&self) -> String {
         let texts = self.files.iter().map(|(_, text)| *text).chain([self.tags]);
         let sources = texts.fold(Sha256::new(), Sha256::chain_update).finalize();
@@ -131,8 +120,7 @@ impl GoModule {
     }
 }
 
-/// Builds the program of `module` with the linker's flags `ldflags` in `folder`,
-/// which is empty. Gives the program and a sentence on how it was built.
+/// Builds `module` in the empty `folder`. Returns the binary and a description of its origin.
 pub(super) fn build(
     module: GoModule,
     ldflags: &str,
@@ -140,7 +128,7 @@ pub(super) fn build(
     folder: &Path,
     progress: &dyn Progress,
 ) -> Result<(PathBuf, String), BuildError> {
-    let GoModule { name: program, what, takes, files, tags, c } = module;
+    let GoModule { name: program, description, build_time, files, tags, cgo } = module;
     for (name, text) in files {
         fs::write(folder.join(name), text)
             .map_err(|source| BuildError::Sources { folder: folder.to_owned(), source })?;
@@ -149,34 +137,47 @@ pub(super) fn build(
     let run = |args: &[&str]| -> Result<Vec<String>, BuildError> {
         let log = folder.join(format!("go-{}.log", args[0]));
         let spec = ChildSpec::new("go", go, log).args(args).dir(folder);
-        // A workspace or flags of the user's own would build something else.
+        // The user's Go workspace or flags would change the result.
         let spec = spec.env("GOFLAGS", "").env("GOWORK", "off");
-        let spec = if c { spec } else { spec.env("CGO_ENABLED", "0") };
-        // The compiler spends up to half of its time on collecting garbage.
+        let spec = if cgo { spec } else { spec.env("CGO_ENABLED", "0") };
+        // Otherwise the compiler spends up to half of its time on garbage collection.
         let spec = spec.env("GOGC", "off").env("GOMEMLIMIT", "1GiB");
-        let ended = end_of(&supervisor.spawn(spec)?);
+        let ended = supervisor.spawn(spec)?.wait();
         if ended.success() {
             return Ok(ended.log_tail);
         }
-        let (command, how) = (args.join(" "), ended.to_string());
-        Err(BuildError::Failed { command, how, log_tail: ended.log_tail })
+        let (command, exit) = (args.join(" "), ended.to_string());
+        Err(BuildError::Failed { command, exit, log_tail: ended.log_tail })
     };
 
-    // In the module's folder, because its go.mod may choose a newer toolchain.
+    // Runs in the module's folder, because its go.mod may select a newer toolchain.
     let version = run(&["env", "GOVERSION"])?.pop().unwrap_or_default();
-    oldest::GO.check(&version).map_err(|why| BuildError::Old { go: go.to_owned(), why })?;
-    progress.say(&format!("building {what} with {version}: {takes}"));
-    // The same flags everywhere: Go's build cache then serves every build.
+    min_version::GO
+        .check(&version)
+        .map_err(|reason| BuildError::GoTooOld { go: go.to_owned(), reason })?;
+    progress.status(&format!("building {description} with {version}: {build_time}"));
+    // All builds use the same flags, so that they share Go's build cache.
     let flags = ["build", "-trimpath", "-buildvcs=false", "-tags", tags, "-ldflags", ldflags];
     run(&[&flags[..], &["-o", program, "."]].concat())?;
     Ok((folder.join(program), format!("built from {program}/ with {version}")))
 }
 
-/// Blocks until `child` has ended, however long that takes.
-fn end_of(child: &Child) -> Ended {
-    loop {
-        if let Some(ended) = child.wait_blocking(Duration::MAX) {
-            return ended;
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::assets::RELEASES;
+
+    #[test]
+    fn the_build_pins_the_same_versions() {
+        for release in RELEASES {
+            let module = control_plane(release, false);
+            let module = module.file("go.mod");
+            assert!(module.contains(&format!("go.etcd.io/etcd/server/v3 {}\n", release.etcd)));
+            assert!(module.contains(&format!("k8s.io/kubernetes {}\n", release.kubernetes)));
+            let minor = minor_version(release.kubernetes);
+            assert_eq!(Release::of(minor), Some(release));
+            assert!(release.node_image.starts_with(&format!("kindest/node:v{minor}.")));
         }
+        assert_eq!(Release::of("1.2"), None);
     }
 }

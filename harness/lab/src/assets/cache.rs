@@ -1,11 +1,11 @@
-//! Programs that were downloaded or built, for the next time.
+//! The on-disk cache of downloaded and built binaries, shared by concurrent kab processes.
 //!
 //! ```text
 //! CACHE/assets/v1/kubernetes-v1.36.3+etcd-v3.6.8-linux-amd64/
-//!   .lock          held by whoever fills the folder
-//!   PROGRAM        appears whole, by renaming
-//!   PROGRAM.json   its digest and origin; without it PROGRAM counts as broken
-//!   .work-*        what is being made; removed by the next one who fills
+//!   .lock          held by the process that writes to the folder
+//!   PROGRAM        added atomically, by renaming
+//!   PROGRAM.json   digest and origin; PROGRAM is invalid without it
+//!   .work-*        work in progress; the next writer removes leftovers
 //! ```
 
 use std::fs::{self, File, TryLockError};
@@ -14,35 +14,30 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::known::Memory;
-use super::pins::{ARCH, Release};
+use super::file_info::FileInfoCache;
+use super::pins::Release;
+use crate::host::ARCH;
 use crate::progress::Progress;
 
-/// Where programs are cached unless told otherwise: `$KAB_CACHE`, else
-/// `$XDG_CACHE_HOME/kab`, else `~/.cache/kab`. None if no home is known.
-pub fn default_cache() -> Option<PathBuf> {
-    crate::places::folder("KAB_CACHE", "XDG_CACHE_HOME", ".cache")
-}
-
-/// The cache's folder for the pinned versions on this machine.
+/// The cache folder for one set of versions and this CPU architecture.
 #[derive(Debug, Clone)]
 pub(super) struct Cache {
     folder: PathBuf,
-    memory: Memory,
+    file_info: FileInfoCache,
 }
 
-/// What is known of a cached program.
+/// The metadata file next to a cached binary.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Label {
-    /// SHA-256 of the program, in hex.
+pub(super) struct Provenance {
+    /// In hex.
     pub sha256: String,
-    /// How it came to be: `built from controlplane/ with go1.26.8`.
+    /// For example, `built from controlplane/ with go1.26.8`.
     pub origin: String,
 }
 
-/// The right to fill the cache's folder, until it is dropped.
+/// Exclusive write access to a cache folder, released on drop.
 #[derive(Debug)]
-pub(super) struct Filling<'a> {
+pub(super) struct CacheWriter<'a> {
     cache: &'a Cache,
     _lock: File,
 }
@@ -52,30 +47,30 @@ impl Cache {
         Self::of(root, &format!("kubernetes-{}+etcd-{}", release.kubernetes, release.etcd))
     }
 
-    /// The folder for other programs, of the versions that `versions` names.
+    /// Selects the folder by name, such as `postgres-18.6.0`.
     pub(super) fn of(root: &Path, versions: &str) -> Self {
         let folder = root.join("assets/v1").join(format!("{versions}-linux-{ARCH}"));
-        Self { folder, memory: Memory::new(root) }
+        Self { folder, file_info: FileInfoCache::new(root) }
     }
 
     pub(super) fn folder(&self) -> &Path {
         &self.folder
     }
 
-    pub(super) const fn memory(&self) -> &Memory {
-        &self.memory
+    pub(super) const fn file_info(&self) -> &FileInfoCache {
+        &self.file_info
     }
 
-    /// The program `name`, if it is there and still what it was when it was
-    /// put there.
-    pub(super) fn get(&self, name: &str, progress: &dyn Progress) -> Option<(PathBuf, Label)> {
+    /// Returns the binary `name` if it is cached and still matches its digest.
+    pub(super) fn get(&self, name: &str, progress: &dyn Progress) -> Option<(PathBuf, Provenance)> {
         let program = self.folder.join(name);
-        let label = fs::read(self.label(name)).ok();
-        let label: Label = label.and_then(|text| serde_json::from_slice(&text).ok())?;
-        match self.memory.sha256(&program) {
-            Ok(found) if found == label.sha256 => Some((program, label)),
+        let provenance = fs::read(self.provenance_file(name)).ok();
+        let provenance: Provenance =
+            provenance.and_then(|text| serde_json::from_slice(&text).ok())?;
+        match self.file_info.sha256(&program) {
+            Ok(found) if found == provenance.sha256 => Some((program, provenance)),
             Ok(_) => {
-                progress.say(&format!(
+                progress.status(&format!(
                     "{} in the cache is damaged (its digest changed); kab replaces it",
                     program.display()
                 ));
@@ -85,66 +80,65 @@ impl Cache {
         }
     }
 
-    /// Waits for whoever else fills the folder, and keeps others from it.
-    pub(super) fn fill(&self, progress: &dyn Progress) -> io::Result<Filling<'_>> {
+    /// Locks the folder for writing. Blocks while another process holds the lock.
+    pub(super) fn lock_for_writing(&self, progress: &dyn Progress) -> io::Result<CacheWriter<'_>> {
         fs::create_dir_all(&self.folder)?;
         let lock = File::create(self.folder.join(".lock"))?;
         match lock.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
-                progress.say("another kab process is getting the same binaries; waiting for it");
+                progress.status("another kab process is getting the same binaries; waiting for it");
                 lock.lock()?;
             }
             Err(TryLockError::Error(error)) => return Err(error),
         }
-        // The lock is ours, so whoever made these is gone.
+        // We hold the lock, so these folders belong to a process that has exited.
         for entry in fs::read_dir(&self.folder)?.flatten() {
             if entry.file_name().to_string_lossy().starts_with(".work-") {
                 fs::remove_dir_all(entry.path())?;
             }
         }
-        Ok(Filling { cache: self, _lock: lock })
+        Ok(CacheWriter { cache: self, _lock: lock })
     }
 
-    fn label(&self, name: &str) -> PathBuf {
+    fn provenance_file(&self, name: &str) -> PathBuf {
         self.folder.join(format!("{name}.json"))
     }
 }
 
-impl Filling<'_> {
-    /// A folder to make something in. It goes away with what is left in it.
-    pub(super) fn workshop(&self) -> io::Result<tempfile::TempDir> {
+impl CacheWriter<'_> {
+    /// Creates a temporary folder for building or unpacking.
+    pub(super) fn work_dir(&self) -> io::Result<tempfile::TempDir> {
         tempfile::Builder::new().prefix(".work-").tempdir_in(&self.cache.folder)
     }
 
-    /// Where the file of a download grows; it stays if the download is cut,
-    /// so that the next one goes on with it.
+    /// Returns the path for a download in progress. It survives interruptions, to allow resuming.
     pub(super) fn partial(&self, sha256: &str) -> PathBuf {
         self.cache.folder.join(format!(".partial-{sha256}"))
     }
 
-    /// Puts the whole, executable and tested program `made` into the cache as `name`.
+    /// Moves a complete, tested executable into the cache as `name`.
     pub(super) fn put(
         &self,
         name: &str,
-        made: &Path,
+        staged: &Path,
         origin: String,
-    ) -> io::Result<(PathBuf, Label)> {
+    ) -> io::Result<(PathBuf, Provenance)> {
         let program = self.cache.folder.join(name);
-        File::open(made)?.sync_all()?;
-        // Without its label the old program, if any, counts as broken.
-        remove_if_there(&self.cache.label(name))?;
-        fs::rename(made, &program)?;
-        let label = Label { sha256: self.cache.memory.sha256(&program)?, origin };
+        File::open(staged)?.sync_all()?;
+        // Invalidate the old binary before replacing it.
+        remove_if_exists(&self.cache.provenance_file(name))?;
+        fs::rename(staged, &program)?;
+        let provenance = Provenance { sha256: self.cache.file_info.sha256(&program)?, origin };
         let mut file = tempfile::NamedTempFile::new_in(&self.cache.folder)?;
-        serde_json::to_writer_pretty(&mut file, &label)?;
+        serde_json::to_writer_pretty(&mut file, &provenance)?;
         file.as_file().sync_all()?;
-        file.persist(self.cache.label(name))?;
-        Ok((program, label))
+        file.persist(self.cache.provenance_file(name))?;
+        Ok((program, provenance))
     }
 }
 
-fn remove_if_there(file: &Path) -> io::Result<()> {
+fn remove_if_exists(file: &Path) -> io::Result<()> {
     match fs::remove_file(file) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),
@@ -157,34 +151,34 @@ mod tests {
     use crate::progress::{Collected, Silent};
 
     fn put(cache: &Cache, content: &str) -> PathBuf {
-        let filling = cache.fill(&Silent).unwrap();
-        let made = filling.workshop().unwrap().keep().join("made");
-        fs::write(&made, content).unwrap();
-        filling.put("program", &made, "made in a test".into()).unwrap().0
+        let writer = cache.lock_for_writing(&Silent).unwrap();
+        let staged = writer.work_dir().unwrap().keep().join("made");
+        fs::write(&staged, content).unwrap();
+        writer.put("program", &staged, "made in a test".into()).unwrap().0
     }
 
     #[test]
-    fn what_was_put_is_got_until_it_is_damaged() {
+    fn returns_cached_binary_unless_damaged() {
         let root = tempfile::tempdir().unwrap();
         let cache = Cache::new(root.path(), Release::DEFAULT);
         assert!(cache.get("program", &Silent).is_none());
         let program = put(&cache, "whole");
-        let (got, label) = cache.get("program", &Silent).unwrap();
-        assert_eq!((got, label.origin.as_str()), (program.clone(), "made in a test"));
+        let (got, provenance) = cache.get("program", &Silent).unwrap();
+        assert_eq!((got, provenance.origin.as_str()), (program.clone(), "made in a test"));
 
         fs::write(&program, "hole").unwrap();
-        let said = Collected::default();
-        assert!(cache.get("program", &said).is_none());
-        assert!(said.sentences()[0].contains("damaged"), "{:?}", said.sentences());
+        let progress = Collected::default();
+        assert!(cache.get("program", &progress).is_none());
+        assert!(progress.messages()[0].contains("damaged"), "{:?}", progress.messages());
 
         put(&cache, "whole again");
         assert!(cache.get("program", &Silent).is_some());
-        fs::remove_file(cache.label("program")).unwrap();
+        fs::remove_file(cache.provenance_file("program")).unwrap();
         assert!(cache.get("program", &Silent).is_none(), "a program without its digest");
     }
 
     #[test]
-    fn a_cache_that_was_copied_still_counts() {
+    fn copied_cache_stays_valid() {
         let (root, copy) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let (cache, copied) =
             (Cache::new(root.path(), Release::DEFAULT), Cache::new(copy.path(), Release::DEFAULT));
@@ -197,12 +191,12 @@ mod tests {
     }
 
     #[test]
-    fn what_a_killed_kab_was_making_is_removed() {
+    fn locking_removes_stale_work_dirs() {
         let root = tempfile::tempdir().unwrap();
         let cache = Cache::new(root.path(), Release::DEFAULT);
-        let left = cache.fill(&Silent).unwrap().workshop().unwrap().keep();
+        let left = cache.lock_for_writing(&Silent).unwrap().work_dir().unwrap().keep();
         fs::write(left.join("controlplane"), "half").unwrap();
-        let _filling = cache.fill(&Silent).unwrap();
+        let _filling = cache.lock_for_writing(&Silent).unwrap();
         assert!(!left.exists());
     }
 }

@@ -1,86 +1,83 @@
-//! Finding a server that is written in Go, or building it: nats-server and kine.
+//! Finds nats-server and kine, or builds them from their embedded Go modules.
 
 use std::path::{Path, PathBuf};
 
 use super::Asset;
 use super::build::{BuildError, GoModule, build};
-use super::cache::{Cache, Label};
-use super::finder::make_executable;
-use super::oldest::{self, Oldest};
-use super::probe::{Unusable, is_executable, on_path, said};
+use super::cache::{Cache, Provenance};
+use super::min_version::{self, MinVersion};
+use super::probe::{Unusable, is_executable, make_executable, on_path, version_with};
 use super::server_finder::{ServerError, ServerFinder};
 use crate::progress::Progress;
 
-/// Version of nats-server that kab is made for.
+/// The nats-server version that kab builds and is tested with.
 pub const NATS_VERSION: &str = "v2.15.2";
 
-/// Version of kine that kab is made for.
 const KINE_VERSION: &str = "v0.17.6";
 
-/// A server that is found, or built from a module that kab carries.
+/// Describes how to find, check and build one server.
 pub(super) struct GoServer {
     name: &'static str,
     version: &'static str,
     module: GoModule,
-    /// The linker's flags.
     ldflags: &'static str,
-    /// What its version begins with, in a line that it prints.
-    says: &'static str,
-    oldest: Oldest,
-    /// Environment variable that names the program.
+    /// The text before the version number in the output of `--version`.
+    version_prefix: &'static str,
+    minimum: MinVersion,
+    /// The environment variable with the path of the user's own binary.
     variable: &'static str,
-    /// What it is if there is none.
+    /// Creates the error for when the build, the last resort, fails.
     missing: fn(BuildError) -> ServerError,
 }
 
-/// What tells the conventional system's clients of changes.
+/// The message broker of the conventional system.
 pub(super) const NATS: GoServer = GoServer {
     name: "nats-server",
     version: NATS_VERSION,
     module: GoModule {
         name: "broker",
-        what: "nats-server",
-        takes: "the first build takes about a minute on two CPU cores",
+        description: "nats-server",
+        build_time: "the first build takes about a minute on two CPU cores",
         files: &[
-            ("main.go", include_str!("../../../../broker/main.go")),
-            ("go.mod", include_str!("../../../../broker/go.mod")),
-            ("go.sum", include_str!("../../../../broker/go.sum")),
+            ("main.go", include_str!("../../broker/main.go")),
+            ("go.mod", include_str!("../../broker/go.mod")),
+            ("go.sum", include_str!("../../broker/go.sum")),
         ],
         tags: "",
-        c: false,
+        cgo: false,
     },
     ldflags: "-s -w",
-    says: "nats-server: ",
-    oldest: oldest::NATS,
+    version_prefix: "nats-server: ",
+    minimum: min_version::NATS,
     variable: "KAB_NATS_SERVER",
     missing: |build| ServerError::NoNats { build },
 };
 
-/// etcd's API over another database.
+/// kine, which serves etcd's API on top of another database.
 pub(super) const KINE: GoServer = GoServer {
     name: "kine",
     version: KINE_VERSION,
     module: GoModule {
         name: "datastore",
-        what: "kine",
-        takes: "the first build takes about 4 minutes on two CPU cores",
+        description: "kine",
+        build_time: "the first build takes about 4 minutes on two CPU cores",
         files: &[
-            ("main.go", include_str!("../../../../datastore/main.go")),
-            ("go.mod", include_str!("../../../../datastore/go.mod")),
-            ("go.sum", include_str!("../../../../datastore/go.sum")),
+            ("main.go", include_str!("../../datastore/main.go")),
+            ("go.mod", include_str!("../../datastore/go.mod")),
+            ("go.sum", include_str!("../../datastore/go.sum")),
         ],
         tags: "",
-        c: true,
+        cgo: true,
     },
     ldflags: "-s -w -X github.com/k3s-io/kine/pkg/version.Version=v0.17.6",
-    says: "kine version ",
-    oldest: oldest::KINE,
+    version_prefix: "kine version ",
+    minimum: min_version::KINE,
     variable: "KAB_KINE",
     missing: |build| ServerError::NoKine { build },
 };
 
 impl GoServer {
-    /// Looks at what the user names, on `PATH` and in the cache, and builds it last.
+    /// Tries the user's binary, `PATH`, the cache, and finally a build.
     pub(super) fn find(
         &self,
         finder: &ServerFinder,
@@ -88,10 +85,10 @@ impl GoServer {
     ) -> Result<Asset, ServerError> {
         let cache = Cache::of(&finder.cache, &format!("{}-{}", self.module.name, self.version));
         if let Some(path) = finder.given.get(self.variable) {
-            let given = |why: Unusable| ServerError::Given {
+            let given = |reason: Unusable| ServerError::Given {
                 variable: self.variable,
                 path: path.clone(),
-                why: why.to_string(),
+                reason: reason.to_string(),
             };
             return self.asset(&cache, path, "given by the user".into(), progress).map_err(given);
         }
@@ -102,42 +99,40 @@ impl GoServer {
             }
             match self.asset(&cache, &file, "found on PATH".into(), progress) {
                 Ok(asset) => return Ok(asset),
-                Err(why) => progress.say(&format!("ignoring {}: {why}", file.display())),
+                Err(reason) => progress.status(&format!("ignoring {}: {reason}", file.display())),
             }
         }
         if let Some(asset) = self.cached(&cache, progress) {
             return Ok(asset);
         }
-        let filling = cache
-            .fill(progress)
+        let writer = cache
+            .lock_for_writing(progress)
             .map_err(|source| ServerError::Unwritable { cache: finder.cache.clone(), source })?;
-        // Another process may have filled it while this one waited.
+        // Another process may have cached it while we waited for the lock.
         if let Some(asset) = self.cached(&cache, progress) {
             return Ok(asset);
         }
-        let built = || -> Result<(PathBuf, Label), BuildError> {
+        let built = || -> Result<(PathBuf, Provenance), BuildError> {
             let go = on_path("go", &finder.search_path).ok_or(BuildError::NoGo)?;
             let sources = |source| BuildError::Sources { folder: finder.cache.clone(), source };
-            let workshop = filling.workshop().map_err(sources)?;
+            let work_dir = writer.work_dir().map_err(sources)?;
             let (program, origin) =
-                build(self.module, self.ldflags, &go, workshop.path(), progress)?;
+                build(self.module, self.ldflags, &go, work_dir.path(), progress)?;
             make_executable(&program).map_err(sources)?;
-            filling.put(&self.module.cache_name(), &program, origin).map_err(sources)
+            writer.put(&self.module.cache_name(), &program, origin).map_err(sources)
         };
-        let (program, label) = built().map_err(self.missing)?;
-        self.asset(&cache, &program, label.origin, progress).map_err(|why| {
-            (self.missing)(BuildError::Failed {
-                command: "build".into(),
-                how: "a binary that does not work".into(),
-                log_tail: vec![why.to_string()],
-            })
-        })
+        let (program, provenance) = built().map_err(self.missing)?;
+        self.asset(&cache, &program, provenance.origin, progress)
+            .map_err(BuildError::unusable)
+            .map_err(self.missing)
     }
 
     fn cached(&self, cache: &Cache, progress: &dyn Progress) -> Option<Asset> {
-        let (program, label) = cache.get(&self.module.cache_name(), progress)?;
-        self.asset(cache, &program, format!("{} (cached)", label.origin), progress)
-            .inspect_err(|why| progress.say(&format!("ignoring {}: {why}", program.display())))
+        let (program, provenance) = cache.get(&self.module.cache_name(), progress)?;
+        self.asset(cache, &program, format!("{} (cached)", provenance.origin), progress)
+            .inspect_err(|reason| {
+                progress.status(&format!("ignoring {}: {reason}", program.display()));
+            })
             .ok()
     }
 
@@ -150,17 +145,18 @@ impl GoServer {
     ) -> Result<Asset, Unusable> {
         let name = self.name;
         let program = program.canonicalize()?;
-        let memory = cache.memory();
-        let version = memory
-            .version(&program, name, || said(name, &program, &[], |line| self.parse(line)))?;
-        self.oldest.check(&version)?;
-        let sha256 = memory.sha256(&program)?;
-        progress.say(&format!("{name} {version}: {origin}, {}", program.display()));
+        let file_info = cache.file_info();
+        let version = file_info.version(&program, name, || {
+            version_with(name, &program, &[], |line| self.parse(line))
+        })?;
+        self.minimum.check(&version)?;
+        let sha256 = file_info.sha256(&program)?;
+        progress.status(&format!("{name} {version}: {origin}, {}", program.display()));
         Ok(Asset { name: name.into(), program, leading_args: vec![], version, origin, sha256 })
     }
 
     fn parse(&self, line: &str) -> Option<String> {
-        let version = line.strip_prefix(self.says)?.split_whitespace().next()?;
+        let version = line.strip_prefix(self.version_prefix)?.split_whitespace().next()?;
         let number = version.trim_start_matches('v');
         number.starts_with(|c: char| c.is_ascii_digit()).then(|| format!("v{number}"))
     }
@@ -184,9 +180,9 @@ mod tests {
         assert!(KINE.ldflags.ends_with(KINE_VERSION));
     }
 
-    /// Debian 12 has the older one.
+    /// Debian 12 ships 2.9.10.
     #[test]
-    fn one_on_path_that_is_too_old_is_passed_over() {
+    fn skips_old_version_on_path() {
         let root = tempfile::tempdir().unwrap();
         let mut path = Vec::new();
         for version in ["2.9.10", "2.15.2"] {
@@ -205,16 +201,16 @@ mod tests {
             download: false,
             account: None,
         };
-        let said = Collected::default();
-        assert_eq!(NATS.find(&finder, &said).unwrap().version, "v2.15.2");
+        let progress = Collected::default();
+        assert_eq!(NATS.find(&finder, &progress).unwrap().version, "v2.15.2");
         assert!(
-            said.sentences()[0].contains("version v2.9.10 is too old, kab needs 2.10 or later"),
-            "{said:?}"
+            progress.messages()[0].contains("version v2.9.10 is too old, kab needs 2.10 or later"),
+            "{progress:?}"
         );
     }
 
     #[test]
-    fn reads_what_they_print() {
+    fn parses_version_output() {
         assert_eq!(NATS.parse("nats-server: v2.15.2").unwrap(), "v2.15.2");
         assert_eq!(KINE.parse("kine version v0.17.6 (HEAD)").unwrap(), "v0.17.6");
         assert_eq!(KINE.parse("kine version dev (HEAD)"), None);

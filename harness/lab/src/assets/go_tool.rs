@@ -1,4 +1,4 @@
-//! Programs that are installed with Go, once: `kind` and `etcdutl`.
+//! Builds and caches the command-line tools `kind` and `etcdutl` from their published Go modules.
 
 use std::env;
 use std::fs;
@@ -7,12 +7,12 @@ use std::path::{Path, PathBuf};
 
 use tokio::task::block_in_place;
 
-use super::cache::{Cache, default_cache};
-use super::on_path;
+use super::cache::Cache;
+use super::{default_cache, on_path};
 use crate::process::{ChildSpec, Supervisor};
 use crate::progress::Progress;
 
-/// A program in a Go module.
+/// A Go command at a fixed version.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GoTool {
     pub(crate) name: &'static str,
@@ -20,22 +20,20 @@ pub struct GoTool {
     pub(crate) version: String,
 }
 
-/// What restores etcd's snapshots, for etcd `version`.
+/// Returns the tool that restores snapshots of this etcd version.
 pub fn etcdutl(version: &str) -> GoTool {
     let version = format!("v{}", version.trim_start_matches('v'));
     GoTool { name: "etcdutl", package: "go.etcd.io/etcd/etcdutl/v3", version }
 }
 
 impl GoTool {
-    /// What it is built from.
+    /// Returns `PACKAGE@VERSION`.
     pub(crate) fn source(&self) -> String {
         format!("{}@{}", self.package, self.version)
     }
 
-    /// The program, from the cache, or built.
-    ///
-    /// # Errors
-    /// Why it cannot be had, in a sentence.
+    /// Returns the cached binary, building it first if necessary. The error is a message for the
+    /// user.
     pub async fn find(
         &self,
         supervisor: &Supervisor,
@@ -49,21 +47,22 @@ impl GoTool {
         }
         let unwritable =
             |error: io::Error| format!("cannot write to {}: {error}", cache.folder().display());
-        let filling = block_in_place(|| cache.fill(progress)).map_err(unwritable)?;
-        // Another process may have filled it while this one waited.
+        let writer = block_in_place(|| cache.lock_for_writing(progress)).map_err(unwritable)?;
+        // Another process may have cached it while we waited for the lock.
         if let Some((program, _)) = cache.get(name, progress) {
             return Ok(program);
         }
         let missing = format!("cannot build {name}: Go is not on PATH; install Go 1.26 or later");
         let go = on_path("go", &env::var_os("PATH").unwrap_or_default()).ok_or(missing)?;
-        progress.say(&format!("building {name} {version} with Go, once: about a minute"));
-        let workshop = filling.workshop().map_err(unwritable)?;
-        self.build(&go, workshop.path(), supervisor).await?;
-        let made = filling.put(name, &workshop.path().join(name), self.source());
-        made.map(|(program, _)| program).map_err(unwritable)
+        progress.status(&format!("building {name} {version} with Go, once: about a minute"));
+        let work_dir = writer.work_dir().map_err(unwritable)?;
+        self.build(&go, work_dir.path(), supervisor).await?;
+        let staged = writer.put(name, &work_dir.path().join(name), self.source());
+        staged.map(|(program, _)| program).map_err(unwritable)
     }
 
-    /// Builds it in `folder`, which is empty. `go install` refuses modules that replace others, such as etcd's.
+    /// Builds the tool in the empty `folder`. `go install` would reject modules with `replace`
+    /// directives, such as etcd's.
     async fn build(&self, go: &Path, folder: &Path, supervisor: &Supervisor) -> Result<(), String> {
         let Self { name, package, .. } = self;
         fs::write(folder.join("go.mod"), format!("module kab.dev/{name}\n\ngo 1.26.0\n"))
@@ -75,8 +74,8 @@ impl GoTool {
             let spec = spec.env("GOFLAGS", "").env("GOWORK", "off").env("CGO_ENABLED", "0");
             let ended = supervisor.spawn(spec).map_err(|error| error.to_string())?.ended().await;
             if !ended.success() {
-                let said = ended.log_tail.join(" | ");
-                return Err(format!("cannot build {name}: {ended}: {said}"));
+                let output = ended.log_tail.join(" | ");
+                return Err(format!("cannot build {name}: {ended}: {output}"));
             }
         }
         Ok(())

@@ -1,16 +1,16 @@
-//! The programs of labs: where they come from.
+//! Finds, downloads or builds the third-party binaries ("assets") that a lab runs.
 //!
-//! The control plane's are looked for in order: given paths, `KUBEBUILDER_ASSETS`, `PATH`, the cache,
-//! the official downloads, and last a build of `controlplane/` with Go.
+//! [`Finder`] resolves the control plane, [`ServerFinder`] resolves PostgreSQL, NATS and kine, and
+//! [`go_tool`] builds command-line tools. All share one cache.
 
 mod build;
 mod cache;
 mod download;
+mod file_info;
 mod finder;
 mod go_server;
 pub mod go_tool;
-mod known;
-mod oldest;
+mod min_version;
 mod pins;
 mod postgres;
 mod probe;
@@ -22,12 +22,12 @@ use std::path::{Path, PathBuf};
 
 use kab_evidence::record::AssetRecord;
 
+pub use crate::host::xdg::default_cache;
 pub use build::BuildError;
-pub use cache::default_cache;
-pub use download::Patience;
+pub use download::RetryPolicy;
 pub use finder::{AssetError, Finder, Mirrors};
 pub use go_server::NATS_VERSION;
-pub use oldest::Feature;
+pub use min_version::Feature;
 pub use pins::{RELEASES, Release};
 pub use postgres::POSTGRES_VERSION;
 pub use probe::Unusable;
@@ -35,25 +35,22 @@ pub(crate) use probe::on_path;
 pub use server_finder::{PostgresPrograms, ServerError, ServerFinder};
 pub use servers::ServerPrograms;
 
-/// Refuses a `kind` that is too old.
+/// Rejects a `kind` binary that is too old.
 pub(crate) fn check_kind(program: &Path) -> Result<(), Unusable> {
     let version = |line: &str| Some(line.strip_prefix("kind version ")?.trim().to_owned());
-    oldest::KIND.check(&probe::said("kind", program, &[], version)?)
+    min_version::KIND.check(&probe::version_with("kind", program, &[], version)?)
 }
 
-/// A program that a lab is made of.
+/// A component of the control plane.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Component {
-    /// The store.
     Etcd,
-    /// The API server.
     Apiserver,
-    /// The controller manager.
     ControllerManager,
 }
 
 impl Component {
-    /// What its program is called.
+    /// Returns the name of its binary.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Etcd => "etcd",
@@ -62,7 +59,7 @@ impl Component {
         }
     }
 
-    /// The component whose program is called `name`.
+    /// Looks up a component by the name of its binary.
     pub fn named(name: &str) -> Option<Self> {
         [Self::Etcd, Self::Apiserver, Self::ControllerManager]
             .into_iter()
@@ -76,18 +73,17 @@ impl fmt::Display for Component {
     }
 }
 
-/// A program that was found.
+/// A binary that was found and checked.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Asset {
-    /// Which component it serves as.
+    /// The component or server that it provides.
     pub name: String,
-    /// The file.
     pub program: PathBuf,
-    /// Arguments before all others: `["etcd"]` if one program serves as all.
+    /// The subcommand, such as `["etcd"]`, if the binary contains several components.
     pub leading_args: Vec<String>,
-    /// The version it said it is: `v1.36.3`.
+    /// The version that it reports, such as `v1.36.3`.
     pub version: String,
-    /// Where it was found, in a sentence.
+    /// Where it came from, such as `found on PATH`.
     pub origin: String,
     /// SHA-256 of the file, in hex.
     pub sha256: String,
@@ -104,19 +100,16 @@ impl From<&Asset> for AssetRecord {
     }
 }
 
-/// The programs of a lab.
+/// The binaries of a control plane.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Assets {
-    /// The store.
     pub etcd: Asset,
-    /// The API server.
     pub apiserver: Asset,
-    /// The controller manager, if it was asked for.
+    /// Present only if requested.
     pub controller_manager: Option<Asset>,
 }
 
 impl Assets {
-    /// All of them.
     pub fn all(&self) -> impl Iterator<Item = &Asset> {
         [&self.etcd, &self.apiserver].into_iter().chain(&self.controller_manager)
     }

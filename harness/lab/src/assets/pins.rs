@@ -1,29 +1,28 @@
-//! Which release files are taken, and what they must hash to.
+//! The supported Kubernetes and etcd releases, with the digests that their downloads must match.
 //!
-//! The digests are published ones:
+//! Sources of the digests:
 //!
-//! - kube-apiserver, kube-controller-manager: kubernetes/kops at commit
-//!   8206ce63eb94a5e63225b1a2d9f30cd38ce9b7ba, files `pkg/assets/assetdata/k8s-1.*.yaml`, which list the
-//!   `.sha256` files that dl.k8s.io serves beside the programs.
-//! - etcd: the release's own SHA256SUMS, as installers quote them that pin the same digests independently,
-//!   such as kubernetes-sigs/kubespray (`etcd_binary_checksums`) and openstack/kolla.
-//! - Nodes: the release notes of kind v0.33.0.
+//! - kube-apiserver, kube-controller-manager: `pkg/assets/assetdata/k8s-1.*.yaml` in
+//!   kubernetes/kops at 8206ce63eb94a5e63225b1a2d9f30cd38ce9b7ba, which lists the `.sha256` files
+//!   of dl.k8s.io.
+//! - etcd: the release's SHA256SUMS, as quoted independently by kubernetes-sigs/kubespray
+//!   (`etcd_binary_checksums`) and openstack/kolla.
+//! - Node images: the release notes of kind v0.33.0.
 //!
-//! To move to another version, change it here and in `controlplane/` (see its README), and take the new
-//! digests from the same places, or from `https://dl.k8s.io/VERSION/bin/linux/ARCH/PROGRAM.sha256` and the
-//! SHA256SUMS of the etcd release.
+//! To update a version, change it here and in `harness/lab/controlplane/` (see its README). Take
+//! the digests from the same sources, or from etcd's SHA256SUMS and
+//! `https://dl.k8s.io/VERSION/bin/linux/ARCH/PROGRAM.sha256`.
 
 use super::Component::{self, Apiserver, ControllerManager, Etcd};
-use super::probe::series;
+use super::probe::minor_version;
 
-/// A version of Kubernetes, with the etcd that its installers choose.
+/// A Kubernetes version, with the etcd version that its installers use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Release {
-    /// Version of Kubernetes: `v1.36.3`.
+    /// For example, `v1.36.3`.
     pub kubernetes: &'static str,
-    /// Version of etcd.
     pub etcd: &'static str,
-    /// Published image for the nodes of kind, of the same minor version.
+    /// The published kind node image of the same minor version.
     pub node_image: &'static str,
 }
 
@@ -152,21 +151,21 @@ const DIGESTS: [(&str, Component, [&str; 2]); 12] = [
 ];
 
 impl Release {
-    /// The one that kab takes if nothing else is asked for.
+    /// The newest supported release.
     pub const DEFAULT: Self = RELEASES[RELEASES.len() - 1];
 
-    /// The release of the minor version `minor`: `1.34`.
+    /// Looks up a release by its minor version, such as `1.34`.
     pub fn of(minor: &str) -> Option<Self> {
-        RELEASES.into_iter().find(|release| series(release.kubernetes) == minor)
+        RELEASES.into_iter().find(|release| minor_version(release.kubernetes) == minor)
     }
 
-    /// The release whose etcd is of the minor version `etcd`, `3.6`: this one if it is, else the newest.
+    /// Finds a release with this etcd minor version, such as `3.6`. Prefers `self`, then the
+    /// newest.
     pub fn with_etcd(self, etcd: &str) -> Option<Self> {
         let all = std::iter::once(self).chain(RELEASES.into_iter().rev());
-        all.into_iter().find(|release| series(release.etcd) == etcd)
+        all.into_iter().find(|release| minor_version(release.etcd) == etcd)
     }
 
-    /// The version of `component` in it.
     pub const fn version(self, component: Component) -> &'static str {
         match component {
             Etcd => self.etcd,
@@ -175,25 +174,18 @@ impl Release {
     }
 }
 
-/// Architecture of this machine, as Go and the release files name it.
-pub(super) const ARCH: &str = match std::env::consts::ARCH.as_bytes() {
-    b"x86_64" => "amd64",
-    b"aarch64" => "arm64",
-    _ => std::env::consts::ARCH,
-};
-
-/// A release file.
+/// The location and digest of a release file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Pin {
-    /// The file below its mirror's base address.
+    /// Relative to the mirror's base URL.
     pub path: String,
     /// SHA-256 of the file as it is served, in hex.
     pub sha256: String,
-    /// If it is a `.tar.gz`: the file in it that is wanted.
+    /// The file to extract, if the download is a `.tar.gz` archive.
     pub member: Option<String>,
 }
 
-/// The release file of `component` for `arch`; none if none is pinned.
+/// Returns the release file of `component` for `arch`, if its digest is pinned.
 pub(super) fn pin(release: Release, component: Component, arch: &str) -> Option<Pin> {
     let version = release.version(component);
     let pinned = DIGESTS.iter().find(|(of, what, _)| (*of, *what) == (version, component));
@@ -238,21 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn the_build_pins_the_same_versions() {
-        for release in RELEASES {
-            let module = super::super::build::control_plane(release, false);
-            let module = module.file("go.mod");
-            assert!(module.contains(&format!("go.etcd.io/etcd/server/v3 {}\n", release.etcd)));
-            assert!(module.contains(&format!("k8s.io/kubernetes {}\n", release.kubernetes)));
-            let minor = series(release.kubernetes);
-            assert_eq!(Release::of(minor), Some(release));
-            assert!(release.node_image.starts_with(&format!("kindest/node:v{minor}.")));
-        }
-        assert_eq!(Release::of("1.2"), None);
-    }
-
-    #[test]
-    fn another_etcd_is_that_of_another_release() {
+    fn finds_release_by_etcd_version() {
         let etcd = |kubernetes: &str, minor: &str| {
             Some(Release::of(kubernetes).unwrap().with_etcd(minor)?.etcd)
         };

@@ -1,4 +1,5 @@
-//! Asking a program what it is.
+//! Locates executables and runs them with `--version`, to check that they work before a lab needs
+//! them.
 
 use std::ffi::OsStr;
 use std::os::unix::fs::PermissionsExt;
@@ -8,100 +9,70 @@ use std::time::Duration;
 use super::Component;
 use crate::process::{ChildSpec, ProcessError, Supervisor};
 
-/// How long a program may take to say its version.
+/// How long a binary may take to print its version.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Why a program cannot serve as a component.
+/// The reason why a binary was rejected.
 #[derive(Debug, thiserror::Error)]
 pub enum Unusable {
-    /// It could not be run at all.
     #[error(transparent)]
     Process(#[from] ProcessError),
-    /// It did not answer.
     #[error("it did not print its version within {TIMEOUT:?}")]
-    Silent,
-    /// It failed.
-    #[error("printing its version failed with {how}: {said}")]
-    Failed {
-        /// How it ended.
-        how: String,
-        /// The last line it printed.
-        said: String,
-    },
-    /// It is something else.
-    #[error("it printed {said:?} as its version, which {component} does not print")]
-    Stranger {
-        /// What it was to serve as.
-        component: &'static str,
-        /// What it printed.
-        said: String,
-    },
-    /// It lacks something.
-    #[error("version {version} is too old, kab needs {oldest} or later: {lacks}")]
-    TooOld {
-        /// Its version.
-        version: String,
-        /// The oldest that works.
-        oldest: String,
-        /// What older ones lack.
-        lacks: &'static str,
-    },
-    /// It is of another minor version than the one that was asked for.
+    Timeout,
+    #[error("printing its version failed with {exit}: {output}")]
+    Failed { exit: String, output: String },
+    #[error("it printed {output:?} as its version, which {component} does not print")]
+    WrongProgram { component: &'static str, output: String },
+    #[error("version {version} is too old, kab needs {minimum} or later: {limitation}")]
+    TooOld { version: String, minimum: String, limitation: &'static str },
     #[error("it is version {version}, not {wanted}")]
-    Other {
-        /// Its version.
-        version: String,
-        /// The minor version that is wanted.
-        wanted: String,
-    },
-    /// There was no place for its answer.
+    WrongVersion { version: String, wanted: String },
     #[error("cannot create a file for its output: {0}")]
     Io(#[from] std::io::Error),
 }
 
-/// Whether `file` is a file that may be executed.
 pub(crate) fn is_executable(file: &Path) -> bool {
     file.metadata().is_ok_and(|found| found.is_file() && found.permissions().mode() & 0o111 != 0)
 }
 
-/// The program `name` in the first folder of `search_path` that has it.
+/// Returns the first executable called `name` in `search_path`.
 pub(crate) fn on_path(name: &str, search_path: &OsStr) -> Option<PathBuf> {
     std::env::split_paths(search_path)
         .map(|folder| folder.join(name))
         .find(|file| is_executable(file))
 }
 
-/// The version that `program` says it is when it serves as `component`:
-/// `v1.36.3`.
+/// Returns the version of `component` in `program`, such as `v1.36.3`.
 pub(super) fn version(
     program: &Path,
     leading_args: &[String],
     component: Component,
 ) -> Result<String, Unusable> {
-    said(component.name(), program, leading_args, |line| parse(component, line))
+    version_with(component.name(), program, leading_args, |line| parse(component, line))
 }
 
-/// The version that `program` says it is, as `parse` reads it from a line of
-/// what it prints.
-pub(super) fn said(
+/// Runs `program --version`, and returns the first version that `parse` finds in a line of output.
+pub(super) fn version_with(
     component: &'static str,
     program: &Path,
     leading_args: &[String],
     parse: impl Fn(&str) -> Option<String>,
 ) -> Result<String, Unusable> {
-    let answer = tempfile::NamedTempFile::new()?;
+    let output_file = tempfile::NamedTempFile::new()?;
     let supervisor = Supervisor::new()?;
-    let asked = supervisor.spawn(
-        ChildSpec::new(component, program, answer.path()).args(leading_args).args(["--version"]),
+    let child = supervisor.spawn(
+        ChildSpec::new(component, program, output_file.path())
+            .args(leading_args)
+            .args(["--version"]),
     )?;
-    let ended = asked.wait_blocking(TIMEOUT).ok_or(Unusable::Silent)?;
+    let ended = child.wait_blocking(TIMEOUT).ok_or(Unusable::Timeout)?;
     if !ended.success() {
-        let said = ended.log_tail.last().cloned().unwrap_or_default();
-        return Err(Unusable::Failed { how: ended.to_string(), said });
+        let output = ended.log_tail.last().cloned().unwrap_or_default();
+        return Err(Unusable::Failed { exit: ended.to_string(), output });
     }
-    ended.log_tail.iter().find_map(|line| parse(line)).ok_or_else(|| Unusable::Stranger {
+    ended.log_tail.iter().find_map(|line| parse(line)).ok_or_else(|| Unusable::WrongProgram {
         component,
-        said: ended.log_tail.first().cloned().unwrap_or_default(),
+        output: ended.log_tail.first().cloned().unwrap_or_default(),
     })
 }
 
@@ -114,8 +85,8 @@ fn parse(component: Component, line: &str) -> Option<String> {
     version.starts_with(|c: char| c.is_ascii_digit()).then(|| format!("v{version}"))
 }
 
-/// Major and minor of a version: `1.36` of `v1.36.3`.
-pub(super) fn series(version: &str) -> &str {
+/// Shortens `v1.36.3` to `1.36`.
+pub(super) fn minor_version(version: &str) -> &str {
     let version = version.trim_start_matches('v');
     match version.match_indices('.').nth(1) {
         Some((end, _)) => &version[..end],
@@ -123,12 +94,16 @@ pub(super) fn series(version: &str) -> &str {
     }
 }
 
+pub(super) fn make_executable(file: &Path) -> std::io::Result<()> {
+    std::fs::set_permissions(file, std::fs::Permissions::from_mode(0o755))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn reads_what_the_components_print() {
+    fn parses_version_output() {
         assert_eq!(parse(Component::Etcd, "etcd Version: 3.6.8").unwrap(), "v3.6.8");
         assert_eq!(parse(Component::Apiserver, "Kubernetes v1.36.3").unwrap(), "v1.36.3");
         assert_eq!(parse(Component::Apiserver, "etcd Version: 3.6.8"), None);
@@ -136,9 +111,9 @@ mod tests {
     }
 
     #[test]
-    fn a_series_is_major_and_minor() {
-        assert_eq!(series("v1.36.3"), "1.36");
-        assert_eq!(series("v1.37.0-rc.1"), "1.37");
-        assert_eq!(series("v2"), "2");
+    fn minor_version_drops_patch() {
+        assert_eq!(minor_version("v1.36.3"), "1.36");
+        assert_eq!(minor_version("v1.37.0-rc.1"), "1.37");
+        assert_eq!(minor_version("v2"), "2");
     }
 }

@@ -1,4 +1,4 @@
-//! Where to look for PostgreSQL and nats-server, and what can go wrong.
+//! The settings and errors shared by the searches for PostgreSQL, nats-server and kine.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -6,101 +6,68 @@ use std::io;
 use std::path::PathBuf;
 
 use super::build::BuildError;
-use super::cache::default_cache;
+use super::default_cache;
 use super::{Asset, AssetError};
 use crate::process::Account;
 
-/// Where to look for the servers' programs.
+/// Settings for finding the server binaries.
 #[derive(Debug, Clone)]
 pub struct ServerFinder {
     /// `$KAB_POSTGRES_BIN`: the folder with `initdb` and `postgres`.
     pub postgres_bin: Option<PathBuf>,
-    /// Programs that the user names, by their variables: `KAB_NATS_SERVER`, `KAB_KINE`.
+    /// The user's own binaries, keyed by variable: `KAB_NATS_SERVER`, `KAB_KINE`.
     pub given: BTreeMap<&'static str, PathBuf>,
-    /// Folders, as in `PATH`; also where Go is looked for.
+    /// Folders in `PATH` format. Also used to find Go.
     pub search_path: OsString,
-    /// Where programs are kept that were downloaded or built.
     pub cache: PathBuf,
     /// Whether PostgreSQL may be downloaded.
     pub download: bool,
-    /// Whom PostgreSQL runs as, if not as kab.
+    /// The user that runs PostgreSQL. `None` means kab's own user.
     pub account: Option<Account>,
 }
 
-/// PostgreSQL's programs.
+/// The binaries of one PostgreSQL installation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PostgresPrograms {
-    /// The server.
     pub postgres: Asset,
-    /// What makes a data folder for it.
     pub initdb: PathBuf,
 }
 
-/// A server's program could not be had.
+/// An error from resolving a server binary.
 #[derive(Debug, thiserror::Error)]
 pub enum ServerError {
-    /// There is no place for a cache.
     #[error(transparent)]
     Cache(#[from] AssetError),
-    /// What the user named is of no use.
-    #[error("cannot use {} ({variable}): {why}", path.display())]
-    Given {
-        /// The variable that names it.
-        variable: &'static str,
-        /// What it names.
-        path: PathBuf,
-        /// Why not.
-        why: String,
-    },
-    /// No PostgreSQL.
+    #[error("cannot use {} ({variable}): {reason}", path.display())]
+    Given { variable: &'static str, path: PathBuf, reason: String },
     #[error(
-        "cannot find or download PostgreSQL 15 or later: {why}.\nDo one of these:\n  - install \
+        "cannot find or download PostgreSQL 15 or later: {reason}.\nDo one of these:\n  - install \
          PostgreSQL, so that `postgres` and `initdb` are on PATH;\n  - set KAB_POSTGRES_BIN to the \
          folder that contains them;\n  - set KAB_POSTGRES_URL to a server that kab can use: \
          postgres://user:password@host/db;\n  - with docker or podman, run it in a container: \
          `--servers containers`."
     )]
-    NoPostgres {
-        /// What went wrong last.
-        why: String,
-    },
-    /// No nats-server.
+    NoPostgres { reason: String },
     #[error(
         "cannot find or build nats-server: {build}.\nDo one of these:\n  - install nats-server, so \
          that it is on PATH;\n  - set KAB_NATS_SERVER to the binary;\n  - install Go 1.26 or later \
          and run the command again;\n  - with docker or podman, run it in a container: `--servers \
          containers`."
     )]
-    NoNats {
-        /// Why it was not built.
-        build: BuildError,
-    },
-    /// No kine.
+    NoNats { build: BuildError },
     #[error(
         "cannot find or build kine: {build}.\nDo one of these:\n  - install kine, so that it is on \
          PATH;\n  - set KAB_KINE to the binary;\n  - install Go 1.26 or later and run the command \
          again."
     )]
-    NoKine {
-        /// Why it was not built.
-        build: BuildError,
-    },
-    /// The cache could not be written.
+    NoKine { build: BuildError },
     #[error(
         "cannot use the cache {}: {source}; set KAB_CACHE to a folder with 200 MB free", cache.display())]
-    Unwritable {
-        /// The cache.
-        cache: PathBuf,
-        /// What the operating system said.
-        source: io::Error,
-    },
+    Unwritable { cache: PathBuf, source: io::Error },
 }
 
 impl ServerFinder {
-    /// Looks where the environment says.
-    ///
-    /// # Errors
-    /// If there is no place for a cache.
+    /// Reads the settings from the environment. Fails if no cache folder is configured.
     pub fn from_env() -> Result<Self, ServerError> {
         let set = |name| std::env::var_os(name).filter(|value| !value.is_empty());
         Ok(Self {

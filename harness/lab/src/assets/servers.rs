@@ -1,29 +1,23 @@
-//! The programs of the conventional system: PostgreSQL and nats-server.
+//! Resolves the binaries of PostgreSQL, nats-server and kine.
 //!
-//! Looked for in order: what the environment names, `PATH`, the cache, and last
-//! a download (PostgreSQL) or a build of `broker/` with Go (nats-server).
+//! The order is: environment variables, `PATH`, the cache, and finally a download (PostgreSQL) or a
+//! build with Go.
 
 use super::go_server::{KINE, NATS};
 use super::server_finder::{PostgresPrograms, ServerError, ServerFinder};
 use super::{Asset, postgres};
 use crate::progress::Progress;
 
-/// The programs of the conventional system.
+/// The binaries of the conventional system.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServerPrograms {
-    /// Where entities are kept; none if there is a PostgreSQL to be used that
-    /// kab does not start.
+    /// `None` if the run uses an external PostgreSQL.
     pub postgres: Option<PostgresPrograms>,
-    /// What tells of changes.
     pub nats: Asset,
 }
 
 impl ServerFinder {
-    /// Finds, downloads or builds the programs, PostgreSQL's only if it is
-    /// wanted. Blocks the thread.
-    ///
-    /// # Errors
-    /// If one of them cannot be had.
+    /// Resolves nats-server, and also PostgreSQL if `postgres` is true. Blocks the thread.
     pub fn find(
         &self,
         postgres: bool,
@@ -35,10 +29,7 @@ impl ServerFinder {
         })
     }
 
-    /// Finds or builds kine, which offers etcd's API over another database. Blocks the thread.
-    ///
-    /// # Errors
-    /// If it cannot be had.
+    /// Resolves kine, which serves etcd's API on top of another database. Blocks the thread.
     pub fn find_kine(&self, progress: &dyn Progress) -> Result<Asset, ServerError> {
         KINE.find(self, progress)
     }

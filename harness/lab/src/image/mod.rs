@@ -1,13 +1,10 @@
-//! A program as an image that any cluster can load, without an engine and without a
-//! registry: an archive in the OCI image layout, with the program and the libraries
-//! that it is linked with.
+//! Packs an executable and its libraries into an OCI image archive, without an engine or a
+//! registry.
 //!
-//! Formats: <https://github.com/opencontainers/image-spec> (image-layout.md,
-//! manifest.md, config.md).
-//!
-//! The three JSON documents have a few fields each, which is less than a dependency.
+//! The three JSON documents are too small to justify a dependency. See image-layout.md, manifest.md
+//! and config.md in <https://github.com/opencontainers/image-spec>.
 
-mod libraries;
+mod elf;
 
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -16,58 +13,49 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-/// Where the program's libraries are in the image.
+use crate::digest::{hash, hex};
+use crate::host::ARCH;
+
+/// The library folder inside the image.
 const LIBRARIES: &str = "lib";
 
 /// An image could not be packed.
 #[derive(Debug, thiserror::Error)]
 pub enum ImageError {
-    /// A file could not be read or written.
     #[error("{action} {} failed: {source}", path.display())]
-    Io {
-        /// What was attempted.
-        action: &'static str,
-        /// On what.
-        path: PathBuf,
-        /// What the operating system said.
-        source: io::Error,
-    },
-    /// It is not known what the program is linked with.
-    #[error("cannot run {} to find the libraries of {}: {said}", loader.display(), program.display())]
-    Libraries {
-        /// The program.
-        program: PathBuf,
-        /// What links it when it starts.
-        loader: PathBuf,
-        /// What was said.
-        said: String,
-    },
+    Io { action: &'static str, path: PathBuf, source: io::Error },
+    #[error("cannot run {} to find the libraries of {}: {stderr}", loader.display(), program.display())]
+    Libraries { program: PathBuf, loader: PathBuf, stderr: String },
 }
 
 impl ImageError {
-    /// The place of a file could not be found out.
+    /// Returns a `map_err` adapter for a failure to resolve `path`.
     pub fn place(path: &Path) -> impl FnOnce(io::Error) -> Self {
         failed("finding", path)
     }
 }
 
-/// Packs `program` as `/kab`, which is what the image runs, into the archive `to`;
-/// whoever loads it finds it under each of `names` (`kab:1.0.0`).
+/// Writes an image archive to `to`, with `program` as the entrypoint `/kab`.
 ///
-/// # Errors
-/// If something cannot be read or written, or the libraries cannot be found.
+/// The image is tagged with each of `names`, such as `kab:1.0.0`.
 pub fn pack(program: &Path, names: &[String], to: &Path) -> Result<(), ImageError> {
     let layer = to.with_extension("layer");
-    let outcome = layered(program, names, to, &layer);
+    let outcome = write_archive(program, names, to, &layer);
     let _ = std::fs::remove_file(&layer);
     outcome
 }
 
-fn layered(program: &Path, names: &[String], to: &Path, layer: &Path) -> Result<(), ImageError> {
+fn write_archive(
+    program: &Path,
+    names: &[String],
+    to: &Path,
+    layer: &Path,
+) -> Result<(), ImageError> {
     write_layer(program, layer)?;
-    let (layer_digest, layer_size) = digest(layer)?;
+    let layer_digest = File::open(layer).and_then(hash).map_err(failed("reading", layer))?;
+    let layer_size = layer.metadata().map_err(failed("reading", layer))?.len();
     let config = json!({
-        "architecture": architecture(),
+        "architecture": ARCH,
         "os": "linux",
         "config": { "Entrypoint": ["/kab"], "Env": [format!("LD_LIBRARY_PATH=/{LIBRARIES}")] },
         "rootfs": { "type": "layers", "diff_ids": [format!("sha256:{layer_digest}")] },
@@ -76,7 +64,7 @@ fn layered(program: &Path, names: &[String], to: &Path, layer: &Path) -> Result<
     let manifest = json!({
         "schemaVersion": 2,
         "mediaType": "application/vnd.oci.image.manifest.v1+json",
-        "config": described("application/vnd.oci.image.config.v1+json", &config),
+        "config": descriptor("application/vnd.oci.image.config.v1+json", &config),
         "layers": [{
             "mediaType": "application/vnd.oci.image.layer.v1.tar",
             "digest": format!("sha256:{layer_digest}"),
@@ -85,8 +73,8 @@ fn layered(program: &Path, names: &[String], to: &Path, layer: &Path) -> Result<
     })
     .to_string();
     let named = |name: &String| {
-        let mut entry = described("application/vnd.oci.image.manifest.v1+json", &manifest);
-        // The first is containerd's, the second everybody's.
+        let mut entry = descriptor("application/vnd.oci.image.manifest.v1+json", &manifest);
+        // containerd reads the first annotation; the second is the OCI standard.
         entry["annotations"] = json!({
             "io.containerd.image.name": format!("docker.io/library/{name}"),
             "org.opencontainers.image.ref.name": name.rsplit(':').next(),
@@ -115,24 +103,24 @@ fn layered(program: &Path, names: &[String], to: &Path, layer: &Path) -> Result<
         .map_err(failed("writing", to))
 }
 
-/// The image's file system: the program, what loads it, and its libraries.
+/// Writes the root file system: the program, its dynamic loader and its libraries.
 fn write_layer(program: &Path, layer: &Path) -> Result<(), ImageError> {
     let file = File::create(layer).map_err(failed("making", layer))?;
     let mut archive = tar::Builder::new(io::BufWriter::new(file));
     let mut add = |path: &str, source: &Path| {
-        let (size, content) = libraries::stripped(source).map_err(failed("reading", source))?;
+        let (size, content) = elf::stripped(source).map_err(failed("reading", source))?;
         append(&mut archive, path, 0o755, size, content).map_err(failed("writing", layer))
     };
     add("kab", program)?;
-    if let Some(linked) = libraries::of(program)? {
-        // Where the program itself says it is.
+    if let Some(linked) = elf::dependencies(program)? {
+        // The loader's path is hard-coded in the executable.
         let loader = linked.loader.to_string_lossy();
         add(loader.trim_start_matches('/'), &linked.loader)?;
         for (name, path) in &linked.libraries {
             add(&format!("{LIBRARIES}/{name}"), path)?;
         }
     }
-    // Apps make temporary files.
+    // The applications need `/tmp`.
     let mut folder = tar::Header::new_gnu();
     folder.set_entry_type(tar::EntryType::Directory);
     folder.set_mode(0o1777);
@@ -144,7 +132,7 @@ fn write_layer(program: &Path, layer: &Path) -> Result<(), ImageError> {
         .map_err(failed("writing", layer))
 }
 
-/// The same content gives the same archive: no times, no owners.
+/// Appends a file without timestamps or owners, to keep the archive reproducible.
 fn append(
     archive: &mut tar::Builder<impl Write>,
     path: &str,
@@ -158,7 +146,7 @@ fn append(
     archive.append_data(&mut header, path, content)
 }
 
-fn described(media_type: &str, content: &str) -> Value {
+fn descriptor(media_type: &str, content: &str) -> Value {
     json!({
         "mediaType": media_type,
         "digest": format!("sha256:{}", sha256(content)),
@@ -174,34 +162,6 @@ fn sha256(text: &str) -> String {
     hex(&Sha256::digest(text.as_bytes()))
 }
 
-fn digest(path: &Path) -> Result<(String, u64), ImageError> {
-    let mut file = File::open(path).map_err(failed("reading", path))?;
-    let mut hasher = Sha256::new();
-    let mut buffer = vec![0; 1 << 20];
-    let mut size = 0;
-    loop {
-        let read = file.read(&mut buffer).map_err(failed("reading", path))?;
-        if read == 0 {
-            return Ok((hex(&hasher.finalize()), size));
-        }
-        hasher.update(&buffer[..read]);
-        size += read as u64;
-    }
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-/// This machine's, in the words of the format, which are Go's.
-fn architecture() -> &'static str {
-    match std::env::consts::ARCH {
-        "x86_64" => "amd64",
-        "aarch64" => "arm64",
-        other => other,
-    }
-}
-
 fn failed(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> ImageError {
     let path = path.to_owned();
     move |source| ImageError::Io { action, path, source }
@@ -211,7 +171,7 @@ fn failed(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> ImageE
 mod tests {
     use super::*;
 
-    /// What an archive holds, by path.
+    /// Returns the path and content of each file in a tar archive.
     fn contents(path: &Path) -> Vec<(String, Vec<u8>)> {
         let mut archive = tar::Archive::new(File::open(path).unwrap());
         let entries = archive.entries().unwrap().map(|entry| {
@@ -223,8 +183,6 @@ mod tests {
         entries.collect()
     }
 
-    /// Every digest is that of what lies under it, and the layer, unpacked, runs on a
-    /// file system that has nothing else.
     #[test]
     fn a_program_is_packed_with_all_that_it_needs() {
         let dir = tempfile::tempdir().unwrap();
@@ -251,14 +209,14 @@ mod tests {
         assert_eq!(paths[0], "kab");
         assert!(paths.iter().any(|path| path.starts_with("lib/libc.so")), "{paths:?}");
 
-        // What was left out is not missed.
+        // The stripped binary is much smaller, and still runs.
         let kab = &contents(&layer)[0].1;
         assert!(kab.len() as u64 * 2 < std::fs::metadata(&program).unwrap().len());
         let unpacked = dir.path().join("kab");
         std::fs::write(&unpacked, kab).unwrap();
-        // By its loader: a file that was open for writing when another test forked cannot be
-        // executed for a moment.
-        let loader = libraries::of(&program).unwrap().unwrap().loader;
+        // Run it through the loader: a direct exec fails with ETXTBSY if another test forked while
+        // the file was open for writing.
+        let loader = elf::dependencies(&program).unwrap().unwrap().loader;
         let listed = std::process::Command::new(loader).arg(&unpacked).arg("--list").output();
         let listed = listed.unwrap();
         assert!(String::from_utf8_lossy(&listed.stdout).contains("a_program_is_packed"));

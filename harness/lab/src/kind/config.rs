@@ -1,4 +1,4 @@
-//! What a cluster is to be like, in the words of `kind` and of kubeadm.
+//! Generates the kind and kubeadm configuration, by adding kab's settings to the user's.
 
 use std::path::{Path, PathBuf};
 
@@ -10,45 +10,39 @@ use crate::assets::Release;
 use crate::disk::Disk;
 use crate::local::Flags;
 
-/// Where every node sees the folder that it shares with this machine.
+/// The path at which each node mounts [`KindSpec::shared`].
 pub const SHARED: &str = "/kab-evidence";
 
-/// What a kind cluster is to be like.
+/// Settings for a kind cluster.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct KindSpec {
-    /// The version of Kubernetes; none for the default one.
+    /// The Kubernetes version. `None` selects the default.
     pub release: Option<Release>,
-    /// The nodes' image. Without, it is the one that `kind-config/node-image` built, if the engine has
-    /// it, else the published one of `release`, else `kind`'s own.
+    /// The node image. The fallbacks are the image from `kind-config/node-image`, the published
+    /// image of `release`, and kind's default.
     pub image: Option<String>,
-    /// Nodes beside the control plane.
+    /// The minimum number of worker nodes.
     pub workers: u32,
-    /// A configuration of the user's own, which the rest is added to.
+    /// The user's kind configuration, which kab extends.
     pub config: Option<Value>,
-    /// Flags of the control plane.
     pub components: Components,
-    /// The size of a disk of its own for the first node's etcd, in memory, in bytes; none
-    /// if it has none.
+    /// The size in bytes of an in-memory disk for the first node's etcd.
     pub disk: Option<u64>,
-    /// The folder of this machine that all nodes see at [`SHARED`].
+    /// The host folder that all nodes mount at [`SHARED`].
     pub shared: PathBuf,
-    /// Where the logs go: `kind`'s own, and those of the nodes if it fails.
+    /// The folder for kind's log, and for the node logs if creation fails.
     pub logs: PathBuf,
 }
 
-/// Flags of the control plane, without the leading dashes.
+/// Extra flags for each control plane component.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Components {
-    /// The store's.
     pub etcd: Flags,
-    /// The API server's.
     pub apiserver: Flags,
-    /// The controller manager's.
     pub controller_manager: Flags,
 }
 
-/// The configuration for `kind create cluster`, whose first control plane keeps etcd's data on
-/// `disk`, if there is one. As JSON, which is YAML too.
+/// Returns the configuration for `kind create cluster`. JSON works, because it is valid YAML.
 pub(super) fn config(
     spec: &KindSpec,
     image: Option<&str>,
@@ -78,9 +72,9 @@ pub(super) fn config(
     Ok(config)
 }
 
-/// Refuses what kab could add nothing to; the rest is for `kind` to judge.
+/// Validates only the parts that kab extends. kind validates the rest.
 fn check(config: &Value) -> Result<(), KindError> {
-    let bad = |what: &str| Err(KindError::BadConfig(what.to_owned()));
+    let bad = |problem: &str| Err(KindError::BadConfig(problem.to_owned()));
     let list = |value: &Value| value.is_null() || value.is_array();
     if !config.is_object() {
         return bad("it must be a mapping");
@@ -95,8 +89,8 @@ fn check(config: &Value) -> Result<(), KindError> {
     Ok(())
 }
 
-fn mount(here: &Path, there: &str) -> Value {
-    json!({ "hostPath": here, "containerPath": there })
+fn mount(host_path: &Path, node_path: &str) -> Value {
+    json!({ "hostPath": host_path, "containerPath": node_path })
 }
 
 fn push(of: &mut Value, list: &str, item: Value) {
@@ -106,10 +100,10 @@ fn push(of: &mut Value, list: &str, item: Value) {
     }
 }
 
-/// A patch of kubeadm's ClusterConfiguration. `kind` adds these flags to its own and the
-/// user's, whichever version of kubeadm reads them.
+/// Returns a patch for kubeadm's ClusterConfiguration. kind merges these flags with its own and the
+/// user's, for any kubeadm version.
 fn patch(KindSpec { components, config, .. }: &KindSpec) -> Value {
-    // So that the apiserver's proxy reaches them; they are on loopback otherwise.
+    // etcd serves metrics on loopback by default, where the API server's proxy cannot reach them.
     let anywhere = match IpFamily::of(config.as_ref()) {
         IpFamily::Ipv4 | IpFamily::Dual => "http://0.0.0.0:2381",
         IpFamily::Ipv6 => "http://[::]:2381",
@@ -129,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_user_wants_is_kept_and_the_rest_added() {
+    fn extends_user_config() {
         let quota = Flags::from([("quota-backend-bytes".to_owned(), "1000".to_owned())]);
         let spec = KindSpec {
             workers: 2,
@@ -156,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn etcd_tells_of_itself_by_the_address_that_its_pod_has() {
+    fn etcd_metrics_address_matches_ip_family() {
         let patch_of = |family: &str| {
             let config = Some(json!({ "networking": { "ipFamily": family } }));
             patch(&KindSpec { config, ..KindSpec::default() }).to_string()
@@ -166,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_configuration_is_refused() {
+    fn rejects_malformed_config() {
         let texts = json!({ "nodes": ["control-plane", "worker"] });
         let patch = json!({ "kubeadmConfigPatches": "text" });
         for bad in [texts, patch, json!("text")] {

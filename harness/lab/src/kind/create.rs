@@ -1,8 +1,7 @@
-//! Making a cluster, and putting images into it.
+//! Runs the `kind` command to create a cluster and to load images into it.
 
 use std::path::Path;
 use std::sync::Mutex;
-use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
 
@@ -12,26 +11,22 @@ use super::node::Node;
 use super::{DISK, Kind, KindError, KindSpec, built_image, tool};
 use crate::assets::Release;
 use crate::disk::Disk;
-use crate::engine::{Engine, Make};
-use crate::keep::LabDir;
-use crate::process::{Child, ChildSpec, Supervisor};
+use crate::engine::{Engine, EngineKind};
+use crate::process::{ChildSpec, KillOnDrop, Supervisor};
 use crate::progress::Progress;
+use crate::state::LabDir;
 
 /// How long a cluster may take to become ready, once its nodes run.
 const READY_WITHIN: &str = "180s";
 
-/// How long a killed `kind` may take to be gone.
-const TIMEOUT: Duration = Duration::from_secs(10);
-
-/// What `kind` mounts into every node, and podman wants to exist.
+/// kind mounts this folder into every node, and Podman fails if it is missing.
 const MODULES: &str = "/lib/modules";
 
 impl Kind {
-    /// Makes a cluster for the lab `dir`, and waits until its first node is ready. On
-    /// failure the nodes' logs are in `spec.logs`, and what was made goes with the lab.
+    /// Creates a cluster and waits until its first node is ready.
     ///
-    /// # Errors
-    /// If there is no engine or no `kind`, if it fails, or if its nodes cannot be reached.
+    /// On failure, the node logs are saved in `spec.logs`, and dropping `dir` removes the
+    /// containers.
     #[boxed]
     pub async fn create(
         spec: &KindSpec,
@@ -42,11 +37,11 @@ impl Kind {
         let engine = Engine::find()?;
         let (tool, tool_origin) = tool::find(supervisor, progress).await?;
         let name = format!("kab-{}", dir.name());
-        // Whatever has that name goes with the lab from then on.
+        // Cleanup removes everything with this name, so it must not belong to anything else.
         if engine.has_any_of(&name)? {
-            return Err(KindError::Taken(name));
+            return Err(KindError::NameInUse(name));
         }
-        dir.owns_containers(&engine, &name)?;
+        dir.register_containers(&engine, &name)?;
         let _ = std::fs::create_dir_all(MODULES);
         for folder in [&spec.shared, &spec.logs] {
             std::fs::create_dir_all(folder).map_err(KindError::io("making", folder))?;
@@ -60,23 +55,23 @@ impl Kind {
         let text = format!("{:#}\n", config(spec, image.as_deref(), disk.as_ref())?);
         std::fs::write(&file, text).map_err(KindError::io("writing", &file))?;
         let family = IpFamily::of(spec.config.as_ref());
-        // kind would use one for all, and leave it.
-        if let Some(args) = network::create(engine.make(), &name, family) {
+        // By default, kind shares one network among all clusters and never removes it.
+        if let Some(args) = network::create(engine.kind(), &name, family) {
             engine.run(args)?;
         }
         let mut kind = Self {
             kubeconfig: dir.path().join("kubeconfig"),
             image: image.unwrap_or_default(),
             shared: spec.shared.clone(),
-            part: None,
-            user: None,
+            subfolder: None,
+            run_lock: None,
             name,
             engine,
             tool,
             tool_origin,
             family,
             nodes: Vec::new(),
-            late: Mutex::default(),
+            delays: Mutex::default(),
             disk,
         };
         let file = file.to_string_lossy();
@@ -88,20 +83,17 @@ impl Kind {
         {
             let nodes = spec.logs.join("nodes");
             let nodes_text = nodes.to_string_lossy();
-            // Best effort: the error that came first is the one to tell.
+            // Best effort: the original error matters more.
             let _ = kind.run("export logs", &[&nodes_text], &spec.logs, supervisor, progress).await;
             return Err(error);
         }
         kind.find_nodes()?;
         kind.point_to_node()?;
-        kind.remember(dir)?;
+        kind.save(dir)?;
         Ok(kind)
     }
 
-    /// Has every node know the images in `archive`.
-    ///
-    /// # Errors
-    /// If `kind` fails.
+    /// Loads the images in `archive` into every node.
     #[boxed]
     pub async fn load(
         &self,
@@ -123,46 +115,46 @@ impl Kind {
         progress: &dyn Progress,
     ) -> Result<(), KindError> {
         let log = logs.join("kind.log");
-        let make = self.engine.make();
-        let network = match make {
-            Make::Podman => "KIND_EXPERIMENTAL_PODMAN_NETWORK",
-            Make::Docker | Make::Nerdctl => "KIND_EXPERIMENTAL_DOCKER_NETWORK",
+        let engine = self.engine.kind();
+        let network = match engine {
+            EngineKind::Podman => "KIND_EXPERIMENTAL_PODMAN_NETWORK",
+            EngineKind::Docker | EngineKind::Nerdctl => "KIND_EXPERIMENTAL_DOCKER_NETWORK",
         };
         let spec = ChildSpec::new("kind", &self.tool, log)
             .args(command.split(' '))
             .args(args)
             .args(["--name", &self.name])
-            .env("KIND_EXPERIMENTAL_PROVIDER", make.to_string())
+            .env("KIND_EXPERIMENTAL_PROVIDER", engine.to_string())
             .env(network, &self.name)
             .lines_of_stderr()
             .unannounced();
         let environment = self.engine.environment().into_iter();
         let spec = environment.fold(spec, |spec, (name, value)| spec.env(name, value));
-        let Running { child } = &Running::new(supervisor.spawn(spec)?);
-        let mut said = Vec::new();
+        let KillOnDrop(child) = &KillOnDrop(supervisor.spawn(spec)?);
+        let mut output = Vec::new();
         if let Some(mut lines) = child.take_lines() {
             while let Some(line) = lines.recv().await {
-                // Warnings are of what kab chose itself: the engine, and the network.
+                // Show only the steps. The warnings concern kab's own choice of engine and network.
                 let bullet = [' ', '•', '✓'];
-                let told = line.trim_start_matches(bullet).trim_end();
+                let trimmed = line.trim_start_matches(bullet).trim_end();
                 if line.trim_start().starts_with('•') {
-                    // It ends with a picture.
+                    // Remove the trailing emoji.
                     let words =
-                        told.trim_end_matches(|c: char| !c.is_ascii_alphanumeric() && c != ')');
-                    progress.say(&format!("kind: {words}"));
+                        trimmed.trim_end_matches(|c: char| !c.is_ascii_alphanumeric() && c != ')');
+                    progress.status(&format!("kind: {words}"));
                 }
-                said.push(told.to_owned());
+                output.push(trimmed.to_owned());
             }
         }
         let ended = child.ended().await;
         if ended.success() {
             return Ok(());
         }
-        // From where it says what is wrong; before that are its steps.
-        let wrong = said.iter().position(|line| line.starts_with("ERROR"));
-        let said = said.split_off(wrong.unwrap_or(said.len().saturating_sub(10)));
-        let hint = hint(&said);
-        Err(KindError::Failed { command, how: ended.to_string(), said, hint })
+        // Skip the progress lines before the error.
+        let first_error = output.iter().position(|line| line.starts_with("ERROR"));
+        let output = output.split_off(first_error.unwrap_or(output.len().saturating_sub(10)));
+        let hint = hint(&output);
+        Err(KindError::Failed { command, exit: ended.to_string(), output, hint })
     }
 
     pub(super) fn find_nodes(&mut self) -> Result<(), KindError> {
@@ -175,8 +167,7 @@ impl Kind {
         Ok(())
     }
 
-    /// Replaces the address in the kubeconfig, that of a port of this machine which the
-    /// engine forwards, by the node's own.
+    /// Points the kubeconfig directly at the node, bypassing the engine's port forwarding.
     fn point_to_node(&self) -> Result<(), KindError> {
         self.host_address()?;
         let file = &self.kubeconfig;
@@ -191,32 +182,13 @@ impl Kind {
     }
 }
 
-/// What may help, by what `kind` said.
-fn hint(said: &[String]) -> String {
-    let pulls = said.iter().any(|line| line.contains("pull"));
+/// Returns advice if kind's output suggests a failed image pull.
+fn hint(output: &[String]) -> String {
+    let pulls = output.iter().any(|line| line.contains("pull"));
     if !pulls {
         return String::new();
     }
     "\nCheck the connection to the image registry. Without one, build the node image with \
      kind-config/node-image/build-node-image.sh, or select one with --node-image"
         .to_owned()
-}
-
-/// A program under way that makes containers. Dropped, it and all that it has started is
-/// gone before anything is cleaned up.
-pub(crate) struct Running {
-    pub(crate) child: Child,
-}
-
-impl Running {
-    pub(crate) const fn new(child: Child) -> Self {
-        Self { child }
-    }
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        self.child.kill();
-        self.child.wait_blocking(TIMEOUT);
-    }
 }

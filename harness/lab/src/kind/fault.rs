@@ -1,129 +1,107 @@
-//! What can be done to a node, and undone.
+//! Injects and reverts node faults: freezing, network isolation, packet delay and a full disk.
 
 use std::collections::BTreeMap;
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
-use super::late::{self, Late};
+use super::delay::{self, PacketDelay};
 use super::{Kind, KindError, Node};
 use crate::disk::Disk;
+use crate::process::locked;
 
-/// A rule of a node's firewall: its chain, and the rest. It stands before any other, also for
-/// what is forwarded to the node's pods.
+/// An iptables chain and rule for the `mangle` table. It precedes the other rules, and also covers
+/// pod traffic.
 type Rule = (&'static str, &'static str);
 
-/// Whatever comes or goes is dropped.
-const CUT: &[Rule] = &[("PREROUTING", "-i eth0 -j DROP"), ("POSTROUTING", "-o eth0 -j DROP")];
+/// Drops all incoming and outgoing packets.
+const ISOLATION_RULES: &[Rule] =
+    &[("PREROUTING", "-i eth0 -j DROP"), ("POSTROUTING", "-o eth0 -j DROP")];
 
-/// Whatever comes waits. Not what goes: its senders would count it as not sent yet, and so
-/// send little at a time.
-const LATE: &[Rule] = &[("PREROUTING", late::RULE)];
+/// Delays only incoming packets. Senders would count queued outgoing packets as unsent, and slow
+/// down.
+const DELAY_RULES: &[Rule] = &[("PREROUTING", delay::RULE)];
 
 impl Kind {
-    /// Has every process of a node stand still, as if it had been switched off: its
-    /// connections stay, and nobody answers.
-    ///
-    /// # Errors
-    /// If there is no such node, or the engine refuses.
+    /// Pauses all processes of a node. As in a power failure, connections stay open but get no
+    /// response.
     pub fn freeze(&self, node: &str) -> Result<(), KindError> {
         let node = self.node(node)?;
         Ok(self.engine.run(["pause", &node.name]).map(drop)?)
     }
 
-    /// Has them go on.
-    ///
-    /// # Errors
-    /// As for [`Self::freeze`].
+    /// Reverts [`Self::freeze`].
     pub fn thaw(&self, node: &str) -> Result<(), KindError> {
         let node = self.node(node)?;
         Ok(self.engine.run(["unpause", &node.name]).map(drop)?)
     }
 
-    /// Cuts a node off from every other one and from this machine: whatever comes or
-    /// goes over its network is dropped.
-    ///
-    /// # Errors
-    /// If there is no such node, or its firewall refuses.
-    pub fn cut(&self, node: &str) -> Result<(), KindError> {
-        self.firewall(self.node(node)?, "-I", CUT)
+    /// Drops all traffic between a node and the other nodes or the host.
+    pub fn isolate(&self, node: &str) -> Result<(), KindError> {
+        self.firewall(self.node(node)?, "-I", ISOLATION_RULES)
     }
 
-    /// Lets it be reached again.
-    ///
-    /// # Errors
-    /// As for [`Self::cut`].
+    /// Reverts [`Self::isolate`].
     pub fn reconnect(&self, node: &str) -> Result<(), KindError> {
-        self.firewall(self.node(node)?, "-D", CUT)
+        self.firewall(self.node(node)?, "-D", ISOLATION_RULES)
     }
 
-    /// Has everything that a node is sent come so much later, and so every answer, too.
-    /// Needs the kernel's `NFQUEUE`, and that kab lives.
-    ///
-    /// # Errors
-    /// If there is no such node, or the kernel or its firewall refuses.
+    /// Delays all packets to a node. Needs the kernel's `NFQUEUE`, and lasts only while kab runs.
     pub fn delay(&self, node: &str, by: Duration) -> Result<(), KindError> {
         let node = self.node(node)?;
         self.remove_delay(&node.name)?;
-        let late = Late::start(node.pid, by)
+        let delay = PacketDelay::start(node.pid, by)
             .map_err(|source| KindError::NoDelay { node: node.name.clone(), source })?;
-        self.late().insert(node.name.clone(), late);
-        self.firewall(node, "-I", LATE)
+        self.delays().insert(node.name.clone(), delay);
+        self.firewall(node, "-I", DELAY_RULES)
     }
 
-    /// Has it come at once again; nothing if it does.
-    ///
-    /// # Errors
-    /// As for [`Self::delay`].
+    /// Reverts [`Self::delay`], if the node has a delay.
     pub fn remove_delay(&self, node: &str) -> Result<(), KindError> {
         let node = self.node(node)?;
-        // Whatever waits goes on after the rule is gone.
-        let late = self.late().remove(&node.name);
-        late.map_or(Ok(()), |_late| self.firewall(node, "-D", LATE))
+        // Keep the queue until the rule is deleted. Dropping it releases the waiting packets.
+        let delay = self.delays().remove(&node.name);
+        delay.map_or(Ok(()), |_delay| self.firewall(node, "-D", DELAY_RULES))
     }
 
-    /// The disk that the store of a node has for itself.
-    ///
-    /// # Errors
-    /// If there is no such node, or its store has none.
+    /// Returns the in-memory disk of the node's etcd. Only the first node can have one.
     pub fn disk(&self, node: &str) -> Result<&Disk, KindError> {
         let node = self.node(node)?;
-        // It is the first control plane's.
         let disk = self.disk.as_ref().filter(|_| *node == self.nodes[0]);
         disk.ok_or_else(|| KindError::NoDisk(node.name.clone()))
     }
 
-    /// Undoes whatever of this was done to any node. What was not done cannot be undone,
-    /// and that is all right.
-    pub(super) fn undo_all(&self) {
+    /// Reverts freezes and firewall rules on all nodes. Errors are expected for faults that are not
+    /// active.
+    pub(super) fn revert_faults(&self) {
         for node in &self.nodes {
-            // All of it, and as often as it was done.
+            // A rule may have been inserted several times, so delete until that fails.
             let _ = self.thaw(&node.name);
             for program in self.family.firewalls() {
-                for rules in [CUT, LATE] {
+                for rules in [ISOLATION_RULES, DELAY_RULES] {
                     while self.rules(node, program, "-D", rules).is_ok() {}
                 }
             }
         }
     }
 
-    fn late(&self) -> MutexGuard<'_, BTreeMap<String, Late>> {
-        self.late.lock().unwrap_or_else(PoisonError::into_inner)
+    fn delays(&self) -> MutexGuard<'_, BTreeMap<String, PacketDelay>> {
+        locked(&self.delays)
     }
 
-    fn firewall(&self, node: &Node, what: &str, rules: &[Rule]) -> Result<(), KindError> {
+    fn firewall(&self, node: &Node, action: &str, rules: &[Rule]) -> Result<(), KindError> {
         let mut programs = self.family.firewalls().iter();
-        programs.try_for_each(|program| self.rules(node, program, what, rules))
+        programs.try_for_each(|program| self.rules(node, program, action, rules))
     }
 
     fn rules(
         &self,
         node: &Node,
         program: &str,
-        what: &str,
+        action: &str,
         rules: &[Rule],
     ) -> Result<(), KindError> {
         for (chain, rule) in rules {
-            let command = ["exec", &node.name, program, "-w", "-t", "mangle", what, chain];
+            let command = ["exec", &node.name, program, "-w", "-t", "mangle", action, chain];
             self.engine.run(command.into_iter().chain(rule.split(' ')))?;
         }
         Ok(())

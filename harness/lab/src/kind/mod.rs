@@ -1,20 +1,19 @@
-//! The provider `kind`: a cluster whose nodes are containers, with all that a real one
-//! has: kubelets, a scheduler, a pod network, several nodes if one likes.
+//! The `kind` provider: a full cluster with kubelets, a scheduler and a pod network, whose nodes
+//! are containers.
 //!
-//! The cluster, its network and its volumes are named after the lab, and the lab's
-//! folder says so before they are made: so whoever removes the folder removes them, too,
-//! however kab ended (see [`crate::keep`]).
+//! The cluster, its network and its volumes are named after the lab and registered before they are
+//! created, so cleanup finds them even after a crash (see [`crate::state`]).
 //!
-//! Nodes share the kernel of this machine, and so its clock and its processes. Pods write their spans to
-//! a folder that they share with this machine, and are measured like local processes. In clusters
-//! elsewhere neither works, so the applications run here.
+//! Nodes share the host's kernel, and thus its clock and process table. Pods write spans to a
+//! shared folder and are measured like local processes. Remote clusters allow neither, so there the
+//! applications run on the host.
 
-pub(crate) mod attach;
+mod attach;
 mod config;
 mod create;
+mod delay;
 mod error;
 mod fault;
-mod late;
 mod network;
 mod nfqueue;
 mod node;
@@ -31,7 +30,6 @@ use crate::engine::Engine;
 
 pub use attach::recover;
 pub use config::{Components, KindSpec, SHARED};
-pub(crate) use create::Running;
 pub use error::KindError;
 use network::IpFamily;
 pub use node::{Node, NodeProcess, processes};
@@ -41,7 +39,7 @@ fn built_image(release: Release) -> String {
     format!("localhost/kind-node:{}", release.kubernetes)
 }
 
-/// A cluster that is ready. It goes with its lab's folder.
+/// A running kind cluster. It is deleted with its lab's folder.
 #[derive(Debug)]
 pub struct Kind {
     name: String,
@@ -50,72 +48,71 @@ pub struct Kind {
     tool_origin: String,
     kubeconfig: PathBuf,
     image: String,
-    /// What the nodes see at [`SHARED`]...
+    /// The host folder that nodes mount at [`SHARED`].
     shared: PathBuf,
-    /// ... and the part of it that is this user's of the cluster: none if it is all.
-    part: Option<String>,
-    /// Keeps others from using a cluster that is kept.
-    user: Option<File>,
+    /// This run's subfolder of `shared`, if the cluster is attached.
+    subfolder: Option<String>,
+    /// Keeps other runs out of an attached cluster.
+    run_lock: Option<File>,
     family: IpFamily,
     nodes: Vec<Node>,
-    /// By node, those whose packets are late.
-    late: Mutex<BTreeMap<String, late::Late>>,
-    /// That of the first node's etcd, if it has one of its own. Those that are kept do not.
+    /// The active packet delays, by node name.
+    delays: Mutex<BTreeMap<String, delay::PacketDelay>>,
+    /// The in-memory disk of the first node's etcd. Attached clusters have none.
     disk: Option<Disk>,
 }
 
-/// What the disk of etcd is called, and where its node has it.
+/// The name of etcd's disk, and its mount point in the node.
 const DISK: &str = "etcd";
 const DATA: &str = "/var/lib/etcd";
 
 impl Kind {
-    /// The cluster's name, for `kind` and for the engine.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The engine's network in which its nodes are.
+    /// Returns the name of the nodes' container network.
     pub fn network(&self) -> &str {
-        network::name(self.engine.make(), &self.name)
+        network::name(self.engine.kind(), &self.name)
     }
 
-    /// A kubeconfig of an administrator, with the address of the first node: traffic to
-    /// it goes through no proxy.
+    /// Returns an administrator kubeconfig that connects directly to the first node.
     pub fn kubeconfig(&self) -> &Path {
         &self.kubeconfig
     }
 
-    /// Whether it goes on after this run.
-    pub const fn lives_on(&self) -> bool {
-        self.user.is_some()
+    /// Returns true if the cluster comes from [`Self::attach`], and so outlives this run.
+    pub const fn is_attached(&self) -> bool {
+        self.run_lock.is_some()
     }
 
-    /// The folder into which pods write what they see, as this machine knows it.
+    /// Returns the host path of the folder to which pods write evidence.
     pub fn evidence(&self) -> PathBuf {
-        self.part.iter().fold(self.shared.clone(), |folder, part| folder.join(part))
+        self.subfolder.iter().fold(self.shared.clone(), |folder, subfolder| folder.join(subfolder))
     }
 
-    /// The same, as the nodes know it.
+    /// Returns the path of the evidence folder inside the nodes.
     pub fn evidence_on_nodes(&self) -> PathBuf {
-        self.part.iter().fold(PathBuf::from(SHARED), |folder, part| folder.join(part))
+        self.subfolder
+            .iter()
+            .fold(PathBuf::from(SHARED), |folder, subfolder| folder.join(subfolder))
     }
 
-    /// The nodes, the control plane first.
+    /// Returns the nodes, control plane first.
     pub fn nodes(&self) -> &[Node] {
         &self.nodes
     }
 
-    /// The engine that runs them.
     pub const fn engine(&self) -> &Engine {
         &self.engine
     }
 
-    /// The image that the nodes are of; `kind`'s own if it is empty.
+    /// Returns the node image, or an empty string for kind's default.
     pub fn image(&self) -> &str {
         &self.image
     }
 
-    /// Where `kind` was found, in a sentence.
+    /// Describes where the `kind` binary came from.
     pub fn tool_origin(&self) -> &str {
         &self.tool_origin
     }

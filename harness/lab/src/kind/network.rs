@@ -1,13 +1,14 @@
-//! The network that a cluster's nodes share with this machine.
+//! Creates the container network of a kind cluster and finds node addresses, for IPv4, IPv6 and
+//! dual stack.
 
 use std::net::{IpAddr, Ipv6Addr};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::engine::Make;
+use crate::engine::EngineKind;
 
-/// Which addresses the cluster uses: `networking.ipFamily` of kind's configuration.
+/// The value of `networking.ipFamily` in kind's configuration.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) enum IpFamily {
@@ -18,55 +19,54 @@ pub(super) enum IpFamily {
 }
 
 impl IpFamily {
-    /// That of a configuration of the user's own. One that is none is for `kind` to judge.
+    /// Reads it from the user's configuration. Invalid values are left for kind to report.
     pub(super) fn of(config: Option<&Value>) -> Self {
         let family = config.map(|config| config["networking"]["ipFamily"].clone());
         family.and_then(|family| serde_json::from_value(family).ok()).unwrap_or_default()
     }
 
-    /// The programs that keep a node's firewall.
+    /// Returns the commands that must each receive a firewall rule.
     pub(super) const fn firewalls(self) -> &'static [&'static str] {
         match self {
             Self::Ipv4 => &["iptables"],
-            // A node has an IPv4 address in any case.
+            // Nodes always have an IPv4 address, too.
             Self::Ipv6 | Self::Dual => &["iptables", "ip6tables"],
         }
     }
 }
 
-/// What the network of the cluster `cluster` is called.
-pub(super) fn name(make: Make, cluster: &str) -> &str {
-    match make {
-        Make::Docker | Make::Podman => cluster,
-        // With nerdctl, kind knows no other, and makes it if need be.
-        Make::Nerdctl => "kind",
+/// Returns the name of the cluster's network.
+pub(super) fn name(kind: EngineKind, cluster: &str) -> &str {
+    match kind {
+        EngineKind::Docker | EngineKind::Podman => cluster,
+        // With nerdctl, kind always uses this network, and creates it itself.
+        EngineKind::Nerdctl => "kind",
     }
 }
 
-/// The engine's arguments to make it; none if kind does.
-pub(super) fn create(make: Make, cluster: &str, family: IpFamily) -> Option<Vec<String>> {
-    if name(make, cluster) != cluster {
+/// Returns the engine arguments that create the network, or `None` if kind creates it.
+pub(super) fn create(kind: EngineKind, cluster: &str, family: IpFamily) -> Option<Vec<String>> {
+    if name(kind, cluster) != cluster {
         return None;
     }
     let mut args = vec!["network".to_owned(), "create".to_owned()];
     if family != IpFamily::Ipv4 {
-        // Docker before version 27 chooses none itself. Local ones are drawn (RFC 4193).
-        let drawn = (rand::random::<u128>() >> 8) & !u128::from(u64::MAX);
-        let prefix = (0xfd << 120) | drawn;
+        // Docker before version 27 needs an explicit subnet. Pick a random local one (RFC 4193).
+        let random = (rand::random::<u128>() >> 8) & !u128::from(u64::MAX);
+        let prefix = (0xfd << 120) | random;
         args.extend(["--ipv6".to_owned(), format!("--subnet={}/64", Ipv6Addr::from(prefix))]);
     }
     args.push(cluster.to_owned());
     Some(args)
 }
 
-/// What an engine is to say of a container: the first of its processes, and its two
-/// addresses in each network.
+/// An `inspect` template: the container's PID, then `IPV4,IPV6` for each network.
 pub(super) const FORMAT: &str = "{{.State.Pid}}{{range .NetworkSettings.Networks}} \
                                  {{.IPAddress}},{{.GlobalIPv6Address}}{{end}}";
 
-/// The process, and the address by which a cluster of that family knows the container.
-pub(super) fn read(said: &str, family: IpFamily) -> Option<(u32, IpAddr)> {
-    let mut words = said.split_whitespace();
+/// Parses output in [`FORMAT`] into the PID and the preferred address for `family`.
+pub(super) fn read(output: &str, family: IpFamily) -> Option<(u32, IpAddr)> {
+    let mut words = output.split_whitespace();
     let pid = words.next()?.parse().ok()?;
     let address = words.find_map(|network| {
         let (ipv4, ipv6) = network.split_once(',')?;
@@ -92,24 +92,24 @@ mod tests {
         assert_eq!(read(both, IpFamily::Ipv6), Some((4711, ipv6)));
         assert_eq!(read("4711 172.19.0.2,\n", IpFamily::Ipv4), Some((4711, ipv4)));
         assert_eq!(read("4711 ,fd00:1::2\n", IpFamily::Ipv4), Some((4711, ipv6)));
-        // It is in a network of no address, and then in another.
+        // The first network has no address.
         assert_eq!(read("4711 , 172.19.0.2,", IpFamily::Ipv4), Some((4711, ipv4)));
         assert_eq!(read("0\n", IpFamily::Ipv4), None);
     }
 
     #[test]
-    fn a_network_has_what_the_cluster_needs() {
+    fn network_arguments_match_ip_family() {
         let family =
             |name: &str| IpFamily::of(Some(&json!({ "networking": { "ipFamily": name } })));
-        let made = |make, family| create(make, "kab-a", family).map(|args| args.join(" "));
-        assert_eq!(made(Make::Docker, IpFamily::of(None)).unwrap(), "network create kab-a");
-        assert_eq!(made(Make::Podman, family("ipv4")).unwrap(), "network create kab-a");
+        let made = |kind, family| create(kind, "kab-a", family).map(|args| args.join(" "));
+        assert_eq!(made(EngineKind::Docker, IpFamily::of(None)).unwrap(), "network create kab-a");
+        assert_eq!(made(EngineKind::Podman, family("ipv4")).unwrap(), "network create kab-a");
         for name in ["ipv6", "dual"] {
-            let made = made(Make::Docker, family(name)).unwrap();
+            let made = made(EngineKind::Docker, family(name)).unwrap();
             assert!(made.starts_with("network create --ipv6 --subnet=fd"), "{made}");
             assert!(made.ends_with("::/64 kab-a"), "{made}");
         }
-        assert_eq!(made(Make::Nerdctl, family("ipv4")), None);
-        assert_eq!(name(Make::Nerdctl, "kab-a"), "kind");
+        assert_eq!(made(EngineKind::Nerdctl, family("ipv4")), None);
+        assert_eq!(name(EngineKind::Nerdctl, "kab-a"), "kind");
     }
 }

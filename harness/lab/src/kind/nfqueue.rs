@@ -1,8 +1,8 @@
-//! The kernel's queue of packets (`NFQUEUE`): a rule of a firewall hands packets to it,
-//! and whoever listens says of each when it may go on.
+//! A minimal netlink client for `NFQUEUE`, where the kernel holds packets until user space accepts
+//! them.
 //!
-//! Over netlink, in a few messages (linux/netfilter/nfnetlink_queue.h). The crate `nfq`
-//! can wait for a packet, but not for a packet or a point in time.
+//! The `nfq` crate cannot wait for a packet with a deadline. The protocol is defined in
+//! linux/netfilter/nfnetlink_queue.h.
 
 use std::io;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
@@ -14,47 +14,44 @@ use rustix::net::{
     sockopt,
 };
 
-/// `NFNL_SUBSYS_QUEUE`, in the upper half of a message's type; below it what the message is.
-const QUEUE: u16 = 3 << 8;
-const PACKET: u16 = QUEUE;
-const CONFIG: u16 = QUEUE | 2;
-const VERDICTS: u16 = QUEUE | 3;
+/// Message types: the subsystem in the high byte, the message in the low byte.
+const SUBSYSTEM: u16 = 3 << 8;
+const MSG_PACKET: u16 = SUBSYSTEM;
+const MSG_CONFIG: u16 = SUBSYSTEM | 2;
+const MSG_VERDICT_BATCH: u16 = SUBSYSTEM | 3;
 
-/// Attributes of `CONFIG`, and the one of `VERDICTS`.
-const COMMAND: u16 = 1;
-const COPY: u16 = 2;
-const LENGTH: u16 = 3;
-const MASK: u16 = 4;
-const FLAGS: u16 = 5;
-const VERDICT: u16 = 2;
+/// Attribute types.
+const CFG_CMD: u16 = 1;
+const CFG_PARAMS: u16 = 2;
+const CFG_QUEUE_MAXLEN: u16 = 3;
+const CFG_MASK: u16 = 4;
+const CFG_FLAGS: u16 = 5;
+const VERDICT_HDR: u16 = 2;
 
-/// `NLM_F_REQUEST`, and with `NLM_F_ACK` a request that is answered.
+/// Netlink message flags.
 const REQUEST: u16 = 1;
-const ANSWERED: u16 = REQUEST | 4;
-/// The type of the answer (`NLMSG_ERROR`).
-const ANSWER: u16 = 2;
+const REQUEST_WITH_ACK: u16 = REQUEST | 4;
+/// The message type of acknowledgements. An error code of 0 means success.
+const NLMSG_ERROR: u16 = 2;
 
-/// What does not fit is let through (`FAIL_OPEN`), and what the network card or the kernel
-/// has put together stays so (`GSO`).
-const AS_IT_COMES: u32 = 1 | 4;
+/// Accept packets when the queue is full, and do not segment GSO packets.
+const FAIL_OPEN_AND_GSO: u32 = 1 | 4;
 
-/// `NF_ACCEPT`.
-const ACCEPT: u32 = 1;
+const NF_ACCEPT: u32 = 1;
 
-/// How many packets may wait: a tenth of a second of 10 Gbit/s in packets of 1500 bytes.
-const MOST: u32 = 100_000;
+/// Enough for 100 ms of 1500-byte packets at 10 Gbit/s.
+const MAX_PACKETS: u32 = 100_000;
 
-/// Bytes of notes on packets that may wait to be read.
-const BUFFER: usize = 8 << 20;
+const RECEIVE_BUFFER_BYTES: usize = 8 << 20;
 
-/// More than a message without a packet's content has.
-const MESSAGE: usize = 4096;
+/// Enough for any message without packet payload.
+const MAX_MESSAGE_BYTES: usize = 4096;
 
-/// Each message has a header of netlink's and one of netfilter's, each attribute another.
-const HEADERS: usize = 20;
-const ATTRIBUTE: usize = 4;
+/// The netlink header plus the netfilter header.
+const HEADER_BYTES: usize = 20;
+const ATTRIBUTE_HEADER_BYTES: usize = 4;
 
-/// A queue of the network in which it was opened.
+/// A bound packet queue.
 #[derive(Debug)]
 pub(super) struct Queue {
     socket: OwnedFd,
@@ -62,62 +59,67 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    /// Listens at the queue `number` of the calling thread's network.
+    /// Binds queue `number` in the calling thread's network namespace.
     pub(super) fn open(number: u16) -> io::Result<Self> {
         let flags = SocketFlags::CLOEXEC;
         let socket = socket_with(AddressFamily::NETLINK, SocketType::RAW, flags, Some(NETFILTER))?;
         bind(&socket, &SocketAddrNetlink::new(0, 0))?;
-        // More than others may have, which root may.
-        sockopt::set_socket_recv_buffer_size_force(&socket, BUFFER)?;
+        // As root, we may exceed the system's buffer limit.
+        sockopt::set_socket_recv_buffer_size_force(&socket, RECEIVE_BUFFER_BYTES)?;
         let queue = Self { socket, number };
         let bind = [1, 0, 0, 0];
-        // Nothing of its content.
+        // Copy only metadata, no payload.
         let copy = [0, 0, 0, 0, 1];
-        queue.send(CONFIG, ANSWERED, &[(COMMAND, &bind)])?;
-        queue.answer()?;
-        let [most, flags] = [MOST, AS_IT_COMES].map(u32::to_be_bytes);
-        let settings: [(u16, &[u8]); 4] =
-            [(COPY, &copy), (LENGTH, &most), (MASK, &flags), (FLAGS, &flags)];
-        queue.send(CONFIG, ANSWERED, &settings)?;
-        queue.answer()?;
+        queue.send(MSG_CONFIG, REQUEST_WITH_ACK, &[(CFG_CMD, &bind)])?;
+        queue.wait_for_ack()?;
+        let [max_packets, flags] = [MAX_PACKETS, FAIL_OPEN_AND_GSO].map(u32::to_be_bytes);
+        let settings: [(u16, &[u8]); 4] = [
+            (CFG_PARAMS, &copy),
+            (CFG_QUEUE_MAXLEN, &max_packets),
+            (CFG_MASK, &flags),
+            (CFG_FLAGS, &flags),
+        ];
+        queue.send(MSG_CONFIG, REQUEST_WITH_ACK, &settings)?;
+        queue.wait_for_ack()?;
         Ok(queue)
     }
 
-    /// The next packet's number, if there is one; they are counted up.
+    /// Returns the ID of the next packet without blocking. IDs are increasing.
     pub(super) fn next(&self) -> io::Result<Option<u32>> {
-        let mut message = [0; MESSAGE];
+        let mut message = [0; MAX_MESSAGE_BYTES];
         loop {
             let read = match recv(&self.socket, &mut message, RecvFlags::DONTWAIT) {
                 Ok((read, _)) => read,
                 Err(Errno::AGAIN) => return Ok(None),
-                // Notes on some did not fit: those were let through.
+                // The socket buffer overflowed, and the kernel accepted those packets itself.
                 Err(Errno::NOBUFS) => continue,
                 Err(error) => return Err(error.into()),
             };
             let message = &message[..read];
-            // The packet's header is the first attribute, and the number its first field.
-            let number = field(message, HEADERS + ATTRIBUTE).map(u32::from_be_bytes);
-            if let (Some(PACKET), Some(number)) = (kind(message), number) {
+            // The ID is the first field of the first attribute.
+            let number =
+                field(message, HEADER_BYTES + ATTRIBUTE_HEADER_BYTES).map(u32::from_be_bytes);
+            if let (Some(MSG_PACKET), Some(number)) = (kind(message), number) {
                 return Ok(Some(number));
             }
         }
     }
 
-    /// Lets all packets up to the number `last` go on.
+    /// Accepts all packets with IDs up to and including `last`.
     pub(super) fn release(&self, last: u32) -> io::Result<()> {
-        let verdict = [ACCEPT.to_be_bytes(), last.to_be_bytes()].concat();
-        self.send(VERDICTS, REQUEST, &[(VERDICT, &verdict)])
+        let verdict = [NF_ACCEPT.to_be_bytes(), last.to_be_bytes()].concat();
+        self.send(MSG_VERDICT_BATCH, REQUEST, &[(VERDICT_HDR, &verdict)])
     }
 
     fn send(&self, kind: u16, flags: u16, attributes: &[(u16, &[u8])]) -> io::Result<()> {
-        let mut message = Vec::with_capacity(MESSAGE);
+        let mut message = Vec::with_capacity(MAX_MESSAGE_BYTES);
         message.extend([0; 4]);
         message.extend([kind, flags].map(u16::to_ne_bytes).concat());
-        // Sequence and port; then any family, version 0 and the queue.
+        // Sequence, port, address family and version are all zero.
         message.extend([0; 10]);
         message.extend(self.number.to_be_bytes());
         for (name, value) in attributes {
-            let length = u16::try_from(ATTRIBUTE + value.len()).unwrap_or(u16::MAX);
+            let length = u16::try_from(ATTRIBUTE_HEADER_BYTES + value.len()).unwrap_or(u16::MAX);
             message.extend([length, *name].map(u16::to_ne_bytes).concat());
             message.extend(*value);
             message.resize(message.len().next_multiple_of(4), 0);
@@ -128,13 +130,13 @@ impl Queue {
         Ok(())
     }
 
-    /// Waits for the answer to a request.
-    fn answer(&self) -> io::Result<()> {
-        let mut message = [0; MESSAGE];
+    /// Waits for the acknowledgement of a request.
+    fn wait_for_ack(&self) -> io::Result<()> {
+        let mut message = [0; MAX_MESSAGE_BYTES];
         loop {
             let (read, _) = recv(&self.socket, &mut message, RecvFlags::empty())?;
             let message = &message[..read];
-            if let (Some(ANSWER), Some(error)) = (kind(message), field(message, 16)) {
+            if let (Some(NLMSG_ERROR), Some(error)) = (kind(message), field(message, 16)) {
                 return match i32::from_ne_bytes(error) {
                     0 => Ok(()),
                     error => Err(io::Error::from_raw_os_error(-error)),
@@ -150,12 +152,12 @@ impl AsFd for Queue {
     }
 }
 
-/// What a message is.
+/// Returns the type of a netlink message.
 fn kind(message: &[u8]) -> Option<u16> {
     field(message, 4).map(u16::from_ne_bytes)
 }
 
-/// The bytes of a field that begins at `from`, if the message is that long.
+/// Returns `N` bytes at offset `from`, if the message is long enough.
 fn field<const N: usize>(message: &[u8], from: usize) -> Option<[u8; N]> {
     message.get(from..from + N)?.try_into().ok()
 }

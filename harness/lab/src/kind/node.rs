@@ -1,5 +1,6 @@
-//! The cluster's nodes, and what runs on them: containers of this machine, so that the
-//! kernel tells of their processes as of any others.
+//! Looks up the nodes of a kind cluster and their processes.
+//!
+//! Nodes are local containers, so their processes appear in the host's `/proc`.
 
 use std::net::{IpAddr, SocketAddr, TcpStream};
 use std::time::Duration;
@@ -11,43 +12,38 @@ use super::{Kind, KindError};
 use crate::engine::Engine;
 use crate::process::tree::Table;
 
-/// Where the apiserver listens on its node.
 const APISERVER_PORT: u16 = 6443;
 
-/// How long a node may take to answer.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// A node.
+/// A running container, usually a cluster node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Node {
-    /// Its name in the cluster, which is that of its container.
+    /// The container name, which is also the Kubernetes node name.
     pub name: String,
     /// Its address in the engine's network.
     pub address: IpAddr,
-    /// The first of its processes, as this machine numbers them.
+    /// The host PID of its init process.
     pub pid: u32,
 }
 
 impl Node {
-    /// What the engine says of the container `name`.
-    ///
-    /// # Errors
-    /// If there is none, or it does not run.
+    /// Inspects the running container `name`.
     pub fn of(engine: &Engine, name: &str) -> Result<Self, KindError> {
         Self::of_family(engine, name, IpFamily::Ipv4)
     }
 
-    /// The same of one whose cluster has addresses of that family.
+    /// Like [`Self::of`], but prefers an address of `family`.
     pub(super) fn of_family(
         engine: &Engine,
         name: &str,
         family: IpFamily,
     ) -> Result<Self, KindError> {
         let args = ["inspect", "--type", "container", "--format", network::FORMAT, name];
-        let said = engine.run(args)?;
-        let read = network::read(&said, family);
+        let output = engine.run(args)?;
+        let read = network::read(&output, family);
         let (pid, address) =
-            read.ok_or_else(|| KindError::BadNode { node: name.to_owned(), said })?;
+            read.ok_or_else(|| KindError::BadNode { node: name.to_owned(), output })?;
         Ok(Self { name: name.to_owned(), address, pid })
     }
 
@@ -55,9 +51,9 @@ impl Node {
         SocketAddr::new(self.address, APISERVER_PORT)
     }
 
-    /// This machine's address, as the node sees it: that of its end of their network.
-    /// Also whether the node can be reached at all.
-    pub(super) fn reached_from(&self) -> Option<IpAddr> {
+    /// Connects to the node and returns the connection's local address, or `None` if it is
+    /// unreachable.
+    pub(super) fn local_address(&self) -> Option<IpAddr> {
         TcpStream::connect_timeout(&self.apiserver(), TIMEOUT)
             .ok()?
             .local_addr()
@@ -69,35 +65,29 @@ impl Node {
 /// A process on a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeProcess {
-    /// Its number on this machine.
+    /// The PID on the host.
     pub pid: u32,
     /// Its command line, the program first.
     pub command: Vec<String>,
 }
 
 impl Kind {
-    /// Where the first node's apiserver takes requests.
+    /// Returns the URL of the first node's API server.
     pub fn server(&self) -> String {
         format!("https://{}", self.nodes[0].apiserver())
     }
 
-    /// This machine's address, as the cluster's nodes and pods see it.
-    ///
-    /// # Errors
-    /// If the nodes cannot be reached.
+    /// Returns the address at which nodes and pods reach the host. Fails if the first node is
+    /// unreachable.
     pub fn host_address(&self) -> Result<IpAddr, KindError> {
         let node = &self.nodes[0];
-        node.reached_from().ok_or_else(|| KindError::Unreachable {
+        node.local_address().ok_or_else(|| KindError::Unreachable {
             node: node.name.clone(),
             address: node.address.to_string(),
         })
     }
 
-    /// The node called `name`, in full or without the cluster's name: `control-plane`,
-    /// `worker`, `worker2`.
-    ///
-    /// # Errors
-    /// If there is none.
+    /// Finds a node by its full name, or by a short one such as `control-plane` or `worker2`.
     pub fn node(&self, name: &str) -> Result<&Node, KindError> {
         let full = format!("{}-{name}", self.name);
         let found = self.nodes.iter().find(|node| node.name == name || node.name == full);
@@ -105,14 +95,12 @@ impl Kind {
             let short = |node: &Node| node.name[self.name.len() + 1..].to_owned();
             KindError::NoNode {
                 name: name.to_owned(),
-                there: self.nodes.iter().map(short).collect(),
+                known: self.nodes.iter().map(short).collect(),
             }
         })
     }
-}
 
-impl Kind {
-    /// The node on which the process `pid` of this machine runs.
+    /// Returns the node that runs the process with this host PID.
     pub fn node_of(&self, pid: u32) -> Option<&Node> {
         let mut at = i32::try_from(pid).ok()?;
         loop {
@@ -125,14 +113,14 @@ impl Kind {
     }
 }
 
-/// All processes of the nodes whose first ones are `roots`, node by node, oldest first.
+/// Lists the processes of the nodes whose init PIDs are `roots`, sorted by node and start time.
 pub fn processes(roots: &[u32]) -> Vec<NodeProcess> {
     let table = Table::read();
     let mut found: Vec<_> = table.below(roots).collect();
     found.sort_by_key(|(node, stat)| (*node, stat.starttime, stat.pid));
     let named = |(_, stat): (usize, &Stat)| {
         let command = Process::new(stat.pid).and_then(|process| process.cmdline()).ok()?;
-        // The kernel's own threads have none.
+        // Skip kernel threads, which have no command line.
         let pid = u32::try_from(stat.pid).ok().filter(|_| !command.is_empty())?;
         Some(NodeProcess { pid, command })
     };

@@ -1,4 +1,4 @@
-//! The `kind` command.
+//! Finds the `kind` binary, or builds it so that users need not install it.
 
 use std::env;
 use std::path::PathBuf;
@@ -9,10 +9,11 @@ use crate::assets::on_path;
 use crate::process::Supervisor;
 use crate::progress::Progress;
 
-/// The version that is built where there is none.
+/// The version to build.
 const VERSION: &str = "v0.33.0";
 
-/// `kind`, and where it comes from: from PATH, else from the cache, else built with Go.
+/// Tries `PATH`, the cache, and a build with Go. Returns the binary and a description of its
+/// origin.
 pub(super) async fn find(
     supervisor: &Supervisor,
     progress: &dyn Progress,
@@ -20,7 +21,7 @@ pub(super) async fn find(
     if let Some(kind) = on_path("kind", &env::var_os("PATH").unwrap_or_default()) {
         match crate::assets::check_kind(&kind) {
             Ok(()) => return Ok((kind, "found on PATH".to_owned())),
-            Err(why) => progress.say(&format!("ignoring {}: {why}", kind.display())),
+            Err(reason) => progress.status(&format!("ignoring {}: {reason}", kind.display())),
         }
     }
     let tool = GoTool { name: "kind", package: "sigs.k8s.io/kind", version: VERSION.to_owned() };

@@ -1,5 +1,6 @@
-//! The lab's own client: asks components whether they are ready and what they
-//! are. Not for anything that is measured.
+//! A small HTTPS client for health checks, metrics and maintenance of control plane components.
+//!
+//! It is not meant for measured requests.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,64 +22,45 @@ use serde::de::DeserializeOwned;
 
 use super::pki::Identity;
 
-/// How long a component may take over one answer.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How much is told of a refusal, in characters.
-const SAID: usize = 300;
+/// How many characters of an error response go into the message.
+const MAX_ERROR_CHARS: usize = 300;
 
-/// What a component is asked.
-struct Question {
+struct RequestSpec {
     method: Method,
     path: String,
     body: Bytes,
     traceparent: Option<HeaderValue>,
-    patience: Duration,
+    timeout: Duration,
 }
 
-impl Question {
+impl RequestSpec {
     fn get(path: &str, traceparent: Option<HeaderValue>) -> Self {
         let (method, body) = (Method::GET, Bytes::new());
-        Self { method, path: path.to_owned(), body, traceparent, patience: TIMEOUT }
+        Self { method, path: path.to_owned(), body, traceparent, timeout: TIMEOUT }
     }
 }
 
-/// A component did not answer as it should.
+/// An error from a request to a component.
 #[derive(Debug, thiserror::Error)]
 pub enum ClientError {
-    /// The certificates are not usable.
-    #[error("cannot set up TLS to {base}: {why}")]
-    Tls {
-        /// Where to.
-        base: String,
-        /// What is wrong.
-        why: String,
-    },
-    /// It could not be asked, or did not answer.
-    #[error("{method} {url}: {why}")]
-    NoAnswer {
-        /// How it was asked.
-        method: Method,
-        /// What was asked for.
-        url: String,
-        /// What went wrong.
-        why: String,
-    },
-    /// Its answer is not what was expected.
+    #[error("cannot set up TLS to {base}: {reason}")]
+    Tls { base: String, reason: String },
+    #[error("{method} {url}: {reason}")]
+    Transport { method: Method, url: String, reason: String },
+    /// The response had an error status or an unexpected body.
     #[error("{method} {url}: {status}: {body}")]
-    Answer {
-        /// How it was asked.
+    Response {
         method: Method,
-        /// What was asked for.
         url: String,
-        /// The answer's status.
         status: StatusCode,
         /// The start of the response.
         body: String,
     },
 }
 
-/// Talks to one component, over TLS and with a client certificate.
+/// An HTTP/1.1 client for one component, with mutual TLS.
 #[derive(Debug, Clone)]
 pub struct Client {
     base: String,
@@ -86,13 +68,14 @@ pub struct Client {
 }
 
 impl Client {
-    /// A client of the component at `base` (`https://127.0.0.1:PORT`).
+    /// Creates a client for a base URL such as `https://127.0.0.1:PORT`.
     pub fn new(base: &str, identity: &Identity) -> Result<Self, ClientError> {
-        let tls = tls(identity).map_err(|why| ClientError::Tls { base: base.to_owned(), why })?;
+        let tls =
+            tls(identity).map_err(|reason| ClientError::Tls { base: base.to_owned(), reason })?;
         Ok(Self::with_tls(base, tls))
     }
 
-    /// The same, with whatever `tls` says of both sides.
+    /// Creates a client with a custom TLS configuration.
     pub fn with_tls(base: &str, tls: ClientConfig) -> Self {
         let connector = HttpsConnectorBuilder::new()
             .with_tls_config(tls)
@@ -104,89 +87,91 @@ impl Client {
         Self { base: base.to_owned(), http }
     }
 
-    /// GETs `path`; gives the status and the whole body.
+    /// Sends a GET request, and returns the status and the whole body.
     #[boxed]
     pub async fn get(&self, path: &str) -> Result<(StatusCode, Bytes), ClientError> {
         let mut body = BytesMut::new();
-        let status = self.get_in_pieces(path, |_, piece| body.extend_from_slice(piece)).await?;
+        let status = self.get_in_pieces(path, |_, chunk| body.extend_from_slice(chunk)).await?;
         Ok((status, body.freeze()))
     }
 
-    /// GETs `path` as part of the trace `traceparent` (W3C Trace Context); gives
-    /// the status.
-    ///
-    /// # Errors
-    /// If it could not be asked, or did not answer.
+    /// Sends a GET request with a W3C `traceparent` header, and discards the body.
     #[boxed]
     pub async fn get_traced(
         &self,
         path: &str,
         traceparent: HeaderValue,
     ) -> Result<StatusCode, ClientError> {
-        self.ask(Question::get(path, Some(traceparent)), &mut |_, _| {}).await
+        self.send(RequestSpec::get(path, Some(traceparent)), &mut |_, _| {}).await
     }
 
-    /// GETs `path`; hands every piece of the body to `each` as it arrives,
-    /// with the instant at which the head of the answer was read.
+    /// Sends a GET request and streams the body to `on_chunk`, along with the time when the headers
+    /// arrived.
     pub async fn get_in_pieces(
         &self,
         path: &str,
-        mut each: impl FnMut(Mono, &[u8]) + Send,
+        mut on_chunk: impl FnMut(Mono, &[u8]) + Send,
     ) -> Result<StatusCode, ClientError> {
-        self.ask(Question::get(path, None), &mut each).await
+        self.send(RequestSpec::get(path, None), &mut on_chunk).await
     }
 
-    /// POSTs `json` to `path`, and waits for the answer for at most `patience`;
-    /// hands every piece of a good one to `each`.
-    ///
-    /// # Errors
-    /// If it could not be asked, did not answer, or refused.
+    /// Posts `json` and streams the response body to `on_chunk`. Fails unless the status is 2xx.
     pub async fn post(
         &self,
         path: &str,
         json: &serde_json::Value,
-        patience: Duration,
-        mut each: impl FnMut(&[u8]) + Send,
+        timeout: Duration,
+        mut on_chunk: impl FnMut(&[u8]) + Send,
     ) -> Result<(), ClientError> {
-        let question = Question {
+        let query = RequestSpec {
             method: Method::POST,
             path: path.to_owned(),
             body: Bytes::from(json.to_string()),
             traceparent: None,
-            patience,
+            timeout,
         };
-        // Of a refusal only the beginning is wanted, and nobody else's.
+        // Keep the start of the body for the error message.
         let mut start = BytesMut::new();
         let status = self
-            .ask(question, &mut |_, piece| {
-                if start.len() < SAID {
-                    start.extend_from_slice(piece);
+            .send(query, &mut |_, chunk| {
+                if start.len() < MAX_ERROR_CHARS {
+                    start.extend_from_slice(chunk);
                 }
-                each(piece);
+                on_chunk(chunk);
             })
             .await?;
         if status.is_success() {
             return Ok(());
         }
-        Err(self.refusal(Method::POST, path, status, &start))
+        Err(self.response_error(Method::POST, path, status, &start))
     }
 
-    fn refusal(&self, method: Method, path: &str, status: StatusCode, body: &[u8]) -> ClientError {
-        let body = String::from_utf8_lossy(body).chars().take(SAID).collect();
-        ClientError::Answer { method, url: format!("{}{path}", self.base), status, body }
+    fn response_error(
+        &self,
+        method: Method,
+        path: &str,
+        status: StatusCode,
+        body: &[u8],
+    ) -> ClientError {
+        let body = String::from_utf8_lossy(body).chars().take(MAX_ERROR_CHARS).collect();
+        ClientError::Response { method, url: format!("{}{path}", self.base), status, body }
     }
 
     #[boxed]
-    async fn ask(
+    async fn send(
         &self,
-        question: Question,
-        each: &mut (dyn FnMut(Mono, &[u8]) + Send),
+        query: RequestSpec,
+        on_chunk: &mut (dyn FnMut(Mono, &[u8]) + Send),
     ) -> Result<StatusCode, ClientError> {
-        let Question { method, path, body, traceparent, patience } = question;
+        let RequestSpec { method, path, body, traceparent, timeout } = query;
         let url = format!("{}{path}", self.base);
-        let no_answer =
-            |why: String| ClientError::NoAnswer { method: method.clone(), url: url.clone(), why };
-        let uri: Uri = url.parse().map_err(|e: http::uri::InvalidUri| no_answer(e.to_string()))?;
+        let transport_error = |reason: String| ClientError::Transport {
+            method: method.clone(),
+            url: url.clone(),
+            reason,
+        };
+        let uri: Uri =
+            url.parse().map_err(|e: http::uri::InvalidUri| transport_error(e.to_string()))?;
         let mut request = Request::new(Full::new(body));
         *request.method_mut() = method.clone();
         *request.uri_mut() = uri;
@@ -194,30 +179,32 @@ impl Client {
             request.headers_mut().insert(TRACEPARENT, traceparent);
         }
         let exchange = async {
-            let answer = self.http.request(request).await.map_err(|e| no_answer(reason(&e)))?;
-            let (status, answered) = (answer.status(), Mono::now());
-            let mut body = answer.into_body();
+            let response =
+                self.http.request(request).await.map_err(|e| transport_error(error_chain(&e)))?;
+            let (status, responded) = (response.status(), Mono::now());
+            let mut body = response.into_body();
             while let Some(frame) = body.frame().await {
-                let frame = frame.map_err(|e| no_answer(reason(&e)))?;
-                if let Some(piece) = frame.data_ref() {
-                    each(answered, piece);
+                let frame = frame.map_err(|e| transport_error(error_chain(&e)))?;
+                if let Some(chunk) = frame.data_ref() {
+                    on_chunk(responded, chunk);
                 }
             }
             Ok(status)
         };
-        tokio::time::timeout(patience, exchange)
+        tokio::time::timeout(timeout, exchange)
             .await
-            .unwrap_or_else(|_| Err(no_answer(format!("no response within {patience:?}"))))
+            .unwrap_or_else(|_| Err(transport_error(format!("no response within {timeout:?}"))))
     }
 
-    /// GETs a JSON document.
+    /// Fetches and parses a JSON document.
     pub async fn json<T: DeserializeOwned>(&self, path: &str) -> Result<T, ClientError> {
         let (status, body) = self.get(path).await?;
         let parsed = status.is_success().then(|| serde_json::from_slice(&body).ok()).flatten();
-        parsed.ok_or_else(|| self.refusal(Method::GET, path, status, &body))
+        parsed.ok_or_else(|| self.response_error(Method::GET, path, status, &body))
     }
 }
 
+/// Returns a connector without Nagle's algorithm.
 pub(super) fn tcp() -> HttpConnector {
     let mut tcp = HttpConnector::new();
     tcp.set_nodelay(true);
@@ -225,15 +212,16 @@ pub(super) fn tcp() -> HttpConnector {
     tcp
 }
 
+/// Returns a mutual TLS configuration that trusts only the CA of `identity`.
 pub(super) fn tls(identity: &Identity) -> Result<ClientConfig, String> {
     let mut roots = RootCertStore::empty();
-    for ca in CertificateDer::pem_slice_iter(identity.ca_pem().as_bytes()) {
+    for ca in CertificateDer::pem_slice_iter(identity.pem.authority.as_bytes()) {
         roots.add(ca.map_err(|e| e.to_string())?).map_err(|e| e.to_string())?;
     }
-    let chain = CertificateDer::pem_slice_iter(identity.cert_pem().as_bytes())
+    let chain = CertificateDer::pem_slice_iter(identity.pem.certificate.as_bytes())
         .collect::<Result<Vec<_>, _>>()
         .map_err(|e| e.to_string())?;
-    let key = PrivateKeyDer::from_pem_slice(identity.key_pem().as_bytes());
+    let key = PrivateKeyDer::from_pem_slice(identity.pem.key.as_bytes());
     ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()
         .map_err(|e| e.to_string())?
@@ -242,8 +230,8 @@ pub(super) fn tls(identity: &Identity) -> Result<ClientConfig, String> {
         .map_err(|e| e.to_string())
 }
 
-/// An error with its causes, which hold the interesting part.
-pub(super) fn reason(error: &dyn std::error::Error) -> String {
+/// Formats an error with its sources, which contain the useful details.
+pub(super) fn error_chain(error: &dyn std::error::Error) -> String {
     std::iter::successors(Some(error), |&error| error.source())
         .map(ToString::to_string)
         .collect::<Vec<_>>()

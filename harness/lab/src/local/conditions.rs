@@ -1,4 +1,5 @@
-//! Under which conditions numbers are taken in a local lab.
+//! Describes a local control plane for the run record: versions, settings, host, and how it differs
+//! from production.
 
 use std::collections::BTreeMap;
 
@@ -7,9 +8,9 @@ use serde::Deserialize;
 
 use super::LabError;
 use super::client::Client;
-use super::host::host;
-use super::plan::{Part, Plan};
+use super::plan::{Plan, PlannedProcess};
 use crate::assets::Component;
+use crate::host::host;
 
 #[derive(Deserialize)]
 struct KubernetesVersion {
@@ -22,10 +23,10 @@ struct EtcdVersion {
     etcdserver: String,
 }
 
-/// The conditions, with the versions that the components say they are.
+/// Collects the test conditions. Versions come from the running components.
 pub(super) async fn conditions(
     plan: &Plan<'_>,
-    parts: &[Part<'_>],
+    processes: &[PlannedProcess<'_>],
     api: &Client,
     etcd: &Client,
 ) -> Result<Conditions, LabError> {
@@ -38,9 +39,9 @@ pub(super) async fn conditions(
         }
     };
     let data = plan.etcd_data(Component::Etcd.name());
-    let lines = parts.iter().map(|part| (part.name.clone(), part.args.clone()));
-    // Of each program once.
-    let programs = parts.iter().filter(|part| part.name == part.asset.name);
+    let lines = processes.iter().map(|process| (process.name.clone(), process.args.clone()));
+    // List each binary once: replicas have numbered names.
+    let programs = processes.iter().filter(|process| process.name == process.asset.name);
     Ok(Conditions {
         fidelity: fidelity(plan),
         provider: "local".into(),
@@ -50,7 +51,7 @@ pub(super) async fn conditions(
         fsync: plan.spec.etcd.fsync,
         etcd_quota_bytes: plan.spec.etcd.quota_bytes,
         command_lines: lines.collect(),
-        assets: programs.map(|part| AssetRecord::from(part.asset)).collect(),
+        assets: programs.map(|process| AssetRecord::from(process.asset)).collect(),
         settings: settings(plan),
         host: host(if data.exists() { &data } else { plan.dir }),
         apiserver_tracing: plan.spec.tracing.is_some(),
@@ -69,6 +70,7 @@ fn settings(plan: &Plan<'_>) -> BTreeMap<String, String> {
     all.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
+/// Describes for the report how this setup differs from production.
 fn fidelity(plan: &Plan<'_>) -> String {
     let disk = if plan.spec.etcd.disk_bytes.is_some() {
         "etcd has a small disk in memory, so writes are faster than on a real disk"

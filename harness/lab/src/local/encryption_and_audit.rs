@@ -1,29 +1,26 @@
-//! What the apiserver keeps secret, and what it writes down of each request: the
-//! files that it takes its orders from.
+//! Generates the API server's configuration files and flags for encryption at rest and audit
+//! logging.
 
 use std::path::{Path, PathBuf};
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 
-use super::plan::{Plan, numbered};
+use super::plan::Plan;
+use super::spec::{ENCRYPTION_AND_AUDIT_FLAGS, numbered};
 
-/// Flags that only go together with these files.
-pub(super) const OWN: [&str; 3] =
-    ["encryption-provider-config", "audit-policy-file", "audit-log-path"];
-
-/// What the names of audit logs begin with, also of those that were rotated:
+/// The name prefix of audit logs, including rotated ones such as
 /// `audit-2026-12-18T21-20-00.000.log`.
 const AUDIT: &str = "audit";
 
-/// Whether `file`, among the logs of a lab, is an audit log.
+/// Returns true if this file in a lab's log folder is an audit log.
 pub fn is_audit_log(file: &Path) -> bool {
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     name.strip_prefix(AUDIT).is_some_and(|rest| rest.starts_with(['.', '-']))
 }
 
-/// Everything is encrypted, custom resources included (`*.*`, since Kubernetes
-/// 1.27), with a key that nobody else has.
+/// Encrypts all resources with a random key. `*.*` includes custom resources, since Kubernetes
+/// 1.27.
 fn encryption() -> String {
     let key: [u8; 32] = rand::random();
     let key = BASE64_STANDARD.encode(key);
@@ -34,8 +31,8 @@ fn encryption() -> String {
     )
 }
 
-/// Every request is written down at `level`, once; changes by service accounts that are not in the group
-/// `except` with their responses, if there is such a group.
+/// Logs each request once, at `level`. If `except` is set, also logs the responses to writes by
+/// service accounts outside that group.
 fn audit_policy(level: &str, except: Option<&str>) -> String {
     let changes = except.map(|group| {
         format!(
@@ -60,14 +57,14 @@ impl Plan<'_> {
         self.dir.join("audit-policy.yaml")
     }
 
-    /// The audit log of apiserver `index`: two would write over each other in one file.
+    /// Each API server needs its own file, or they would overwrite each other's entries.
     fn audit_log(&self, index: usize) -> Option<PathBuf> {
         let name = format!("{}.log", numbered(AUDIT, index));
         self.spec.audit.is_some().then(|| self.logs.join(name))
     }
 
-    /// The files that the apiserver is to find, and what is in them.
-    pub(super) fn orders(&self) -> Vec<(PathBuf, String)> {
+    /// Returns the path and content of each configuration file to write.
+    pub(super) fn config_files(&self) -> Vec<(PathBuf, String)> {
         let encryption = self.spec.encryption.then(|| (self.encryption_config(), encryption()));
         let audit = self.spec.audit.as_deref();
         let except = self.spec.audit_changes_except.as_deref();
@@ -75,9 +72,9 @@ impl Plan<'_> {
         encryption.into_iter().chain(audit).collect()
     }
 
-    /// The flags by which apiserver `index` finds them.
+    /// Returns the flags that point API server `index` to its files.
     pub(super) fn encryption_and_audit_flags(&self, index: usize) -> Vec<(String, PathBuf)> {
-        let [encryption, policy, log] = OWN.map(str::to_owned);
+        let [encryption, policy, log] = ENCRYPTION_AND_AUDIT_FLAGS.map(str::to_owned);
         let encrypts = self.spec.encryption.then(|| (encryption, self.encryption_config()));
         let audits = self.audit_log(index).map(|file| [(policy, self.audit_policy()), (log, file)]);
         encrypts.into_iter().chain(audits.into_iter().flatten()).collect()

@@ -1,18 +1,19 @@
-//! The command line of each component.
+//! Turns a [`LocalSpec`] into the ports, paths and command line of each control plane process.
 
 use std::path::{Path, PathBuf};
 
 use super::flags::{command_line, merged};
 use super::pki::Pki;
+use super::spec::{PORTS, numbered};
 use super::{Flags, KineSpec, LabError, LocalSpec, tracing};
 use crate::assets::{Asset, Assets, Component};
 use crate::disk;
 use crate::process::ChildSpec;
 
-/// Where services get their addresses; nothing routes them in a local lab.
+/// The API server requires a Service range, although nothing routes it here.
 const SERVICE_RANGE: &str = "10.0.0.0/24";
 
-/// The first of them, which is the apiserver's.
+/// The address of the `kubernetes` Service.
 pub(super) const SERVICE_IP: &str = "10.0.0.1";
 
 /// Controllers that clean up after applications, and that fill ClusterRoles with an
@@ -21,10 +22,7 @@ pub(super) const SERVICE_IP: &str = "10.0.0.1";
 const CONTROLLERS: &str = "namespace-controller,garbage-collector-controller,\
     serviceaccount-controller,clusterrole-aggregation-controller";
 
-/// How many ports a lab takes that has one of each component.
-pub(super) const PORTS: usize = 4;
-
-/// Everything that is settled before a component starts.
+/// The inputs for one attempt to start a control plane.
 #[derive(Debug)]
 pub(super) struct Plan<'a> {
     pub spec: &'a LocalSpec,
@@ -32,25 +30,20 @@ pub(super) struct Plan<'a> {
     pub dir: &'a Path,
     pub logs: PathBuf,
     pub pki: &'a Pki,
-    /// Of etcd for clients and for peers, of the apiserver, and of the controller manager;
-    /// then of each further etcd the two, and of each further apiserver.
+    /// In order: etcd client, etcd peer, API server, controller manager; then two per extra etcd
+    /// member; then one per extra API server.
     pub ports: Vec<u16>,
-    /// Where each etcd is reached by apiservers and by its peers, if not at its own ports.
-    pub ways: Vec<(u16, u16)>,
+    /// The client and peer relay ports of each etcd member. Empty without relays.
+    pub relay_ports: Vec<(u16, u16)>,
 }
 
-/// A process to be.
+/// A process to start.
 #[derive(Debug)]
-pub(super) struct Part<'a> {
-    /// What it is called: as its component, and of several with a number.
+pub(super) struct PlannedProcess<'a> {
+    /// The component name, with a number for replicas.
     pub name: String,
     pub asset: &'a Asset,
     pub args: Vec<String>,
-}
-
-/// What number `index` of the components called `name` is called.
-pub(super) fn numbered(name: &str, index: usize) -> String {
-    if index == 0 { name.to_owned() } else { format!("{name}-{index}") }
 }
 
 impl Plan<'_> {
@@ -58,7 +51,7 @@ impl Plan<'_> {
         format!("https://127.0.0.1:{}", self.ports[0])
     }
 
-    /// The address of each etcd itself, by no link.
+    /// Returns the direct client URL of each etcd member, bypassing the relays.
     pub(super) fn etcd_urls(&self) -> Vec<String> {
         let ports = (0..self.members()).map(|index| self.etcd_ports(index).0);
         ports.map(|port| format!("https://127.0.0.1:{port}")).collect()
@@ -68,7 +61,7 @@ impl Plan<'_> {
         self.servers()[0].clone()
     }
 
-    /// The address of each apiserver.
+    /// Returns the URL of each API server.
     pub(super) fn servers(&self) -> Vec<String> {
         let more = self.ports.iter().skip(PORTS + 2 * (self.members() - 1));
         let ports = std::iter::once(&self.ports[2]).chain(more);
@@ -79,27 +72,27 @@ impl Plan<'_> {
         usize::try_from(self.spec.etcd.members).unwrap_or(1).max(1)
     }
 
-    /// The ports of etcd `index`: for clients, and for peers.
+    /// Returns the client and peer port of an etcd member.
     pub(super) fn etcd_ports(&self, index: usize) -> (u16, u16) {
         let first = if index == 0 { 0 } else { PORTS + 2 * (index - 1) };
         (self.ports[first], self.ports[first + 1])
     }
 
-    /// Where others reach it.
-    fn way_to(&self, index: usize) -> (u16, u16) {
-        self.ways.get(index).copied().unwrap_or_else(|| self.etcd_ports(index))
+    /// Returns the ports that other members connect to: those of the relays, if there are any.
+    fn advertised_ports(&self, index: usize) -> (u16, u16) {
+        self.relay_ports.get(index).copied().unwrap_or_else(|| self.etcd_ports(index))
     }
 
     pub(super) fn controller_manager_url(&self) -> String {
         format!("https://127.0.0.1:{}", self.ports[3])
     }
 
-    /// Where the etcd called `name` keeps everything.
+    /// Returns the data folder of the etcd member `name`.
     pub(super) fn etcd_data(&self, name: &str) -> PathBuf {
         match (&self.spec.kine, self.spec.etcd.disk_bytes) {
-            // Where kine keeps SQLite's file if it is told nothing else.
+            // kine's default folder for SQLite.
             (Some(_), _) => self.dir.join("db"),
-            (None, Some(_)) => disk::place(self.dir, name).join("data"),
+            (None, Some(_)) => disk::mount_point(self.dir, name).join("data"),
             (None, None) => self.dir.join(name),
         }
     }
@@ -112,13 +105,12 @@ impl Plan<'_> {
         self.dir.join("kube-controller-manager.kubeconfig")
     }
 
-    /// The apiserver's tracing configuration, if it traces.
     pub(super) fn tracing_config(&self) -> PathBuf {
         self.dir.join("tracing.yaml")
     }
 
-    /// Every process of this lab, in starting order.
-    pub(super) fn parts(&self) -> Result<Vec<Part<'_>>, LabError> {
+    /// Returns all processes in start order.
+    pub(super) fn processes(&self) -> Result<Vec<PlannedProcess<'_>>, LabError> {
         let mut all = Vec::new();
         match &self.spec.kine {
             Some(kine) => all.push((0, &kine.program, self.kine())),
@@ -132,38 +124,41 @@ impl Plan<'_> {
             let asset = asset.ok_or(LabError::NoControllerManager)?;
             all.push((0, asset, self.controller_manager(&manager.flags)));
         }
-        let mut parts = Vec::new();
+        let mut processes = Vec::new();
         for (index, asset, flags) in all {
             let name = numbered(&asset.name, index);
-            parts.push(Part { name, args: command_line(&asset.leading_args, &flags), asset });
+            processes.push(PlannedProcess {
+                name,
+                args: command_line(&asset.leading_args, &flags),
+                asset,
+            });
         }
-        Ok(parts)
+        Ok(processes)
     }
 
-    /// A child to be. Its death is announced once the lab is ready.
-    pub(super) fn child(&self, part: &Part<'_>) -> ChildSpec {
-        let Part { name, asset, args } = part;
+    /// Returns the spec to spawn. Exits are reported to the supervisor only once the lab is ready.
+    pub(super) fn child(&self, process: &PlannedProcess<'_>) -> ChildSpec {
+        let PlannedProcess { name, asset, args } = process;
         let log = self.logs.join(format!("{name}.log"));
         let child =
             ChildSpec::new(name, &asset.program, log).args(args).dir(self.dir).unannounced();
         if let Some(KineSpec { program, endpoint: Some(endpoint), .. }) = &self.spec.kine
             && asset.name == program.name
         {
-            // On the command line, others would see the password.
+            // A flag would expose the password in process listings.
             return child.env("KINE_ENDPOINT", endpoint);
         }
         if asset.name != Component::Apiserver.name() {
             return child;
         }
-        // Go sets the same for a container with this limit.
+        // Go does the same in a container with this CPU limit.
         let child = match self.spec.apiserver_cpus {
             Some(cpus) => child.env("GOMAXPROCS", cpus.to_string()),
             None => child,
         };
-        if self.spec.tracing.is_some() { tracing::paced(child) } else { child }
+        if self.spec.tracing.is_some() { tracing::with_export_settings(child) } else { child }
     }
 
-    /// Whether the controller manager is part of this lab.
     pub(super) fn is_manager(asset: &Asset) -> bool {
         asset.name == Component::ControllerManager.name()
     }
@@ -171,9 +166,11 @@ impl Plan<'_> {
     fn etcd(&self, index: usize) -> Flags {
         let at = |port: u16| format!("https://127.0.0.1:{port}");
         let name = |index: usize| format!("etcd-{index}");
-        let ((client, peer), (_, way)) = (self.etcd_ports(index), self.way_to(index));
+        let ((client, peer), (_, advertised_peer)) =
+            (self.etcd_ports(index), self.advertised_ports(index));
         let (server, url) = (&self.pki.etcd_server, at(client));
-        let members = (0..self.members()).map(|i| format!("{}={}", name(i), at(self.way_to(i).1)));
+        let members =
+            (0..self.members()).map(|i| format!("{}={}", name(i), at(self.advertised_ports(i).1)));
         let (ca, cert, key) =
             (text(server.ca_file()), text(server.cert_file()), text(server.key_file()));
         let mut flags = merged(
@@ -183,7 +180,7 @@ impl Plan<'_> {
                 ("listen-client-urls", url.clone()),
                 ("advertise-client-urls", url),
                 ("listen-peer-urls", at(peer)),
-                ("initial-advertise-peer-urls", at(way)),
+                ("initial-advertise-peer-urls", at(advertised_peer)),
                 ("initial-cluster", members.collect::<Vec<_>>().join(",")),
                 ("cert-file", cert.clone()),
                 ("key-file", key.clone()),
@@ -203,7 +200,7 @@ impl Plan<'_> {
         flags
     }
 
-    /// kine listens where etcd would.
+    /// kine uses etcd's ports and certificate.
     fn kine(&self) -> Flags {
         let (listen, metrics) = self.etcd_ports(0);
         let server = &self.pki.etcd_server;
@@ -220,7 +217,9 @@ impl Plan<'_> {
     fn apiserver(&self, at: &str, index: usize) -> Flags {
         let port = at.rsplit(':').next().unwrap_or_default();
         let members = self.spec.chosen_etcds().unwrap_or_else(|| (0..self.members()).collect());
-        let ways = members.into_iter().map(|i| format!("https://127.0.0.1:{}", self.way_to(i).0));
+        let etcd_urls = members
+            .into_iter()
+            .map(|i| format!("https://127.0.0.1:{}", self.advertised_ports(i).0));
         let (server, etcd) = (&self.pki.apiserver, &self.pki.etcd_client);
         let mut flags = merged(
             [
@@ -238,15 +237,14 @@ impl Plan<'_> {
                 ("service-account-key-file", text(self.pki.service_accounts_public.clone())),
                 ("service-account-signing-key-file", text(self.pki.service_accounts.clone())),
                 ("service-cluster-ip-range", SERVICE_RANGE.into()),
-                // Loopback may not be the endpoint of a service, and on a
-                // machine without a network there is no other address: so
-                // the service `kubernetes` has no endpoints here.
+                // Service endpoints cannot be loopback addresses, and an offline machine has no
+                // other. So the `kubernetes` Service gets no endpoints.
                 ("advertise-address", "127.0.0.1".into()),
                 ("endpoint-reconciler-type", "none".into()),
             ],
             &self.spec.apiserver.flags,
         );
-        flags.insert("etcd-servers".into(), ways.collect::<Vec<_>>().join(","));
+        flags.insert("etcd-servers".into(), etcd_urls.collect::<Vec<_>>().join(","));
         if self.spec.tracing.is_some() {
             flags.insert("tracing-config-file".into(), text(self.tracing_config()));
         }
@@ -258,7 +256,7 @@ impl Plan<'_> {
         flags
     }
 
-    fn controller_manager(&self, users: &Flags) -> Flags {
+    fn controller_manager(&self, user_flags: &Flags) -> Flags {
         let identity = &self.pki.controller_manager;
         let kubeconfig = text(self.controller_manager_kubeconfig());
         merged(
@@ -274,11 +272,11 @@ impl Plan<'_> {
                 ("root-ca-file", text(identity.ca_file())),
                 ("service-account-private-key-file", text(self.pki.service_accounts.clone())),
                 ("controllers", CONTROLLERS.into()),
-                // Each has the permissions that it needs, and the manager itself has not.
+                // Only the controllers' service accounts have the necessary permissions.
                 ("use-service-account-credentials", "true".into()),
                 ("leader-elect", "false".into()),
             ],
-            users,
+            user_flags,
         )
     }
 }

@@ -1,26 +1,22 @@
-//! Replacing a component of a control plane that runs.
+//! Restarts components of a local control plane, as a fault or to recover from one.
 
-use std::sync::PoisonError;
-
-use super::start::ready;
-use super::{Client, GRACE, LabError, Local};
+use super::start::wait_ready;
+use super::{Client, LabError, Local, SHUTDOWN_TIMEOUT};
 use crate::assets::Component;
-use crate::process::{Child, Supervisor};
+use crate::process::{Child, Supervisor, locked};
 use async_recursion::async_recursion as boxed;
 
 impl Local {
-    /// Ends the component called `name` in order if it still runs, starts it again with
-    /// the same command line and data, and waits until it is ready. Readiness is its
-    /// own: an apiserver is not without its etcd.
+    /// Stops a component gracefully, starts it with the same flags and data, and waits until it is
+    /// ready.
     ///
-    /// # Errors
-    /// If this lab has none, or it does not become ready.
+    /// An API server becomes ready only if its etcd is running.
     #[boxed]
     pub async fn restart(&self, name: &str, supervisor: &Supervisor) -> Result<Child, LabError> {
         self.restart_after(name, supervisor, &|| Ok(())).await
     }
 
-    /// The same, with `change` made while the component does not run.
+    /// Like [`Self::restart`], but calls `change` while the component is stopped.
     #[boxed]
     pub(super) async fn restart_after(
         &self,
@@ -31,21 +27,21 @@ impl Local {
         let none = || LabError::NoComponent(name.to_owned());
         let before = self.children().into_iter().find(|child| child.name() == name);
         let before = before.ok_or_else(none)?;
-        // A paused process cannot end in order.
-        before.go_on();
-        before.stop(GRACE).await;
+        // A paused process cannot shut down gracefully.
+        before.resume();
+        before.stop(SHUTDOWN_TIMEOUT).await;
         change()?;
         let child = {
-            let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
-            let part = running.0.iter_mut().find(|part| part.child.name() == name);
-            let part = part.ok_or_else(none)?;
-            part.child = supervisor.spawn(part.spec.clone())?;
-            part.child.clone()
+            let mut running = locked(&self.running);
+            let process = running.0.iter_mut().find(|process| process.child.name() == name);
+            let process = process.ok_or_else(none)?;
+            process.child = supervisor.spawn(process.spec.clone())?;
+            process.child.clone()
         };
         if let Some(links) = &self.links {
-            links.is(name, child.pid());
+            links.register(name, child.pid());
         }
-        // The first of its kind has no number.
+        // The first replica has no number.
         let (kind, number) = match name.rsplit_once('-') {
             Some((kind, number)) if number.parse::<usize>().is_ok() => (kind, number),
             _ => (name, "0"),
@@ -59,22 +55,19 @@ impl Local {
             Some(Component::ControllerManager) => {
                 (Client::new(&self.controller_manager, &self.admin)?, "/healthz")
             }
-            // kine answers etcd's protocol only.
+            // kine has no health endpoint, so check it through the API server.
             None => (Client::new(self.server(), &self.admin)?, "/readyz"),
             Some(Component::Etcd) => {
                 let url = self.etcd_urls.get(number).ok_or_else(none)?;
                 (Client::new(url, &self.etcd_client)?, "/health")
             }
         };
-        ready(&self.logs, &client, path, std::slice::from_ref(&child)).await?;
+        wait_ready(&self.logs, &client, path, std::slice::from_ref(&child)).await?;
         child.announce(supervisor);
         Ok(child)
     }
 
-    /// Starts again whatever has ended, and waits until all apiservers serve.
-    ///
-    /// # Errors
-    /// If something cannot be started, or does not become ready.
+    /// Restarts all components that have exited, and waits until all API servers are ready.
     #[boxed]
     pub async fn recover(&self, supervisor: &Supervisor) -> Result<(), LabError> {
         loop {
@@ -82,18 +75,18 @@ impl Local {
             for child in children.iter().filter(|child| child.has_ended().is_some()) {
                 self.restart(child.name(), supervisor).await?;
             }
-            match self.served().await {
-                // It was about to when it was looked at.
-                Err(LabError::Died { .. }) => {}
+            match self.wait_for_apiservers().await {
+                // Another component exited after the check above.
+                Err(LabError::Exited { .. }) => {}
                 outcome => return outcome,
             }
         }
     }
 
-    async fn served(&self) -> Result<(), LabError> {
+    async fn wait_for_apiservers(&self) -> Result<(), LabError> {
         for server in &self.servers {
             let client = Client::new(server, &self.admin)?;
-            ready(&self.logs, &client, "/readyz", &self.children()).await?;
+            wait_ready(&self.logs, &client, "/readyz", &self.children()).await?;
         }
         Ok(())
     }

@@ -1,69 +1,61 @@
-//! What a local control plane is to be like.
+//! The settings of a local control plane, and the validation of user-supplied flags.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use super::plan::{PORTS, numbered};
-use super::{LabError, encryption_and_audit};
+use super::LabError;
 use crate::assets::{Asset, Component};
 
 /// Flags without the leading dashes, and their values.
 pub type Flags = BTreeMap<String, String>;
 
-/// What a local control plane is to be like.
+/// Settings for a local control plane.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct LocalSpec {
-    /// The store.
     pub etcd: EtcdSpec,
-    /// What is in etcd's place, if anything is.
+    /// Runs kine instead of etcd.
     pub kine: Option<KineSpec>,
-    /// The API server.
     pub apiserver: ComponentSpec,
-    /// How many CPU cores each apiserver can use; none for all.
+    /// Limits the CPU cores of each API server.
     pub apiserver_cpus: Option<u32>,
-    /// How many apiservers there are beside the first.
+    /// The number of API servers in addition to the first.
     pub more_apiservers: u32,
-    /// The controller manager; none for a control plane without.
+    /// `None` runs no controller manager.
     pub controller_manager: Option<ComponentSpec>,
-    /// Where the apiserver is to send spans of all its requests (OTLP over
-    /// gRPC, without TLS); none for no tracing.
+    /// Traces all API server requests to this OTLP/gRPC endpoint, without TLS.
     pub tracing: Option<SocketAddr>,
-    /// Whether the apiserver encrypts everything before etcd has it.
+    /// Enables encryption at rest for all resources.
     pub encryption: bool,
-    /// At which level the apiserver writes every request into its audit log, in the
-    /// words of an audit policy: `Metadata`; none for no log.
+    /// Enables the audit log at this policy level, such as `Metadata`.
     pub audit: Option<String>,
-    /// Of changes by service accounts, the audit log has the responses, too, unless they are in this group.
+    /// If set, also audits the responses to writes by service accounts outside this group.
     pub audit_changes_except: Option<String>,
-    /// Folder for the components' logs; by default `logs` in the lab's own.
+    /// The log folder. Defaults to `logs` in the lab's folder.
     pub logs: Option<PathBuf>,
 }
 
-/// kine, which offers etcd's API over another database.
+/// Settings for kine, which serves etcd's API on top of another database.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KineSpec {
-    /// The program.
     pub program: Asset,
-    /// What the database is called, with its version.
+    /// The name and version of the database, for the run record.
     pub database: String,
-    /// Its address with name and password; none for SQLite in the lab's folder.
+    /// The database URL with credentials. `None` selects SQLite in the lab's folder.
     pub endpoint: Option<String>,
 }
 
-/// What etcd is to be like.
+/// Settings for etcd.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EtcdSpec {
-    /// How many members it has: 1 or 3.
+    /// Either 1 or 3.
     pub members: u32,
-    /// Size at which it refuses writes, in bytes.
+    /// The database size at which etcd rejects writes.
     pub quota_bytes: u64,
-    /// Whether it waits for the disk before it acknowledges.
     pub fsync: bool,
-    /// The size of a disk of its own for each member, in memory, in bytes; none if the data
-    /// are on this machine's.
+    /// Gives each member an in-memory disk of this size, instead of using the host's disk.
     pub disk_bytes: Option<u64>,
-    /// Flags that add to the lab's, or replace them.
+    /// Extra flags, which override kab's defaults.
     pub flags: Flags,
 }
 
@@ -80,16 +72,16 @@ impl Default for EtcdSpec {
     }
 }
 
-/// What another component is to be like.
+/// Settings for the API server or the controller manager.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ComponentSpec {
-    /// Flags that add to the lab's, or replace them.
+    /// Extra flags, which override kab's defaults.
     pub flags: Flags,
 }
 
-/// Flags that are the lab's own: it chooses addresses and folders, and two of
-/// etcd's settings have fields, so that the record of conditions is true.
-const OWN: [(Component, &[&str]); 3] = [
+/// Flags that users cannot set. kab chooses addresses and folders. Quota and fsync must go through
+/// [`EtcdSpec`], so that the run record is accurate.
+const RESERVED_FLAGS: [(Component, &[&str]); 3] = [
     (
         Component::Etcd,
         &[
@@ -107,38 +99,47 @@ const OWN: [(Component, &[&str]); 3] = [
     (Component::ControllerManager, &["bind-address", "kubeconfig", "secure-port"]),
 ];
 
+/// Also reserved, because they refer to files that kab generates.
+pub(super) const ENCRYPTION_AND_AUDIT_FLAGS: [&str; 3] =
+    ["encryption-provider-config", "audit-policy-file", "audit-log-path"];
+
+/// The number of ports that a control plane without replicas needs.
+pub(super) const PORTS: usize = 4;
+
+/// Returns the name of a replica: `etcd`, `etcd-1`, `etcd-2`.
+pub(super) fn numbered(name: &str, index: usize) -> String {
+    if index == 0 { name.to_owned() } else { format!("{name}-{index}") }
+}
+
 impl LocalSpec {
-    /// Whether members reach each other by links that can be cut.
+    /// Returns true if members connect through relays, which allow network faults.
     pub(super) const fn has_links(&self) -> bool {
         self.etcd.members > 1 || self.more_apiservers > 0
     }
 
-    /// What each member of etcd is called.
-    pub(super) fn etcds(&self) -> impl Iterator<Item = String> {
+    /// Returns the names of the etcd members.
+    pub(super) fn etcd_names(&self) -> impl Iterator<Item = String> {
         let members = usize::try_from(self.etcd.members).unwrap_or(1).max(1);
         (0..members).map(|index| numbered("etcd", index))
     }
 
-    /// The numbers of the members that the API server's flag `etcd-servers` names, such as
-    /// `etcd,etcd-2`; none without the flag, or if it contains anything else.
+    /// Parses a value such as `etcd,etcd-2` of the `etcd-servers` flag into member indexes. Returns
+    /// `None` if the flag is unset or contains anything else.
     pub(super) fn chosen_etcds(&self) -> Option<Vec<usize>> {
         let names = self.apiserver.flags.get("etcd-servers")?.split(',');
-        names.map(|name| self.etcds().position(|member| member == name)).collect()
+        names.map(|name| self.etcd_names().position(|member| member == name)).collect()
     }
 
-    /// How many ports it takes.
+    /// Returns the number of ports needed.
     pub(super) fn ports(&self) -> usize {
         let more = 2 * self.etcd.members.saturating_sub(1) + self.more_apiservers;
         PORTS + usize::try_from(more).unwrap_or_default()
     }
 
-    /// Refuses flags that are the lab's own.
-    ///
-    /// # Errors
-    /// If there is one.
+    /// Rejects flags that kab must set itself.
     pub fn check(&self) -> Result<(), LabError> {
         let none = Flags::new();
-        for (component, own) in OWN {
+        for (component, own) in RESERVED_FLAGS {
             let flags = match component {
                 Component::Etcd => &self.etcd.flags,
                 Component::Apiserver => &self.apiserver.flags,
@@ -147,12 +148,12 @@ impl LocalSpec {
                 }
             };
             let own_flags: &[&str] =
-                if component == Component::Apiserver { &encryption_and_audit::OWN } else { &[] };
+                if component == Component::Apiserver { &ENCRYPTION_AND_AUDIT_FLAGS } else { &[] };
             let is_own = |flag: &str| own.contains(&flag) || own_flags.contains(&flag);
             let names_members =
                 |flag: &str| flag == "etcd-servers" && self.chosen_etcds().is_some();
             if let Some(flag) = flags.keys().find(|flag| is_own(flag) && !names_members(flag)) {
-                return Err(LabError::OwnFlag { component, flag: flag.clone() });
+                return Err(LabError::ReservedFlag { component, flag: flag.clone() });
             }
         }
         Ok(())
@@ -175,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn the_labs_own_flags_are_refused_and_others_are_not() {
+    fn rejects_only_reserved_flags() {
         let mut spec = LocalSpec::default();
         spec.etcd.flags.insert("snapshot-count".into(), "1000".into());
         spec.controller_manager = Some(ComponentSpec::default());

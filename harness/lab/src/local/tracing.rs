@@ -1,15 +1,14 @@
-//! The apiserver's own tracing (KEP-647), on trial.
+//! Configures the API server's OpenTelemetry tracing (KEP-647).
 //!
-//! All requests are sampled: the apiserver goes on with the trace of a client
-//! only if that is of `system:masters` or `system:monitoring`, and what is
-//! measured is neither. For all others it begins a trace of its own, with a
-//! link to the client's, and decides by itself whether to sample it.
+//! All requests must be sampled. The API server continues a client's trace only for
+//! `system:masters` and `system:monitoring`, and measured clients are in neither group. For them it
+//! starts a linked trace, with its own sampling decision.
 
 use std::net::SocketAddr;
 
 use crate::process::ChildSpec;
 
-/// The configuration file: every request is traced.
+/// Returns a configuration file that sends all traces to `endpoint`.
 pub(super) fn config(endpoint: SocketAddr) -> String {
     format!(
         "apiVersion: apiserver.config.k8s.io/v1\n\
@@ -19,10 +18,9 @@ pub(super) fn config(endpoint: SocketAddr) -> String {
     )
 }
 
-/// Has spans sent after half a second and not after five, so that the clocks
-/// have hardly moved against each other when they arrive; and lets so many wait
-/// for it that a busy server drops none. These are settings of OpenTelemetry.
-pub(super) fn paced(apiserver: ChildSpec) -> ChildSpec {
+/// Exports spans every 0.5 s instead of 5 s, to limit clock drift until they arrive. Also enlarges
+/// the queue, so that a busy server drops none.
+pub(super) fn with_export_settings(apiserver: ChildSpec) -> ChildSpec {
     apiserver.env("OTEL_BSP_SCHEDULE_DELAY", "500").env("OTEL_BSP_MAX_QUEUE_SIZE", "65536")
 }
 

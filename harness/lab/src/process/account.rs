@@ -1,24 +1,21 @@
-//! Whom a child runs as.
+//! Selects an unprivileged Unix user for servers that do not run as root, such as PostgreSQL.
 
 use std::fs;
 use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
-/// A user and its group, by their numbers.
+/// A Unix user and its primary group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Account {
-    /// The user.
     pub uid: u32,
-    /// Its group.
     pub gid: u32,
 }
 
 impl Account {
-    /// Whom to run a server as that refuses to run as root: none if kab is not
-    /// root, and so the server runs as whoever kab runs as. The user `nobody`,
-    /// or, where there is none, the number that it usually has: an account
-    /// needs no name.
+    /// Returns the user `nobody` if kab is root, or `None` if no switch is needed.
+    ///
+    /// Falls back to ID 65534, which works without an entry in `/etc/passwd`.
     pub fn unprivileged() -> Option<Self> {
         rustix::process::geteuid().is_root().then(|| {
             let users = fs::read_to_string("/etc/passwd").unwrap_or_default();
@@ -26,20 +23,18 @@ impl Account {
         })
     }
 
-    /// Gives `path` to it.
+    /// Makes this account the owner of `path`.
     pub fn own(self, path: &Path) -> io::Result<()> {
         std::os::unix::fs::chown(path, Some(self.uid), Some(self.gid))
     }
 
-    /// Whether it may go to `path`, and, if it is a folder, into it: it may
-    /// enter every folder on the way.
-    pub fn reaches(self, path: &Path) -> bool {
+    /// Returns true if this account has execute permission on `path` and all its ancestors.
+    pub fn can_access(self, path: &Path) -> bool {
         let Ok(path) = path.canonicalize() else { return false };
-        path.ancestors().all(|place| place.metadata().is_ok_and(|found| self.enters(&found)))
+        path.ancestors().all(|place| place.metadata().is_ok_and(|found| self.can_execute(&found)))
     }
 
-    /// Whether it may execute a file, or enter a folder.
-    fn enters(self, found: &fs::Metadata) -> bool {
+    fn can_execute(self, found: &fs::Metadata) -> bool {
         let mode = found.permissions().mode();
         let shift = match (found.uid() == self.uid, found.gid() == self.gid) {
             (true, _) => 6,
@@ -50,7 +45,7 @@ impl Account {
     }
 }
 
-/// The user `nobody` of a file such as `/etc/passwd`.
+/// Finds the user `nobody` in the content of `/etc/passwd`.
 fn nobody(users: &str) -> Option<Account> {
     let line = users.lines().find_map(|line| line.strip_prefix("nobody:"))?;
     let mut fields = line.split(':').skip(1);
@@ -71,16 +66,16 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_behind_a_closed_one_is_not_reached() {
+    fn access_requires_all_ancestors() {
         let dir = tempfile::Builder::new().tempdir_in("/var/tmp").unwrap();
         let inner = dir.path().join("inner");
         fs::create_dir(&inner).unwrap();
         let other = Account { uid: 54_321, gid: 54_321 };
-        assert!(other.reaches(Path::new("/usr/bin")));
+        assert!(other.can_access(Path::new("/usr/bin")));
         for (mode, reached) in [(0o700, false), (0o711, true)] {
             fs::set_permissions(dir.path(), fs::Permissions::from_mode(mode)).unwrap();
-            assert_eq!(other.reaches(&inner), reached, "{mode:o}");
+            assert_eq!(other.can_access(&inner), reached, "{mode:o}");
         }
-        assert!(!other.reaches(&inner.join("nothing")));
+        assert!(!other.can_access(&inner.join("nothing")));
     }
 }

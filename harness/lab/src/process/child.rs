@@ -1,4 +1,5 @@
-//! One child: its state, and the threads that look after it.
+//! The handle of a supervised child process, and the threads that copy its output and wait for its
+//! exit.
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -14,35 +15,33 @@ use rustix::process::{
 };
 use tokio::sync::{mpsc, watch};
 
-use super::tree::{self, Waker};
-use super::{ChildSpec, Death, ProcessError, Shared, TAIL_LINES, locked, log_tail};
-use crate::keep::ProcessId;
+use super::tree::{self, ResumeGuard};
+use super::{ChildSpec, Death, ProcessError, ProcessId, Shared, TAIL_LINES, locked, log_tail};
 
-/// How long the last lines of a dead child's stdout are waited for. They are
-/// in the pipe already, unless another process holds it open.
-const DRAIN_PATIENCE: Duration = Duration::from_secs(1);
+/// How long to wait for remaining output after an exit. It is only reached if another process keeps
+/// the pipe open.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A child's lines, as it prints them.
+/// A stream of a child's output lines.
 pub type Lines = mpsc::UnboundedReceiver<String>;
 
-/// How a child ended.
+/// How a child exited.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ended {
     /// Its exit status, unless a signal ended it.
     pub status: Option<i32>,
     /// The signal that ended it, if one did.
     pub signal: Option<i32>,
-    /// Whether the kernel killed a process for its memory, probably this one.
+    /// True if the OOM killer probably sent the signal.
     pub out_of_memory: bool,
-    /// CPU time that it used, user and system, all threads, in the kernel's
-    /// clock ticks; none where the kernel does not say.
+    /// User and system CPU time of all threads, with clock-tick resolution, if available.
     pub cpu: Option<Duration>,
     /// The last lines of its log.
     pub log_tail: Vec<String>,
 }
 
 impl Ended {
-    /// Whether it ended by itself, with status 0.
+    /// Returns true for exit status 0.
     pub fn success(&self) -> bool {
         self.status == Some(0)
     }
@@ -59,39 +58,38 @@ impl fmt::Display for Ended {
     }
 }
 
-/// A child that was started. Clones are the same child; dropping them does
-/// not stop it.
+/// A shared handle to a child process. Dropping it does not stop the process.
 #[derive(Debug, Clone)]
 pub struct Child(Arc<State>);
 
+/// The state shared by all handles of a child and by its threads.
 #[derive(Debug)]
 pub(super) struct State {
     name: String,
     pid: Pid,
     log: PathBuf,
-    /// How many processes the kernel had killed for their memory before this one started.
+    /// The machine's OOM kill count when the child started.
     oom_kills: u64,
     lines: Mutex<Option<Lines>>,
     input: Mutex<Option<ChildStdin>>,
     phase: Mutex<Phase>,
-    gone: Condvar,
+    exited: Condvar,
     ended: watch::Sender<Option<Ended>>,
 }
 
-/// Signals are sent, and the child is reaped, under this lock only: so no
-/// signal can hit a process that has got the pid since.
+/// Signalling and reaping both happen under this lock, so a signal cannot reach a reused PID.
 #[derive(Debug)]
 struct Phase {
     ended: Option<Ended>,
-    asked: bool,
+    stop_requested: bool,
+    /// Whether an unexpected exit is reported to the supervisor.
     announced: bool,
-    /// Whether it was made to stand still, and, if it has started others, who wakes those.
     paused: bool,
-    waker: Option<Waker>,
+    resume_guard: Option<ResumeGuard>,
 }
 
 impl State {
-    /// Looks after a process that was just started.
+    /// Registers a newly spawned process and starts its threads.
     pub(super) fn adopt(
         mut process: std::process::Child,
         spec: ChildSpec,
@@ -108,31 +106,31 @@ impl State {
             input: Mutex::new(process.stdin.take()),
             phase: Mutex::new(Phase {
                 ended: None,
-                asked: false,
+                stop_requested: false,
                 announced: spec.announced,
                 paused: false,
-                waker: None,
+                resume_guard: None,
             }),
-            gone: Condvar::new(),
+            exited: Condvar::new(),
             ended: watch::Sender::new(None),
         }));
         let (drained, draining) = std_mpsc::channel();
-        let look_after = || {
-            let stdout = process.stdout.take().map(|stdout| Box::new(stdout) as Box<Printed>);
-            let printed =
+        let monitor = || {
+            let stdout = process.stdout.take().map(|stdout| Box::new(stdout) as Box<Output>);
+            let output =
                 stdout.or_else(|| process.stderr.take().map(|stderr| Box::new(stderr) as _));
-            if let (Some(printed), Some(log)) = (printed, log) {
+            if let (Some(output), Some(log)) = (output, log) {
                 thread::Builder::new()
                     .name("kab-lines".into())
-                    .spawn(move || copy_lines(printed, log, &sender, drained))?;
+                    .spawn(move || copy_lines(output, log, &sender, drained))?;
             }
             let (child, shared) = (child.clone(), Arc::clone(shared));
             thread::Builder::new()
                 .name("kab-wait".into())
-                .spawn(move || child.look_after(&shared, &draining))
+                .spawn(move || child.monitor(&shared, &draining))
         };
         shared.add(child.clone());
-        if let Err(source) = look_after() {
+        if let Err(source) = monitor() {
             child.kill();
             let _ = process.wait();
             shared.remove(child.pid());
@@ -143,44 +141,42 @@ impl State {
 }
 
 impl Child {
-    /// What it is.
     pub fn name(&self) -> &str {
         &self.0.name
     }
 
-    /// Its process id, which is its process group's id too.
+    /// Returns the PID, which is also the process group ID.
     pub fn pid(&self) -> u32 {
         self.0.pid.as_raw_nonzero().get().unsigned_abs()
     }
 
-    /// The file that it prints into.
+    /// Returns the file that receives stdout and stderr.
     pub fn log(&self) -> &Path {
         &self.0.log
     }
 
-    /// Its lines from the first one on, once, if they were asked for by
-    /// [`ChildSpec::lines`] or [`ChildSpec::lines_of_stderr`].
+    /// Takes the output stream enabled by [`ChildSpec::lines`] or [`ChildSpec::lines_of_stderr`].
+    /// It starts at the first line.
     pub fn take_lines(&self) -> Option<Lines> {
         locked(&self.0.lines).take()
     }
 
-    /// Its stdin, once, if it was asked for by [`ChildSpec::input`]. Dropped, it
-    /// is closed.
+    /// Takes the stdin pipe enabled by [`ChildSpec::input`]. Dropping it closes the pipe.
     pub fn take_input(&self) -> Option<ChildStdin> {
         locked(&self.0.input).take()
     }
 
-    /// How it ended; none while it runs.
+    /// Returns how the child exited, or `None` while it runs.
     pub fn has_ended(&self) -> Option<Ended> {
         locked(&self.0.phase).ended.clone()
     }
 
-    /// Whether somebody has asked it to end.
-    pub fn was_asked_to_end(&self) -> bool {
-        locked(&self.0.phase).asked
+    /// Returns true if kab has told the child to stop, so that its exit is expected.
+    pub fn stop_requested(&self) -> bool {
+        locked(&self.0.phase).stop_requested
     }
 
-    /// Waits until it has ended.
+    /// Waits for the child to exit.
     pub async fn ended(&self) -> Ended {
         let mut ended = self.0.ended.subscribe();
         loop {
@@ -194,49 +190,58 @@ impl Child {
         }
     }
 
-    /// Waits until it has ended, at most for `patience`, blocking the thread.
-    pub fn wait_blocking(&self, patience: Duration) -> Option<Ended> {
+    /// Blocks until the child exits. Returns `None` on timeout.
+    pub fn wait_blocking(&self, timeout: Duration) -> Option<Ended> {
         let phase = locked(&self.0.phase);
         let (phase, _) = self
             .0
-            .gone
-            .wait_timeout_while(phase, patience, |phase| phase.ended.is_none())
+            .exited
+            .wait_timeout_while(phase, timeout, |phase| phase.ended.is_none())
             .unwrap_or_else(PoisonError::into_inner);
         phase.ended.clone()
     }
 
-    /// From now on its death is told to all listeners, as that of other
-    /// children is; at once, if it is dead already.
+    /// Blocks until the child exits, without a timeout.
+    pub(crate) fn wait(&self) -> Ended {
+        loop {
+            if let Some(ended) = self.wait_blocking(Duration::MAX) {
+                return ended;
+            }
+        }
+    }
+
+    /// Reverts [`ChildSpec::unannounced`]. An unexpected exit that already happened is reported
+    /// now.
     pub fn announce(&self, supervisor: &super::Supervisor) {
         let mut phase = locked(&self.0.phase);
-        let news = !phase.announced && !phase.asked;
+        let unreported = !phase.announced && !phase.stop_requested;
         phase.announced = true;
-        if let (true, Some(ended)) = (news, &phase.ended) {
+        if let (true, Some(ended)) = (unreported, &phase.ended) {
             supervisor.shared.announce(&self.death(ended));
         }
     }
 
-    /// Sends a signal to it and its helpers. Its end, should it follow, counts
-    /// as a death that nobody asked for: this is what faults are made of.
-    /// Nothing happens if it has ended.
+    /// Signals the process group, if the child still runs. A resulting exit is reported as
+    /// unexpected, as fault injection requires.
     pub fn signal(&self, signal: Signal) {
         self.send(&locked(&self.0.phase), signal);
     }
 
-    /// Has it and all that it has started stand still, until [`Self::go_on`].
+    /// Pauses the child and all its descendants with SIGSTOP.
     pub fn pause(&self) {
         let mut phase = locked(&self.0.phase);
         self.send(&phase, Signal::STOP);
         let Some(process) = self.process(&phase) else { return };
         phase.paused = true;
         tree::pause(&process, |other| {
-            let waker = match phase.waker.take() {
-                Some(waker) => Ok(waker),
-                None => Waker::start(),
+            let resume_guard = match phase.resume_guard.take() {
+                Some(resume_guard) => Ok(resume_guard),
+                None => ResumeGuard::start(),
             };
-            let waker = waker.and_then(|mut waker| waker.add(other).map(|()| waker));
-            match waker {
-                Ok(waker) => phase.waker = Some(waker),
+            let resume_guard = resume_guard
+                .and_then(|mut resume_guard| resume_guard.add(other).map(|()| resume_guard));
+            match resume_guard {
+                Ok(resume_guard) => phase.resume_guard = Some(resume_guard),
                 Err(error) => {
                     tracing::warn!(%error, "if kab is killed now, processes of {} continue to run", self.0.name);
                 }
@@ -244,44 +249,43 @@ impl Child {
         });
     }
 
-    /// Has them go on after [`Self::pause`].
-    pub fn go_on(&self) {
-        self.wake(&mut locked(&self.0.phase));
+    /// Reverts [`Self::pause`].
+    pub fn resume(&self) {
+        self.resume_locked(&mut locked(&self.0.phase));
     }
 
-    /// Kills it and all that it has started, without waiting.
+    /// Kills the child and all its descendants, without waiting.
     pub fn kill(&self) {
         let mut phase = locked(&self.0.phase);
-        phase.asked = true;
+        phase.stop_requested = true;
         if let Some(process) = self.process(&phase) {
-            tree::kill_below(&process);
+            tree::kill_descendants(&process);
         }
         self.send(&phase, Signal::KILL);
-        phase.waker = None;
+        phase.resume_guard = None;
     }
 
-    /// Asks it to end by a signal of its own choice, without waiting: what
-    /// follows is no death that nobody asked for.
-    pub fn ask(&self, signal: Signal) {
+    /// Sends a shutdown signal without waiting, and marks the exit as expected.
+    pub fn request_stop(&self, signal: Signal) {
         let mut phase = locked(&self.0.phase);
-        phase.asked = true;
+        phase.stop_requested = true;
         self.send(&phase, signal);
-        // A child that is paused sees the signal when it goes on.
-        self.wake(&mut phase);
+        // A paused child handles the signal only after it resumes.
+        self.resume_locked(&mut phase);
     }
 
-    /// Stops it: SIGTERM, then SIGKILL if it still runs after `grace`. With no
-    /// grace, SIGKILL at once.
+    /// Sends SIGTERM, then SIGKILL after `grace`, and waits for the exit. A zero `grace` skips
+    /// SIGTERM.
     #[boxed]
     pub async fn stop(&self, grace: Duration) -> Ended {
-        self.stop_by(Signal::TERM, grace).await
+        self.stop_with(Signal::TERM, grace).await
     }
 
-    /// The same, with `signal` in place of SIGTERM.
+    /// Like [`Self::stop`], but sends `signal` instead of SIGTERM.
     #[boxed]
-    pub async fn stop_by(&self, signal: Signal, grace: Duration) -> Ended {
+    pub async fn stop_with(&self, signal: Signal, grace: Duration) -> Ended {
         if !grace.is_zero() {
-            self.ask(signal);
+            self.request_stop(signal);
             if let Ok(ended) = tokio::time::timeout(grace, self.ended()).await {
                 return ended;
             }
@@ -292,42 +296,41 @@ impl Child {
 
     fn send(&self, phase: &Phase, signal: Signal) {
         if phase.ended.is_none() {
-            // Fails only if the whole group is gone, which is what was wanted.
+            // Fails only if the whole group has already exited.
             let _ = kill_process_group(self.0.pid, signal);
         }
     }
 
-    /// The process, unless it has ended.
     fn process(&self, phase: &Phase) -> Option<ProcessId> {
         phase.ended.is_none().then(|| ProcessId::of(self.pid())).flatten()
     }
 
-    fn wake(&self, phase: &mut Phase) {
+    fn resume_locked(&self, phase: &mut Phase) {
         self.send(phase, Signal::CONT);
         if std::mem::take(&mut phase.paused)
             && let Some(process) = self.process(phase)
         {
-            process.go_on_all();
+            process.resume_all();
         }
-        phase.waker = None;
+        phase.resume_guard = None;
     }
 
     fn death(&self, ended: &Ended) -> Death {
         Death {
             name: self.0.name.clone(),
             pid: self.pid(),
-            how: ended.to_string(),
+            exit: ended.to_string(),
             log_tail: ended.log_tail.clone(),
         }
     }
 
-    /// Blocks until the process has ended, and tells everybody.
-    fn look_after(&self, shared: &Shared, draining: &std_mpsc::Receiver<()>) {
-        // It stays a zombie for now, so that its pid is not given to others.
+    /// Blocks until the process exits, reaps it, and notifies all waiters.
+    fn monitor(&self, shared: &Shared, draining: &std_mpsc::Receiver<()>) {
+        // Leave it a zombie for now, so that its PID cannot be reused.
         let _ = wait_for(self.0.pid, WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
-        // Helpers that it left behind go with it.
+        // Kill the rest of its process group.
         let _ = kill_process_group(self.0.pid, Signal::KILL);
-        let _ = draining.recv_timeout(DRAIN_PATIENCE);
+        let _ = draining.recv_timeout(DRAIN_TIMEOUT);
         let tail = log_tail(&self.0.log, TAIL_LINES);
 
         let cpu = cpu_of(self.0.pid);
@@ -339,19 +342,19 @@ impl Child {
         let ended = Ended {
             status: status.as_ref().and_then(WaitIdStatus::exit_status),
             signal,
-            out_of_memory: was_killed && !phase.asked && oom_kills() > self.0.oom_kills,
+            out_of_memory: was_killed && !phase.stop_requested && oom_kills() > self.0.oom_kills,
             cpu,
             log_tail: tail,
         };
         tracing::debug!(name = self.0.name, pid = self.pid(), how = %ended, "child ended");
         phase.ended = Some(ended.clone());
-        phase.waker = None;
+        phase.resume_guard = None;
         shared.remove(self.pid());
-        if phase.announced && !phase.asked {
+        if phase.announced && !phase.stop_requested {
             shared.announce(&self.death(&ended));
         }
         drop(phase);
-        self.0.gone.notify_all();
+        self.0.exited.notify_all();
         self.0.ended.send_replace(Some(ended));
     }
 }
@@ -374,28 +377,26 @@ fn cpu_of(pid: Pid) -> Option<Duration> {
     Some(Duration::from_nanos((stat.utime + stat.stime) * (1_000_000_000 / per_second.max(1))))
 }
 
-/// What a child prints.
-type Printed = dyn Read + Send;
+type Output = dyn Read + Send;
 
-/// Copies what is printed into the log and to whoever listens, line by line.
-/// `drained` is dropped when no more can come.
+/// Copies each output line to the log and to `lines`. Drops `drained` at the end of the stream.
 fn copy_lines(
-    printed: Box<Printed>,
+    output: Box<Output>,
     mut log: File,
     lines: &mpsc::UnboundedSender<String>,
     drained: std_mpsc::Sender<()>,
 ) {
-    let mut printed = BufReader::new(printed);
+    let mut output = BufReader::new(output);
     let mut line = Vec::new();
     loop {
         line.clear();
-        match printed.read_until(b'\n', &mut line) {
+        match output.read_until(b'\n', &mut line) {
             Ok(0) => break,
             Ok(_) => {}
             Err(e) if e.kind() == io::ErrorKind::Interrupted => continue,
             Err(_) => break,
         }
-        // A full disk must not stop the child, nor its lines.
+        // A full disk must not block the child or its readers.
         let _ = log.write_all(&line);
         let _ = lines.send(String::from_utf8_lossy(&line).trim_end().to_owned());
     }

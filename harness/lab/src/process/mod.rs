@@ -1,13 +1,12 @@
-//! Child processes, none of which survives kab.
+//! Starts and supervises child processes, and ensures that none outlives kab.
 //!
-//! Each child leads a process group of its own, and the kernel kills it
-//! (`PR_SET_PDEATHSIG`) when the thread that forked it ends. That thread is
-//! one of the supervisor's own, which lives as long as the supervisor does: so
-//! the children end with kab, however kab ends. Another thread for each child
-//! blocks in `waitid`, so that a death is known at once.
+//! Each child leads its own process group. The kernel kills it (`PR_SET_PDEATHSIG`) when the thread
+//! that forked it exits, so all forks happen on one thread that lives as long as the
+//! [`Supervisor`]. Another thread per child blocks in `waitid`, to detect exits immediately.
 
 mod account;
 mod child;
+mod id;
 mod spawner;
 mod spec;
 mod tail;
@@ -23,85 +22,65 @@ use tokio::sync::mpsc;
 
 pub use account::Account;
 pub use child::{Child, Ended, Lines};
+pub use id::ProcessId;
+pub(crate) use spawner::start_new_session;
 pub use spec::ChildSpec;
 pub use tail::{TAIL_LINES, log_tail};
 
 use child::State;
 use spawner::Spawner;
 
-/// How long a drop waits for a killed child to be gone. Only a child stuck in
-/// the kernel takes longer than moments.
-const DROP_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long to wait for a killed process. Only one that is stuck in the kernel takes this long.
+pub(crate) const KILL_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A child ended although nobody asked it to.
+/// The unexpected exit of a child.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Death {
-    /// What it was.
     pub name: String,
-    /// Its process id.
     pub pid: u32,
-    /// How it ended: `exit status 1`, `signal 9`.
-    pub how: String,
+    /// For example, `exit status 1` or `signal 9`.
+    pub exit: String,
     /// The last lines of its log.
     pub log_tail: Vec<String>,
 }
 
-/// Deaths, oldest first; those before the call to [`Supervisor::deaths`] too.
+/// A stream of unexpected exits, oldest first.
 pub type Deaths = mpsc::UnboundedReceiver<Death>;
 
 /// A child could not be started.
 #[derive(Debug, thiserror::Error)]
 pub enum ProcessError {
-    /// Its program could not be run.
     #[error("cannot start {name} ({}): {source}", program.display())]
-    Spawn {
-        /// What it was to be.
-        name: String,
-        /// The program.
-        program: PathBuf,
-        /// What the operating system said.
-        source: io::Error,
-    },
-    /// Its log could not be opened.
+    Spawn { name: String, program: PathBuf, source: io::Error },
     #[error("cannot open the log of {name} ({}): {source}", log.display())]
-    Log {
-        /// What it was to be.
-        name: String,
-        /// The log file.
-        log: PathBuf,
-        /// What the operating system said.
-        source: io::Error,
-    },
-    /// A thread that children need could not be started.
+    Log { name: String, log: PathBuf, source: io::Error },
     #[error(
         "cannot start a thread for child processes: {0}; check the limit of threads (ulimit -u)"
     )]
     Thread(io::Error),
 }
 
-/// Starts children, tells of their deaths, and takes them with it when it is
-/// dropped.
+/// Spawns children and reports their unexpected exits. Dropping it kills them.
 #[derive(Debug)]
 pub struct Supervisor {
     spawner: Spawner,
     shared: Arc<Shared>,
 }
 
-/// What the supervisor and the threads that wait for its children share.
+/// State shared with the threads that wait for the children.
 #[derive(Debug, Default)]
 pub(crate) struct Shared {
     children: Mutex<Vec<Child>>,
-    news: Mutex<News>,
+    deaths: Mutex<DeathLog>,
 }
 
 #[derive(Debug, Default)]
-struct News {
+struct DeathLog {
     past: Vec<Death>,
     listeners: Vec<mpsc::UnboundedSender<Death>>,
 }
 
 impl Supervisor {
-    /// A supervisor without children.
     pub fn new() -> Result<Self, ProcessError> {
         let spawner = Spawner::start().map_err(ProcessError::Thread)?;
         Ok(Self { spawner, shared: Arc::default() })
@@ -111,30 +90,30 @@ impl Supervisor {
     pub fn spawn(&self, spec: ChildSpec) -> Result<Child, ProcessError> {
         let (name, program) = (spec.name.clone(), spec.program.clone());
         let log = spec.open_log()?;
-        let (command, kept) = spec.command(&log)?;
+        let (command, log_copy) = spec.command(&log)?;
         let child = self.spawner.spawn(command).map_err(|source| ProcessError::Spawn {
             name,
             program,
             source,
         })?;
-        let child = State::adopt(child, spec, kept, &self.shared)?;
+        let child = State::adopt(child, spec, log_copy, &self.shared)?;
         tracing::debug!(name = child.name(), pid = child.pid(), "child started");
         Ok(child)
     }
 
-    /// Every death that nobody asked for, from the supervisor's beginning on.
+    /// Subscribes to unexpected exits, starting with those that already happened.
     pub fn deaths(&self) -> Deaths {
         let (sender, receiver) = mpsc::unbounded_channel();
-        let mut news = locked(&self.shared.news);
-        for death in &news.past {
-            // The receiver is in this function's hands: it cannot be closed.
+        let mut deaths = locked(&self.shared.deaths);
+        for death in &deaths.past {
+            // Cannot fail, because we still hold the receiver.
             let _ = sender.send(death.clone());
         }
-        news.listeners.push(sender);
+        deaths.listeners.push(sender);
         receiver
     }
 
-    /// The children that run, in the order they were started.
+    /// Returns the running children in start order.
     pub fn children(&self) -> Vec<Child> {
         locked(&self.shared.children).clone()
     }
@@ -149,17 +128,31 @@ impl Supervisor {
 
 impl Drop for Supervisor {
     fn drop(&mut self) {
-        let children = self.children();
-        children.iter().for_each(Child::kill);
-        for child in &children {
-            if child.wait_blocking(DROP_TIMEOUT).is_none() {
-                tracing::error!(
-                    name = child.name(),
-                    pid = child.pid(),
-                    "a killed process is still running"
-                );
-            }
+        kill_and_wait(&self.children());
+    }
+}
+
+/// Kills all `children` and blocks until they have exited.
+pub(crate) fn kill_and_wait(children: &[Child]) {
+    children.iter().for_each(Child::kill);
+    for child in children {
+        if child.wait_blocking(KILL_TIMEOUT).is_none() {
+            tracing::error!(
+                name = child.name(),
+                pid = child.pid(),
+                "a killed process is still running"
+            );
         }
+    }
+}
+
+/// Kills a child on drop, so that a cancelled command cannot create containers after cleanup.
+pub(crate) struct KillOnDrop(pub(crate) Child);
+
+impl Drop for KillOnDrop {
+    fn drop(&mut self) {
+        self.0.kill();
+        self.0.wait_blocking(KILL_TIMEOUT);
     }
 }
 
@@ -173,14 +166,13 @@ impl Shared {
     }
 
     fn announce(&self, death: &Death) {
-        let mut news = locked(&self.news);
-        news.listeners.retain(|listener| listener.send(death.clone()).is_ok());
-        news.past.push(death.clone());
+        let mut deaths = locked(&self.deaths);
+        deaths.listeners.retain(|listener| listener.send(death.clone()).is_ok());
+        deaths.past.push(death.clone());
     }
 }
 
-/// The data behind `mutex`, even if a thread panicked while it held it: every
-/// change made under these locks is a single step.
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+/// Locks `mutex` and ignores poisoning. That is safe where each update is a single step.
+pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,4 +1,7 @@
-//! The one thread that forks.
+//! Forks all children from one long-lived thread.
+//!
+//! The parent-death signal fires when the forking thread exits, so a short-lived thread would take
+//! its children with it.
 
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command};
@@ -9,20 +12,18 @@ use std::{io, thread};
 use rustix::fs::{Mode, OFlags, open};
 use rustix::process::{Pid, Signal, getpid, getppid, set_parent_process_death_signal};
 
-/// How often a program that is being written is tried again: for a second.
-const BUSY_TRIES: u32 = 100;
+/// Retries for one second in total.
+const BUSY_ATTEMPTS: u32 = 100;
 
-/// How long after a try the next one follows.
 const BUSY_PAUSE: Duration = Duration::from_millis(10);
 
-/// A thread that starts processes for others. It has to outlive them: the
-/// kernel takes a process's parent to be the thread that forked it.
+/// A handle to the forking thread.
 #[derive(Debug)]
 pub(super) struct Spawner(Sender<Request>);
 
 struct Request {
     command: Command,
-    answer: SyncSender<io::Result<Child>>,
+    response: SyncSender<io::Result<Child>>,
 }
 
 impl Spawner {
@@ -33,29 +34,28 @@ impl Spawner {
         Ok(Self(sender))
     }
 
-    /// Starts `command` as the leader of a process group of its own, which
-    /// dies with kab.
+    /// Spawns `command` in a new process group. The kernel kills it when kab exits.
     pub(super) fn spawn(&self, command: Command) -> io::Result<Child> {
-        let gone = || io::Error::other("the thread that starts processes has exited");
-        let (answer, answers) = sync_channel(1);
-        self.0.send(Request { command, answer }).map_err(|_| gone())?;
-        answers.recv().map_err(|_| gone())?
+        let exited = || io::Error::other("the thread that starts processes has exited");
+        let (response, responses) = sync_channel(1);
+        self.0.send(Request { command, response }).map_err(|_| exited())?;
+        responses.recv().map_err(|_| exited())?
     }
 }
 
 fn serve(requests: &Receiver<Request>) {
-    for Request { mut command, answer } in requests {
+    for Request { mut command, response } in requests {
         bind_to_parent(&mut command);
         command.process_group(0);
-        // Whoever asked waits for the answer.
-        let _ = answer.send(spawn_when_free(&mut command));
+        // Cannot fail, because the caller is waiting.
+        let _ = response.send(spawn_when_free(&mut command));
     }
 }
 
-/// A program that was just written can be "busy": when another thread forks,
-/// its child holds the file open for writing until it runs its own program.
+/// Retries on ETXTBSY. A newly written binary is busy if another thread forked while it was open,
+/// until that child calls exec.
 fn spawn_when_free(command: &mut Command) -> io::Result<Child> {
-    for _ in 0..BUSY_TRIES {
+    for _ in 0..BUSY_ATTEMPTS {
         match command.spawn() {
             Err(error) if error.kind() == io::ErrorKind::ExecutableFileBusy => {
                 thread::sleep(BUSY_PAUSE);
@@ -66,7 +66,7 @@ fn spawn_when_free(command: &mut Command) -> io::Result<Child> {
     command.spawn()
 }
 
-/// Has the kernel kill the process when the calling thread ends, and first if the machine runs out of memory.
+/// Makes the process die with the calling thread, and a preferred target of the OOM killer.
 #[allow(unsafe_code, reason = "what runs between fork and exec cannot be set safely")]
 fn bind_to_parent(command: &mut Command) {
     let parent = getpid();
@@ -74,20 +74,19 @@ fn bind_to_parent(command: &mut Command) {
     // Both make system calls only and allocate nothing.
     unsafe {
         command.pre_exec(move || {
-            go_first();
+            raise_oom_score();
             die_with(parent)
         });
     }
 }
 
-/// How much more likely a child is to be killed than other programs, of 1,000: a lab must not cost its user
-/// their editor.
-const FIRST: &[u8] = b"500";
+/// Out of 1000. The OOM killer should pick a lab's process before the user's editor.
+const OOM_SCORE_ADJ: &[u8] = b"500";
 
-/// Without effect where `/proc` cannot be written, as for PostgreSQL with a user of its own.
-fn go_first() {
+/// Has no effect if `/proc` is not writable, such as after switching users for PostgreSQL.
+fn raise_oom_score() {
     if let Ok(file) = open(c"/proc/self/oom_score_adj", OFlags::WRONLY, Mode::empty()) {
-        let _ = rustix::io::write(&file, FIRST);
+        let _ = rustix::io::write(&file, OOM_SCORE_ADJ);
     }
 }
 
@@ -95,4 +94,14 @@ fn die_with(parent: Pid) -> io::Result<()> {
     set_parent_process_death_signal(Some(Signal::KILL))?;
     // If kab ended before the call above, nothing will send that signal.
     if getppid() == Some(parent) { Ok(()) } else { Err(rustix::io::Errno::SRCH.into()) }
+}
+
+/// Makes `command` start in a new session, where terminal signals do not reach it.
+#[allow(unsafe_code, reason = "what runs between fork and exec cannot be set safely")]
+pub(crate) fn start_new_session(command: &mut Command) {
+    // SAFETY: between fork and exec only async-signal-safe calls are allowed;
+    // this is a single system call, and allocates nothing.
+    unsafe {
+        command.pre_exec(|| Ok(rustix::process::setsid().map(drop)?));
+    }
 }

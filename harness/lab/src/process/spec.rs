@@ -1,4 +1,4 @@
-//! What to start, and how.
+//! A builder that describes a child process. Unlike [`Command`], it can be cloned for restarts.
 
 use std::ffi::OsString;
 use std::fs::{File, OpenOptions};
@@ -8,14 +8,14 @@ use std::process::{Command, Stdio};
 
 use super::{Account, ProcessError};
 
-/// Where a child prints lines that somebody waits for.
+/// The output stream that the caller reads line by line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stream {
     Stdout,
     Stderr,
 }
 
-/// A child to be.
+/// The command, environment and output handling of a child process.
 #[derive(Debug, Clone)]
 pub struct ChildSpec {
     pub(super) name: String,
@@ -31,8 +31,8 @@ pub struct ChildSpec {
 }
 
 impl ChildSpec {
-    /// A child called `name` in messages, that runs `program` and appends
-    /// what it prints to the file `log`.
+    /// Describes a child that runs `program` and appends its output to `log`. Messages call it
+    /// `name`.
     pub fn new(
         name: impl Into<String>,
         program: impl Into<PathBuf>,
@@ -59,66 +59,64 @@ impl ChildSpec {
         self
     }
 
-    /// Sets a variable of its environment, which is otherwise kab's own.
+    /// Sets an environment variable. All others are inherited.
     #[must_use]
     pub fn env(mut self, name: impl Into<OsString>, value: impl Into<OsString>) -> Self {
         self.env.push((name.into(), Some(value.into())));
         self
     }
 
-    /// Takes a variable out of its environment.
+    /// Removes an inherited environment variable.
     #[must_use]
     pub fn env_remove(mut self, name: impl Into<OsString>) -> Self {
         self.env.push((name.into(), None));
         self
     }
 
-    /// Sets the folder it runs in, which is otherwise kab's own.
+    /// Sets the working directory.
     #[must_use]
     pub fn dir(mut self, dir: impl Into<PathBuf>) -> Self {
         self.dir = Some(dir.into());
         self
     }
 
-    /// Hands the lines of its stdout to [`super::Child::take_lines`], besides
-    /// writing them to the log.
+    /// Sends stdout to [`super::Child::take_lines`] in addition to the log.
     #[must_use]
     pub const fn lines(mut self) -> Self {
         self.lines = Some(Stream::Stdout);
         self
     }
 
-    /// As [`Self::lines`], but those of its stderr: servers log there.
+    /// Like [`Self::lines`], but for stderr, where most servers log.
     #[must_use]
     pub const fn lines_of_stderr(mut self) -> Self {
         self.lines = Some(Stream::Stderr);
         self
     }
 
-    /// Runs it as `account`; without, as whoever kab runs as.
+    /// Runs the child as another user. `None` keeps kab's user.
     #[must_use]
     pub const fn account(mut self, account: Option<Account>) -> Self {
         self.account = account;
         self
     }
 
-    /// Gives it a stdin, to be had from [`super::Child::take_input`]. Without,
-    /// it reads nothing.
+    /// Pipes stdin from [`super::Child::take_input`] instead of `/dev/null`.
     #[must_use]
     pub const fn input(mut self) -> Self {
         self.input = true;
         self
     }
 
-    /// Leaves its death, until [`super::Child::announce`] is called, to those
-    /// who hold the child: it may still fail to start, and be tried again.
+    /// Hides an exit from [`super::Supervisor::deaths`] until [`super::Child::announce`] is called.
+    /// Use it when the caller handles failures, for example by retrying.
     #[must_use]
     pub const fn unannounced(mut self) -> Self {
         self.announced = false;
         self
     }
 
-    /// Opens the log for appending, making its folder if need be.
+    /// Opens the log for appending, and creates its folder if necessary.
     pub(super) fn open_log(&self) -> Result<File, ProcessError> {
         let open = || {
             if let Some(parent) = self.log.parent() {
@@ -129,7 +127,7 @@ impl ChildSpec {
         open().map_err(|source| self.log_error(source))
     }
 
-    /// The command, and the log for whoever copies stdout's lines into it.
+    /// Builds the command. If output is piped, also returns a log handle for the copying thread.
     pub(super) fn command(&self, log: &File) -> Result<(Command, Option<File>), ProcessError> {
         let copy = || log.try_clone().map_err(|source| self.log_error(source));
         let mut command = Command::new(&self.program);
@@ -140,9 +138,9 @@ impl ChildSpec {
             Some(Stream::Stderr) => command.stderr(Stdio::piped()),
             None => &mut command,
         };
-        let kept = self.lines.is_some().then(copy).transpose()?;
-        // Before what the spawner does between fork and exec: the kernel clears
-        // the signal of a parent's death when the user changes.
+        let log_copy = self.lines.is_some().then(copy).transpose()?;
+        // This takes effect before the spawner's `pre_exec` hook. The order matters, because
+        // changing the user clears the parent-death signal.
         if let Some(Account { uid, gid }) = self.account {
             command.uid(uid).gid(gid);
         }
@@ -155,7 +153,7 @@ impl ChildSpec {
         if let Some(dir) = &self.dir {
             command.current_dir(dir);
         }
-        Ok((command, kept))
+        Ok((command, log_copy))
     }
 
     fn log_error(&self, source: std::io::Error) -> ProcessError {

@@ -1,4 +1,4 @@
-//! The end of a log file.
+//! Reads the last lines of a log file, to show in error messages why a process failed.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
@@ -7,15 +7,13 @@ use std::path::Path;
 /// How many lines of a log go into a message.
 pub const TAIL_LINES: usize = 15;
 
-/// How much of the end of a log is looked at. Lines can be long: etcd prints
-/// whole configurations.
+/// How many bytes to read from the end. Lines can be long: etcd prints whole configurations.
 const WINDOW: u64 = 64 << 10;
 
-/// A longer line is cut in a message; the log itself has all of it.
-const LONGEST: usize = 400;
+/// Longer lines are truncated.
+const MAX_LINE_CHARS: usize = 400;
 
-/// The last `lines` lines of `log` that are not blank, oldest first; none if
-/// it cannot be read.
+/// Returns the last non-blank lines of `log` in order, or nothing if it is unreadable.
 pub fn log_tail(log: &Path, lines: usize) -> Vec<String> {
     let text = end_of(log).unwrap_or_default();
     let mut tail: Vec<_> = text
@@ -44,7 +42,7 @@ fn end_of(log: &Path) -> io::Result<String> {
 }
 
 fn shortened(line: &str) -> String {
-    match line.char_indices().nth(LONGEST) {
+    match line.char_indices().nth(MAX_LINE_CHARS) {
         Some((end, _)) => format!("{}…", &line[..end]),
         None => line.to_owned(),
     }
@@ -76,6 +74,6 @@ mod tests {
     #[test]
     fn long_lines_are_cut_between_characters() {
         let tail = tail_of(&"é".repeat(1000), 1);
-        assert_eq!(tail[0].chars().count(), LONGEST + 1);
+        assert_eq!(tail[0].chars().count(), MAX_LINE_CHARS + 1);
     }
 }

@@ -1,7 +1,7 @@
-//! A process with all that it has started, in whatever sessions and groups that is.
+//! Pauses, resumes and kills whole process trees.
 //!
-//! PostgreSQL serves each connection by a process that leads a session of its own. A signal
-//! to the server's group reaches none of them, and they go on to answer.
+//! Signalling a process group is not enough: PostgreSQL serves each connection from a process in
+//! its own session, which would keep responding.
 
 use std::collections::{BTreeSet, HashMap};
 use std::io::Write;
@@ -12,13 +12,13 @@ use std::{io, thread};
 use procfs::process::{Stat, all_processes};
 use rustix::process::Signal;
 
-use crate::keep::{ProcessId, lead_a_session};
+use super::{ProcessId, start_new_session};
 
-/// How often it is looked whether all stand still: for a second at most.
-const MAX_LOOKS: u32 = 1_000;
-const LOOK_INTERVAL: Duration = Duration::from_millis(1);
+/// Waits about one second for all processes to pause.
+const MAX_POLLS: u32 = 1_000;
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// Every process of this machine, as it was a moment ago.
+/// A snapshot of the machine's process table.
 pub(crate) struct Table(HashMap<i32, Stat>);
 
 impl Table {
@@ -27,18 +27,18 @@ impl Table {
         Self(all.filter_map(|process| process.stat().ok()).map(|stat| (stat.pid, stat)).collect())
     }
 
-    /// The processes `roots` and all below them, each with the place of its root.
+    /// Returns `roots` and their descendants, each with the index of its root.
     pub(crate) fn below<'a>(&'a self, roots: &'a [u32]) -> impl Iterator<Item = (usize, &'a Stat)> {
         self.0.values().filter_map(move |stat| Some((self.root_of(stat.pid, roots)?, stat)))
     }
 
     fn root_of(&self, pid: i32, roots: &[u32]) -> Option<usize> {
         let mut at = pid;
-        // A parent that is not listed has ended meanwhile.
+        // A missing parent exited while the table was read.
         while let Some(stat) = self.0.get(&at) {
-            let place = roots.iter().position(|root| i32::try_from(*root) == Ok(at));
-            if place.is_some() {
-                return place;
+            let index = roots.iter().position(|root| i32::try_from(*root) == Ok(at));
+            if index.is_some() {
+                return index;
             }
             at = stat.ppid;
         }
@@ -47,65 +47,65 @@ impl Table {
 }
 
 impl ProcessId {
-    /// Has it and all that it has started stand still. Whether it could be told to.
+    /// Pauses the process and its descendants. Returns true if the process received the signal.
     pub fn pause_all(&self) -> bool {
         pause(self, |_| {})
     }
 
-    /// Has them go on.
-    pub fn go_on_all(&self) -> bool {
+    /// Resumes the process and its descendants. Returns true if it is still running.
+    pub fn resume_all(&self) -> bool {
         for (process, _) in all(self) {
             let _ = process.signal(Signal::CONT);
         }
-        self.lives()
+        self.is_running()
     }
 
-    /// Kills them, and waits until it is gone itself. Whether it ran, and is gone.
+    /// Kills the process and its descendants. Returns true if it was running and has exited.
     pub fn kill_all(&self) -> bool {
-        kill_below(self);
+        kill_descendants(self);
         self.kill()
     }
 }
 
-/// Kills all that `root` has started, which then stands still itself.
-pub(super) fn kill_below(root: &ProcessId) {
-    // Whoever stands still starts nobody else, and whose parent has ended cannot be found.
+/// Kills the descendants of `root`, and leaves `root` paused.
+pub(super) fn kill_descendants(root: &ProcessId) {
+    // Pause first, so that no process forks or loses its parent during the scan.
     pause(root, |_| {});
     for (process, _) in all(root).into_iter().filter(|(process, _)| process != root) {
         let _ = process.signal(Signal::KILL);
     }
 }
 
-/// Has `root` and all below it stand still; `before` hears of each of those below first.
+/// Pauses `root` and its descendants. Calls `before` for each descendant before pausing it.
 pub(super) fn pause(root: &ProcessId, mut before: impl FnMut(&ProcessId)) -> bool {
-    let mut told = BTreeSet::new();
+    let mut signalled = BTreeSet::new();
     let reached = root.signal(Signal::STOP);
-    for _ in 0..MAX_LOOKS {
-        let mut all_still = true;
+    for _ in 0..MAX_POLLS {
+        let mut all_paused = true;
         for (process, state) in all(root) {
-            // One that waits for the disk stops before it does anything else.
-            let still = match state {
+            // A signalled process in uninterruptible sleep stops as soon as it wakes.
+            let paused = match state {
                 'T' | 't' | 'Z' | 'X' => true,
-                'D' => process == *root || told.contains(&process.pid),
+                'D' => process == *root || signalled.contains(&process.pid),
                 _ => false,
             };
-            if !still {
-                if process != *root && told.insert(process.pid) {
+            if !paused {
+                if process != *root && signalled.insert(process.pid) {
                     before(&process);
                 }
-                all_still = false;
+                all_paused = false;
                 let _ = process.signal(Signal::STOP);
             }
         }
-        if all_still {
+        if all_paused {
             break;
         }
-        thread::sleep(LOOK_INTERVAL);
+        thread::sleep(POLL_INTERVAL);
     }
     reached
 }
 
-/// `root` and all below it, and the state of each.
+/// Returns `root` and its descendants, each with its `/proc` state letter.
 fn all(root: &ProcessId) -> Vec<(ProcessId, char)> {
     let table = Table::read();
     let id = |stat: &Stat| {
@@ -115,21 +115,22 @@ fn all(root: &ProcessId) -> Vec<(ProcessId, char)> {
     table.below(&[root.pid]).filter_map(|(_, stat)| id(stat)).collect()
 }
 
-/// Has processes go on when it is dropped, and also if kab is killed: they would stand still
-/// for ever then, as nobody else knows of them.
+/// A helper shell that resumes paused processes on drop, or if kab is killed. Otherwise they would
+/// stay paused forever.
 #[derive(Debug)]
-pub(super) struct Waker(Child);
+pub(super) struct ResumeGuard(Child);
 
-/// Reads process ids until kab closes the pipe, in whatever way it ends.
-const WAKE: &str = "while read -r pid; do all=\"$all $pid\"; done; kill -CONT $all 2>/dev/null";
+/// Collects PIDs until the pipe closes, then sends SIGCONT to them.
+const RESUME_SCRIPT: &str =
+    "while read -r pid; do all=\"$all $pid\"; done; kill -CONT $all 2>/dev/null";
 
-impl Waker {
+impl ResumeGuard {
     pub(super) fn start() -> io::Result<Self> {
         let mut command = Command::new("/bin/sh");
-        command.args(["-c", WAKE]).current_dir("/");
+        command.args(["-c", RESUME_SCRIPT]).current_dir("/");
         command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-        // Ctrl+C ends all processes of a terminal's foreground group.
-        lead_a_session(&mut command);
+        // The helper must survive Ctrl+C.
+        start_new_session(&mut command);
         command.spawn().map(Self)
     }
 
@@ -138,7 +139,7 @@ impl Waker {
     }
 }
 
-impl Drop for Waker {
+impl Drop for ResumeGuard {
     fn drop(&mut self) {
         drop(self.0.stdin.take());
         let _ = self.0.wait();
@@ -150,16 +151,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whoever_stands_still_goes_on_when_kab_closes_the_pipe() {
+    fn closing_guard_pipe_resumes_processes() {
         let mut sleeper = Command::new("sleep").arg("1000").spawn().unwrap();
         let process = ProcessId::of(sleeper.id()).unwrap();
         let state = || all(&process)[0].1;
-        let mut waker = Waker::start().unwrap();
-        waker.add(&process).unwrap();
+        let mut resume_guard = ResumeGuard::start().unwrap();
+        resume_guard.add(&process).unwrap();
         assert!(process.pause_all());
         assert_eq!(state(), 'T');
-        // As the kernel does for a kab that was killed.
-        drop(waker);
+        // Closes the pipe, as the kernel does when kab is killed.
+        drop(resume_guard);
         assert_ne!(state(), 'T');
         assert!(process.kill_all());
         sleeper.wait().unwrap();

@@ -1,4 +1,4 @@
-//! Backups of PostgreSQL and NATS: copies of their folders, like snapshots of volumes.
+//! Backs up and restores PostgreSQL and NATS by copying their data folders, like volume snapshots.
 
 use std::path::{Path, PathBuf};
 
@@ -7,7 +7,7 @@ use tokio::task::block_in_place;
 
 use super::error::failed;
 use super::{Servers, ServersError};
-use crate::folders;
+use crate::host::folders;
 use crate::process::Supervisor;
 
 impl Servers {

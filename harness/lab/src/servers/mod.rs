@@ -1,14 +1,15 @@
-//! The servers of the conventional system: PostgreSQL, which keeps entities, and
-//! nats-server, which tells of changes. Child processes, on loopback unless others are to
-//! reach them; or containers, if the user likes.
+//! Runs the servers of the conventional system: PostgreSQL stores entities, and nats-server
+//! delivers change events.
+//!
+//! They run as child processes, on loopback unless pods must reach them, or optionally in
+//! containers.
 
 mod backup;
-mod contained;
+mod containers;
 mod error;
 mod nats;
 mod postgres;
 mod ready;
-mod replicas;
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
@@ -17,49 +18,41 @@ use std::path::{Path, PathBuf};
 use async_recursion::async_recursion as boxed;
 use kab_evidence::record::{AssetRecord, Conditions};
 
-pub use contained::{Contained, Images};
+pub use crate::secrets::secret;
+pub use containers::{ContainerServer, Images};
 pub use error::ServersError;
 pub use nats::{Nats, NatsAccess, NatsSpec, SUBSCRIBER};
 pub use postgres::{Postgres, PostgresSpec};
 
 use crate::assets::ServerPrograms;
-use crate::keep::LabDir;
-use crate::local::host;
+use crate::host::host;
 use crate::process::{Account, Child, Supervisor};
 use crate::progress::Progress;
+use crate::state::LabDir;
 
-/// The URL of a PostgreSQL that is there already: `$KAB_POSTGRES_URL`.
-pub fn given_postgres() -> Option<String> {
+/// Returns `$KAB_POSTGRES_URL`, which selects an existing PostgreSQL server.
+pub fn external_postgres_url() -> Option<String> {
     std::env::var("KAB_POSTGRES_URL").ok().filter(|url| !url.is_empty())
 }
 
-/// A password that nobody guesses: 32 hexadecimal digits.
-pub fn secret() -> String {
-    format!("{:032x}", rand::random::<u128>())
-}
-
-/// What the servers are to be like.
+/// Settings for both servers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServersSpec {
-    /// The URL of the administrator of a PostgreSQL that is there already; none
-    /// to start one.
+    /// The administrator URL of an existing PostgreSQL. With `None`, kab starts its own.
     pub given: Option<String>,
-    /// The PostgreSQL that is started.
     pub postgres: PostgresSpec,
-    /// The broker.
     pub nats: NatsSpec,
-    /// The address of this machine at which they listen.
+    /// The local address to listen on.
     pub host: IpAddr,
-    /// Folder for their logs.
+    /// The log folder.
     pub logs: PathBuf,
 }
 
 impl ServersSpec {
-    /// The PostgreSQL at `$KAB_POSTGRES_URL`, if that is set, else one of its
-    /// own; everything by default.
+    /// Returns the default settings, with the PostgreSQL from `$KAB_POSTGRES_URL` if that is set.
     pub fn from_env(logs: PathBuf) -> Self {
         Self {
-            given: given_postgres(),
+            given: external_postgres_url(),
             postgres: PostgresSpec::default(),
             nats: NatsSpec::default(),
             host: Ipv4Addr::LOCALHOST.into(),
@@ -68,16 +61,16 @@ impl ServersSpec {
     }
 }
 
-/// What a server says its settings are, by name.
+/// The settings that a server reports, by name.
 type Settings = BTreeMap<String, String>;
 
-/// Servers that are ready. Dropping them ends those that were started.
+/// A running PostgreSQL and nats-server. Dropping it stops those that kab started.
 #[derive(Debug)]
 pub struct Servers {
     postgres: Option<Postgres>,
     nats: Option<Nats>,
-    contained: Vec<Contained>,
-    /// Where each server that was started here has its data.
+    containers: Vec<ContainerServer>,
+    /// The data folder of each server that kab started.
     data: BTreeMap<&'static str, PathBuf>,
     url: String,
     broker: NatsAccess,
@@ -85,10 +78,7 @@ pub struct Servers {
 }
 
 impl Servers {
-    /// Starts them with their files in `dir`, and waits until they are ready.
-    ///
-    /// # Errors
-    /// If one of them cannot be started, or does not become ready.
+    /// Starts the servers as processes with their files in `dir`, and waits until they are ready.
     #[boxed]
     pub async fn start(
         spec: &ServersSpec,
@@ -98,14 +88,14 @@ impl Servers {
         progress: &dyn Progress,
     ) -> Result<Self, ServersError> {
         let account = Account::unprivileged();
-        let room = dir.room(account)?;
+        let server_dir = dir.server_dir(account)?;
         let postgres = async {
             if spec.given.is_some() {
                 return Ok(None);
             }
             let programs = programs.postgres.as_ref().ok_or(ServersError::NoPostgres)?;
             let (of, logs) = ((&spec.postgres, spec.host), &spec.logs);
-            Postgres::start(of, programs, account, &room, logs, supervisor).await.map(Some)
+            Postgres::start(of, programs, account, &server_dir, logs, supervisor).await.map(Some)
         };
         let of = (&spec.nats, spec.host);
         let nats = Nats::start(of, &programs.nats, dir.path(), &spec.logs, supervisor);
@@ -114,18 +104,18 @@ impl Servers {
             (Some(started), _) => started.url().to_owned(),
             (None, given) => given.clone().unwrap_or_default(),
         };
-        let told = match &postgres {
+        let reported = match &postgres {
             Some(started) => started.settings().clone(),
             None => postgres::settings(&url).await?,
         };
-        progress.say("PostgreSQL and nats-server are ready");
+        progress.status("PostgreSQL and nats-server are ready");
         let in_memory = postgres.is_some() && spec.postgres.disk_bytes.is_some();
         let conditions = Conditions {
-            fidelity: fidelity(postgres.is_some(), in_memory, &told, (&spec.nats, spec.host)),
+            fidelity: fidelity(postgres.is_some(), in_memory, &reported, (&spec.nats, spec.host)),
             command_lines: command_lines(postgres.as_ref(), &nats),
             assets: assets(programs, postgres.is_some()),
-            host: host(postgres.as_ref().map_or(&room, Postgres::data)),
-            ..conditions(&told, nats.settings())
+            host: host(postgres.as_ref().map_or(&server_dir, Postgres::data)),
+            ..conditions(&reported, nats.settings())
         };
         let data = postgres.iter().map(|postgres| ("postgres", postgres.data().to_owned()));
         Ok(Self {
@@ -134,59 +124,58 @@ impl Servers {
             url,
             broker: nats.access().clone(),
             nats: Some(nats),
-            contained: Vec::new(),
+            containers: Vec::new(),
             conditions,
         })
     }
 
-    /// The URL of PostgreSQL's administrator, password included.
+    /// Returns the administrator URL, including the password.
     pub fn postgres_url(&self) -> &str {
         &self.url
     }
 
-    /// How to reach the broker.
+    /// Returns the address and credentials of nats-server.
     pub const fn broker(&self) -> &NatsAccess {
         &self.broker
     }
 
-    /// The PostgreSQL, if it was started here as a process.
+    /// Returns PostgreSQL if it runs as a child process.
     pub const fn postgres(&self) -> Option<&Postgres> {
         self.postgres.as_ref()
     }
 
-    /// The broker, if it was started here as a process.
+    /// Returns nats-server if it runs as a child process.
     pub const fn nats(&self) -> Option<&Nats> {
         self.nats.as_ref()
     }
 
-    /// Those that run in containers.
-    pub fn contained(&self) -> &[Contained] {
-        &self.contained
+    /// Returns the servers that run in containers.
+    pub fn containers(&self) -> &[ContainerServer] {
+        &self.containers
     }
 
-    /// Where the server called `name` keeps its data; none of a PostgreSQL that was there
-    /// before.
+    /// Returns a server's data folder, or `None` for an external PostgreSQL.
     pub fn data(&self, name: &str) -> Option<&Path> {
         self.data.get(name).map(PathBuf::as_path)
     }
 
-    /// The processes that were started here, but for those in containers.
+    /// Returns the servers that run as child processes.
     pub fn children(&self) -> Vec<Child> {
         let postgres = self.postgres.iter().map(Postgres::child);
         postgres.chain(self.nats.iter().map(Nats::child)).collect()
     }
 
-    /// The process id of each, by its name.
+    /// Returns the PID of each child process, by name.
     pub fn pids(&self) -> BTreeMap<String, u32> {
         self.children().iter().map(|child| (child.name().to_owned(), child.pid())).collect()
     }
 
-    /// Under which conditions numbers taken here are taken.
+    /// Returns the test conditions for the run record.
     pub const fn conditions(&self) -> &Conditions {
         &self.conditions
     }
 
-    /// Ends them at once, when their data is not needed any more.
+    /// Stops the servers immediately. Use it when the data is no longer needed.
     #[boxed]
     pub async fn stop_now(self) {
         if let Some(nats) = self.nats {
@@ -198,7 +187,7 @@ impl Servers {
     }
 }
 
-/// `settings` under the name of their server: `postgres fsync`.
+/// Prefixes each setting with the server name, as in `postgres fsync`.
 fn named<'a>(
     server: &'a str,
     settings: &'a Settings,
@@ -206,9 +195,10 @@ fn named<'a>(
     settings.iter().map(move |(name, value)| (format!("{server} {name}"), value.clone()))
 }
 
-/// What the servers say of themselves.
+/// Builds test conditions from the reported settings.
 fn conditions(postgres: &Settings, nats: &Settings) -> Conditions {
-    let version = |server: &str, said: Option<&String>| Some((server.to_owned(), said?.clone()));
+    let version =
+        |server: &str, output: Option<&String>| Some((server.to_owned(), output?.clone()));
     let versions = [
         version("postgres", postgres.get("server_version")),
         version("nats-server", nats.get("version")),
@@ -232,13 +222,14 @@ fn assets(programs: &ServerPrograms, started: bool) -> Vec<AssetRecord> {
     postgres.chain([&programs.nats]).map(AssetRecord::from).collect()
 }
 
+/// Describes for the report how this setup differs from production.
 fn fidelity(
     started: bool,
     in_memory: bool,
-    told: &Settings,
+    reported: &Settings,
     (nats, host): (&NatsSpec, IpAddr),
 ) -> String {
-    let on = |name: &str| told.get(name).is_some_and(|value| value == "on");
+    let on = |name: &str| reported.get(name).is_some_and(|value| value == "on");
     let postgres = match (started, on("fsync") && on("synchronous_commit")) {
         _ if in_memory => "Real PostgreSQL with a small disk in memory",
         (true, true) => "Real PostgreSQL on this machine, with fsync at each commit",

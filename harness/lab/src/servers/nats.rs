@@ -1,12 +1,10 @@
-//! nats-server with JetStream as a child process on loopback.
+//! Runs nats-server with JetStream as a child process, as the broker of the conventional system.
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::Write;
 use std::net::{IpAddr, SocketAddr};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
@@ -18,10 +16,10 @@ use rustix::process::Signal;
 
 use super::ServersError;
 use super::error::failed;
-use super::postgres::POLL_INTERVAL;
-use super::ready::{TIMEOUT, ready};
+use super::ready::{POLL_INTERVAL, TIMEOUT, ready};
 use crate::assets::Asset;
-use crate::process::{Child, ChildSpec, Supervisor};
+use crate::process::{Child, ChildSpec, KILL_TIMEOUT, Supervisor, locked};
+use crate::secrets::write_with_mode;
 
 /// The user with all permissions.
 pub(super) const USER: &str = "kab";
@@ -33,23 +31,17 @@ pub const SUBSCRIBER: &str = "subscriber";
 const ALLOWED: &str = r#"{ publish: ">", subscribe: ">" }"#;
 const DENIED: &str = r#"{ publish: { deny: ">" }, subscribe: { deny: ">" } }"#;
 
-/// How long it may take over its orderly end.
-const GRACE: Duration = Duration::from_secs(10);
+/// How long a graceful shutdown may take.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a drop waits for a killed server to be gone.
-const DROP_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// What nats-server is to be like.
+/// Settings for nats-server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NatsSpec {
-    /// When JetStream's files are brought to the disk: `always` for before every
-    /// acknowledgement, else a duration such as `2m`, its own default.
+    /// When JetStream calls fsync: `always` (before each acknowledgement), or an interval.
     ///
-    /// `always` here. With the default, an acknowledged message may be lost by a
-    /// power cut for two minutes; the outbox has marked it as published by then,
-    /// so that nobody sends it again. PostgreSQL and etcd wait for the disk; of
-    /// a single broker without replicas the same must be asked. No client waits
-    /// for it: only the relay does.
+    /// kab defaults to `always`, to match the durability of PostgreSQL and etcd. With the NATS
+    /// default of `2m`, a power failure can lose messages that the outbox has marked as published
+    /// and never resends. Only the outbox relay waits for this fsync; clients do not.
     pub sync_interval: String,
 }
 
@@ -59,18 +51,15 @@ impl Default for NatsSpec {
     }
 }
 
-/// How to reach a broker.
+/// The address and credentials of a broker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NatsAccess {
-    /// `127.0.0.1:41001`.
     pub address: SocketAddr,
-    /// Who comes.
     pub user: String,
-    /// With which password.
     pub password: String,
 }
 
-/// A nats-server that is ready. Dropping it kills it.
+/// A running nats-server. Dropping it kills the process.
 #[derive(Debug)]
 pub struct Nats {
     child: Mutex<Child>,
@@ -84,8 +73,7 @@ pub struct Nats {
 }
 
 impl Nats {
-    /// Starts one that listens at an address of this machine, with its files in `dir`, and
-    /// waits until it is ready.
+    /// Starts a server on `host` with its files in `dir`, and waits until it is ready.
     pub(super) async fn start(
         (spec, host): (&NatsSpec, IpAddr),
         program: &Asset,
@@ -109,7 +97,7 @@ impl Nats {
             .lines_of_stderr()
             .unannounced();
         let child = supervisor.spawn(process.clone())?;
-        // It takes any free port, and says which.
+        // With port -1, the server picks free ports and logs them.
         let (mut client, mut monitor) = (None, None);
         ready(&child, |line| {
             client = client.or_else(|| address(line, "Listening for client connections on "));
@@ -119,8 +107,8 @@ impl Nats {
         .await?;
         let (Some(address), Some(monitor)) = (client, monitor) else {
             child.kill();
-            let why = "it did not report its address".to_owned();
-            return Err(ServersError::Varz { address: String::new(), why });
+            let reason = "it did not report its address".to_owned();
+            return Err(ServersError::Varz { address: String::new(), reason });
         };
         child.announce(supervisor);
         let settings = settings(monitor).await?;
@@ -138,43 +126,34 @@ impl Nats {
         })
     }
 
-    /// How to reach it.
     pub const fn access(&self) -> &NatsAccess {
         &self.access
     }
 
-    /// Where it tells of itself, over HTTP.
-    pub const fn monitor(&self) -> SocketAddr {
-        self.monitor
-    }
-
-    /// The folder in which it keeps its streams.
+    /// Returns the JetStream storage folder.
     pub fn data(&self) -> &Path {
         &self.data
     }
 
-    /// Its process.
+    /// Returns the current process, which changes on restart.
     pub fn child(&self) -> Child {
-        self.child.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        locked(&self.child).clone()
     }
 
-    /// Stops it if it still runs, starts it with the same data and ports, and waits until it is ready.
-    ///
-    /// # Errors
-    /// If it does not become ready.
+    /// Restarts the server with the same data and ports, and waits until it is ready.
     #[boxed]
     pub async fn restart(&self, supervisor: &Supervisor) -> Result<(), ServersError> {
         let before = self.child();
         // A paused process cannot shut down.
-        before.go_on();
-        before.stop(GRACE).await;
-        // Not earlier: a reload fails if the file names other ports than at the start.
+        before.resume();
+        before.stop(SHUTDOWN_TIMEOUT).await;
+        // Pin the ports only now: a reload fails if they differ from the startup configuration.
         self.edit_config(|text| {
             let fix = |text: String, port: u16| text.replacen(":-1\"", &format!(":{port}\""), 1);
             fix(fix(text, self.access.address.port()), self.monitor.port())
         })?;
         let child = supervisor.spawn(self.process.clone())?;
-        *self.child.lock().unwrap_or_else(PoisonError::into_inner) = child.clone();
+        *locked(&self.child) = child.clone();
         ready(&child, |line| line.ends_with("Server is ready")).await?;
         child.announce(supervisor);
         Ok(())
@@ -208,23 +187,17 @@ impl Nats {
         write_secret(file, &edit(fs::read_to_string(file).map_err(failed("reading", file))?))
     }
 
-    /// Its command line, without the program.
+    /// Returns the arguments, without the program name.
     pub fn command_line(&self) -> &[String] {
         &self.command_line
     }
 
-    /// What it says its settings are, by name.
+    /// Returns the settings that the server reported at startup.
     pub const fn settings(&self) -> &BTreeMap<String, String> {
         &self.settings
     }
 
-    /// Ends it in order.
-    #[boxed]
-    pub async fn stop(self) {
-        self.child().stop(GRACE).await;
-    }
-
-    /// Ends it at once, when its data is not needed any more.
+    /// Kills the server and waits for it to exit.
     #[boxed]
     pub async fn stop_now(&self) {
         self.child().kill();
@@ -235,7 +208,7 @@ impl Nats {
 impl Drop for Nats {
     fn drop(&mut self) {
         self.child().kill();
-        if self.child().wait_blocking(DROP_TIMEOUT).is_none() {
+        if self.child().wait_blocking(KILL_TIMEOUT).is_none() {
             ::tracing::error!(
                 pid = self.child().pid(),
                 "nats-server was killed, but is still running"
@@ -244,8 +217,7 @@ impl Drop for Nats {
     }
 }
 
-/// The configuration of a server that listens for clients and for who monitors it, and keeps
-/// its streams in `store`.
+/// Returns a configuration file with the given listen addresses and JetStream folder.
 pub(super) fn config(
     spec: &NatsSpec,
     (clients, monitor): (String, String),
@@ -262,16 +234,16 @@ pub(super) fn config(
     )
 }
 
-/// The address behind `words` in a line of its log.
+/// Parses the address that follows `words` in a log line.
 fn address(line: &str, words: &str) -> Option<SocketAddr> {
     line.split_once(words)?.1.trim().parse().ok()
 }
 
-/// What it says of itself, flattened: `jetstream.config.sync_interval`.
+/// Reads the settings for the run record, with keys such as `jetstream.config.sync_interval`.
 pub(super) async fn settings(
     monitor: SocketAddr,
 ) -> Result<BTreeMap<String, String>, ServersError> {
-    let told = varz(monitor).await?;
+    let reported = varz(monitor).await?;
     let wanted = [
         "/version",
         "/max_connections",
@@ -287,7 +259,7 @@ pub(super) async fn settings(
     };
     let found = |path: &&str| {
         let name = path.trim_start_matches('/').replace('/', ".");
-        Some((name, text(told.pointer(path)?)))
+        Some((name, text(reported.pointer(path)?)))
     };
     Ok(wanted.iter().filter_map(found).collect())
 }
@@ -297,20 +269,13 @@ async fn varz(monitor: SocketAddr) -> Result<serde_json::Value, ServersError> {
         let url =
             format!("http://{monitor}/varz").parse::<http::Uri>().map_err(|e| e.to_string())?;
         let client = Client::builder(TokioExecutor::new()).build_http::<Empty<Bytes>>();
-        let answer = client.get(url).await.map_err(|e| e.to_string())?;
-        let body = answer.into_body().collect().await.map_err(|e| e.to_string())?.to_bytes();
+        let response = client.get(url).await.map_err(|e| e.to_string())?;
+        let body = response.into_body().collect().await.map_err(|e| e.to_string())?.to_bytes();
         serde_json::from_slice(&body).map_err(|e| e.to_string())
     };
-    read.await.map_err(|why| ServersError::Varz { address: monitor.to_string(), why })
+    read.await.map_err(|reason| ServersError::Varz { address: monitor.to_string(), reason })
 }
 
 fn write_secret(path: &Path, text: &str) -> Result<(), ServersError> {
-    fs::OpenOptions::new()
-        .write(true)
-        .create(true)
-        .truncate(true)
-        .mode(0o600)
-        .open(path)
-        .and_then(|mut file| file.write_all(text.as_bytes()))
-        .map_err(failed("writing", path))
+    write_with_mode(path, text, 0o600).map_err(failed("writing", path))
 }

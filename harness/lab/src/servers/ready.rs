@@ -1,4 +1,4 @@
-//! Waiting until a server says that it is ready.
+//! Detects that a server is ready by following its log output.
 
 use std::time::Duration;
 
@@ -8,27 +8,33 @@ use crate::process::{Child, Lines};
 /// How long a server may take to become ready.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Gives every line that `child` prints to `heard` until that says it is the
-/// last one wanted. The lines go on to be read, into the log.
+/// The pause between checks for changes that the log does not show.
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Passes each output line of `child` to `is_ready` until it returns true. Later lines still reach the
+/// log.
+///
+/// # Errors
+/// Fails if the child exits first. On timeout, it also kills the child.
 pub(super) async fn ready(
     child: &Child,
-    mut heard: impl FnMut(&str) -> bool,
+    mut is_ready: impl FnMut(&str) -> bool,
 ) -> Result<(), ServersError> {
-    let said = async {
+    let wait = async {
         let mut lines: Lines = child.take_lines()?;
         while let Some(line) = lines.recv().await {
-            if heard(&line) {
+            if is_ready(&line) {
                 return Some(());
             }
         }
-        // It prints no more: it has ended, or is about to.
+        // The output ended, so the child is exiting.
         None
     };
-    match tokio::time::timeout(TIMEOUT, said).await {
+    match tokio::time::timeout(TIMEOUT, wait).await {
         Ok(Some(())) => Ok(()),
         Ok(None) => {
             let (name, log) = (child.name().to_owned(), child.log().to_owned());
-            Err(ServersError::Died { name, ended: child.ended().await, log })
+            Err(ServersError::Exited { name, ended: child.ended().await, log })
         }
         Err(_) => {
             child.kill();

@@ -1,6 +1,4 @@
-//! What the tests share.
-
-#![allow(dead_code, missing_docs, reason = "each test binary uses a part of it")]
+//! Test helpers that start labs and check that their processes and ports are released.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, TcpListener};
@@ -9,9 +7,8 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use kab_lab::assets::{Assets, Finder, ServerFinder, ServerPrograms};
-use kab_lab::keep::ProcessId;
 use kab_lab::local::{LabError, Local, LocalSpec};
-use kab_lab::process::Supervisor;
+use kab_lab::process::{ProcessId, Supervisor};
 use kab_lab::progress::Silent;
 
 /// Long enough for a loaded machine; reached only when a test fails.
@@ -38,20 +35,18 @@ pub async fn start(
     Local::start(spec, assets, dir, supervisor, &Silent).await
 }
 
-/// Processes and ports of a lab, to look for afterwards.
+/// The processes and ports of a running lab, recorded to check its cleanup later.
 #[derive(Debug)]
-pub struct Traces {
+pub struct Footprint {
     pub processes: Vec<ProcessId>,
     ports: BTreeSet<u16>,
 }
 
-impl Traces {
-    /// Of the processes `pids`, which run now.
+impl Footprint {
     pub fn of(pids: impl IntoIterator<Item = u32>) -> Self {
         Self::of_processes(pids.into_iter().map(|pid| ProcessId::of(pid).expect("it runs")))
     }
 
-    /// Of `processes`, which run now.
     pub fn of_processes(processes: impl IntoIterator<Item = ProcessId>) -> Self {
         let processes: Vec<_> = processes.into_iter().collect();
         let ports: BTreeSet<_> =
@@ -63,7 +58,7 @@ impl Traces {
     /// Fails if a process still runs or a port is still taken.
     pub fn assert_gone(&self) {
         for process in &self.processes {
-            assert!(!process.lives(), "{process:?} still runs");
+            assert!(!process.is_running(), "{process:?} still runs");
         }
         for &port in &self.ports {
             TcpListener::bind((Ipv4Addr::LOCALHOST, port))
@@ -71,11 +66,10 @@ impl Traces {
         }
     }
 
-    /// The same, once the kernel has ended the processes, which it does by
-    /// itself and a moment after their owner is gone.
+    /// Like [`Self::assert_gone`], but first waits for the kernel to kill the orphaned processes.
     pub fn assert_gone_soon(&self) {
         for process in &self.processes {
-            assert!(process.ends_within(TIMEOUT), "{process:?} still runs");
+            assert!(process.exits_within(TIMEOUT), "{process:?} still runs");
         }
         self.assert_gone();
     }

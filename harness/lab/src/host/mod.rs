@@ -1,0 +1,66 @@
+//! The machine that kab runs on: its hardware, resource limits, disks and folders.
+
+pub mod cgroup;
+pub mod disk;
+pub(crate) mod folders;
+pub(crate) mod xdg;
+
+use std::path::Path;
+use std::thread;
+
+use kab_evidence::host::HostRecord;
+use procfs::{CpuInfo, Current};
+
+/// Architecture of this machine, as Go and the release files name it.
+pub(crate) const ARCH: &str = match std::env::consts::ARCH.as_bytes() {
+    b"x86_64" => "amd64",
+    b"aarch64" => "arm64",
+    _ => std::env::consts::ARCH,
+};
+
+/// Describes this machine and the file system of `folder`, for the run record. Unknown values stay
+/// empty.
+pub fn host(folder: &Path) -> HostRecord {
+    let kernel = rustix::system::uname();
+    HostRecord {
+        cores: thread::available_parallelism().map_or(0, |n| u32::try_from(n.get()).unwrap_or(0)),
+        cpu: CpuInfo::current().ok().and_then(|cpus| model(&cpus)).unwrap_or_default(),
+        memory_bytes: cgroup::memory().map_or(0, |memory| memory.total),
+        kernel: format!(
+            "{} {}",
+            kernel.sysname().to_string_lossy(),
+            kernel.release().to_string_lossy()
+        ),
+        file_system: file_system(folder).unwrap_or_default(),
+    }
+}
+
+/// Returns the CPU model, or the part number on ARM, which reports no model name.
+fn model(cpus: &CpuInfo) -> Option<String> {
+    let model = cpus.model_name(0).or_else(|| cpus.get_field(0, "CPU part"))?;
+    Some(model.to_owned())
+}
+
+/// Returns the file system type of the deepest, most recent mount that contains `folder`.
+fn file_system(folder: &Path) -> Option<String> {
+    let folder = folder.canonicalize().ok()?;
+    let mounts = procfs::process::Process::myself().ok()?.mountinfo().ok()?;
+    mounts
+        .into_iter()
+        .filter(|mount| folder.starts_with(&mount.mount_point))
+        .max_by_key(|mount| mount.mount_point.components().count())
+        .map(|mount| mount.fs_type)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn describes_this_machine() {
+        let host = host(Path::new("/proc/self"));
+        assert!(host.cores > 0 && host.memory_bytes > 1 << 20, "{host:?}");
+        assert!(host.kernel.starts_with("Linux "), "{host:?}");
+        assert_eq!(host.file_system, "proc");
+    }
+}

@@ -1,0 +1,8 @@
+//! Methods of [`super::Local`] that access etcd directly, bypassing the API server.
+
+mod backup;
+mod grpc;
+mod keys;
+mod maintenance;
+
+pub use maintenance::EtcdStatus;

@@ -1,4 +1,5 @@
-//! One status event of an object that an operator reconciles: from the bytes to whether the condition holds.
+//! Benchmarks decoding a status event and evaluating a CEL readiness condition on it. kab does this
+//! for every event when it measures an operator.
 
 use std::hint::black_box;
 
@@ -11,7 +12,7 @@ use serde_json::json;
 const READY: &str = "object.status.observedGeneration == object.metadata.generation && \
                      object.status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')";
 
-/// An event as an API server sends it, its object of about 1.5 kB.
+/// Returns a realistic watch event with an object of about 1.5 kB.
 fn event() -> Vec<u8> {
     let condition = |name: &str| {
         json!({

@@ -1,4 +1,5 @@
-//! A line of the ledger, from the operation's end to the file.
+//! Benchmarks the recording that every operation needs: appending to the operation log, counting a
+//! latency, and reading the clock.
 
 use std::hint::black_box;
 
@@ -7,7 +8,7 @@ use kab_evidence::clock::Mono;
 use kab_evidence::histogram::Latencies;
 use kab_evidence::id::OpId;
 use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::ledger::{OpKind, OpRecord, Outcome};
+use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
 
 fn record(n: u64) -> OpRecord {
     let at = |later: u64| Mono::from_nanos(5_000_000_000_000 + n * 1_000_000 + later);
@@ -33,15 +34,15 @@ fn evidence(c: &mut Criterion) {
     let mut group = c.benchmark_group("evidence");
     group.throughput(Throughput::Elements(1));
     let Ok(dir) = tempfile::tempdir() else { return };
-    let Ok(ledger) = JsonlWriter::append_to(&dir.path().join("ops.jsonl")) else { return };
+    let Ok(oplog) = JsonlWriter::append_to(&dir.path().join("ops.jsonl")) else { return };
     let mut n = 0;
     group.bench_function("a line of the ledger appended", |b| {
         b.iter(|| {
             n += 1;
-            ledger.append(record(n));
+            oplog.append(record(n));
         });
     });
-    let written = ledger.finish();
+    let written = oplog.finish();
     assert!(written.is_ok_and(|lines| lines == n), "lines were lost: the bench means nothing");
 
     let mut latencies = Latencies::new();

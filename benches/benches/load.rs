@@ -1,4 +1,5 @@
-//! An operation made ready: what it does, when it is due, what it writes.
+//! Benchmarks the preparation of an operation: building its request, computing its start time, and
+//! choosing its key.
 
 use std::hint::black_box;
 use std::num::NonZeroU64;
@@ -6,8 +7,8 @@ use std::time::Duration;
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use kab_evidence::id::OpId;
-use kab_evidence::ledger::OpKind;
-use kab_load::dialect::{Asked, Composed, CustomResource, Dialect};
+use kab_evidence::oplog::OpKind;
+use kab_load::dialect::{CustomResource, Dialect, OpInput, RequestBuffer};
 use kab_load::draw::Draws;
 use kab_load::{Keys, Popularity, Schedule, Todos};
 
@@ -18,7 +19,7 @@ fn load(c: &mut Criterion) {
     let Ok(todos) = Todos::new("write", 7, 1024) else { return };
     let dialect = CustomResource::namespaced("k8sasbackend.com/v1", "Todo", "kab01", "todos");
     let mut index = 0;
-    let (mut fields, mut request) = (Vec::new(), Composed::default());
+    let (mut fields, mut request) = (Vec::new(), RequestBuffer::default());
     group.bench_function("a create of 1 KiB composed", |b| {
         b.iter(|| {
             index += 1;
@@ -26,8 +27,8 @@ fn load(c: &mut Criterion) {
             todos.write_fields(index, &mut fields);
             let name = todos.code(index);
             let op = OpId::new(1, index);
-            let asked = Asked { op, kind: OpKind::Create, name: &name, fields: &fields };
-            dialect.compose(&asked, &mut request);
+            let input = OpInput { op, kind: OpKind::Create, name: &name, fields: &fields };
+            dialect.compose(&input, &mut request);
             black_box(&request);
         });
     });

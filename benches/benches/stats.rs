@@ -1,4 +1,4 @@
-//! An interval for a percentile, of a series of a hundred thousand.
+//! Benchmarks the confidence interval of a p99 over 100,000 samples, as reports compute it.
 
 use std::hint::black_box;
 
@@ -10,7 +10,7 @@ use rand::{Rng, SeedableRng};
 fn stats(c: &mut Criterion) {
     let mut random = StdRng::seed_from_u64(7);
     let mut level = 0.0_f64;
-    // Latencies that hang together: each remembers most of the one before.
+    // Autocorrelated latencies, from an AR(1) process.
     let samples: Vec<i64> = (0..100_000)
         .map(|_| {
             let noise = f64::from(random.next_u32()) / f64::from(u32::MAX) - 0.5;

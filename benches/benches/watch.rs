@@ -1,5 +1,4 @@
-//! One event of a watch: from the bytes to the evidence, and what the oracle
-//! makes of a thousand watchers.
+//! Benchmarks decoding one watch event, and evaluating the evidence of 1,000 watchers.
 
 use std::hint::black_box;
 
@@ -9,9 +8,9 @@ use kab_evidence::folder::RunFolder;
 use kab_evidence::id::OpId;
 use kab_evidence::join::Joined;
 use kab_evidence::watch::{WatchClient, WatchGroup, WatchKind, WatchLine, WatchLog};
-use kab_watch::raw::decode::{Lines, Recent, WatchEvent};
+use kab_watch::raw::decode::{LineCache, Lines, WatchEvent};
 
-/// An event as an apiserver sends it, its object of about 1 KiB.
+/// Returns a realistic watch event with an object of about 1 KiB.
 fn line(rv: u64) -> Vec<u8> {
     let event = serde_json::json!({
         "type": "MODIFIED",
@@ -52,28 +51,28 @@ fn event(c: &mut Criterion) {
     group.bench_function("an event of 1 KiB decoded", |b| {
         b.iter(|| serde_json::from_slice::<WatchEvent<'_>>(black_box(text)).map(|e| e.kind));
     });
-    let mut recent = Recent::new(32);
-    (0..31).for_each(|rv| recent.keep(&line(rv), rv));
-    recent.keep(text, 1);
+    let mut cache = LineCache::new(32);
+    (0..31).for_each(|rv| cache.insert(&line(rv), rv));
+    cache.insert(text, 1);
     group.bench_function("an event of 1 KiB recognised", |b| {
-        b.iter(|| recent.find(black_box(text)));
+        b.iter(|| cache.find(black_box(text)));
     });
     let mut lines = Lines::default();
     group.bench_function("a line put together from two pieces", |b| {
         b.iter(|| {
             let (a, z) = black_box(&bytes).split_at(500);
-            let mut whole = 0;
+            let mut total = 0;
             let mut count = |line: &[u8]| {
-                whole += line.len();
+                total += line.len();
                 Ok(())
             };
-            let fed = lines.feed(a, &mut count).and_then(|()| lines.feed(z, &mut count));
-            fed.map(|()| whole)
+            let result = lines.feed(a, &mut count).and_then(|()| lines.feed(z, &mut count));
+            result.map(|()| total)
         });
     });
 }
 
-fn oracle(c: &mut Criterion) {
+fn evaluation(c: &mut Criterion) {
     const WATCHERS: u32 = 1_000;
     const EVENTS: u64 = 1_000;
     let Ok(dir) = tempfile::tempdir() else { return };
@@ -88,7 +87,7 @@ fn oracle(c: &mut Criterion) {
     for rv in 2..EVENTS + 2 {
         let op = Some(OpId::new(7, rv));
         let e = log.describe(rv, WatchKind::Added, &format!("uid-{rv}"), "todo", op);
-        // Sixteen connections, each read by itself.
+        // Simulates 16 connections, each with its own read time.
         for w in 0..WATCHERS {
             log.got(w, at(rv * 1_000 + u64::from(w / 63)), e);
         }
@@ -106,5 +105,5 @@ fn oracle(c: &mut Criterion) {
     });
 }
 
-criterion_group!(benches, event, oracle);
+criterion_group!(benches, event, evaluation);
 criterion_main!(benches);

@@ -1,4 +1,5 @@
-//! A request encoded, an answer decoded.
+//! Benchmarks the HTTP/1.1 and HTTP/2 codecs without a network: one request encoded, and its
+//! response decoded.
 
 use std::hint::black_box;
 
@@ -12,13 +13,13 @@ fn request<'a>(headers: &'a [(&'a str, &'a str)], body: &'a [u8]) -> Request<'a>
     Request { method: Method::Post, path, headers, body }
 }
 
-fn constant() -> Vec<(String, String)> {
+fn common_headers() -> Vec<(String, String)> {
     let token = format!("Bearer {}", "t".repeat(900));
     vec![("accept".into(), "application/json".into()), ("authorization".into(), token)]
 }
 
-/// What a server answers to a create: a head, and 1.5 KiB of JSON.
-fn h1_answer(body: &[u8]) -> Vec<u8> {
+/// Returns an HTTP/1.1 response to a create.
+fn h1_response(body: &[u8]) -> Vec<u8> {
     let head = format!(
         "HTTP/1.1 201 Created\r\naudit-id: 0b1c\r\ncache-control: no-cache, private\r\n\
          content-type: application/json\r\ndate: Wed, 25 Nov 2026 02:00:00 GMT\r\n\
@@ -28,8 +29,8 @@ fn h1_answer(body: &[u8]) -> Vec<u8> {
     [head.as_bytes(), body].concat()
 }
 
-/// The same over HTTP/2, on stream `id`: headers by index and as literals.
-fn h2_answer(id: u32, body: &[u8]) -> Vec<u8> {
+/// Returns an HTTP/2 response on stream `id`, with indexed names and literal values.
+fn h2_response(id: u32, body: &[u8]) -> Vec<u8> {
     let mut block = vec![0x48, 0x82, 0x10, 0x01];
     for (index, value) in [(24_u8, "no-cache, private"), (31, "application/json")] {
         block.extend_from_slice(&[0x0f, index - 15]);
@@ -49,20 +50,20 @@ fn h2_answer(id: u32, body: &[u8]) -> Vec<u8> {
 
 fn wire(c: &mut Criterion) {
     let headers = [("traceparent", TRACE), ("content-type", "application/json")];
-    let (body, answer) = (vec![b'x'; 1200], vec![b'y'; 1500]);
+    let (body, response_body) = (vec![b'x'; 1200], vec![b'y'; 1500]);
     let mut group = c.benchmark_group("wire");
     group.throughput(Throughput::Elements(1));
 
-    let whole = h1_answer(&answer);
-    let pairs = constant();
+    let response = h1_response(&response_body);
+    let pairs = common_headers();
     group.bench_function("http/1.1 create and its answer", |b| {
-        let of = pairs.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-        let mut client = h1::Client::new("127.0.0.1:6443", of);
+        let common = pairs.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        let mut client = h1::Client::new("127.0.0.1:6443", common);
         let mut out = Vec::new();
         b.iter(|| {
             out.clear();
             client.send(7, &request(&headers, &body), &mut out);
-            let received = client.receive(black_box(&whole), &mut |_, event| {
+            let received = client.receive(black_box(&response), &mut |_, event| {
                 black_box(event);
             });
             assert!(received.is_ok() && client.is_idle());
@@ -72,7 +73,7 @@ fn wire(c: &mut Criterion) {
     group.bench_function("http/2 create and its answer", |b| {
         let mut out = Vec::new();
         let mut client = h2::Client::new("127.0.0.1:6443", &pairs, true, &mut out);
-        // Windows for ever.
+        // Grant the largest window, so that flow control does not block.
         let mut grant = vec![0, 0, 4, 8, 0, 0, 0, 0, 0];
         grant.extend_from_slice(&((1_u32 << 31) - 1 - 65_535).to_be_bytes());
         assert!(client.receive(&grant, &mut out, &mut |_, _| ()).is_ok());
@@ -80,11 +81,14 @@ fn wire(c: &mut Criterion) {
         b.iter(|| {
             out.clear();
             client.send(7, &request(&headers, &body[..64]), &mut out);
-            let received =
-                client.receive(black_box(&h2_answer(id, &answer)), &mut out, &mut |_, event| {
+            let received = client.receive(
+                black_box(&h2_response(id, &response_body)),
+                &mut out,
+                &mut |_, event| {
                     black_box(event);
-                });
-            assert!(received.is_ok() && client.open() == 0);
+                },
+            );
+            assert!(received.is_ok() && client.open_streams() == 0);
             id += 2;
         });
     });

@@ -1,5 +1,4 @@
-//! Micro-benchmarks of what every operation pays for: `cargo bench -p kab-benches`.
+//! Micro-benchmarks of kab's hot paths: `cargo bench -p kab-benches`.
 //!
-//! They say where time goes within kab. How it stands beside other tools,
-//! whole processes on one server, is `kab bench`; whether its numbers are right,
-//! `kab calibrate`.
+//! They show where kab spends its time. To compare kab with other load tools, use `kab bench`. To
+//! check its accuracy, use `kab calibrate`.

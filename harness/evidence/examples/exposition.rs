@@ -1,5 +1,7 @@
-//! How fast a page of metrics is read. `cargo run --release -p kab-evidence
-//! --example exposition -- PAGE`, with a page as `curl .../metrics` saves it.
+//! Measures the throughput of the Prometheus text parser.
+//!
+//! Save a page with `curl .../metrics`, then run
+//! `cargo run --release -p kab-evidence --example exposition -- PAGE`.
 #![allow(clippy::expect_used, clippy::print_stdout)]
 
 use std::time::Duration;
@@ -7,21 +9,20 @@ use std::time::Duration;
 use kab_evidence::clock::thread_cpu;
 use kab_evidence::exposition::{Line, Lines, name, parse};
 
-/// Reads `page` in pieces as they come from a socket, until it took a second
-/// of CPU time; how much was read in it, in MB/s.
+/// Feeds `page` to `line` in socket-sized chunks for one second of CPU time. Returns MB/s.
 fn speed(page: &[u8], mut line: impl FnMut(&[u8])) -> f64 {
-    let begun = thread_cpu();
+    let started = thread_cpu();
     let mut bytes = 0usize;
-    let taken = loop {
+    let elapsed = loop {
         let mut lines = Lines::default();
-        page.chunks(16 * 1024).for_each(|piece| lines.feed(piece, &mut line));
+        page.chunks(16 * 1024).for_each(|chunk| lines.feed(chunk, &mut line));
         bytes += page.len();
-        let taken = thread_cpu().saturating_sub(begun);
-        if taken > Duration::from_secs(1) {
-            break taken;
+        let elapsed = thread_cpu().saturating_sub(started);
+        if elapsed > Duration::from_secs(1) {
+            break elapsed;
         }
     };
-    bytes as f64 / 1e6 / taken.as_secs_f64()
+    bytes as f64 / 1e6 / elapsed.as_secs_f64()
 }
 
 fn main() {

@@ -1,9 +1,8 @@
-//! The only place where time is read.
+//! The clocks of a run. All other code reads the time through this module.
 //!
-//! `CLOCK_MONOTONIC` has one origin for all processes of a host, so the
-//! gateway, the webhook, the informer and the generator can be compared to the
-//! nanosecond without any exchange. Wall-clock time appears once a run, as an
-//! anchor, and is never subtracted.
+//! All processes of a host share `CLOCK_MONOTONIC`, so their timestamps can be compared to the
+//! nanosecond without synchronisation. Wall-clock time only anchors a run to a date, and never
+//! measures a duration.
 
 use std::fmt;
 use std::num::NonZeroU64;
@@ -15,12 +14,11 @@ use serde::{Deserialize, Serialize};
 /// An instant on the host's `CLOCK_MONOTONIC`, in nanoseconds.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema)]
 #[schemars(transparent)]
-// One more than the nanoseconds, so that an `Option<Mono>` takes no more space:
-// traces hold a dozen each, and there are millions.
+// Stores nanoseconds + 1, so that `Option<Mono>` fits in 8 bytes. A run has millions of traces,
+// with a dozen timestamps each.
 pub struct Mono(#[schemars(with = "u64")] NonZeroU64);
 
 impl Mono {
-    /// Reads the clock.
     pub fn now() -> Self {
         let t = rustix::time::clock_gettime(rustix::time::ClockId::Monotonic);
         let secs = u64::try_from(t.tv_sec).unwrap_or(0);
@@ -28,7 +26,6 @@ impl Mono {
         Self::from_nanos(secs * 1_000_000_000 + nanos)
     }
 
-    /// An instant from its nanoseconds, as read back from evidence.
     pub const fn from_nanos(nanos: u64) -> Self {
         Self(NonZeroU64::MIN.saturating_add(nanos))
     }
@@ -43,21 +40,20 @@ impl Mono {
         Duration::from_nanos(self.nanos().saturating_sub(earlier.nanos()))
     }
 
-    /// Nanoseconds from `earlier` to `self`, negative if `earlier` is later.
-    /// For segments of a trace, where a negative value is a finding that must
-    /// not be clamped away.
+    /// Returns the nanoseconds from `earlier` to `self`, which may be negative. Trace segments use
+    /// this, because a negative duration is a finding that must stay visible.
     pub fn signed_since(self, earlier: Self) -> i64 {
         let (a, b) = (i128::from(self.nanos()), i128::from(earlier.nanos()));
         i64::try_from(a - b).unwrap_or(if a > b { i64::MAX } else { i64::MIN })
     }
 
-    /// The instant `before` earlier than this one, at the earliest the origin.
+    /// Subtracts a duration, saturating at zero.
     pub fn minus(self, before: Duration) -> Self {
         let nanos = u64::try_from(before.as_nanos()).unwrap_or(u64::MAX);
         Self::from_nanos(self.nanos().saturating_sub(nanos))
     }
 
-    /// The instant `after` later than this one.
+    /// Adds a duration, saturating on overflow.
     pub fn plus(self, after: Duration) -> Self {
         let nanos = u64::try_from(after.as_nanos()).unwrap_or(u64::MAX);
         Self(self.0.saturating_add(nanos))
@@ -82,7 +78,7 @@ impl<'de> Deserialize<'de> for Mono {
     }
 }
 
-/// Ties the monotonic clock of a run to the calendar.
+/// Maps the monotonic clock of a run to wall-clock time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ClockAnchor {
@@ -100,20 +96,18 @@ impl ClockAnchor {
     }
 }
 
-/// How far the calendar's clock is ahead of the monotonic one, at one moment.
-/// For the times of programs that know no other clock; a span of time is still
-/// never measured by the calendar.
+/// The offset between the wall clock and the monotonic clock at one moment. Converts the timestamps
+/// of servers that report only wall-clock time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WallOffset {
     /// Nanoseconds since 1970 minus nanoseconds of the monotonic clock.
     pub ahead: i64,
-    /// How wrong that may be, in nanoseconds: half the time that the reading took.
+    /// The maximum error in nanoseconds: half the duration of the reading.
     pub error: u64,
 }
 
 impl WallOffset {
-    /// Reads one clock between two readings of the other, and takes the
-    /// shortest of a few tries.
+    /// Reads the wall clock between two monotonic readings, and keeps the fastest of five tries.
     pub fn measure() -> Self {
         let once = || {
             let (before, wall, after) = (Mono::now(), wall(), Mono::now());
@@ -126,14 +120,13 @@ impl WallOffset {
         tries.fold(once(), |best, found| if found.error < best.error { found } else { best })
     }
 
-    /// The monotonic time of a calendar time in nanoseconds since 1970; the
-    /// clock's origin if that was earlier.
+    /// Converts Unix nanoseconds to monotonic time, saturating at zero.
     pub fn monotonic(self, unix_nanos: u64) -> Mono {
         let nanos = i128::from(unix_nanos) - i128::from(self.ahead);
         Mono::from_nanos(u64::try_from(nanos).unwrap_or(0))
     }
 
-    /// The same of a calendar time in the form of RFC 3339; none if it is none.
+    /// Converts an RFC 3339 timestamp to monotonic time. Returns `None` if `text` is invalid.
     pub fn monotonic_of(self, text: &str) -> Option<Mono> {
         let nanos = text.parse::<jiff::Timestamp>().ok()?.as_nanosecond();
         Some(self.monotonic(u64::try_from(nanos).ok()?))
@@ -142,21 +135,28 @@ impl WallOffset {
 
 /// CPU time that the calling thread has used, user and system.
 pub fn thread_cpu() -> Duration {
-    let used = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
-    // A thread's CPU time is never negative.
+    cpu_time(rustix::time::ClockId::ThreadCPUTime)
+}
+
+/// CPU time that all threads of this process have used, user and system.
+pub fn process_cpu() -> Duration {
+    cpu_time(rustix::time::ClockId::ProcessCPUTime)
+}
+
+fn cpu_time(clock: rustix::time::ClockId) -> Duration {
+    let used = rustix::time::clock_gettime(clock);
     Duration::new(u64::try_from(used.tv_sec).unwrap_or(0), u32::try_from(used.tv_nsec).unwrap_or(0))
 }
 
-/// Which clock [`Mono`] reads here: the boot of the kernel, and the time
-/// namespace, within which `CLOCK_MONOTONIC` has one origin. Instants of
-/// processes for which it differs cannot be compared.
+/// Identifies this process's monotonic clock by boot id and time namespace. Timestamps of two
+/// processes are comparable only if this value is equal.
 pub fn origin() -> String {
     let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
     let namespace = std::fs::read_link("/proc/self/ns/time").unwrap_or_default();
     format!("boot {} {}", boot.trim(), namespace.display()).trim().to_owned()
 }
 
-/// The calendar time, for people; never for measuring.
+/// Returns the wall-clock time. Use it for display, never for measuring.
 pub fn wall() -> jiff::Timestamp {
     jiff::Timestamp::now()
 }
@@ -166,13 +166,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_clock_never_goes_back() {
+    fn clock_is_monotonic() {
         let readings: Vec<_> = (0..1000).map(|_| Mono::now()).collect();
         assert!(readings.is_sorted());
     }
 
     #[test]
-    fn an_instant_that_may_be_missing_takes_no_more_space() {
+    fn option_adds_no_space() {
         assert_eq!(size_of::<Option<Mono>>(), size_of::<u64>());
         let first = Mono::from_nanos(0);
         assert_eq!((first.nanos(), format!("{first:?}")), (0, "Mono(0)".to_owned()));
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn calendar_times_are_found_on_the_monotonic_clock() {
+    fn converts_wall_clock_times() {
         let offset = WallOffset { ahead: 1_000, error: 1 };
         assert_eq!(offset.monotonic(1_500), Mono::from_nanos(500));
         assert_eq!(offset.monotonic(900), Mono::from_nanos(0));
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn differences_keep_their_sign_only_where_asked() {
+    fn only_signed_since_is_negative() {
         let (a, b) = (Mono::from_nanos(5), Mono::from_nanos(8));
         assert_eq!(b.since(a), Duration::from_nanos(3));
         assert_eq!(a.since(b), Duration::ZERO);

@@ -1,4 +1,5 @@
-//! The operation id that travels with a write through every process.
+//! Operation ids. Each request carries its id through all processes, in a header or an annotation,
+//! so that their spans can be joined into one trace.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,16 +7,15 @@ use std::str::FromStr;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The annotation on an entity that says which operation wrote it last.
+/// The annotation with the id of the operation that last wrote an object.
 pub const OP_ANNOTATION: &str = "kab.dev/op";
 
 /// The header that carries the id between processes: W3C Trace Context, so
-/// that the apiserver's own spans can be joined by the same id.
+/// that the API server's own spans can be joined by the same id.
 pub const TRACEPARENT: &str = "traceparent";
 
-/// The header in which a notification names the resourceVersion of the change
-/// that it announces. The origin has neither header; the lab adds both, so that
-/// a receipt can be joined to its write.
+/// The header with the resourceVersion of the change that a notification announces. The original
+/// application sends neither header. kab adds both, to match notifications to writes.
 pub const RESOURCE_VERSION: &str = "kab-resource-version";
 
 /// Identifies one operation of one run: a run-wide nonce and a sequence
@@ -27,30 +27,30 @@ pub struct OpId {
 }
 
 impl OpId {
-    /// The id of operation `sequence` in the run marked by `nonce`.
-    /// Both are shifted off zero, which Trace Context forbids for a whole id.
+    /// Creates the id of operation `sequence` in the run with `nonce`. Stores `sequence + 1`,
+    /// because Trace Context forbids an all-zero id.
     pub const fn new(nonce: u64, sequence: u64) -> Self {
         Self { nonce, sequence: sequence.wrapping_add(1) }
     }
 
-    /// The id in the 16 bytes of a trace id.
+    /// Converts the 16 bytes of a trace id.
     pub fn from_bytes(bytes: [u8; 16]) -> Self {
         let [nonce, sequence] = [&bytes[..8], &bytes[8..]]
             .map(|half| half.iter().fold(0, |number: u64, byte| number << 8 | u64::from(*byte)));
         Self { nonce, sequence }
     }
 
-    /// What all ids of a run share, or of one part of it.
+    /// Returns the nonce of the run. Each resumed part of a run has its own.
     pub const fn nonce(self) -> u64 {
         self.nonce
     }
 
-    /// The sequence number that it was made of.
+    /// Returns the sequence number that was passed to [`Self::new`].
     pub const fn number(self) -> u64 {
         self.sequence.wrapping_sub(1)
     }
 
-    /// The second half of the id: the operation's number, shifted off zero.
+    /// Returns the stored second half of the id: the number plus one.
     pub(crate) const fn sequence(self) -> u64 {
         self.sequence
     }
@@ -60,8 +60,8 @@ impl OpId {
         let id = u128::from(self.nonce) << 64 | u128::from(self.sequence);
         let mut digits = [0; 32];
         for (pair, byte) in digits.chunks_exact_mut(2).zip(id.to_be_bytes()) {
-            pair[0] = DIGITS[usize::from(byte >> 4)];
-            pair[1] = DIGITS[usize::from(byte & 0xf)];
+            pair[0] = HEX_DIGITS[usize::from(byte >> 4)];
+            pair[1] = HEX_DIGITS[usize::from(byte & 0xf)];
         }
         digits
     }
@@ -72,18 +72,18 @@ impl OpId {
         format!("00-{self}-{:016x}-01", self.sequence)
     }
 
-    /// The same text as [`fmt::Display`] gives, without an allocation.
+    /// Like `to_string`, but does not allocate.
     pub fn text(self) -> IdText {
         IdText::default().hex(self.nonce).hex(self.sequence)
     }
 
-    /// The same text as [`Self::traceparent`] gives, without an allocation.
+    /// Like [`Self::traceparent`], but does not allocate.
     pub fn traceparent_text(self) -> IdText {
-        let front = IdText::default().plain(b"00-").hex(self.nonce).hex(self.sequence);
-        front.plain(b"-").hex(self.sequence).plain(b"-01")
+        let front = IdText::default().literal(b"00-").hex(self.nonce).hex(self.sequence);
+        front.literal(b"-").hex(self.sequence).literal(b"-01")
     }
 
-    /// Reads the id from a `traceparent` header; `None` if it is not one.
+    /// Extracts the id from a `traceparent` header. Returns `None` if the header is malformed.
     pub fn from_traceparent(value: &str) -> Option<Self> {
         let mut parts = value.split('-');
         let (_version, id) = (parts.next()?, parts.next()?);
@@ -105,13 +105,12 @@ impl Default for IdText {
 }
 
 impl IdText {
-    /// The text.
     pub fn as_str(&self) -> &str {
-        // Only ASCII is ever put in.
+        // The bytes are always ASCII.
         std::str::from_utf8(&self.bytes[..self.length]).unwrap_or_default()
     }
 
-    fn plain(mut self, text: &[u8]) -> Self {
+    fn literal(mut self, text: &[u8]) -> Self {
         self.bytes[self.length..self.length + text.len()].copy_from_slice(text);
         self.length += text.len();
         self
@@ -133,17 +132,17 @@ impl fmt::Display for OpId {
     }
 }
 
-const DIGITS: &[u8; 16] = b"0123456789abcdef";
+const HEX_DIGITS: &[u8; 16] = b"0123456789abcdef";
 
-/// Marks a byte that is no digit in [`VALUES`].
-const NO_DIGIT: u8 = 0xff;
+/// Marks a non-hexadecimal byte in [`HEX_VALUES`].
+const NOT_HEX: u8 = 0xff;
 
-/// The value of each byte as a hexadecimal digit. Ids are read by the million.
-const VALUES: [u8; 256] = {
-    let mut values = [NO_DIGIT; 256];
+/// A lookup table from byte to hexadecimal value, because a report parses millions of ids.
+const HEX_VALUES: [u8; 256] = {
+    let mut values = [NOT_HEX; 256];
     let mut digit = 0u8;
     while digit < 16 {
-        let lower = DIGITS[digit as usize];
+        let lower = HEX_DIGITS[digit as usize];
         values[lower as usize] = digit;
         values[lower.to_ascii_uppercase() as usize] = digit;
         digit += 1;
@@ -151,7 +150,6 @@ const VALUES: [u8; 256] = {
     values
 };
 
-/// Digits as text; they are ASCII.
 fn text(digits: &[u8; 32]) -> &str {
     std::str::from_utf8(digits).unwrap_or_default()
 }
@@ -167,13 +165,13 @@ impl FromStr for OpId {
     fn from_str(s: &str) -> Result<Self, Self::Err> {
         let bad = || BadOpId(s.to_owned());
         let digits: &[u8; 32] = s.as_bytes().try_into().map_err(|_| bad())?;
-        let (mut id, mut wrong) = (0u128, 0u8);
+        let (mut id, mut invalid) = (0u128, 0u8);
         for digit in digits {
-            let value = VALUES[usize::from(*digit)];
-            wrong |= value & 0xf0;
+            let value = HEX_VALUES[usize::from(*digit)];
+            invalid |= value & 0xf0;
             id = id << 4 | u128::from(value & 0xf);
         }
-        if wrong != 0 {
+        if invalid != 0 {
             return Err(bad());
         }
         let [nonce, sequence] = [id >> 64, id & u128::from(u64::MAX)].map(|half| {
@@ -192,14 +190,14 @@ impl Serialize for OpId {
 
 impl<'de> Deserialize<'de> for OpId {
     fn deserialize<D: serde::Deserializer<'de>>(d: D) -> Result<Self, D::Error> {
-        d.deserialize_str(Digits)
+        d.deserialize_str(OpIdVisitor)
     }
 }
 
-/// Reads an id wherever its text lies, without a copy of it.
-struct Digits;
+/// Deserializes an id without allocating a string.
+struct OpIdVisitor;
 
-impl serde::de::Visitor<'_> for Digits {
+impl serde::de::Visitor<'_> for OpIdVisitor {
     type Value = OpId;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -228,7 +226,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn survives_text_and_header(nonce: u64, sequence: u64) {
+        fn round_trips_through_text_and_header(nonce: u64, sequence: u64) {
             let id = OpId::new(nonce, sequence);
             prop_assert_eq!(id.to_string().parse::<OpId>().unwrap(), id);
             prop_assert_eq!(OpId::from_traceparent(&id.traceparent()), Some(id));
@@ -241,7 +239,7 @@ mod tests {
         }
 
         #[test]
-        fn nonsense_is_refused_without_panic(s in "\\PC*") {
+        fn rejects_random_input(s in "\\PC*") {
             if s.len() != 32 {
                 prop_assert!(s.parse::<OpId>().is_err());
             }

@@ -1,15 +1,14 @@
-//! The kinds of processes that a system is made of, by their names: `informer`
-//! of `informer-0-1`, and of `kab02-informer-0`.
+//! Parses process names such as `informer-0-1` and `kab02-informer-0` into an instance of the
+//! system and a kind of process. Evidence identifies processes only by these names.
 
-/// Every kind.
 pub const KINDS: [&str; 7] =
     ["gateway", "webhook", "informer", "operator", "relay", "consumer", APISERVER];
 
-/// The one that is no app: `kube-apiserver`.
+/// The kind of `kube-apiserver`, the only one that is not part of the application.
 pub const APISERVER: &str = "apiserver";
 
-/// The instance that the process `name` belongs to, if it is not the first, and
-/// its name there: `kab02` and `webhook` of `kab02-webhook`.
+/// Splits `kab02-webhook` into `(Some("kab02"), "webhook")`. Processes of the first instance have
+/// no prefix.
 pub fn instance_of(name: &str) -> (Option<&str>, &str) {
     let other = name.split_once('-').filter(|(instance, _)| {
         let number = instance.strip_prefix("kab").unwrap_or_default();
@@ -18,7 +17,7 @@ pub fn instance_of(name: &str) -> (Option<&str>, &str) {
     other.map_or((None, name), |(instance, name)| (Some(instance), name))
 }
 
-/// The kind of the process `name`; none for another server or for kab's own.
+/// Returns the entry of [`KINDS`] for a process name, or `None` for other servers and kab itself.
 pub fn kind_of(name: &str) -> Option<&'static str> {
     let (_, name) = instance_of(name);
     let name = name.strip_prefix("kube-").unwrap_or(name);

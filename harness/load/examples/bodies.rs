@@ -1,5 +1,5 @@
-//! What it costs to make bodies and to decide what each operation is: CPU time
-//! an operation, best of five rounds.
+//! Measures the CPU time of generating one body, key or start time. Reports the best of five
+//! rounds.
 //!
 //! `cargo run --release -p kab-load --example bodies`
 
@@ -9,9 +9,9 @@ use std::io::Write;
 use std::num::NonZeroU64;
 use std::time::Duration;
 
+use kab_evidence::clock::process_cpu;
 use kab_load::draw::Draws;
 use kab_load::payload::{Pool, Sizes, Text};
-use kab_load::summary::process_cpu;
 use kab_load::{Keys, Popularity, Schedule, Todos};
 
 const ROUND: u64 = 200_000;

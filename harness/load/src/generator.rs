@@ -1,5 +1,5 @@
-//! A load, run on a thread of its own: every operation is started when its time
-//! has come, whatever became of those before it.
+//! The async entry point of the load generator. It runs the engine on a dedicated thread, so that
+//! other tasks cannot delay the schedule.
 
 use std::future::Future;
 use std::io;
@@ -8,52 +8,45 @@ use std::sync::Arc;
 use std::thread;
 
 use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::ledger::OpRecord;
+use kab_evidence::oplog::OpRecord;
 use kab_wire::{Reactor, Waker};
 use tokio::sync::oneshot;
 
-use crate::engine::{Engine, Orders};
+use crate::engine::{Engine, StopSignal};
 use crate::spec::LoadSpec;
 use crate::summary::LoadSummary;
 
 /// A load could not be run.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
-    /// No thread, or nothing to wait with.
     #[error(
         "cannot start the load generator: {0}; check the limits of threads and open files (ulimit \
          -u, ulimit -n)"
     )]
     Start(io::Error),
-    /// The kernel refused to wait.
     #[error("cannot read the load's connections: {0}")]
     Wait(io::Error),
-    /// The thread is gone without having said anything.
     #[error("internal error: the load generator exited without a result; please report it")]
-    Lost,
+    ThreadExited,
 }
 
 /// Runs the load of `spec` to its end, or until `stop` is ready.
 ///
-/// Every operation that comes due is in `ledger` exactly once when this
-/// returns, and also if the future is dropped. When stopped, it sends nothing
-/// more, and awaits what is in flight, its deadline at most.
+/// Every operation that reaches its start time is in `oplog` exactly once, even if this future is
+/// dropped. After `stop`, operations in flight may finish, up to their deadline.
 ///
-/// Of the instants in the ledger, `sent` is when the request was handed to the
-/// transport: before a connection is found or, if none is idle, made. So
-/// `sent` − `intended` is the generator's own delay and nothing else, while the
-/// time to connect is part of the service time, as any client would feel it.
-/// `done` is when the last byte of the answer was read, or when it was clear
-/// that there will be none.
+/// `sent` is taken before a connection is chosen or opened. So `sent` − `intended` is only the
+/// generator's delay, and connecting counts as service time, as for any client. `done` is when the
+/// last byte of the response was read, or the operation failed.
 ///
 /// # Errors
-/// If it cannot begin. That operations fail is no error.
+/// If the generator cannot run. Failed operations are not errors.
 pub async fn run_load(
     spec: &LoadSpec,
-    ledger: &Arc<JsonlWriter<OpRecord>>,
+    oplog: &Arc<JsonlWriter<OpRecord>>,
     stop: impl Future<Output = ()>,
 ) -> Result<LoadSummary, LoadError> {
-    let (mut running, mut result) = Running::start(spec.clone(), Arc::clone(ledger))?;
+    let (mut engine, mut result) = EngineThread::start(spec.clone(), Arc::clone(oplog))?;
     let mut stop = pin!(stop);
     let mut stopped = false;
     let ended = loop {
@@ -62,73 +55,75 @@ pub async fn run_load(
             ended = &mut result => break ended,
             () = &mut stop, if !stopped => {
                 stopped = true;
-                running.order(Orders::FINISH);
+                engine.stop(StopSignal::FINISH);
             }
         }
     };
-    running.join();
-    ended.map_err(|_| LoadError::Lost)?
+    engine.join();
+    ended.map_err(|_| LoadError::ThreadExited)?
 }
 
-/// A generator at work. Dropped, it writes down what is in flight, and ends.
-struct Running {
-    orders: Arc<Orders>,
+/// The engine's thread. Dropping it logs the operations in flight, and joins the thread.
+struct EngineThread {
+    stop_signal: Arc<StopSignal>,
     waker: Waker,
     thread: Option<thread::JoinHandle<()>>,
 }
 
-type Outcome = Result<LoadSummary, LoadError>;
+type LoadResult = Result<LoadSummary, LoadError>;
 
-impl Running {
+impl EngineThread {
     fn start(
         spec: LoadSpec,
-        ledger: Arc<JsonlWriter<OpRecord>>,
-    ) -> Result<(Self, oneshot::Receiver<Outcome>), LoadError> {
-        let orders = Arc::new(Orders::default());
-        let its = Arc::clone(&orders);
+        oplog: Arc<JsonlWriter<OpRecord>>,
+    ) -> Result<(Self, oneshot::Receiver<LoadResult>), LoadError> {
+        let stop_signal = Arc::new(StopSignal::default());
+        let thread_signal = Arc::clone(&stop_signal);
         let (started, waker) = std::sync::mpsc::channel();
-        let (tell, result) = oneshot::channel();
+        let (result_sender, result) = oneshot::channel();
         let thread = thread::Builder::new().name("load".into()).spawn(move || {
-            // Made here, because it makes this thread's timers exact.
+            // Created here, because it sets this thread's timer slack.
             let reactor = match Reactor::new() {
                 Ok(reactor) => reactor,
                 Err(error) => {
-                    let _ = tell.send(Err(LoadError::Start(error)));
+                    let _ = result_sender.send(Err(LoadError::Start(error)));
                     return;
                 }
             };
             let _ = started.send(reactor.waker());
-            let ended = Engine::new(&spec, &ledger, &its, reactor).run();
-            // Let go of before it is told, for whoever wants to close it then.
-            drop(ledger);
-            let _ = tell.send(ended.map_err(LoadError::Wait));
+            let ended = Engine::new(&spec, &oplog, &thread_signal, reactor).run();
+            // Release the log first, so that the caller can close it when the result arrives.
+            drop(oplog);
+            let _ = result_sender.send(ended.map_err(LoadError::Wait));
         });
         let thread = Some(thread.map_err(LoadError::Start)?);
         match waker.recv() {
-            Ok(waker) => Ok((Self { orders, waker, thread }, result)),
-            Err(_) => {
-                Err(result.blocking_recv().ok().and_then(Result::err).unwrap_or(LoadError::Lost))
-            }
+            Ok(waker) => Ok((Self { stop_signal, waker, thread }, result)),
+            Err(_) => Err(result
+                .blocking_recv()
+                .ok()
+                .and_then(Result::err)
+                .unwrap_or(LoadError::ThreadExited)),
         }
     }
 
-    fn order(&self, order: u8) {
-        self.orders.give(order);
+    fn stop(&self, level: u8) {
+        self.stop_signal.raise(level);
         self.waker.wake();
     }
 
     fn join(&mut self) {
         if let Some(thread) = self.thread.take() {
-            // A panic has been told by the hook; the result is missing then.
+            // The panic hook has already reported a panic.
             let _ = thread.join();
         }
     }
 }
 
-impl Drop for Running {
+impl Drop for EngineThread {
     fn drop(&mut self) {
         if self.thread.is_some() {
-            self.order(Orders::ABANDON);
+            self.stop(StopSignal::ABANDON);
             self.join();
         }
     }

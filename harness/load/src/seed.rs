@@ -1,4 +1,5 @@
-//! Entities made before anything is measured: a closed loop that must succeed.
+//! Creates the initial entities before a measurement. It runs a closed loop that stops at the first
+//! failure, because later steps rely on every entity.
 
 use std::future::Future;
 use std::num::NonZeroU32;
@@ -6,7 +7,7 @@ use std::sync::Arc;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::ledger::OpRecord;
+use kab_evidence::oplog::OpRecord;
 
 use crate::arrivals::Arrivals;
 use crate::closed::{Closed, ThinkTime, Until};
@@ -16,52 +17,36 @@ use crate::spec::{LoadSpec, Waiting};
 use crate::summary::LoadSummary;
 use crate::work::Work;
 
-/// How many entities to make, and how.
+/// The settings of a seeding step.
 #[derive(Debug, Clone)]
 pub struct SeedSpec {
-    /// What the operations are.
     pub work: Work,
-    /// How many.
+    /// The number of entities to create.
     pub count: u64,
-    /// How many at a time.
+    /// The number of concurrent requests.
     pub in_flight: NonZeroU32,
 }
 
 /// Seeding did not succeed.
 #[derive(Debug, thiserror::Error)]
 pub enum SeedError {
-    /// It could not begin.
     #[error(transparent)]
     Load(#[from] LoadError),
-    /// An entity was not made.
     #[error(
-        "cannot create object {key} at {address}: {class}{detail}; {made} objects were created \
+        "cannot create object {key} at {address}: {class}{detail}; {created} objects were created \
          before. Check the logs of the gateway and the API server"
     )]
-    Refused {
-        /// The entity's name.
-        key: String,
-        /// Where it was sent.
-        address: String,
-        /// The outcome's class.
-        class: String,
-        /// What the other side said, after a colon; empty if nothing.
-        detail: String,
-        /// How many had been made.
-        made: u64,
-    },
+    Refused { key: String, address: String, class: String, detail: String, created: u64 },
 }
 
-/// Makes the entities of `spec` as fast as its bound allows, or until `stop` is
-/// ready. An operation is due when there is room for it, so that its intended
-/// start is its sending. Each that began is in `ledger` once.
+/// Creates the entities as fast as `spec.in_flight` allows, or until `stop` completes. Logs every
+/// started operation once. Its scheduled start is the moment when a client becomes free.
 ///
 /// # Errors
-/// If one is not acknowledged; none is begun after that, and those in flight
-/// are awaited.
+/// If an operation fails. No further operations start, and those in flight are awaited.
 pub async fn seed(
     spec: &SeedSpec,
-    ledger: &Arc<JsonlWriter<OpRecord>>,
+    oplog: &Arc<JsonlWriter<OpRecord>>,
     stop: impl Future<Output = ()>,
 ) -> Result<LoadSummary, SeedError> {
     let closed = Closed {
@@ -79,14 +64,14 @@ pub async fn seed(
         waiting: Waiting::Timer,
         must_succeed: true,
     };
-    let summary = run_load(&load, ledger, stop).await?;
+    let summary = run_load(&load, oplog, stop).await?;
     let Some(failure) = &summary.first_failure else { return Ok(summary) };
     let address = spec.work.peers.first().map(|peer| peer.address.to_string());
     Err(SeedError::Refused {
         key: failure.key.clone().unwrap_or_default(),
         address: address.unwrap_or_default(),
         class: failure.class.clone(),
-        detail: failure.detail.as_ref().map(|said| format!(": {said}")).unwrap_or_default(),
-        made: summary.outcomes.ok,
+        detail: failure.detail.as_ref().map(|message| format!(": {message}")).unwrap_or_default(),
+        created: summary.outcomes.ok,
     })
 }

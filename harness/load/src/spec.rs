@@ -1,4 +1,4 @@
-//! What a load is: its operations, when each is due, and what the generator may use.
+//! The input of [`crate::run_load`]: which operations to send, when, and within which limits.
 
 use std::time::Duration;
 
@@ -8,42 +8,36 @@ use kab_wire::{Peer, Protocol};
 use crate::arrivals::Arrivals;
 use crate::work::Work;
 
-/// Connections over HTTP/2 that a load has unless it says otherwise: more than
-/// one, because a server may serve one connection on one processor only.
-const HTTP2_CONNECTIONS: u32 = 4;
+/// The default is above one, because a server may handle each connection on a single CPU core.
+const DEFAULT_HTTP2_CONNECTIONS: u32 = 4;
 
-/// A load.
+/// The settings of a load.
 #[derive(Debug, Clone)]
 pub struct LoadSpec {
-    /// What the operations are.
     pub work: Work,
-    /// When each is due.
     pub arrivals: Arrivals,
-    /// When the arrivals begin. A few milliseconds ahead, so that the first
-    /// operation is not late; the same for all who share a load.
+    /// The start of the schedule, shared by all workers. Set it a few milliseconds ahead, so that
+    /// the first operation is not late.
     pub start: Mono,
-    /// Most operations in flight; one that is due beyond them is not sent, and
-    /// counted as missed.
+    /// Operations beyond this limit are dropped, and logged as missed.
     pub max_in_flight: u32,
-    /// Most connections of each identity. If none is said: over HTTP/1.1 as
-    /// many as operations in flight, over HTTP/2 four.
+    /// The connection limit per identity. Defaults to `max_in_flight` for HTTP/1.1, and 4 for
+    /// HTTP/2.
     pub connections: Option<u32>,
-    /// How the generator waits for the next instant.
     pub waiting: Waiting,
-    /// Whether the first operation that is not acknowledged ends the load.
+    /// Stops the load at the first operation that is not acknowledged.
     pub must_succeed: bool,
 }
 
-/// How the generator waits for the next instant.
+/// How the generator waits for the next start time.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Waiting {
-    /// In the kernel, by its timer: some ten microseconds late, and next to no
-    /// CPU.
+    /// Sleeps on a kernel timer: tens of microseconds late, with almost no CPU use.
     #[default]
     Timer,
-    /// In the kernel until shortly before, then without sleeping.
+    /// Sleeps until shortly before the start time, then spins.
     Hybrid,
-    /// Without sleeping: as exact as it gets, for a whole processor.
+    /// Never sleeps: the most precise mode, but it uses a full CPU core.
     Spin,
 }
 
@@ -53,21 +47,21 @@ impl Waiting {
 }
 
 impl LoadSpec {
-    /// How many connections identity `index` may have.
+    /// Returns the connection limit of identity `index`.
     pub(crate) fn connections_of(&self, index: usize) -> usize {
-        let http2 = self.work.peers.get(index).is_some_and(speaks_http2);
-        let usual = if http2 { HTTP2_CONNECTIONS } else { self.max_in_flight };
-        usize::try_from(self.connections.unwrap_or(usual)).unwrap_or(usize::MAX)
+        let http2 = self.work.peers.get(index).is_some_and(uses_http2);
+        let default_limit = if http2 { DEFAULT_HTTP2_CONNECTIONS } else { self.max_in_flight };
+        usize::try_from(self.connections.unwrap_or(default_limit)).unwrap_or(usize::MAX)
     }
 
-    /// Whether connections are opened before the first operation needs one:
-    /// where there are few of them, and a handshake would be in its time.
+    /// Returns true if connections are opened in advance. This keeps handshakes out of the first
+    /// operations, and is done only if the pool is small or has an explicit size.
     pub(crate) fn opens_ahead(&self, peer: &Peer) -> bool {
-        speaks_http2(peer) || self.connections.is_some()
+        uses_http2(peer) || self.connections.is_some()
     }
 }
 
-fn speaks_http2(peer: &Peer) -> bool {
+fn uses_http2(peer: &Peer) -> bool {
     match peer.protocol {
         Protocol::Http1 => false,
         Protocol::Http2 => true,

@@ -1,8 +1,7 @@
-//! A subscriber: the application that informers notify of changes.
+//! An HTTP server that plays the application which informers notify of changes.
 //!
-//! A real HTTP server. It notes when each notification had been read, writes it
-//! down, answers 200, and lets others await what has been delivered. It can be
-//! told to misbehave: to refuse, to say nothing, not to be there.
+//! It records a delivery span for each notification, and lets steps wait for deliveries. Scenarios
+//! can inject faults through its [`Behaviour`].
 
 use std::collections::HashSet;
 use std::io;
@@ -29,57 +28,46 @@ use tokio::task::{JoinHandle, JoinSet};
 /// The path that informers POST notifications to.
 pub const NOTIFICATIONS_PATH: &str = "/api/todonotifications";
 
-/// A notification is two short fields; more than this is none.
-const LONGEST_NOTIFICATION: usize = 64 * 1024;
+/// Generous: a notification has only two short fields.
+const MAX_BODY_BYTES: usize = 64 * 1024;
 
-/// How long requests that had begun are awaited when it stops.
+/// How long running requests may take during shutdown.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How long after a try to listen again the next one follows.
-const RETRY: Duration = Duration::from_millis(10);
+/// The delay after a failed bind or accept.
+const RETRY_DELAY: Duration = Duration::from_millis(10);
 
 /// What a subscriber does with notifications.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Behaviour {
-    /// It takes them.
+    /// Records them, and returns 200.
     #[default]
     Normal,
-    /// It answers with this status and forgets them.
+    /// Discards them, and returns this status.
     Refuse(StatusCode),
-    /// It reads them and never answers: hangs up when it behaves otherwise.
+    /// Never responds. Closes the waiting connections when the behaviour changes.
     Silent,
-    /// It does not listen, and hangs up on whoever was connected.
+    /// Stops listening, and closes all connections.
     Down,
 }
 
 /// A subscriber could not be started or stopped properly.
 #[derive(Debug, thiserror::Error)]
 pub enum SubscriberError {
-    /// No socket.
     #[error("cannot listen on {host} for subscriber {index}: {source}")]
-    Listen {
-        /// Which subscriber.
-        index: u32,
-        /// Where.
-        host: IpAddr,
-        /// What the operating system said.
-        source: io::Error,
-    },
-    /// The spans could not be written.
+    Listen { index: u32, host: IpAddr, source: io::Error },
     #[error(transparent)]
     Spans(#[from] JsonlError),
 }
 
-/// A running subscriber. Dropped without [`Self::stop`], it stops listening,
-/// and what it wrote down so far is kept.
+/// A running subscriber. Dropping it stops the server, and keeps the recorded spans.
 #[derive(Debug)]
 pub struct Subscriber {
     address: SocketAddr,
     shared: Arc<Shared>,
-    /// Told, or dropped: the server ends.
-    ending: watch::Sender<bool>,
+    /// Sending true, or dropping the sender, stops the server.
+    shutdown: watch::Sender<bool>,
     server: JoinHandle<()>,
-    /// Whether it listens.
     listens: watch::Receiver<bool>,
 }
 
@@ -87,20 +75,17 @@ pub struct Subscriber {
 struct Shared {
     index: u32,
     spans: JsonlWriter<Span>,
-    /// Operations in the order of their notifications, repeated ones too: a
-    /// reader goes on from where it left off.
+    /// Operations in order of arrival, including duplicates. Append-only, so that waiters read only
+    /// new entries.
     delivered: Mutex<Vec<OpId>>,
     arrived: Notify,
-    /// What it does, and how often it was told.
+    /// The current behaviour, and a generation that counts its changes.
     behaviour: watch::Sender<(Behaviour, u64)>,
 }
 
 impl Subscriber {
-    /// Starts subscriber `index` on a free port of `host`, an address of this machine.
-    /// Its receipts go to `subscriber-<index>.jsonl` in `spans_dir`.
-    ///
-    /// # Errors
-    /// If there is no socket, or the file cannot be opened.
+    /// Starts a subscriber on a free port of the local address `host`. It writes its spans to
+    /// `subscriber-<index>.jsonl` in `spans_dir`.
     pub async fn start(
         index: u32,
         host: IpAddr,
@@ -117,27 +102,26 @@ impl Subscriber {
             arrived: Notify::new(),
             behaviour: watch::Sender::default(),
         });
-        let (ending, ended) = watch::channel(false);
+        let (shutdown, stopped) = watch::channel(false);
         let (listening, listens) = watch::channel(true);
-        let server = tokio::spawn(serve(listener, address, Arc::clone(&shared), ended, listening));
-        Ok(Self { address, shared, ending, server, listens })
+        let server =
+            tokio::spawn(serve(listener, address, Arc::clone(&shared), stopped, listening));
+        Ok(Self { address, shared, shutdown, server, listens })
     }
 
-    /// Where it listens.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// The URL that an informer is to POST to.
+    /// Returns the URL that informers POST notifications to.
     pub fn url(&self) -> String {
         format!("http://{}{NOTIFICATIONS_PATH}", self.address)
     }
 
-    /// Behaves so from now on; with `time` given, normally again after it, unless
-    /// it was told otherwise meanwhile. When this returns, it does: a subscriber
-    /// that is down does not listen, one that is up again does.
-    pub async fn behave(&self, behaviour: Behaviour, time: Option<Duration>) {
-        let told = self.shared.tell(behaviour);
+    /// Changes the behaviour, and waits until it is in effect. After `time`, if given, the
+    /// subscriber returns to normal, unless the behaviour was changed again.
+    pub async fn set_behaviour(&self, behaviour: Behaviour, time: Option<Duration>) {
+        let generation = self.shared.set_behaviour(behaviour);
         let mut listens = self.listens.clone();
         let up = behaviour != Behaviour::Down;
         // An error means that the server has ended.
@@ -146,44 +130,43 @@ impl Subscriber {
             let behaviour = self.shared.behaviour.clone();
             tokio::spawn(async move {
                 tokio::time::sleep(time).await;
-                recover(&behaviour, told);
+                recover(&behaviour, generation);
             });
         }
     }
 
-    /// For changes of which it is notified within this process.
+    /// Returns a handle for recording deliveries without HTTP.
     pub fn receipts(&self) -> Receipts {
         Receipts(Arc::clone(&self.shared))
     }
 
-    /// How many notifications have arrived that name an operation, repeated
-    /// ones counted each time.
+    /// Returns the number of notifications with an operation id, including duplicates.
     pub fn notifications(&self) -> usize {
         self.shared.delivered.lock().unwrap_or_else(PoisonError::into_inner).len()
     }
 
-    /// Waits until a notification of each of `ops` has arrived, `at_most` so
-    /// long; how many have not.
-    pub async fn await_delivered(&self, ops: &[OpId], at_most: Duration) -> usize {
+    /// Waits up to `timeout` for a notification of each of `ops`. Returns how many are missing.
+    pub async fn await_delivered(&self, ops: &[OpId], timeout: Duration) -> usize {
         let mut missing: HashSet<OpId> = ops.iter().copied().collect();
-        let all_there = async {
+        let all_delivered = async {
             let mut seen = 0;
             loop {
                 let arrived = self.shared.arrived.notified();
-                seen = self.strike_out(&mut missing, seen);
+                seen = self.remove_delivered(&mut missing, seen);
                 if missing.is_empty() {
                     break;
                 }
                 arrived.await;
             }
         };
-        // What is still missing then is the answer.
-        let _ = tokio::time::timeout(at_most, all_there).await;
+        // A timeout is not an error: the caller gets the missing count.
+        let _ = tokio::time::timeout(timeout, all_delivered).await;
         missing.len()
     }
 
-    /// Removes from `missing` what was delivered after the first `seen`.
-    fn strike_out(&self, missing: &mut HashSet<OpId>, seen: usize) -> usize {
+    /// Removes the deliveries from position `seen` onwards from `missing`. Returns the new
+    /// position.
+    fn remove_delivered(&self, missing: &mut HashSet<OpId>, seen: usize) -> usize {
         let delivered = self.shared.delivered.lock().unwrap_or_else(PoisonError::into_inner);
         for op in &delivered[seen..] {
             missing.remove(op);
@@ -191,19 +174,15 @@ impl Subscriber {
         delivered.len()
     }
 
-    /// Stops listening, lets requests that had begun finish, and writes out all
-    /// receipts; how many there were.
-    ///
-    /// # Errors
-    /// If a receipt could not be written.
+    /// Shuts down gracefully, and flushes the spans. Returns their number.
     pub async fn stop(self) -> Result<u64, SubscriberError> {
-        // Whoever is kept waiting is let go.
-        self.shared.tell(Behaviour::Normal);
-        let _ = self.ending.send(true);
+        // Release the requests that `Silent` blocks.
+        self.shared.set_behaviour(Behaviour::Normal);
+        let _ = self.shutdown.send(true);
         let _ = self.server.await;
         match Arc::try_unwrap(self.shared) {
             Ok(shared) => Ok(shared.spans.finish()?),
-            // Unreachable: the server, which has ended, held the only others.
+            // Only if a `Receipts` handle still exists.
             Err(_) => Ok(0),
         }
     }
@@ -213,19 +192,18 @@ async fn serve(
     listener: TcpListener,
     address: SocketAddr,
     shared: Arc<Shared>,
-    ending: watch::Receiver<bool>,
+    shutdown: watch::Receiver<bool>,
     listening: watch::Sender<bool>,
 ) {
-    let mut ended = ending.clone();
+    let mut stopped = shutdown.clone();
     let mut behaviour = shared.behaviour.subscribe();
     let mut connections = JoinSet::new();
     let mut open = Some(listener);
     loop {
         let Some(listener) = &open else {
-            // Down, until it is told otherwise.
             tokio::select! {
                 biased;
-                () = told(&mut ended) => break,
+                () = until_shutdown(&mut stopped) => break,
                 up = listen_again(&mut behaviour, address) => open = Some(up),
             }
             listening.send_replace(true);
@@ -233,8 +211,8 @@ async fn serve(
         };
         tokio::select! {
             biased;
-            () = told(&mut ended) => break,
-            () = down(&mut behaviour) => {
+            () = until_shutdown(&mut stopped) => break,
+            () = until_down(&mut behaviour) => {
                 open = None;
                 connections.shutdown().await;
                 listening.send_replace(false);
@@ -242,10 +220,10 @@ async fn serve(
             Some(_) = connections.join_next(), if !connections.is_empty() => {}
             accepted = listener.accept() => match accepted {
                 Ok((stream, _)) => {
-                    connections.spawn(answer(stream, Arc::clone(&shared), ending.clone()));
+                    connections.spawn(serve_connection(stream, Arc::clone(&shared), shutdown.clone()));
                 }
-                // Out of file descriptors, or the peer was gone: the next may do.
-                Err(_) => tokio::time::sleep(RETRY).await,
+                // Possibly temporary: no free file descriptors, or the peer disconnected.
+                Err(_) => tokio::time::sleep(RETRY_DELAY).await,
             },
         }
     }
@@ -256,13 +234,12 @@ async fn serve(
     }
 }
 
-/// Waits until the subscriber is to be down.
-async fn down(behaviour: &mut watch::Receiver<(Behaviour, u64)>) {
+async fn until_down(behaviour: &mut watch::Receiver<(Behaviour, u64)>) {
     // The sender lives as long as the server.
     let _ = behaviour.wait_for(|(now, _)| *now == Behaviour::Down).await;
 }
 
-/// Waits until the subscriber is to be up again, and listens where it did.
+/// Waits until the behaviour is no longer `Down`, then binds the same address again.
 async fn listen_again(
     behaviour: &mut watch::Receiver<(Behaviour, u64)>,
     address: SocketAddr,
@@ -271,20 +248,23 @@ async fn listen_again(
     loop {
         match TcpListener::bind(address).await {
             Ok(listener) => return listener,
-            // Somebody else has the port for a moment.
-            Err(_) => tokio::time::sleep(RETRY).await,
+            // Another socket is using the port temporarily.
+            Err(_) => tokio::time::sleep(RETRY_DELAY).await,
         }
     }
 }
 
-/// Waits until the subscriber is to end.
-async fn told(ending: &mut watch::Receiver<bool>) {
-    // An error means that it was dropped, which ends it just as well.
-    let _ = ending.wait_for(|ending| *ending).await;
+async fn until_shutdown(shutdown: &mut watch::Receiver<bool>) {
+    // A dropped sender also means shutdown.
+    let _ = shutdown.wait_for(|shutdown| *shutdown).await;
 }
 
-async fn answer(stream: TcpStream, shared: Arc<Shared>, mut ended: watch::Receiver<bool>) {
-    // Without it an answer may wait 40 ms; the socket works either way.
+async fn serve_connection(
+    stream: TcpStream,
+    shared: Arc<Shared>,
+    mut stopped: watch::Receiver<bool>,
+) {
+    // Avoids a 40 ms delay of responses. The socket also works without it.
     let _ = stream.set_nodelay(true);
     let service = service_fn(|request| {
         let shared = Arc::clone(&shared);
@@ -294,20 +274,19 @@ async fn answer(stream: TcpStream, shared: Arc<Shared>, mut ended: watch::Receiv
     let mut connection = std::pin::pin!(connection);
     tokio::select! {
         _ = connection.as_mut() => return,
-        () = told(&mut ended) => connection.as_mut().graceful_shutdown(),
+        () = until_shutdown(&mut stopped) => connection.as_mut().graceful_shutdown(),
     }
-    // A connection that breaks has its notifications missing: that is evidence
-    // enough, and the informer's spans tell the other side of it.
+    // A failed connection shows as missing notifications, and in the informer's spans.
     let _ = connection.await;
 }
 
-/// Said nothing for as long as it was to: the connection is cut.
+/// Returned to hyper to close a connection without a response.
 #[derive(Debug, thiserror::Error)]
 #[error("the subscriber does not respond")]
-struct Silence;
+struct NoResponse;
 
-/// A notification, as informers send it. An id may be missing or empty: that an
-/// informer does not know what it announces is for the oracles to find.
+/// The body of a notification. A missing or empty id is accepted here, and reported by the
+/// evaluation.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Notification {
@@ -315,11 +294,10 @@ struct Notification {
     todo_id: Option<String>,
 }
 
-/// Has it behave normally again, unless it was told something since it was
-/// `told` so often.
-fn recover(behaviour: &watch::Sender<(Behaviour, u64)>, told: u64) {
-    behaviour.send_if_modified(|(now, times)| {
-        let same = *times == told;
+/// Restores `Normal`, unless the behaviour has changed since `generation`.
+fn recover(behaviour: &watch::Sender<(Behaviour, u64)>, generation: u64) {
+    behaviour.send_if_modified(|(now, current)| {
+        let same = *current == generation;
         if same {
             *now = Behaviour::Normal;
         }
@@ -328,33 +306,36 @@ fn recover(behaviour: &watch::Sender<(Behaviour, u64)>, told: u64) {
 }
 
 impl Shared {
-    /// Tells it how to behave; how often it was told then.
-    fn tell(&self, behaviour: Behaviour) -> u64 {
-        self.behaviour.send_modify(|(now, told)| {
+    /// Sets the behaviour, and returns the new generation.
+    fn set_behaviour(&self, behaviour: Behaviour) -> u64 {
+        self.behaviour.send_modify(|(now, generation)| {
             *now = behaviour;
-            *told += 1;
+            *generation += 1;
         });
         self.behaviour.borrow().1
     }
 
-    async fn receive(&self, request: Request<Incoming>) -> Result<Response<Empty<Bytes>>, Silence> {
+    async fn receive(
+        &self,
+        request: Request<Incoming>,
+    ) -> Result<Response<Empty<Bytes>>, NoResponse> {
         let behaviour = self.behaviour.borrow().0;
         match behaviour {
-            Behaviour::Normal | Behaviour::Down => Ok(self.take(request).await),
-            Behaviour::Refuse(with) => {
-                // Read, as an application would before it finds that it cannot.
-                let _ = Limited::new(request.into_body(), LONGEST_NOTIFICATION).collect().await;
-                Ok(status(with))
+            Behaviour::Normal | Behaviour::Down => Ok(self.accept_notification(request).await),
+            Behaviour::Refuse(code) => {
+                // Read the body first, as a real application would.
+                let _ = Limited::new(request.into_body(), MAX_BODY_BYTES).collect().await;
+                Ok(status(code))
             }
             Behaviour::Silent => {
                 let mut behaviour = self.behaviour.subscribe();
                 let _ = behaviour.wait_for(|(now, _)| *now != Behaviour::Silent).await;
-                Err(Silence)
+                Err(NoResponse)
             }
         }
     }
 
-    async fn take(&self, request: Request<Incoming>) -> Response<Empty<Bytes>> {
+    async fn accept_notification(&self, request: Request<Incoming>) -> Response<Empty<Bytes>> {
         if request.uri().path() != NOTIFICATIONS_PATH {
             return status(StatusCode::NOT_FOUND);
         }
@@ -362,7 +343,7 @@ impl Shared {
             return status(StatusCode::METHOD_NOT_ALLOWED);
         }
         let (head, body) = request.into_parts();
-        let Ok(body) = Limited::new(body, LONGEST_NOTIFICATION).collect().await else {
+        let Ok(body) = Limited::new(body, MAX_BODY_BYTES).collect().await else {
             return status(StatusCode::BAD_REQUEST);
         };
         let received = Mono::now();
@@ -385,14 +366,13 @@ impl Shared {
     }
 }
 
-/// Notes changes for a subscriber without a notification over HTTP. Drop it before the subscriber
-/// stops.
+/// Records deliveries for a subscriber without HTTP. Drop it before the subscriber stops.
 #[derive(Debug, Clone)]
 pub struct Receipts(Arc<Shared>);
 
 impl Receipts {
-    /// Notes that the subscriber heard at the time `received` what became of the change `op` of the
-    /// object `uid`. A later version may tell it, so no version is noted.
+    /// Records that the result of operation `op` on object `uid` arrived. It stores no
+    /// resourceVersion, because the result may arrive in a later version.
     pub fn note(&self, op: OpId, uid: String, received: Mono) {
         self.0.note(Some(op), uid, None, received);
     }

@@ -1,6 +1,6 @@
-//! Every integration test of this crate, in one program: a program links in seconds.
+//! Combines this crate's integration tests into one binary, to save link time.
 
-// Helpers of tests are tests, to everybody but clippy.
+// clippy's exceptions for tests do not cover helper functions.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
 
 mod http2;

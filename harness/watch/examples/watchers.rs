@@ -1,17 +1,16 @@
-//! What watchers cost: `watchers ADDRESS|KUBECONFIG COUNT SECONDS [runtime] [NAMESPACE]`,
-//! where ADDRESS is that of `kab app null` without TLS.
-//! Opens COUNT watchers, lets them watch for SECONDS, and prints what they
-//! received, the CPU time of their thread for each event, and the memory of
-//! the process for each watcher.
+//! Measures the CPU time per event and the memory per watcher.
+//!
+//! Usage: `watchers ADDRESS|KUBECONFIG COUNT SECONDS [runtime] [NAMESPACE]`. ADDRESS is that of
+//! `kab app null` without TLS.
 
-#![allow(clippy::unwrap_used, clippy::print_stdout, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::print_stdout)]
 
 use std::path::Path;
 use std::time::Duration;
 
 use kab_backend::client::{config, install_tls_provider};
 use kab_backend::peer::peer;
-use kab_evidence::clock::Mono;
+use kab_evidence::clock::{Mono, process_cpu};
 use kab_watch::{WatchSpec, raw, runtime};
 use kab_wire::{Peer, Protocol};
 
@@ -77,10 +76,4 @@ async fn main() {
         summary.lines,
         size as f64 / events.max(1) as f64
     );
-}
-
-/// CPU time of this process, the writer of evidence included.
-fn process_cpu() -> Duration {
-    let t = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
-    Duration::new(t.tv_sec.unsigned_abs(), u32::try_from(t.tv_nsec).unwrap())
 }

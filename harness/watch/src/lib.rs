@@ -1,24 +1,21 @@
-//! Watchers by the thousand, and what each of them received, as evidence.
+//! Runs thousands of watchers, and records what each one receives.
 //!
-//! | module | idea |
+//! Describe a group with [`WatchSpec`], start it with one of the clients below, and control it
+//! through [`Watchers`]. The evidence ([`kab_evidence::watch`]) is evaluated after the run.
+//!
+//! | client | description |
 //! |---|---|
-//! | [`spec`] | what is watched, and by how many |
-//! | [`raw`] | bare streams: one thread drives them all and decodes only what the evidence needs |
-//! | [`runtime`] | real `kube::runtime::watcher` clients |
-//! | [`nats`] | plain NATS subscribers, measured like bare streams |
-//! | [`text`] | objects for those clients that are decoded only in part |
-//! | [`progress`] | how far each watcher has got, for whoever waits |
-//! | [`watchers`] | running watchers, of any kind |
+//! | [`raw`] | minimal watch streams, all on one thread |
+//! | [`runtime`] | `kube::runtime::watcher`, as operators use it |
+//! | [`nats`] | NATS subscribers, for comparison with the conventional system |
 //!
-//! Every watcher writes down what happened to it ([`kab_evidence::watch`]);
-//! what it means is judged afterwards, offline.
+//! [`text`] has a cheaply decoded object type for other users of `kube`'s watcher.
 
 pub mod nats;
 pub mod progress;
 pub mod raw;
 pub mod runtime;
 pub mod spec;
-mod stopper;
 pub mod text;
 pub mod watchers;
 

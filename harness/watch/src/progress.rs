@@ -1,4 +1,5 @@
-//! How far each watcher has got, for whoever waits.
+//! Tracks the live position of each watcher, so that a step can wait until all watchers are
+//! connected or have caught up.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::Relaxed};
@@ -9,10 +10,10 @@ use kab_evidence::id::OpId;
 use kab_evidence::watch::{Revision, Watcher};
 use tokio::sync::Notify;
 
-/// Shared between watchers, who report, and steps, who wait.
+/// Updated by the watchers' thread, and awaited by steps.
 #[derive(Debug)]
 pub struct Progress {
-    /// The revision that each watcher has got to.
+    /// The highest revision of each watcher.
     reached: Vec<AtomicU64>,
     opened: Vec<AtomicBool>,
     opened_count: AtomicU32,
@@ -34,56 +35,55 @@ impl Progress {
         }
     }
 
-    /// Watcher `w` has a stream.
+    /// Records that watcher `w` has opened a stream.
     pub(crate) fn opened(&self, w: Watcher) {
         let first = self.opened.get(w as usize).is_some_and(|was| !was.swap(true, Relaxed));
         self.opened_count.fetch_add(u32::from(first), Relaxed);
     }
 
-    /// Watcher `w` has got to `rv`, by an event, a bookmark or a list.
+    /// Records that watcher `w` has reached `rv`, through an event, a bookmark or a list.
     pub(crate) fn reached(&self, w: Watcher, rv: Revision) {
         if let Some(reached) = self.reached.get(w as usize) {
             reached.fetch_max(rv, Relaxed);
         }
     }
 
-    /// An event was received.
-    pub(crate) fn event(&self) {
+    pub(crate) fn count_event(&self) {
         self.events.fetch_add(1, Relaxed);
     }
 
-    /// Operation `op` is seen for the first time, at `rv`.
+    /// Records the revision at which `op` first appeared.
     pub(crate) fn seen(&self, op: OpId, rv: Revision) {
         self.ops.lock().unwrap_or_else(PoisonError::into_inner).entry(op).or_insert(rv);
     }
 
-    /// Lets whoever waits look again. To be called when a batch is through.
-    pub(crate) fn tell(&self) {
+    /// Wakes all waiting steps. Call it after each batch of updates.
+    pub(crate) fn notify(&self) {
         self.changed.notify_waiters();
     }
 
-    /// How many watchers have had a stream.
+    /// Returns how many watchers have opened a stream at least once.
     pub fn opened_watchers(&self) -> u32 {
         self.opened_count.load(Relaxed)
     }
 
-    /// How many events were received by all of them, repeated ones too.
+    /// Returns the events received by all watchers, including duplicates.
     pub fn events(&self) -> u64 {
         self.events.load(Relaxed)
     }
 
-    /// Waits until every watcher has a stream, `at_most` so long; how many
-    /// have.
-    pub async fn await_opened(&self, at_most: Duration) -> u32 {
-        self.until(at_most, || self.opened_watchers() as usize == self.opened.len()).await;
+    /// Waits up to `timeout` for all watchers to open a stream. Returns how many have.
+    pub async fn await_opened(&self, timeout: Duration) -> u32 {
+        self.wait_until(timeout, || self.opened_watchers() as usize == self.opened.len()).await;
         self.opened_watchers()
     }
 
-    /// Waits until every watcher has got past each of `ops`, `at_most` so long;
-    /// how many pairs of operation and watcher are missing. That a watcher got
-    /// past an operation does not say that it received it: the oracle does.
-    pub async fn await_delivered(&self, ops: &[OpId], at_most: Duration) -> usize {
-        self.until(at_most, || self.missing(ops) == 0).await;
+    /// Waits up to `timeout` for all watchers to pass the revisions of `ops`. Returns the number of
+    /// (operation, watcher) pairs still missing.
+    ///
+    /// Passing a revision does not prove that its event arrived. `kab-verdict` checks that later.
+    pub async fn await_delivered(&self, ops: &[OpId], timeout: Duration) -> usize {
+        self.wait_until(timeout, || self.missing(ops) == 0).await;
         self.missing(ops)
     }
 
@@ -101,21 +101,21 @@ impl Progress {
         unseen + behind.sum::<usize>()
     }
 
-    async fn until(&self, at_most: Duration, is_so: impl Fn() -> bool) {
+    async fn wait_until(&self, timeout: Duration, condition: impl Fn() -> bool) {
         let waiting = async {
             loop {
                 let changed = self.changed.notified();
                 let mut changed = std::pin::pin!(changed);
-                // Listening begins here, so that no turn falls between.
+                // Register before checking, so that no notification is lost.
                 changed.as_mut().enable();
-                if is_so() {
+                if condition() {
                     return;
                 }
                 changed.await;
             }
         };
-        // What is not so by then is the caller's answer.
-        let _ = tokio::time::timeout(at_most, waiting).await;
+        // A timeout is not an error: the caller reports what is missing.
+        let _ = tokio::time::timeout(timeout, waiting).await;
     }
 }
 
@@ -123,33 +123,33 @@ impl Progress {
 mod tests {
     use super::*;
 
-    const AT_ONCE: Duration = Duration::ZERO;
+    const NO_WAIT: Duration = Duration::ZERO;
 
     #[tokio::test]
-    async fn what_is_missing_is_counted_by_watcher() {
+    async fn counts_missing_operations_per_watcher() {
         let progress = Progress::new(3);
         let ops = [OpId::new(1, 1), OpId::new(1, 2)];
-        assert_eq!(progress.await_delivered(&ops, AT_ONCE).await, 6);
+        assert_eq!(progress.await_delivered(&ops, NO_WAIT).await, 6);
         progress.seen(ops[0], 10);
         progress.seen(ops[1], 12);
         progress.reached(0, 12);
         progress.reached(1, 11);
-        assert_eq!(progress.await_delivered(&ops, AT_ONCE).await, 3);
-        assert_eq!(progress.await_delivered(&[], AT_ONCE).await, 0);
+        assert_eq!(progress.await_delivered(&ops, NO_WAIT).await, 3);
+        assert_eq!(progress.await_delivered(&[], NO_WAIT).await, 0);
     }
 
     #[tokio::test]
-    async fn a_wait_ends_when_it_has_come_true() {
+    async fn wait_ends_when_all_have_opened() {
         let progress = Progress::new(2);
         let minute = Duration::from_secs(60);
         let waits = progress.await_opened(minute);
         let opens = async {
             progress.opened(0);
             progress.opened(0);
-            progress.tell();
+            progress.notify();
             tokio::task::yield_now().await;
             progress.opened(1);
-            progress.tell();
+            progress.notify();
         };
         assert_eq!(futures::future::join(waits, opens).await.0, 2);
     }

@@ -1,4 +1,4 @@
-//! What is watched, and by how many.
+//! The settings of a group of watchers, common to all client types.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -12,33 +12,30 @@ pub struct WatchSpec {
     pub step: String,
     /// Folder of the watch files.
     pub watch_dir: PathBuf,
-    /// API group, version and plural name of what is watched.
+    /// The API group of the resource; empty for the core group.
     pub group: String,
-    /// See `group`.
     pub version: String,
-    /// See `group`.
     pub plural: String,
-    /// Its kind.
     pub kind: String,
-    /// In which namespace; none for all.
+    /// `None` watches all namespaces.
     pub namespace: Option<String>,
-    /// How many watchers.
+    /// The number of watchers.
     pub count: u32,
-    /// When bare watchers stop reading; real clients always read.
+    /// Only raw watchers support this.
     pub stall: Option<Stall>,
 }
 
-/// A time in which nobody reads what comes, the streams staying open.
+/// A period in which the watchers keep their streams open but stop reading, like a hung process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Stall {
-    /// How long after all watchers of the group have a stream it begins.
+    /// The delay from when all streams are open to the start of the stall.
     pub after: Duration,
-    /// How long it lasts; none: until the watchers are stopped.
+    /// The length of the stall. `None` lasts until the watchers are stopped.
     pub time: Option<Duration>,
 }
 
 impl WatchSpec {
-    /// The collection's path on the apiserver.
+    /// The collection's path on the API server.
     pub fn path(&self) -> String {
         let Self { group, version, plural, .. } = self;
         let base = if group.is_empty() {
@@ -68,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_are_those_of_the_api() {
+    fn builds_collection_paths() {
         let mut spec = WatchSpec {
             step: "listen".into(),
             watch_dir: PathBuf::new(),

@@ -1,4 +1,5 @@
-//! An object of any kind as the text that the API server sent. Only what `kube` needs to watch it is decoded.
+//! A `kube` resource type that keeps an object as raw JSON. It decodes only the metadata that
+//! `kube`'s watcher needs, and builds no tree of values as `DynamicObject` does.
 
 use std::borrow::Cow;
 
@@ -12,7 +13,7 @@ use serde_json::value::RawValue;
 
 use crate::raw::decode::{Metadata, Object};
 
-/// An object, with the part of its metadata that tells objects and their versions apart.
+/// An object of any kind: its JSON text, name, UID and resourceVersion.
 #[derive(Debug, Clone)]
 pub struct ObjectText {
     metadata: ObjectMeta,

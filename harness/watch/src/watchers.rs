@@ -1,38 +1,35 @@
-//! Running watchers, of either kind.
+//! The handle to a running group of watchers. It is the same for all client types, so steps can
+//! wait for and stop any group.
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::thread;
 use std::time::Duration;
 
 use kab_evidence::id::OpId;
 use kab_evidence::jsonl::JsonlError;
+use kab_wire::Waker;
 use tokio::sync::oneshot;
 
 use crate::progress::Progress;
-use crate::stopper::Stopper;
 
-/// Watchers could not be started, or what they saw could not be written.
+/// An error while starting or running watchers, or writing their evidence.
 #[derive(Debug, thiserror::Error)]
 pub enum WatchError {
-    /// The apiserver cannot be reached as the kubeconfig says.
     #[error("cannot connect to the API server with the kubeconfig: {0}")]
     Config(String),
-    /// A thread or its sockets could not be made.
     #[error("cannot start watchers: {0}; check the limit of open files (`ulimit -n`)")]
     Start(io::Error),
-    /// The kernel failed to wait for sockets.
     #[error("cannot read the watchers' sockets: {0}")]
     Wait(io::Error),
-    /// The evidence.
     #[error(transparent)]
     Evidence(#[from] JsonlError),
-    /// The thread is gone without having said anything.
     #[error("internal error: the watchers' thread exited without a result; please report it")]
-    Gone,
+    ThreadExited,
 }
 
-/// What watching came to.
+/// The totals of a stopped group of watchers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Summary {
     /// Events received, over all watchers.
@@ -43,8 +40,8 @@ pub struct Summary {
     pub lines: u64,
 }
 
-/// A group of watchers at work on a thread of their own. Dropped without
-/// [`Self::stop`], they end, and what they wrote so far is kept.
+/// A group of watchers that runs on its own thread. Dropping it stops the thread, and keeps the
+/// evidence.
 #[derive(Debug)]
 pub struct Watchers {
     pub(crate) progress: Arc<Progress>,
@@ -53,74 +50,58 @@ pub struct Watchers {
     pub(crate) result: Option<oneshot::Receiver<Result<Summary, WatchError>>>,
 }
 
-/// How the thread is told to end.
+/// The signal that stops the thread.
+#[derive(Debug)]
 pub(crate) enum Stop {
-    Raw(Stopper),
-    Runtime(Option<oneshot::Sender<()>>),
-}
-
-impl std::fmt::Debug for Stop {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            Self::Raw(_) => "Raw",
-            Self::Runtime(_) => "Runtime",
-        })
-    }
+    Raw { stop: Arc<AtomicBool>, waker: Waker, thread: thread::Thread },
+    Async(Option<oneshot::Sender<()>>),
 }
 
 impl Stop {
-    fn tell(&mut self) {
+    fn signal(&mut self) {
         match self {
-            Self::Raw(stopper) => stopper.stop(),
-            Self::Runtime(sender) => drop(sender.take()),
+            Self::Raw { stop, waker, thread } => {
+                stop.store(true, Relaxed);
+                waker.wake();
+                // During a stall, the thread is parked.
+                thread.unpark();
+            }
+            Self::Async(sender) => drop(sender.take()),
         }
     }
 }
 
 impl Watchers {
-    /// How far they have got.
     pub fn progress(&self) -> &Progress {
         &self.progress
     }
 
-    /// Waits until every watcher has a stream, `at_most` so long; how many
-    /// have.
-    pub async fn await_opened(&self, at_most: Duration) -> u32 {
-        self.progress.await_opened(at_most).await
+    /// See [`Progress::await_opened`].
+    pub async fn await_opened(&self, timeout: Duration) -> u32 {
+        self.progress.await_opened(timeout).await
     }
 
-    /// Waits until every watcher has got past each of `ops`, `at_most` so long;
-    /// how many pairs of operation and watcher are missing.
-    pub async fn await_delivered(&self, ops: &[OpId], at_most: Duration) -> usize {
-        self.progress.await_delivered(ops, at_most).await
+    /// See [`Progress::await_delivered`].
+    pub async fn await_delivered(&self, ops: &[OpId], timeout: Duration) -> usize {
+        self.progress.await_delivered(ops, timeout).await
     }
 
-    /// Ends all streams and writes out what they received.
-    ///
-    /// # Errors
-    /// If they had failed, or a line could not be written.
+    /// Closes all streams, and flushes the evidence. Returns any error of the thread.
     pub async fn stop(mut self) -> Result<Summary, WatchError> {
-        self.stop.tell();
+        self.stop.signal();
         match self.result.take() {
-            Some(result) => result.await.unwrap_or(Err(WatchError::Gone)),
-            None => Err(WatchError::Gone),
+            Some(result) => result.await.unwrap_or(Err(WatchError::ThreadExited)),
+            None => Err(WatchError::ThreadExited),
         }
     }
 }
 
 impl Drop for Watchers {
     fn drop(&mut self) {
-        self.stop.tell();
+        self.stop.signal();
         if let Some(thread) = self.thread.take() {
-            // A panic has been told by the hook; the result is missing then.
+            // The panic hook has already reported a panic.
             let _ = thread.join();
         }
     }
-}
-
-/// CPU time of the calling thread.
-pub(crate) fn thread_cpu() -> Duration {
-    let t = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
-    let secs = u64::try_from(t.tv_sec).unwrap_or(0);
-    Duration::new(secs, u32::try_from(t.tv_nsec).unwrap_or(0))
 }

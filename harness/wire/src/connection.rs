@@ -1,6 +1,10 @@
-//! A socket, perhaps TLS, and the protocol spoken over it.
+//! A non-blocking client connection: a TCP socket, optional TLS, and an HTTP/1.1 or HTTP/2 codec.
+//!
+//! Callers queue requests with [`Connection::send`], write them with [`Connection::flush`], and
+//! call [`Connection::on_ready`] when the reactor reports the socket. The connection tracks which
+//! bytes reached the kernel, so a caller knows whether the server can have seen a failed request.
 
-mod broken;
+mod error;
 mod open;
 mod read;
 
@@ -9,22 +13,21 @@ use kab_evidence::clock::Mono;
 use crate::message::{Event, Request};
 use crate::peer::Peer;
 use crate::reactor::{Reactor, Ready};
-use crate::socket::{Socket, Step};
+use crate::socket::{Socket, Transfer};
 use crate::tls::Tls;
 use crate::{h1, h2};
 
-pub use broken::Broken;
+pub use error::ConnectionError;
 
-/// Size of the buffer that reads go into.
-const READ: usize = 256 * 1024;
+const READ_BUFFER_BYTES: usize = 256 * 1024;
 
-/// A buffer for all connections of a thread. Between two reads nothing is in it.
+/// A read buffer that all connections of a thread share. It holds no data between reads.
 #[derive(Debug)]
-pub struct Scratch(Vec<u8>);
+pub struct ReadBuffer(Vec<u8>);
 
-impl Default for Scratch {
+impl Default for ReadBuffer {
     fn default() -> Self {
-        Self(vec![0; READ])
+        Self(vec![0; READ_BUFFER_BYTES])
     }
 }
 
@@ -34,7 +37,7 @@ enum State {
     Tunnelling,
     Handshaking,
     Open,
-    Over,
+    Closed,
 }
 
 enum Codec {
@@ -48,39 +51,41 @@ pub struct Connection {
     key: u64,
     state: State,
     tls: Option<Tls>,
-    /// None until the handshake has settled which.
+    /// `None` until the protocol is negotiated.
     codec: Option<Codec>,
     peer: std::rc::Rc<Peer>,
     /// Encoded, but not encrypted or written.
-    plain: Vec<u8>,
-    /// Bytes ever put into `plain`.
+    plaintext: Vec<u8>,
+    /// The total bytes ever appended to `plaintext`.
     encoded: u64,
-    /// To be written, from `written` on.
-    wire: Vec<u8>,
+    /// Bytes for the socket. The first `written` of them are already sent.
+    outgoing: Vec<u8>,
     written: usize,
-    /// `encoded` when `wire` was last filled.
-    covers: u64,
-    /// As much of what was encoded as the kernel may have taken a byte of.
-    touched: u64,
-    /// Beginning of a TLS record, or of the proxy's response.
+    /// The value of `encoded` when `outgoing` was last filled.
+    flushed: u64,
+    /// An upper bound on the encoded bytes that have reached the kernel.
+    maybe_sent: u64,
+    /// An incomplete TLS record or proxy response.
     partial: Vec<u8>,
-    listening_for_room: bool,
+    awaits_writable: bool,
 }
 
 impl Connection {
-    /// Begins to connect to `peer`; the reactor will report it under `key`.
-    ///
-    /// # Errors
-    /// [`Broken::Connect`] or [`Broken::Handshake`] if it cannot even begin.
-    pub fn open(reactor: &Reactor, key: u64, peer: &std::rc::Rc<Peer>) -> Result<Self, Broken> {
+    /// Starts connecting to `peer`. The reactor reports this connection under `key`.
+    pub fn open(
+        reactor: &Reactor,
+        key: u64,
+        peer: &std::rc::Rc<Peer>,
+    ) -> Result<Self, ConnectionError> {
         let tls = match &peer.tls {
-            Some((config, name)) => {
-                Some(Tls::new(config, name, peer.offers()).map_err(Broken::Handshake)?)
-            }
+            Some((config, name)) => Some(
+                Tls::new(config, name, peer.alpn_protocols())
+                    .map_err(ConnectionError::Handshake)?,
+            ),
             None => None,
         };
-        let socket = Socket::connect(peer.address).map_err(Broken::Connect)?;
-        reactor.add(&socket, key, true).map_err(Broken::Connect)?;
+        let socket = Socket::connect(peer.address).map_err(ConnectionError::Connect)?;
+        reactor.add(&socket, key, true).map_err(ConnectionError::Connect)?;
         Ok(Self {
             socket,
             key,
@@ -88,14 +93,14 @@ impl Connection {
             tls,
             codec: None,
             peer: std::rc::Rc::clone(peer),
-            plain: Vec::new(),
+            plaintext: Vec::new(),
             encoded: 0,
-            wire: Vec::new(),
+            outgoing: Vec::new(),
             written: 0,
-            covers: 0,
-            touched: 0,
+            flushed: 0,
+            maybe_sent: 0,
             partial: Vec::new(),
-            listening_for_room: true,
+            awaits_writable: true,
         })
     }
 
@@ -104,86 +109,84 @@ impl Connection {
         self.state == State::Open
     }
 
-    /// Whether it has ended or takes no more requests, and should be replaced
-    /// when what is under way has ended.
+    /// Returns true if the connection accepts no new requests. Pending responses may still arrive.
     pub fn is_closing(&self) -> bool {
         match &self.codec {
-            _ if self.state == State::Over => true,
+            _ if self.state == State::Closed => true,
             Some(Codec::H1(h1)) => h1.is_closing(),
             Some(Codec::H2(h2)) => h2.is_closing(),
             None => false,
         }
     }
 
-    /// Whether it speaks HTTP/2; none until that is settled.
+    /// Returns `None` until the protocol is negotiated.
     pub fn is_http2(&self) -> Option<bool> {
         self.codec.as_ref().map(|codec| matches!(codec, Codec::H2(_)))
     }
 
-    /// Whether no request is under way.
+    /// Whether no request is in flight.
     pub fn is_idle(&self) -> bool {
         match &self.codec {
             Some(Codec::H1(h1)) => !h1.is_busy(),
-            Some(Codec::H2(h2)) => h2.open() == 0,
+            Some(Codec::H2(h2)) => h2.open_streams() == 0,
             None => true,
         }
     }
 
-    /// How many more requests can be sent now.
-    pub fn room(&self) -> usize {
+    /// Returns how many more requests can be sent now.
+    pub fn capacity(&self) -> usize {
         match &self.codec {
             Some(Codec::H1(h1)) if self.is_open() => usize::from(h1.is_idle()),
-            Some(Codec::H2(h2)) if self.is_open() => h2.room(),
+            Some(Codec::H2(h2)) if self.is_open() => h2.capacity(),
             _ => 0,
         }
     }
 
-    /// Encodes `request`, to be sent by the next [`Self::flush`]. Its answer
-    /// comes under `tag`. What is returned says later, by [`Self::untouched`],
-    /// whether any of it was sent.
+    /// Queues `request` for the next [`Self::flush`]. Its response events carry `tag`. Requires
+    /// free [`Self::capacity`].
     ///
-    /// To be called only while there is [`Self::room`].
+    /// Returns the request's position in the output, for [`Self::is_unsent`].
     pub fn send(&mut self, tag: u64, request: &Request<'_>) -> u64 {
         let prefix = &self.peer.path_prefix;
         let prefixed = (!prefix.is_empty()).then(|| format!("{prefix}{}", request.path));
         let request = &Request { path: prefixed.as_deref().unwrap_or(request.path), ..*request };
-        let before = self.plain.len();
+        let before = self.plaintext.len();
         match &mut self.codec {
-            Some(Codec::H1(h1)) => h1.send(tag, request, &mut self.plain),
-            Some(Codec::H2(h2)) => h2.send(tag, request, &mut self.plain),
+            Some(Codec::H1(h1)) => h1.send(tag, request, &mut self.plaintext),
+            Some(Codec::H2(h2)) => h2.send(tag, request, &mut self.plaintext),
             None => {}
         }
         let mark = self.encoded;
-        self.encoded += (self.plain.len() - before) as u64;
+        self.encoded += (self.plaintext.len() - before) as u64;
         mark
     }
 
-    /// Whether the kernel has certainly taken no byte of the request that was
-    /// sent at `mark`: then nobody can have seen it.
-    pub const fn untouched(&self, mark: u64) -> bool {
-        self.touched <= mark
+    /// Returns true if no byte of the request at position `mark` has reached the kernel, so the
+    /// server cannot have seen it.
+    pub const fn is_unsent(&self, mark: u64) -> bool {
+        self.maybe_sent <= mark
     }
 
-    /// Gives up the request under `tag`. Over HTTP/1.1 this is the end of the
-    /// connection; whether it is.
+    /// Cancels the request with `tag`. Returns true if this closes the connection, as with
+    /// HTTP/1.1.
     pub fn cancel(&mut self, tag: u64) -> bool {
         match &mut self.codec {
             Some(Codec::H2(h2)) => {
-                let before = self.plain.len();
-                h2.cancel(tag, &mut self.plain);
-                self.encoded += (self.plain.len() - before) as u64;
+                let before = self.plaintext.len();
+                h2.cancel(tag, &mut self.plaintext);
+                self.encoded += (self.plaintext.len() - before) as u64;
                 false
             }
             _ => {
-                self.state = State::Over;
+                self.state = State::Closed;
                 true
             }
         }
     }
 
-    /// The tags of all that was under way, when the connection is over.
+    /// Marks the connection as closed, and returns the tags of all unfinished requests.
     pub fn abandon(&mut self) -> Vec<u64> {
-        self.state = State::Over;
+        self.state = State::Closed;
         match &mut self.codec {
             Some(Codec::H1(h1)) => h1.abandon().into_iter().collect(),
             Some(Codec::H2(h2)) => h2.abandon(),
@@ -191,57 +194,55 @@ impl Connection {
         }
     }
 
-    /// Writes what is encoded, as far as the kernel takes it now.
-    ///
-    /// # Errors
-    /// If the connection is over.
-    pub fn flush(&mut self, reactor: &Reactor) -> Result<(), Broken> {
-        if matches!(self.state, State::Connecting | State::Over) {
+    /// Writes queued bytes until the socket would block. An error ends the connection.
+    pub fn flush(&mut self, reactor: &Reactor) -> Result<(), ConnectionError> {
+        if matches!(self.state, State::Connecting | State::Closed) {
             return Ok(());
         }
-        if self.state == State::Open && !self.plain.is_empty() {
+        if self.state == State::Open && !self.plaintext.is_empty() {
             match &mut self.tls {
-                Some(tls) => tls.encrypt(&self.plain, &mut self.wire)?,
-                None if self.wire.is_empty() => std::mem::swap(&mut self.wire, &mut self.plain),
-                None => self.wire.extend_from_slice(&self.plain),
-            }
-            self.plain.clear();
-            self.covers = self.encoded;
-        }
-        while self.written < self.wire.len() {
-            match self.socket.write(&self.wire[self.written..]).map_err(Broken::Io)? {
-                Step::Bytes(bytes) => {
-                    self.written += bytes;
-                    self.touched = self.covers;
+                Some(tls) => tls.encrypt(&self.plaintext, &mut self.outgoing)?,
+                None if self.outgoing.is_empty() => {
+                    std::mem::swap(&mut self.outgoing, &mut self.plaintext);
                 }
-                Step::Later => break,
+                None => self.outgoing.extend_from_slice(&self.plaintext),
+            }
+            self.plaintext.clear();
+            self.flushed = self.encoded;
+        }
+        while self.written < self.outgoing.len() {
+            match self.socket.write(&self.outgoing[self.written..]).map_err(ConnectionError::Io)? {
+                Transfer::Bytes(bytes) => {
+                    self.written += bytes;
+                    self.maybe_sent = self.flushed;
+                }
+                Transfer::WouldBlock => break,
             }
         }
-        let all = self.written == self.wire.len();
-        if all {
-            self.wire.clear();
+        let drained = self.written == self.outgoing.len();
+        if drained {
+            self.outgoing.clear();
             self.written = 0;
         }
-        if self.listening_for_room == all {
-            self.listening_for_room = !all;
-            reactor.modify(&self.socket, self.key, !all).map_err(Broken::Io)?;
+        if self.awaits_writable == drained {
+            self.awaits_writable = !drained;
+            reactor.modify(&self.socket, self.key, !drained).map_err(ConnectionError::Io)?;
         }
         Ok(())
     }
 
-    /// Does what `ready` says can be done. Everything that was read is handed
-    /// to `sink` with the instant at which the kernel handed it over.
+    /// Handles a readiness event. Passes each response event to `sink`, with the time of the socket
+    /// read and the request's tag.
     ///
     /// # Errors
-    /// If the connection is over. What is under way then is told by
-    /// [`Self::abandon`].
-    pub fn ready(
+    /// If the connection has ended. [`Self::abandon`] then returns the unfinished requests.
+    pub fn on_ready(
         &mut self,
         reactor: &Reactor,
         ready: Ready,
-        scratch: &mut Scratch,
+        scratch: &mut ReadBuffer,
         mut sink: impl FnMut(Mono, u64, Event<'_>),
-    ) -> Result<(), Broken> {
+    ) -> Result<(), ConnectionError> {
         if self.state == State::Connecting {
             if !ready.writable {
                 return Ok(());
@@ -259,7 +260,7 @@ impl Connection {
 
 impl std::fmt::Debug for Connection {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let mut shown = f.debug_struct("Connection");
-        shown.field("key", &self.key).field("state", &self.state).finish_non_exhaustive()
+        let mut debug = f.debug_struct("Connection");
+        debug.field("key", &self.key).field("state", &self.state).finish_non_exhaustive()
     }
 }

@@ -1,75 +1,70 @@
-//! HTTP/1.1, as far as a client of an API needs it: one request at a time on a
-//! kept connection; bodies by length, in chunks, or until the end.
+//! A minimal HTTP/1.1 client codec without I/O: it encodes requests to bytes, and decodes bytes to
+//! [`Event`]s. It handles one request at a time on a keep-alive connection. Response bodies may
+//! have a length, be chunked, or end with the connection.
 
 use std::time::Duration;
 
 use crate::message::{Event, Head, Media, Request};
 
-/// Longest head of an answer.
-const LONGEST_HEAD: usize = 64 * 1024;
-/// Most headers in one.
-const MOST_HEADERS: usize = 100;
-/// Longest line that begins or follows a chunk.
-const LONGEST_LINE: usize = 4096;
+const MAX_HEAD_BYTES: usize = 64 * 1024;
+const MAX_HEADERS: usize = 100;
+/// The limit for chunk size lines and trailer lines.
+const MAX_LINE_BYTES: usize = 4096;
 
-/// The server's bytes are not HTTP/1.1.
+/// The server violated HTTP/1.1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum BadAnswer {
-    /// The head cannot be read.
+pub enum BadResponse {
     #[error("the response is not HTTP/1.1")]
     Head,
-    /// The head has no end in sight.
-    #[error("the headers of the response are longer than {LONGEST_HEAD} bytes")]
+    #[error("the headers of the response are longer than {MAX_HEAD_BYTES} bytes")]
     LongHead,
-    /// A chunk's length cannot be read.
     #[error("the length of a chunk is invalid")]
     Chunk,
-    /// Bytes came that no request asked for.
     #[error("the server sent a response without a request")]
-    Unasked,
+    Unsolicited,
 }
 
 /// The client's side of one connection.
 #[derive(Debug)]
 pub struct Client {
-    /// Headers of every request, as they go out.
-    constant: Vec<u8>,
-    /// The tag of the request that is under way.
+    /// The encoded headers that every request carries.
+    common_headers: Vec<u8>,
+    /// The tag of the request that is in flight.
     current: Option<u64>,
     state: State,
-    /// Beginning of a head or of a chunk's line that is not whole yet.
+    /// Incomplete response headers, or an incomplete line of the chunked encoding.
     partial: Vec<u8>,
-    /// The server will close when the answer has ended.
+    /// The server closes the connection after this response.
     closing: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
     Head,
-    /// So many bytes of the body are to come.
+    /// The remaining bytes of a body with `content-length`.
     Length(u64),
-    /// The line with a chunk's length is to come.
+    /// Expects the size line of a chunk.
     ChunkLine,
-    /// So many bytes of a chunk are to come.
+    /// The remaining bytes of a chunk.
     Chunk(u64),
-    /// The line's end after a chunk.
+    /// Expects the CRLF after a chunk.
     ChunkEnd,
-    /// Lines up to an empty one.
+    /// Skips trailers, up to an empty line.
     Trailer,
-    /// Until the connection ends.
-    ToTheEnd,
+    /// The body ends when the connection closes.
+    UntilClose,
 }
 
 impl Client {
     /// A client of `authority` that sends `headers` with every request.
     pub fn new<'a>(authority: &str, headers: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
-        let mut constant = Vec::new();
-        line(&mut constant, "host", authority);
+        let mut common_headers = Vec::new();
+        write_header(&mut common_headers, "host", authority);
         for (name, value) in headers {
-            line(&mut constant, name, value);
+            write_header(&mut common_headers, name, value);
         }
         let (state, partial) = (State::Head, Vec::new());
-        Self { constant, current: None, state, partial, closing: false }
+        Self { common_headers, current: None, state, partial, closing: false }
     }
 
     /// Whether a request can be sent now.
@@ -77,7 +72,7 @@ impl Client {
         self.current.is_none() && !self.closing
     }
 
-    /// Whether a request is under way.
+    /// Whether a request is in flight.
     pub const fn is_busy(&self) -> bool {
         self.current.is_some()
     }
@@ -87,8 +82,7 @@ impl Client {
         self.closing
     }
 
-    /// Appends `request` to `out`; its answer will come under `tag`. To be
-    /// called when idle.
+    /// Encodes `request` into `out`. Its response events carry `tag`. Requires [`Self::is_idle`].
     pub fn send(&mut self, tag: u64, request: &Request<'_>, out: &mut Vec<u8>) {
         self.current = Some(tag);
         self.state = State::Head;
@@ -96,31 +90,29 @@ impl Client {
         out.push(b' ');
         out.extend_from_slice(request.path.as_bytes());
         out.extend_from_slice(b" HTTP/1.1\r\n");
-        out.extend_from_slice(&self.constant);
+        out.extend_from_slice(&self.common_headers);
         for (name, value) in request.headers {
-            line(out, name, value);
+            write_header(out, name, value);
         }
         let bodiless = request.body.is_empty() && request.method == crate::Method::Get;
         if !bodiless {
             let mut digits = [0; 20];
-            line(out, "content-length", decimal(request.body.len(), &mut digits));
+            write_header(out, "content-length", decimal(request.body.len(), &mut digits));
         }
         out.extend_from_slice(b"\r\n");
         out.extend_from_slice(request.body);
     }
 
-    /// The tag of the request that is under way: to be called when the
-    /// connection is over.
+    /// Takes the tag of the unfinished request, after the connection has ended.
     pub const fn abandon(&mut self) -> Option<u64> {
         self.current.take()
     }
 
-    /// The connection has ended in order. True if that ended an answer, which
-    /// then is complete.
+    /// Handles a clean close of the connection. Returns true if this completed a response.
     pub fn end(&mut self, sink: &mut impl FnMut(u64, Event<'_>)) -> bool {
         self.closing = true;
         match (self.state, self.current) {
-            (State::ToTheEnd, Some(tag)) => {
+            (State::UntilClose, Some(tag)) => {
                 self.current = None;
                 sink(tag, Event::End);
                 true
@@ -129,19 +121,17 @@ impl Client {
         }
     }
 
-    /// Takes bytes from the server.
-    ///
-    /// # Errors
-    /// If they are not HTTP/1.1; the connection is then of no use.
+    /// Decodes bytes from the server, and passes the events to `sink`. After an error, the
+    /// connection is unusable.
     pub fn receive(
         &mut self,
         mut input: &[u8],
         sink: &mut impl FnMut(u64, Event<'_>),
-    ) -> Result<(), BadAnswer> {
+    ) -> Result<(), BadResponse> {
         while !input.is_empty() {
-            let tag = self.current.ok_or(BadAnswer::Unasked)?;
+            let tag = self.current.ok_or(BadResponse::Unsolicited)?;
             match self.state {
-                State::Head => input = self.head(tag, input, sink)?,
+                State::Head => input = self.read_head(tag, input, sink)?,
                 State::Length(left) | State::Chunk(left) => {
                     let take = usize::try_from(left).unwrap_or(usize::MAX).min(input.len());
                     let (data, rest) = input.split_at(take);
@@ -155,21 +145,21 @@ impl Client {
                         (_, left) => self.state = State::Chunk(left),
                     }
                 }
-                State::ToTheEnd => {
+                State::UntilClose => {
                     sink(tag, Event::Data(input));
                     return Ok(());
                 }
                 State::ChunkLine | State::ChunkEnd | State::Trailer => {
-                    let Some(Line { text, rest }) = self.line(input)? else { return Ok(()) };
+                    let Some(Line { text, rest }) = self.read_line(input)? else { return Ok(()) };
                     input = rest;
                     let empty = text.is_empty();
                     match self.state {
                         State::ChunkLine => {
-                            let size = chunk_size(&text).ok_or(BadAnswer::Chunk)?;
+                            let size = chunk_size(&text).ok_or(BadResponse::Chunk)?;
                             self.state =
                                 if size == 0 { State::Trailer } else { State::Chunk(size) };
                         }
-                        State::ChunkEnd if !empty => return Err(BadAnswer::Chunk),
+                        State::ChunkEnd if !empty => return Err(BadResponse::Chunk),
                         State::ChunkEnd => self.state = State::ChunkLine,
                         _ if empty => self.finish(tag, sink),
                         _ => {}
@@ -180,33 +170,34 @@ impl Client {
         Ok(())
     }
 
-    /// Reads the head, if it is whole; what is left of `input`.
-    fn head<'i>(
+    /// Parses the response headers, or buffers them if they are incomplete. Returns the unread
+    /// input.
+    fn read_head<'i>(
         &mut self,
         tag: u64,
         input: &'i [u8],
         sink: &mut impl FnMut(u64, Event<'_>),
-    ) -> Result<&'i [u8], BadAnswer> {
+    ) -> Result<&'i [u8], BadResponse> {
         let before = self.partial.len();
-        let whole = if before == 0 {
+        let complete = if before == 0 {
             parse(input)?
         } else {
             self.partial.extend_from_slice(input);
             parse(&self.partial)?
         };
-        let Some(parsed) = whole else {
+        let Some(parsed) = complete else {
             if before == 0 {
                 self.partial.extend_from_slice(input);
             }
-            return if self.partial.len() > LONGEST_HEAD {
-                Err(BadAnswer::LongHead)
+            return if self.partial.len() > MAX_HEAD_BYTES {
+                Err(BadResponse::LongHead)
             } else {
                 Ok(&[])
             };
         };
         self.partial.clear();
         let rest = input.get(parsed.length.saturating_sub(before)..).unwrap_or_default();
-        // An interim answer: the real one follows.
+        // Skip informational (1xx) responses.
         if (100..200).contains(&parsed.head.status) {
             return Ok(rest);
         }
@@ -219,20 +210,20 @@ impl Client {
             }
             Body::Length(length) => State::Length(length),
             Body::Chunked => State::ChunkLine,
-            Body::ToTheEnd => {
+            Body::UntilClose => {
                 self.closing = true;
-                State::ToTheEnd
+                State::UntilClose
             }
         };
         Ok(rest)
     }
 
-    /// The next line without its end, if it is whole, and what follows it.
-    fn line<'i>(&mut self, input: &'i [u8]) -> Result<Option<Line<'i>>, BadAnswer> {
+    /// Returns the next line, or buffers it if it is incomplete.
+    fn read_line<'i>(&mut self, input: &'i [u8]) -> Result<Option<Line<'i>>, BadResponse> {
         let Some(end) = input.iter().position(|&byte| byte == b'\n') else {
             self.partial.extend_from_slice(input);
-            return if self.partial.len() > LONGEST_LINE {
-                Err(BadAnswer::Chunk)
+            return if self.partial.len() > MAX_LINE_BYTES {
+                Err(BadResponse::Chunk)
             } else {
                 Ok(None)
             };
@@ -252,13 +243,13 @@ impl Client {
     }
 }
 
-fn line(out: &mut Vec<u8>, name: &str, value: &str) {
+fn write_header(out: &mut Vec<u8>, name: &str, value: &str) {
     for part in [name, ": ", value, "\r\n"] {
         out.extend_from_slice(part.as_bytes());
     }
 }
 
-/// `number` in decimal, without an allocation.
+/// Formats `number` without allocating.
 fn decimal(mut number: usize, digits: &mut [u8; 20]) -> &str {
     let mut at = digits.len();
     loop {
@@ -271,7 +262,7 @@ fn decimal(mut number: usize, digits: &mut [u8; 20]) -> &str {
     }
 }
 
-/// A line without its end, and what follows it.
+/// A line without its CRLF, and the input after it.
 struct Line<'i> {
     text: Vec<u8>,
     rest: &'i [u8],
@@ -289,25 +280,25 @@ enum Body {
     None,
     Length(u64),
     Chunked,
-    ToTheEnd,
+    UntilClose,
 }
 
-fn parse(bytes: &[u8]) -> Result<Option<Parsed>, BadAnswer> {
-    let mut headers = [httparse::EMPTY_HEADER; MOST_HEADERS];
-    let mut answer = httparse::Response::new(&mut headers);
-    let length = match answer.parse(bytes).map_err(|_| BadAnswer::Head)? {
+fn parse(bytes: &[u8]) -> Result<Option<Parsed>, BadResponse> {
+    let mut headers = [httparse::EMPTY_HEADER; MAX_HEADERS];
+    let mut response = httparse::Response::new(&mut headers);
+    let length = match response.parse(bytes).map_err(|_| BadResponse::Head)? {
         httparse::Status::Partial => return Ok(None),
         httparse::Status::Complete(length) => length,
     };
-    let status = answer.code.ok_or(BadAnswer::Head)?;
-    let (mut body, mut close) = (Body::ToTheEnd, answer.version == Some(0));
+    let status = response.code.ok_or(BadResponse::Head)?;
+    let (mut body, mut close) = (Body::UntilClose, response.version == Some(0));
     let mut retry_after = None;
-    let mut media = Media::Unsaid;
-    for header in answer.headers.iter() {
+    let mut media = Media::Unspecified;
+    for header in response.headers.iter() {
         let is = |name: &str| header.name.eq_ignore_ascii_case(name);
         let text = || std::str::from_utf8(header.value).unwrap_or_default().trim();
         if is("content-length") && body != Body::Chunked {
-            body = Body::Length(text().parse().map_err(|_| BadAnswer::Head)?);
+            body = Body::Length(text().parse().map_err(|_| BadResponse::Head)?);
         } else if is("transfer-encoding") && text().eq_ignore_ascii_case("chunked") {
             body = Body::Chunked;
         } else if is("connection") {
@@ -328,10 +319,10 @@ fn parse(bytes: &[u8]) -> Result<Option<Parsed>, BadAnswer> {
 fn chunk_size(line: &[u8]) -> Option<u64> {
     let digits = line.split(|&byte| byte == b';').next()?;
     let text = std::str::from_utf8(digits).ok()?.trim();
-    let plain = !text.is_empty() && text.len() <= 15 && text.bytes().all(|b| b.is_ascii_hexdigit());
-    plain.then(|| u64::from_str_radix(text, 16).ok()).flatten()
+    let is_hex =
+        !text.is_empty() && text.len() <= 15 && text.bytes().all(|b| b.is_ascii_hexdigit());
+    is_hex.then(|| u64::from_str_radix(text, 16).ok()).flatten()
 }
 
 #[cfg(test)]
-#[path = "h1_tests.rs"]
 mod tests;

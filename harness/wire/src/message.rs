@@ -1,24 +1,18 @@
-//! What is asked of a server, and what comes back.
+//! Requests and response events, shared by HTTP/1.1 and HTTP/2. They borrow their data, so that
+//! sending and receiving need no copies.
 
 use std::time::Duration;
 
-/// A request's method.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Method {
-    /// Read.
     Get,
-    /// Make new.
     Post,
-    /// Replace.
     Put,
-    /// Change in part.
     Patch,
-    /// Remove.
     Delete,
 }
 
 impl Method {
-    /// As it is written on the wire.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Get => "GET",
@@ -30,51 +24,44 @@ impl Method {
     }
 }
 
-/// A request, to be encoded at once. Names of headers are in lower case, and
-/// neither they nor the values hold a line's end: whoever makes one from
-/// foreign text checks it.
+/// An HTTP request. Header names must be lower case, and names and values must not contain line
+/// breaks. The caller must check this for untrusted text.
 #[derive(Debug, Clone, Copy)]
 pub struct Request<'a> {
-    /// What is to be done.
     pub method: Method,
     /// Path and query.
     pub path: &'a str,
-    /// Headers beyond those that every request to the peer has.
+    /// Sent in addition to [`crate::Peer::headers`].
     pub headers: &'a [(&'a str, &'a str)],
-    /// The body; empty for none.
     pub body: &'a [u8],
 }
 
-/// The head of an answer, as far as it is looked at.
+/// The status of a response, and the few headers that kab uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Head {
-    /// The status.
     pub status: u16,
-    /// `Retry-After`, if it names seconds.
+    /// `Retry-After`, if it is given in seconds.
     pub retry_after: Option<Duration>,
-    /// How the body is written, as `Content-Type` says.
     pub media: Media,
 }
 
-/// How a body is written, as far as an apiserver offers it.
+/// The `Content-Type` of a response, reduced to the encodings of the API server.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub enum Media {
-    /// Nothing is said of it.
+    /// The header is missing.
     #[default]
-    Unsaid,
+    Unspecified,
     /// `application/json`
     Json,
     /// `application/cbor`, or a sequence of it (`application/cbor-seq`)
     Cbor,
     /// `application/vnd.kubernetes.protobuf`
     Protobuf,
-    /// Anything else.
     Other,
 }
 
 impl Media {
-    /// That of a `Content-Type`, whose parameters (`;stream=watch`) are left
-    /// out.
+    /// Parses a `Content-Type` value, ignoring parameters such as `;stream=watch`.
     pub fn of(value: &[u8]) -> Self {
         let end = value.iter().position(|&byte| byte == b';').unwrap_or(value.len());
         let is = |name: &str| value[..end].trim_ascii().eq_ignore_ascii_case(name.as_bytes());
@@ -90,29 +77,26 @@ impl Media {
     }
 }
 
-/// Part of the answer to one request, in the order: head, data, end. Instead of
-/// what would come next, `Gone` may come.
+/// A part of a response. The order is `Head`, any number of `Data`, then `End`. `Aborted` can end
+/// the sequence at any point.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Event<'a> {
-    /// The head was read.
     Head(Head),
     /// A piece of the body, never empty.
     Data(&'a [u8]),
-    /// The answer is complete.
+    /// The response is complete.
     End,
-    /// There will be no answer, or no more of it, though the connection goes on.
-    Gone(Gone),
+    /// The server ended this request early, but the connection stays open.
+    Aborted(Aborted),
 }
 
-/// Why an answer ended early on a connection that goes on.
+/// The reason why the server ended an HTTP/2 stream early.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Gone {
-    /// The server says that it has not looked at the request: `REFUSED_STREAM`,
-    /// or a `GOAWAY` that names an earlier one as the last (RFC 9113, sections
-    /// 6.8 and 8.7).
+pub enum Aborted {
+    /// The server did not process the request: it sent `REFUSED_STREAM`, or a `GOAWAY` with an
+    /// earlier last stream (RFC 9113, sections 6.8 and 8.7).
     Unprocessed,
-    /// The server broke it off, with this error code of HTTP/2 (RFC 9113,
-    /// section 7).
+    /// The server reset the stream with this error code (RFC 9113, section 7).
     Reset(u32),
 }
 
@@ -121,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn media_types_are_told_apart_and_parameters_left_out() {
+    fn parses_media_types_and_ignores_parameters() {
         for (value, media) in [
             ("application/json", Media::Json),
             ("Application/JSON ; charset=utf-8", Media::Json),

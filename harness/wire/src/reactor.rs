@@ -1,12 +1,11 @@
-//! Sockets and the next instant, awaited in one system call.
+//! An epoll loop that waits for sockets and a deadline in one system call.
 //!
-//! `epoll_pwait2` takes nanoseconds, so a thread that waits for sockets wakes
-//! for the next operation as exactly as the kernel's timer can: no second
-//! thread, no timer wheel of a millisecond. The slack that the kernel adds to a
-//! thread's timers (50 us by default) is taken off.
+//! `epoll_pwait2` has a timeout in nanoseconds, so requests start on time without a timer thread or
+//! a millisecond timer wheel. The reactor also disables the thread's timer slack (50 us by
+//! default).
 //!
-//! Linux before 5.11 has no `epoll_pwait2`. There `ppoll` waits for the epoll itself, as
-//! exactly, and a second call reads what is ready.
+//! Linux before 5.11 lacks `epoll_pwait2`. The fallback waits on the epoll descriptor with `ppoll`,
+//! which is equally precise, and fetches the events with a second call.
 
 use std::fmt;
 use std::io;
@@ -21,30 +20,26 @@ use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::io::Errno;
 
-/// The key of the reactor's own waker.
-const WAKER: u64 = u64::MAX;
+const WAKER_KEY: u64 = u64::MAX;
 
-/// Most sockets reported by one wait.
-const BATCH: usize = 256;
+const MAX_EVENTS: usize = 256;
 
-/// A socket has something to tell.
+/// A readiness event of a socket. A closed socket is both readable and writable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Ready {
     /// The key that it was registered under.
     pub key: u64,
-    /// It can be read, or has ended.
     pub readable: bool,
-    /// It can be written, or has ended.
     pub writable: bool,
 }
 
-/// Waits for sockets, for an instant, and for other threads. For one thread.
+/// Waits for sockets, a deadline, or a [`Waker`]. Use it on the thread that created it.
 pub struct Reactor {
     epoll: OwnedFd,
     waker: Waker,
     events: Vec<epoll::Event>,
-    /// The same epoll for the calls of Linux before 5.11, where it is needed.
-    old: Option<Epoll>,
+    /// A duplicate of `epoll`, created if the kernel lacks `epoll_pwait2`.
+    fallback: Option<Epoll>,
 }
 
 /// Ends a reactor's wait from any thread.
@@ -52,56 +47,49 @@ pub struct Reactor {
 pub struct Waker(Arc<OwnedFd>);
 
 impl Waker {
-    /// Ends the wait that is under way, or the next one.
+    /// Interrupts the current wait, or else the next one.
     pub fn wake(&self) {
-        // Full means that it has been woken already.
+        // A full eventfd means that a wake-up is already pending.
         let _ = rustix::io::write(&*self.0, &1_u64.to_ne_bytes());
     }
 }
 
 impl Reactor {
-    /// A reactor for the calling thread, whose timers become exact.
-    ///
-    /// # Errors
-    /// If the kernel grants no file descriptor.
+    /// Creates a reactor, and minimises the timer slack of the calling thread.
     pub fn new() -> io::Result<Self> {
-        // Refused, it costs exactness, which the generator's lateness shows.
+        // A failure only costs precision, which shows in the measured send delay.
         let _ = rustix::thread::set_current_timer_slack(Some(NonZeroU64::MIN));
         let epoll = epoll::create(CreateFlags::CLOEXEC)?;
         let waker = Waker(Arc::new(eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?));
-        epoll::add(&epoll, &*waker.0, EventData::new_u64(WAKER), EventFlags::IN)?;
-        Ok(Self { epoll, waker, events: Vec::with_capacity(BATCH), old: None })
+        epoll::add(&epoll, &*waker.0, EventData::new_u64(WAKER_KEY), EventFlags::IN)?;
+        Ok(Self { epoll, waker, events: Vec::with_capacity(MAX_EVENTS), fallback: None })
     }
 
-    /// What ends its waits.
     pub fn waker(&self) -> Waker {
         self.waker.clone()
     }
 
-    /// Listens for `socket`: always for reading, and for writing if so wanted.
+    /// Registers `socket` for read events, and optionally for write events.
     pub(crate) fn add(&self, socket: impl AsFd, key: u64, writing: bool) -> io::Result<()> {
         Ok(epoll::add(&self.epoll, socket, EventData::new_u64(key), interest(writing))?)
     }
 
-    /// Changes whether writing is listened for.
+    /// Enables or disables write events.
     pub(crate) fn modify(&self, socket: impl AsFd, key: u64, writing: bool) -> io::Result<()> {
         Ok(epoll::modify(&self.epoll, socket, EventData::new_u64(key), interest(writing))?)
     }
 
-    /// Waits until a socket is ready, `until` has come, or the waker was used;
-    /// without `until`, for ever. What is ready is appended to `ready`.
-    ///
-    /// # Errors
-    /// If the kernel refuses, which it has no reason to.
+    /// Blocks until a socket is ready, the deadline `until` passes, or the waker fires. Appends the
+    /// events to `ready`.
     pub fn wait(&mut self, until: Option<Mono>, ready: &mut Vec<Ready>) -> io::Result<()> {
         let timeout = until.map(|at| timespec(at.since(Mono::now())));
         self.events.clear();
-        let mut waited = match self.old {
-            None => self.wait_once(timeout.as_ref()),
+        let mut waited = match self.fallback {
+            None => self.wait_with_pwait2(timeout.as_ref()),
             Some(_) => Err(Errno::NOSYS),
         };
         if waited == Err(Errno::NOSYS) {
-            waited = self.wait_twice(timeout.as_ref());
+            waited = self.wait_with_ppoll(timeout.as_ref());
         }
         match waited {
             Ok(()) => {}
@@ -110,7 +98,7 @@ impl Reactor {
         }
         for event in &self.events {
             let (key, flags) = (event.data.u64(), event.flags);
-            if key == WAKER {
+            if key == WAKER_KEY {
                 let _ = rustix::io::read(&*self.waker.0, &mut [0_u8; 8]);
                 continue;
             }
@@ -124,24 +112,23 @@ impl Reactor {
         Ok(())
     }
 
-    fn wait_once(&mut self, timeout: Option<&Timespec>) -> rustix::io::Result<()> {
+    fn wait_with_pwait2(&mut self, timeout: Option<&Timespec>) -> rustix::io::Result<()> {
         let spare = rustix::buffer::spare_capacity(&mut self.events);
         epoll::wait(&self.epoll, spare, timeout).map(|_| ())
     }
 
-    /// The same where the kernel has no `epoll_pwait2`.
-    fn wait_twice(&mut self, timeout: Option<&Timespec>) -> rustix::io::Result<()> {
+    fn wait_with_ppoll(&mut self, timeout: Option<&Timespec>) -> rustix::io::Result<()> {
         let errno = |error: nix::errno::Errno| Errno::from_raw_os_error(error as i32);
-        let old = match &mut self.old {
-            Some(old) => old,
+        let fallback = match &mut self.fallback {
+            Some(fallback) => fallback,
             none => {
                 let copy = rustix::io::fcntl_dupfd_cloexec(&self.epoll, 0)?;
                 none.insert(Epoll(copy))
             }
         };
         poll(&mut [PollFd::new(&self.epoll, PollFlags::IN)], timeout)?;
-        let mut events = [EpollEvent::empty(); BATCH];
-        let count = old.wait(&mut events, EpollTimeout::ZERO).map_err(errno)?;
+        let mut events = [EpollEvent::empty(); MAX_EVENTS];
+        let count = fallback.wait(&mut events, EpollTimeout::ZERO).map_err(errno)?;
         self.events.extend(events[..count].iter().map(|event| epoll::Event {
             flags: EventFlags::from_bits_retain(event.events().bits().cast_unsigned()),
             data: EventData::new_u64(event.data()),
@@ -150,11 +137,11 @@ impl Reactor {
     }
 }
 
-/// Whether this machine's kernel can wait for sockets and an exact instant in one call.
+/// Returns true if the kernel supports `epoll_pwait2`.
 pub fn has_exact_epoll() -> bool {
     let reactor = Reactor::new();
     reactor.is_ok_and(|mut reactor| {
-        reactor.wait_once(Some(&timespec(Duration::ZERO))) != Err(Errno::NOSYS)
+        reactor.wait_with_pwait2(Some(&timespec(Duration::ZERO))) != Err(Errno::NOSYS)
     })
 }
 
@@ -181,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn never_early_and_at_once_if_it_is_past() {
+    fn waits_end_at_the_deadline() {
         let mut reactor = Reactor::new().unwrap();
         let mut ready = Vec::new();
         reactor.wait(Some(Mono::from_nanos(0)), &mut ready).unwrap();
@@ -195,21 +182,21 @@ mod tests {
     }
 
     #[test]
-    fn the_calls_of_an_older_kernel_tell_the_same() {
+    fn fallback_reports_the_same_events() {
         use std::io::Write;
         let mut reactor = Reactor::new().unwrap();
-        let (here, mut there) = std::os::unix::net::UnixStream::pair().unwrap();
-        reactor.add(&here, 7, false).unwrap();
-        reactor.wait_twice(Some(&timespec(Duration::ZERO))).unwrap();
+        let (reader, mut writer) = std::os::unix::net::UnixStream::pair().unwrap();
+        reactor.add(&reader, 7, false).unwrap();
+        reactor.wait_with_ppoll(Some(&timespec(Duration::ZERO))).unwrap();
         assert!(reactor.events.is_empty());
-        there.write_all(b"x").unwrap();
+        writer.write_all(b"x").unwrap();
         let mut ready = Vec::new();
         reactor.wait(None, &mut ready).unwrap();
         assert_eq!(ready, [Ready { key: 7, readable: true, writable: false }]);
     }
 
     #[test]
-    fn another_thread_ends_a_wait_without_end() {
+    fn waker_interrupts_wait() {
         let mut reactor = Reactor::new().unwrap();
         let waker = reactor.waker();
         let thread = std::thread::spawn(move || waker.wake());

@@ -1,4 +1,5 @@
-//! A TCP socket that never blocks.
+//! A non-blocking TCP socket with `TCP_NODELAY`. It uses rustix, because the standard library
+//! cannot connect without blocking.
 
 use std::io;
 use std::net::SocketAddr;
@@ -11,16 +12,14 @@ use rustix::net::{AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType, 
 #[derive(Debug)]
 pub(crate) struct Socket(OwnedFd);
 
-/// What a system call on a socket came to.
-pub(crate) enum Step {
-    /// So many bytes.
+/// The result of a non-blocking read or write.
+pub(crate) enum Transfer {
     Bytes(usize),
-    /// Not now.
-    Later,
+    WouldBlock,
 }
 
 impl Socket {
-    /// Begins to connect. It is connected once it can be written.
+    /// Starts connecting. The socket becomes writable when the attempt has finished.
     pub(crate) fn connect(address: SocketAddr) -> io::Result<Self> {
         let family = if address.is_ipv4() { AddressFamily::INET } else { AddressFamily::INET6 };
         let flags = SocketFlags::NONBLOCK | SocketFlags::CLOEXEC;
@@ -32,25 +31,25 @@ impl Socket {
         }
     }
 
-    /// How connecting ended, once it can be written.
+    /// Returns the result of connecting. Call it once the socket is writable.
     pub(crate) fn connected(&self) -> io::Result<()> {
         sockopt::socket_error(&self.0)?.map_err(io::Error::from)
     }
 
-    pub(crate) fn write(&self, bytes: &[u8]) -> io::Result<Step> {
-        step(rustix::net::send(&self.0, bytes, SendFlags::NOSIGNAL))
+    pub(crate) fn write(&self, bytes: &[u8]) -> io::Result<Transfer> {
+        transfer(rustix::net::send(&self.0, bytes, SendFlags::NOSIGNAL))
     }
 
     /// Reads into `buffer`; 0 bytes at the end of the stream.
-    pub(crate) fn read(&self, buffer: &mut [u8]) -> io::Result<Step> {
-        step(rustix::net::recv(&self.0, buffer, RecvFlags::empty()).map(|(read, _)| read))
+    pub(crate) fn read(&self, buffer: &mut [u8]) -> io::Result<Transfer> {
+        transfer(rustix::net::recv(&self.0, buffer, RecvFlags::empty()).map(|(read, _)| read))
     }
 }
 
-fn step(result: Result<usize, Errno>) -> io::Result<Step> {
+fn transfer(result: Result<usize, Errno>) -> io::Result<Transfer> {
     match result {
-        Ok(bytes) => Ok(Step::Bytes(bytes)),
-        Err(Errno::AGAIN | Errno::INTR) => Ok(Step::Later),
+        Ok(bytes) => Ok(Transfer::Bytes(bytes)),
+        Err(Errno::AGAIN | Errno::INTR) => Ok(Transfer::WouldBlock),
         Err(error) => Err(error.into()),
     }
 }

@@ -1,5 +1,5 @@
-//! TLS without buffers of its own: records are decrypted where they were read,
-//! so that thousands of connections share one buffer.
+//! A TLS client on the unbuffered API of rustls. It decrypts records in the caller's buffer, so
+//! thousands of connections can share one read buffer.
 
 use std::sync::Arc;
 
@@ -10,20 +10,20 @@ use rustls::unbuffered::{
 };
 use rustls::{ClientConfig, Error};
 
-/// Room for what TLS adds to a record of at most 16 KiB, generously.
-const RECORD: usize = 16 * 1024;
-const OVERHEAD: usize = 128;
+/// The maximum plaintext of a record. [`RECORD_OVERHEAD`] is a generous bound on what TLS adds.
+const MAX_RECORD_BYTES: usize = 16 * 1024;
+const RECORD_OVERHEAD: usize = 128;
 
-/// One side of a TLS connection.
+/// The client state of a TLS session.
 pub(crate) struct Tls(Box<UnbufferedClientConnection>);
 
-/// What reading came to.
+/// The result of [`Tls::receive`].
 pub(crate) struct Received {
-    /// Bytes at the front of the input that are done with.
+    /// The number of input bytes processed. The rest is an incomplete record.
     pub consumed: usize,
     /// The handshake is over: application data may be sent.
     pub open: bool,
-    /// The other side has ended the connection in order.
+    /// The server closed the session cleanly.
     pub closed: bool,
 }
 
@@ -31,25 +31,25 @@ impl Tls {
     pub(crate) fn new(
         config: &Arc<ClientConfig>,
         name: &ServerName<'static>,
-        offers: Vec<Vec<u8>>,
+        alpn_protocols: Vec<Vec<u8>>,
     ) -> Result<Self, Error> {
         let config = Arc::clone(config);
-        let conn = UnbufferedClientConnection::new_with_alpn(config, name.clone(), offers)?;
+        let conn = UnbufferedClientConnection::new_with_alpn(config, name.clone(), alpn_protocols)?;
         Ok(Self(Box::new(conn)))
     }
 
-    /// Whether the handshake has settled on HTTP/2.
+    /// Returns true if ALPN selected HTTP/2.
     pub(crate) fn chose_h2(&self) -> bool {
         self.0.alpn_protocol() == Some(b"h2")
     }
 
-    /// Decrypts what is whole in `input`, hands it to `plain`, and appends to
-    /// `out` what TLS itself has to say.
+    /// Decrypts the complete records in `input`, and passes their data to `plaintext`. Appends
+    /// outgoing handshake messages to `out`.
     pub(crate) fn receive<E: From<Error>>(
         &mut self,
         input: &mut [u8],
         out: &mut Vec<u8>,
-        mut plain: impl FnMut(&[u8]) -> Result<(), E>,
+        mut plaintext: impl FnMut(&[u8]) -> Result<(), E>,
     ) -> Result<Received, E> {
         let mut received = Received { consumed: 0, open: false, closed: false };
         loop {
@@ -61,13 +61,13 @@ impl Tls {
                     while let Some(record) = traffic.next_record() {
                         let record = record?;
                         discard += record.discard;
-                        plain(record.payload)?;
+                        plaintext(record.payload)?;
                     }
                 }
                 ConnectionState::EncodeTlsData(mut data) => {
                     append(out, &mut data);
                 }
-                // It is in `out`, which is sent before anything else.
+                // The data is already in `out`, which the caller sends first.
                 ConnectionState::TransmitTlsData(transmit) => transmit.done(),
                 ConnectionState::WriteTraffic(_) => {
                     received.open = true;
@@ -86,17 +86,18 @@ impl Tls {
         }
     }
 
-    /// Encrypts `plain` and appends it to `out`.
-    pub(crate) fn encrypt(&mut self, plain: &[u8], out: &mut Vec<u8>) -> Result<(), Error> {
-        let mut nothing = [0_u8; 0];
+    /// Encrypts `plaintext` and appends it to `out`.
+    pub(crate) fn encrypt(&mut self, plaintext: &[u8], out: &mut Vec<u8>) -> Result<(), Error> {
+        let mut no_input = [0_u8; 0];
         loop {
-            let UnbufferedStatus { state, .. } = self.0.process_tls_records(&mut nothing);
+            let UnbufferedStatus { state, .. } = self.0.process_tls_records(&mut no_input);
             match state? {
                 ConnectionState::WriteTraffic(mut traffic) => {
-                    let room = plain.len() + (plain.len() / RECORD + 1) * OVERHEAD;
+                    let size = plaintext.len()
+                        + (plaintext.len() / MAX_RECORD_BYTES + 1) * RECORD_OVERHEAD;
                     let start = out.len();
-                    out.resize(start + room, 0);
-                    let written = traffic.encrypt(plain, &mut out[start..]);
+                    out.resize(start + size, 0);
+                    let written = traffic.encrypt(plaintext, &mut out[start..]);
                     out.truncate(start + written.as_ref().copied().unwrap_or(0));
                     return match written {
                         Ok(_) => Ok(()),
@@ -114,17 +115,17 @@ impl Tls {
     }
 }
 
-/// Appends to `out` what TLS itself has to say.
+/// Appends a pending TLS protocol message to `out`.
 fn append(out: &mut Vec<u8>, data: &mut EncodeTlsData<'_, ClientConnectionData>) {
     let start = out.len();
-    let mut room = 1024;
+    let mut size = 1024;
     loop {
-        out.resize(start + room, 0);
+        out.resize(start + size, 0);
         match data.encode(&mut out[start..]) {
             Ok(written) => return out.truncate(start + written),
             // Encoded already: nothing is left to append.
             Err(EncodeError::AlreadyEncoded) => return out.truncate(start),
-            Err(EncodeError::InsufficientSize(needs)) => room = needs.required_size.max(room + 1),
+            Err(EncodeError::InsufficientSize(needs)) => size = needs.required_size.max(size + 1),
         }
     }
 }

@@ -1,29 +1,27 @@
-//! The labels of a sample, read again each time they are asked for: most of
-//! them never are.
+//! The labels of a Prometheus sample. They are decoded on demand, because most are never read.
 
 use std::borrow::Cow;
 use std::fmt;
 
-use super::{BadLine, blanks};
+use super::{BadLine, skip_whitespace};
 
-/// The labels of a sample, as they stand between the braces. They are known
-/// to be well formed.
+/// The validated text between the braces of a sample.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub struct Labels<'a>(&'a str);
 
 impl<'a> Labels<'a> {
-    /// Parses what follows an opening brace; the labels, and what comes after
-    /// the closing brace.
+    /// Parses the text after an opening brace. Returns the labels and the text after the closing
+    /// brace.
     pub(super) fn parse(text: &'a str) -> Result<(Self, &'a str), BadLine> {
         let mut rest = text;
         loop {
-            rest = blanks(rest);
+            rest = skip_whitespace(rest);
             if let Some(after) = rest.strip_prefix('}') {
                 let inside = &text[..text.len() - rest.len()];
                 return Ok((Self(inside), after));
             }
             let (_, _, after) = label(rest)?;
-            let after = blanks(after);
+            let after = skip_whitespace(after);
             rest = match after.strip_prefix(',') {
                 Some(next) => next,
                 None if after.starts_with('}') => after,
@@ -36,9 +34,9 @@ impl<'a> Labels<'a> {
     pub fn iter(self) -> impl Iterator<Item = (&'a str, Cow<'a, str>)> {
         let mut rest = self.0;
         std::iter::from_fn(move || {
-            let (name, value, after) = label(blanks(rest)).ok()?;
-            rest = blanks(after).strip_prefix(',').unwrap_or_default();
-            Some((name, unescaped(value)))
+            let (name, value, after) = label(skip_whitespace(rest)).ok()?;
+            rest = skip_whitespace(after).strip_prefix(',').unwrap_or_default();
+            Some((name, unescape(value)))
         })
     }
 
@@ -54,7 +52,7 @@ impl fmt::Debug for Labels<'_> {
     }
 }
 
-/// One label's name and raw value, and what follows.
+/// Returns the name and raw value of the first label, and the remaining text.
 fn label(text: &str) -> Result<(&str, &str, &str), BadLine> {
     let is_name = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
     let end = text.bytes().position(|byte| !is_name(byte)).unwrap_or(text.len());
@@ -62,14 +60,14 @@ fn label(text: &str) -> Result<(&str, &str, &str), BadLine> {
     if name.is_empty() || name.as_bytes()[0].is_ascii_digit() {
         return Err(BadLine::Name);
     }
-    let rest = blanks(rest).strip_prefix('=').ok_or(BadLine::Labels)?;
-    let quoted = blanks(rest).strip_prefix('"').ok_or(BadLine::Labels)?;
-    let end = closing(quoted.as_bytes()).ok_or(BadLine::Labels)?;
+    let rest = skip_whitespace(rest).strip_prefix('=').ok_or(BadLine::Labels)?;
+    let quoted = skip_whitespace(rest).strip_prefix('"').ok_or(BadLine::Labels)?;
+    let end = find_closing_quote(quoted.as_bytes()).ok_or(BadLine::Labels)?;
     Ok((name, &quoted[..end], &quoted[end + 1..]))
 }
 
-/// Where the closing quote is; none if there is none, or a bad escape before.
-fn closing(text: &[u8]) -> Option<usize> {
+/// Returns the index of the closing quote, or `None` if it is missing or an escape is invalid.
+fn find_closing_quote(text: &[u8]) -> Option<usize> {
     let mut at = 0;
     loop {
         match text.get(at)? {
@@ -81,20 +79,20 @@ fn closing(text: &[u8]) -> Option<usize> {
     }
 }
 
-fn unescaped(raw: &str) -> Cow<'_, str> {
+fn unescape(raw: &str) -> Cow<'_, str> {
     if !raw.contains('\\') {
         return Cow::Borrowed(raw);
     }
     let mut text = String::with_capacity(raw.len());
-    let mut letters = raw.chars();
-    while let Some(letter) = letters.next() {
-        match letter {
-            '\\' => match letters.next() {
+    let mut chars = raw.chars();
+    while let Some(c) = chars.next() {
+        match c {
+            '\\' => match chars.next() {
                 Some('n') => text.push('\n'),
                 Some(other) => text.push(other),
                 None => {}
             },
-            _ => text.push(letter),
+            _ => text.push(c),
         }
     }
     Cow::Owned(text)

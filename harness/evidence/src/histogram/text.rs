@@ -1,7 +1,5 @@
-//! A distribution as text: HDR's own compressed format (V2, DEFLATE) in base64,
-//! as it stands in HDR logs, so that other tools read it, too. Every bucket's
-//! count survives, so that distributions of several processes can be merged
-//! without loss.
+//! Serializes [`Latencies`] in the format of HDR logs: V2 with DEFLATE, in base64. Other tools can
+//! read it, and it preserves every bucket, so histograms still merge without loss.
 
 use std::borrow::Cow;
 use std::io::Cursor;
@@ -14,35 +12,22 @@ use serde::{Deserialize, Serialize};
 
 use super::Latencies;
 
-/// A text was not a distribution of latencies.
+/// An error while encoding or decoding a histogram.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum BadHistogram {
-    /// It is not base64.
     #[error("the histogram is not base64: {0}")]
     Text(#[from] base64::DecodeError),
-    /// It is not an HDR histogram.
     #[error("this is not an HDR histogram: {0}")]
     Content(String),
-    /// It counts in other buckets, so that it cannot be merged without loss.
     #[error(
         "this histogram has values from {low} to {high} with {digits} digits, but kab uses 1 ns to \
          10 min with 3"
     )]
-    Buckets {
-        /// Lowest value told apart.
-        low: u64,
-        /// Highest value counted.
-        high: u64,
-        /// Significant digits.
-        digits: u8,
-    },
+    Buckets { low: u64, high: u64, digits: u8 },
 }
 
 impl Latencies {
-    /// As text.
-    ///
-    /// # Errors
-    /// If the histogram cannot be encoded, which its bounds exclude.
+    /// Encodes the histogram as base64 text.
     pub fn to_text(&self) -> Result<String, BadHistogram> {
         let mut bytes = Vec::new();
         V2DeflateSerializer::new()
@@ -51,10 +36,8 @@ impl Latencies {
         Ok(STANDARD.encode(bytes))
     }
 
-    /// From text.
-    ///
-    /// # Errors
-    /// If it is none, or one with other buckets.
+    /// Decodes base64 text. Rejects a histogram with different buckets, because merging it would
+    /// lose precision.
     pub fn from_text(text: &str) -> Result<Self, BadHistogram> {
         let bytes = STANDARD.decode(text)?;
         let read: Histogram<u64> = Deserializer::new()
@@ -67,7 +50,7 @@ impl Latencies {
             let (low, high, digits) = (read.low(), read.high(), read.sigfig());
             return Err(BadHistogram::Buckets { low, high, digits });
         }
-        // What is read may resize itself; what is kept here does not.
+        // Copy the counts, because a deserialized histogram may resize itself.
         let added = latencies.0.add(&read);
         added.map_err(|error| BadHistogram::Content(format!("{error:?}")))?;
         Ok(latencies)
@@ -92,10 +75,8 @@ mod tests {
     use proptest::prelude::*;
 
     proptest! {
-        /// Merged from the texts of several processes: the same, bucket by
-        /// bucket, as recorded by one.
         #[test]
-        fn merged_from_texts_equals_recorded_by_one(
+        fn serialized_parts_merge_without_loss(
             parts in prop::collection::vec(prop::collection::vec(0u64..1 << 41, 0..100), 0..8),
         ) {
             let mut merged = Latencies::new();
@@ -112,14 +93,14 @@ mod tests {
         }
 
         #[test]
-        fn nonsense_is_refused_without_panic(text in "\\PC*", bytes: Vec<u8>) {
+        fn rejects_random_input(text in "\\PC*", bytes: Vec<u8>) {
             let _ = Latencies::from_text(&text);
             prop_assert!(Latencies::from_text(&STANDARD.encode(bytes)).is_err());
         }
     }
 
     #[test]
-    fn other_buckets_are_refused() {
+    fn rejects_different_buckets() {
         let mut bytes = Vec::new();
         let other = Histogram::<u64>::new_with_bounds(1, 1_000_000, 2).unwrap();
         V2DeflateSerializer::new().serialize(&other, &mut bytes).unwrap();
@@ -128,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_the_text_of_hdr_logs() {
+    fn uses_hdr_log_format() {
         assert!(Latencies::new().to_text().unwrap().starts_with("HISTFAAAA"));
     }
 }

@@ -1,7 +1,7 @@
-//! Files of lines, read by several threads and handed on in order.
+//! Parses large JSONL files on several threads, and delivers the results in file order.
 //!
-//! A file is cut into pieces of equal size; whoever has a piece reads the lines
-//! that begin in it. Nothing but the pieces in hand is in memory.
+//! Each file is split into chunks of equal size. A reader thread parses the lines that start in its
+//! chunk. Only the chunks in progress are in memory.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -16,64 +16,63 @@ use memchr::memchr;
 
 use crate::jsonl::JsonlError;
 
-/// Size of a piece: large enough to be worth a system call, small enough for
-/// the processor's cache.
-const PIECE: u64 = 1 << 20;
-/// A line longer than this beyond its piece is fetched in steps of so much.
-const MORE: usize = 16 << 10;
-/// More threads than this wait for whoever puts the pieces together.
-const MOST_THREADS: usize = 8;
+/// Large enough to amortise a system call, small enough for the CPU cache.
+const CHUNK_BYTES: u64 = 1 << 20;
+/// The read size for finishing a line that crosses the end of its chunk.
+const TAIL_READ_BYTES: usize = 16 << 10;
+/// More readers would only wait for the collector.
+const MAX_THREADS: usize = 8;
 
-/// A piece of one of the files.
+/// A byte range of one of the files.
 #[derive(Debug, Clone, Copy)]
-struct Piece {
+struct Chunk {
     file: usize,
     from: u64,
     to: u64,
 }
 
-/// What a piece came to, and whether its last line was cut off.
-type Outcome<P> = Result<(P, bool), Failure>;
+/// The parsed content of a chunk, and whether its last line is truncated.
+type ChunkResult<P> = Result<(P, bool), ChunkError>;
 
-/// Why a piece could not be read.
-enum Failure {
+enum ChunkError {
     Io(io::Error),
-    /// The line that begins at this offset.
+    /// The line at this byte offset is malformed.
     Line(u64, serde_json::Error),
 }
 
-/// Reads every line of `files` with `line`, which adds what it finds to a `P`
-/// of its piece, and gives these to `gather` with the file's number, in the
-/// order in which they are in the files. Files whose last line was cut off, as
-/// a killed writer leaves it, are returned.
+/// Parses all lines of `files` in parallel. `line` adds one line to the accumulator `P` of its
+/// chunk. `collect` receives each accumulator with its file's index, in file order.
+///
+/// Returns the files whose last line is truncated, as happens when a writer is killed.
 ///
 /// # Errors
-/// If a file cannot be read, or a line in the middle is not what `line` reads.
+/// If a file cannot be read, or a complete line is malformed.
 pub(super) fn read_in_order<P: Default + Send>(
     files: &[PathBuf],
     line: impl Fn(&mut P, &[u8]) -> Result<(), serde_json::Error> + Sync,
-    mut gather: impl FnMut(usize, P),
+    mut collect: impl FnMut(usize, P),
 ) -> Result<Vec<PathBuf>, JsonlError> {
-    let mut pieces = Vec::new();
+    let mut chunks = Vec::new();
     for (file, path) in files.iter().enumerate() {
-        let size = std::fs::metadata(path).map_err(failed("opening", path))?.len();
-        let starts = (0..size.div_ceil(PIECE)).map(|n| n * PIECE);
-        pieces.extend(starts.map(|from| Piece { file, from, to: size.min(from + PIECE) }));
+        let size = std::fs::metadata(path).map_err(io_error("opening", path))?.len();
+        let starts = (0..size.div_ceil(CHUNK_BYTES)).map(|n| n * CHUNK_BYTES);
+        chunks.extend(starts.map(|from| Chunk { file, from, to: size.min(from + CHUNK_BYTES) }));
     }
-    let threads = thread::available_parallelism().map_or(1, usize::from).min(MOST_THREADS);
-    let (next, over) = (AtomicUsize::new(0), AtomicBool::new(false));
-    let mut cut = Vec::new();
+    let threads = thread::available_parallelism().map_or(1, usize::from).min(MAX_THREADS);
+    let (next, aborted) = (AtomicUsize::new(0), AtomicBool::new(false));
+    let mut truncated_files = Vec::new();
     thread::scope(|scope| {
-        // The bound keeps those who read from running ahead of who gathers.
+        // Bounded, so that readers cannot outrun the collector.
         let (send, outcomes) = mpsc::sync_channel(2 * threads);
         for _ in 0..threads {
-            let (send, pieces, line, next, over) = (send.clone(), &pieces, &line, &next, &over);
+            let (send, chunks, line, next, aborted) =
+                (send.clone(), &chunks, &line, &next, &aborted);
             scope.spawn(move || {
                 let mut buffer = Vec::new();
-                while !over.load(Ordering::Relaxed) {
+                while !aborted.load(Ordering::Relaxed) {
                     let number = next.fetch_add(1, Ordering::Relaxed);
-                    let Some(piece) = pieces.get(number) else { break };
-                    let outcome = read_piece(&files[piece.file], *piece, &mut buffer, line);
+                    let Some(chunk) = chunks.get(number) else { break };
+                    let outcome = read_chunk(&files[chunk.file], *chunk, &mut buffer, line);
                     if send.send((number, outcome)).is_err() {
                         break;
                     }
@@ -81,66 +80,64 @@ pub(super) fn read_in_order<P: Default + Send>(
             });
         }
         drop(send);
-        let mut early: BTreeMap<usize, Outcome<P>> = BTreeMap::new();
-        let mut wanted = 0;
+        let mut out_of_order: BTreeMap<usize, ChunkResult<P>> = BTreeMap::new();
+        let mut expected = 0;
         for (number, outcome) in outcomes {
-            early.insert(number, outcome);
-            while let Some(outcome) = early.remove(&wanted) {
-                let piece = pieces[wanted];
-                wanted += 1;
+            out_of_order.insert(number, outcome);
+            while let Some(outcome) = out_of_order.remove(&expected) {
+                let chunk = chunks[expected];
+                expected += 1;
                 match outcome {
-                    Ok((found, truncated)) => {
-                        gather(piece.file, found);
-                        cut.extend(truncated.then(|| files[piece.file].clone()));
+                    Ok((parsed, truncated)) => {
+                        collect(chunk.file, parsed);
+                        truncated_files.extend(truncated.then(|| files[chunk.file].clone()));
                     }
-                    Err(why) => {
-                        // The others stop at their next piece; returning drops
-                        // the channel, so that none waits to hand one over.
-                        over.store(true, Ordering::Relaxed);
-                        return Err(explain(&files[piece.file], why));
+                    Err(error) => {
+                        // Returning also drops the receiver, which unblocks all readers.
+                        aborted.store(true, Ordering::Relaxed);
+                        return Err(to_jsonl_error(&files[chunk.file], error));
                     }
                 }
             }
         }
         Ok(())
     })?;
-    Ok(cut)
+    Ok(truncated_files)
 }
 
-/// Reads the lines that begin in `piece`.
-fn read_piece<P: Default>(
+/// Reads the lines that begin in `chunk`.
+fn read_chunk<P: Default>(
     path: &Path,
-    piece: Piece,
+    chunk: Chunk,
     buffer: &mut Vec<u8>,
     line: &(impl Fn(&mut P, &[u8]) -> Result<(), serde_json::Error> + Sync),
-) -> Outcome<P> {
-    // One byte more in front shows whether the piece begins with a line.
-    let from = piece.from.saturating_sub(1);
-    fill(path, from, piece.to, buffer).map_err(Failure::Io)?;
+) -> ChunkResult<P> {
+    // The preceding byte shows whether the chunk starts at a line boundary.
+    let from = chunk.from.saturating_sub(1);
+    fill(path, from, chunk.to, buffer).map_err(ChunkError::Io)?;
     let mut rest = buffer.as_slice();
-    if piece.from > 0 {
+    if chunk.from > 0 {
         let Some(end) = memchr(b'\n', rest) else { return Ok((P::default(), false)) };
         rest = &rest[end + 1..];
     }
-    let mut found = P::default();
-    let length = usize::try_from(piece.to - from).unwrap_or(usize::MAX);
+    let mut parsed = P::default();
+    let length = usize::try_from(chunk.to - from).unwrap_or(usize::MAX);
     loop {
         let at = buffer.len() - rest.len();
         if rest.is_empty() || at >= length {
-            return Ok((found, false));
+            return Ok((parsed, false));
         }
         let end = memchr(b'\n', rest);
-        let (one, whole) = end.map_or((rest, false), |end| (&rest[..=end], true));
-        match line(&mut found, one) {
-            Ok(()) => rest = &rest[one.len()..],
-            Err(_) if !whole => return Ok((found, true)),
-            Err(why) => return Err(Failure::Line(from + at as u64, why)),
+        let (bytes, is_complete) = end.map_or((rest, false), |end| (&rest[..=end], true));
+        match line(&mut parsed, bytes) {
+            Ok(()) => rest = &rest[bytes.len()..],
+            Err(_) if !is_complete => return Ok((parsed, true)),
+            Err(error) => return Err(ChunkError::Line(from + at as u64, error)),
         }
     }
 }
 
-/// Puts the bytes `from..to` of the file into `buffer`, and those that follow
-/// up to the end of the line.
+/// Reads the bytes `from..to` into `buffer`, plus the rest of the last line.
 fn fill(path: &Path, from: u64, to: u64, buffer: &mut Vec<u8>) -> io::Result<()> {
     let file = File::open(path)?;
     let length = usize::try_from(to - from).unwrap_or(usize::MAX);
@@ -149,7 +146,7 @@ fn fill(path: &Path, from: u64, to: u64, buffer: &mut Vec<u8>) -> io::Result<()>
     buffer.truncate(read);
     while buffer.len() >= length && buffer.last() != Some(&b'\n') {
         let before = buffer.len();
-        buffer.resize(before + MORE, 0);
+        buffer.resize(before + TAIL_READ_BYTES, 0);
         let read = read_up_to(&file, from + before as u64, &mut buffer[before..])?;
         let added = &buffer[before..before + read];
         let end = memchr(b'\n', added);
@@ -175,11 +172,11 @@ fn read_up_to(file: &File, offset: u64, buffer: &mut [u8]) -> io::Result<usize> 
     Ok(filled)
 }
 
-fn explain(path: &Path, why: Failure) -> JsonlError {
-    match why {
-        Failure::Io(source) => failed("reading", path)(source),
-        Failure::Line(offset, source) => {
-            // Only now is it worth counting lines.
+fn to_jsonl_error(path: &Path, error: ChunkError) -> JsonlError {
+    match error {
+        ChunkError::Io(source) => io_error("reading", path)(source),
+        ChunkError::Line(offset, source) => {
+            // Count lines only on the error path.
             let before = std::fs::read(path).map_or(0, |text| {
                 let upto = usize::try_from(offset).unwrap_or(usize::MAX).min(text.len());
                 text[..upto].iter().filter(|byte| **byte == b'\n').count()
@@ -189,7 +186,7 @@ fn explain(path: &Path, why: Failure) -> JsonlError {
     }
 }
 
-pub(super) fn failed(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> JsonlError {
+pub(super) fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> JsonlError {
     let path = path.to_owned();
     move |source| JsonlError::Io { action, path, source }
 }
@@ -207,15 +204,17 @@ mod tests {
             std::fs::write(file, text).unwrap();
         }
         let mut all = Vec::new();
-        let cut = read_in_order(
+        let truncated_files = read_in_order(
             &files,
-            |found: &mut Vec<u64>, line| {
-                found.push(serde_json::from_slice(line)?);
+            |parsed: &mut Vec<u64>, line| {
+                parsed.push(serde_json::from_slice(line)?);
                 Ok(())
             },
-            |file, found| all.extend(found.into_iter().map(|n| (file, n))),
+            |file, parsed| all.extend(parsed.into_iter().map(|n| (file, n))),
         );
-        cut.map(|cut| (all, cut.len())).map_err(|error| error.to_string())
+        truncated_files
+            .map(|truncated_files| (all, truncated_files.len()))
+            .map_err(|error| error.to_string())
     }
 
     fn lines(numbers: impl Iterator<Item = u64>) -> Vec<u8> {
@@ -223,39 +222,40 @@ mod tests {
     }
 
     #[test]
-    fn many_pieces_come_in_order_and_none_is_lost() {
-        let (found, cut) = read(&[lines(0..500_000), Vec::new(), lines(7..9)]).unwrap();
-        let wanted = (0..500_000).map(|n| (0, n)).chain([(2, 7), (2, 8)]);
-        assert!(found.into_iter().eq(wanted));
-        assert_eq!(cut, 0);
+    fn delivers_all_chunks_in_order() {
+        let (parsed, truncated_files) =
+            read(&[lines(0..500_000), Vec::new(), lines(7..9)]).unwrap();
+        let expected = (0..500_000).map(|n| (0, n)).chain([(2, 7), (2, 8)]);
+        assert!(parsed.into_iter().eq(expected));
+        assert_eq!(truncated_files, 0);
     }
 
     #[test]
-    fn a_bad_line_is_named_by_its_number_and_a_cut_off_one_is_left_out() {
+    fn reports_malformed_and_truncated_lines() {
         let mut text = lines(0..300_000);
         text.extend_from_slice(b"x\n5\n");
         let error = read(&[text]).unwrap_err();
         assert!(error.contains("line 300001 of"), "{error}");
         let mut text = lines(0..300_000);
         text.extend_from_slice(b"{\"a");
-        let (found, cut) = read(&[text]).unwrap();
-        assert_eq!((found.len(), cut), (300_000, 1));
+        let (parsed, truncated_files) = read(&[text]).unwrap();
+        assert_eq!((parsed.len(), truncated_files), (300_000, 1));
     }
 
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(12))]
         #[test]
-        fn lines_of_any_length_are_read_wherever_pieces_end(
+        fn reads_lines_across_chunk_boundaries(
             blanks in prop::collection::vec(0usize..200_000, 1..40),
         ) {
             // Blanks before a number are part of its line.
             let text = blanks.iter().enumerate().flat_map(|(i, n)| {
                 [vec![b' '; *n], format!("{i}\n").into_bytes()].concat()
             });
-            let (found, cut) = read(&[text.collect()]).unwrap();
-            let numbers: Vec<u64> = found.into_iter().map(|(_, n)| n).collect();
+            let (parsed, truncated_files) = read(&[text.collect()]).unwrap();
+            let numbers: Vec<u64> = parsed.into_iter().map(|(_, n)| n).collect();
             prop_assert_eq!(numbers, (0..blanks.len() as u64).collect::<Vec<_>>());
-            prop_assert_eq!(cut, 0);
+            prop_assert_eq!(truncated_files, 0);
         }
     }
 }

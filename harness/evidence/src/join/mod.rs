@@ -1,20 +1,17 @@
-//! One trace a write, from the intended start to the subscriber's receipt.
+//! Joins the operation log with the spans of all processes. The result is one [`Trace`] per
+//! operation, from its scheduled start to its delivery to subscribers.
 //!
-//! Spans are joined to the ledger by operation id. A notification counts as a
-//! delivery of the write only if it also names the write's resourceVersion, or
-//! if either side does not know it: a later change of the same entity carries
-//! the same annotation and is not a duplicate.
+//! Spans match operations by id. A notification must also match the write's resourceVersion, if
+//! both are known. A later change of the same entity carries the same id in its annotation, and
+//! must not count as a duplicate.
 //!
-//! A million traces are to be joined in seconds on two cores, so that lines are
-//! read by several threads, without allocating, and reduced at once to what a
-//! trace keeps; put together they are by one, in the order of the files, so
-//! that the result does not depend on who was faster.
+//! A million traces must join in seconds on two cores. Several threads parse lines without
+//! allocating. One thread merges their results in file order, so the result is deterministic.
 
 mod chunks;
 mod index;
 mod line;
 mod receipts;
-mod scan;
 mod server;
 #[cfg(test)]
 mod tests;
@@ -26,104 +23,96 @@ use crate::clock::Mono;
 use crate::folder::CellFolder;
 use crate::id::OpId;
 use crate::jsonl::JsonlError;
-use crate::ledger::{OpKind, Outcome};
-use chunks::{failed, read_in_order};
+use crate::oplog::{OpKind, Outcome};
+use chunks::{io_error, read_in_order};
 pub use index::OpIndex;
-use line::{Op, Part};
+use line::SpanLine;
 pub use receipts::{Receipt, Receipts};
 use server::Unresolved;
 pub use server::{Layer, ServerSpan};
 
-/// Start and end of one process's part.
+/// The time that one process spent on an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Interval {
-    /// When it began.
     pub start: Mono,
-    /// When it ended.
     pub end: Mono,
 }
 
-/// What the gateway saw of a write.
+/// The gateway's timestamps for one write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GatewayTimes {
-    /// Request read, response handed back.
+    /// From reading the request to returning the response.
     pub whole: Interval,
-    /// Request to the store handed to the transport, its answer read.
+    /// From sending the request to the store to reading its response.
     pub api: Interval,
 }
 
-/// Everything known about one operation of the ledger.
+/// Everything known about one operation in the operation log.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Trace {
-    /// Which operation.
     pub op: OpId,
     /// Its step, as an index into [`Joined::steps`].
     pub step: u16,
-    /// What it asked for.
     pub kind: OpKind,
-    /// How it ended.
     pub outcome: Outcome,
-    /// Why, as an index into [`Joined::classes`].
+    /// The outcome's class, as an index into [`Joined::classes`].
     pub class: u16,
-    /// When the schedule wanted it sent.
+    /// The scheduled start.
     pub intended: Mono,
-    /// When it was sent.
     pub sent: Option<Mono>,
     /// When its outcome was known.
     pub done: Option<Mono>,
-    /// The gateway's part.
     pub gateway: Option<GatewayTimes>,
-    /// The gateway's judgement for the webhook.
+    /// The gateway's validation on behalf of the webhook.
     pub validate: Option<Interval>,
-    /// The webhook's part.
     pub webhook: Option<Interval>,
-    /// First decoded by an informer.
+    /// When an informer first decoded the change.
     pub seen: Option<Mono>,
     /// resourceVersion of the write, if the gateway or an informer knew it.
     pub revision: Option<NonZeroU64>,
-    /// Notifications of this very write, in the order received.
+    /// Notifications of this write, in order of arrival.
     pub receipts: Receipts,
 }
 
 /// The joined evidence of one cell.
 #[derive(Debug, Default)]
 pub struct Joined {
-    /// One a line of the ledger, in ledger order.
+    /// One trace per line of the operation log, in the same order.
     pub traces: Vec<Trace>,
     /// Names of the steps.
     pub steps: Vec<String>,
     /// Names of the outcome classes.
     pub classes: Vec<String>,
-    /// Notifications that were received, all together.
+    /// The total number of notifications received.
     pub notifications: u64,
-    /// Those of them that do not say what they are about.
+    /// Notifications without an entity UID.
     pub nameless: u64,
-    /// Notifications that name an operation of the ledger but another
-    /// resourceVersion than the write's: later changes of the entity.
+    /// Notifications with a known operation id but another resourceVersion: later changes of the
+    /// entity.
     pub other_revisions: u64,
     /// Notifications that belong to no operation in the operation log.
     pub unexplained_deliveries: u64,
-    /// Gateway spans whose operation is not in the ledger: requests whose
-    /// sender was killed before it could write down how they ended.
+    /// Gateway spans of operations that are not in the operation log, because their sender was
+    /// killed before it could record them.
     pub unfinished: u64,
-    /// The apiserver's own spans of operations of the ledger, in the order of
+    /// The API server's own spans of operations in the operation log, in the order of
     /// [`Self::traces`]; none unless its tracing was on.
     pub server: Vec<ServerSpan>,
-    /// Spans of the apiserver that belong to no operation of the ledger.
+    /// Spans of the API server that belong to no operation in the operation log.
     pub other_server_spans: u64,
-    /// Evidence files whose last line was cut off.
+    /// Evidence files with a truncated last line.
     pub truncated: Vec<PathBuf>,
 }
 
-/// What waits until everything is read.
+/// Spans that can be resolved only after all files are read.
 #[derive(Default)]
-struct Waiting {
-    notifications: Vec<Pending>,
+struct Deferred {
+    notifications: Vec<PendingDelivery>,
     server: Unresolved,
 }
 
 /// A notification that waits until every write's resourceVersion is known.
-struct Pending {
+struct PendingDelivery {
     trace: u32,
     receipt: Receipt,
     revision: Option<NonZeroU64>,
@@ -133,75 +122,72 @@ impl Joined {
     /// Reads and joins all evidence of `cell`.
     ///
     /// # Errors
-    /// If a file cannot be read, or a line in the middle of one is not what it
-    /// should be.
+    /// If a file cannot be read, or a complete line is malformed.
     pub fn read(cell: &CellFolder) -> Result<Self, JsonlError> {
         let mut joined = Self::default();
-        joined.read_ledgers(&ledger_files(cell)?)?;
+        joined.read_oplogs(&oplog_files(cell)?)?;
         let index: OpIndex = joined.traces.iter().map(|trace| trace.op).collect();
-        let mut waiting = Waiting::default();
-        let cut = read_in_order(
+        let mut deferred = Deferred::default();
+        let truncated = read_in_order(
             &span_files(cell)?,
-            |parts: &mut Vec<Part>, line| {
-                parts.push(Part::read(line)?);
+            |spans: &mut Vec<SpanLine>, line| {
+                spans.push(line::parse_span(line)?);
                 Ok(())
             },
-            |_, parts| parts.into_iter().for_each(|part| joined.add(&index, part, &mut waiting)),
+            |_, spans| spans.into_iter().for_each(|span| joined.add(&index, span, &mut deferred)),
         )?;
-        joined.truncated.extend(cut);
+        joined.truncated.extend(truncated);
         // By now every write's resourceVersion is known.
-        waiting.notifications.into_iter().for_each(|pending| joined.deliver(pending));
-        (joined.server, joined.other_server_spans) = waiting.server.resolve(&index);
+        deferred.notifications.into_iter().for_each(|pending| joined.deliver(pending));
+        (joined.server, joined.other_server_spans) = deferred.server.resolve(&index);
         joined.traces.iter_mut().for_each(|trace| trace.receipts.sort());
         Ok(joined)
     }
 
-    /// The operations in the ledgers `files`, without any span: for whoever must
-    /// know how they ended before the cell has.
-    ///
-    /// # Errors
-    /// As [`Self::read`].
-    pub fn ledgers(files: &[PathBuf]) -> Result<Self, JsonlError> {
+    /// Reads only the operation logs `files`, without spans. Steps use this to get outcomes while
+    /// the cell is still running.
+    pub fn from_oplogs(files: &[PathBuf]) -> Result<Self, JsonlError> {
         let mut joined = Self::default();
-        joined.read_ledgers(files)?;
+        joined.read_oplogs(files)?;
         Ok(joined)
     }
 
-    fn read_ledgers(&mut self, files: &[PathBuf]) -> Result<(), JsonlError> {
-        #[derive(Default)]
-        struct Lines {
-            ops: Vec<Op>,
-            steps: Vec<String>,
-            classes: Vec<String>,
-        }
-        let cut = read_in_order(
+    fn read_oplogs(&mut self, files: &[PathBuf]) -> Result<(), JsonlError> {
+        let truncated = read_in_order(
             files,
-            |Lines { ops, steps, classes }, line| {
-                ops.push(Op::read(line, |name| intern(steps, name), |name| intern(classes, name))?);
+            |chunk: &mut Self, line| {
+                chunk.traces.push(line::parse_operation(
+                    line,
+                    &mut chunk.steps,
+                    &mut chunk.classes,
+                )?);
                 Ok(())
             },
-            |_, lines: Lines| {
-                // Each piece numbers names by itself, in the order of its lines.
-                let renumber = |known: &mut Vec<String>, names: &[String]| {
-                    names.iter().map(|name| intern(known, name)).collect::<Vec<u16>>()
-                };
-                let steps = renumber(&mut self.steps, &lines.steps);
-                let classes = renumber(&mut self.classes, &lines.classes);
-                let place = |of: &[u16], number: u16| {
-                    of.get(usize::from(number)).copied().unwrap_or(u16::MAX)
-                };
-                self.traces.extend(lines.ops.into_iter().map(|op| {
-                    Trace::begin(place(&steps, op.step), place(&classes, op.class), &op)
-                }));
-            },
+            |_, chunk| self.append_traces(chunk),
         )?;
-        self.truncated.extend(cut);
+        self.truncated.extend(truncated);
         Ok(())
     }
 
-    fn add(&mut self, index: &OpIndex, part: Part, waiting: &mut Waiting) {
-        match part {
-            Part::Gateway { op, times, revision } => {
+    /// Appends the traces of one chunk, and translates its indices of step and class names.
+    fn append_traces(&mut self, chunk: Self) {
+        let intern_all = |known: &mut Vec<String>, names: &[String]| {
+            names.iter().map(|name| intern(known, name)).collect::<Vec<u16>>()
+        };
+        let steps = intern_all(&mut self.steps, &chunk.steps);
+        let classes = intern_all(&mut self.classes, &chunk.classes);
+        let translate =
+            |table: &[u16], index: u16| table.get(usize::from(index)).copied().unwrap_or(u16::MAX);
+        self.traces.extend(chunk.traces.into_iter().map(|trace| Trace {
+            step: translate(&steps, trace.step),
+            class: translate(&classes, trace.class),
+            ..trace
+        }));
+    }
+
+    fn add(&mut self, index: &OpIndex, span: SpanLine, deferred: &mut Deferred) {
+        match span {
+            SpanLine::Gateway { op, times, revision } => {
                 let Some(trace) = self.find(index, op) else {
                     self.unfinished += u64::from(op.is_some());
                     return;
@@ -209,17 +195,17 @@ impl Joined {
                 trace.gateway = Some(times);
                 trace.revision = revision.or(trace.revision);
             }
-            Part::Validate { op, interval } => {
+            SpanLine::Validate { op, interval } => {
                 if let Some(trace) = self.find(index, op) {
                     trace.validate = Some(interval);
                 }
             }
-            Part::Webhook { op, interval } => {
+            SpanLine::Webhook { op, interval } => {
                 if let Some(trace) = self.find(index, op) {
                     trace.webhook = Some(interval);
                 }
             }
-            Part::Informer { op, seen, revision } => {
+            SpanLine::Informer { op, seen, revision } => {
                 if let Some(trace) = self.find(index, op)
                     && trace.seen.is_none_or(|first| seen < first)
                 {
@@ -227,19 +213,21 @@ impl Joined {
                     trace.revision = trace.revision.or(revision);
                 }
             }
-            Part::Delivery { op, receipt, revision, nameless } => {
+            SpanLine::Delivery { op, receipt, revision, nameless } => {
                 self.notifications += 1;
                 self.nameless += u64::from(nameless);
                 match op.and_then(|op| index.get(op)) {
-                    Some(trace) => waiting.notifications.push(Pending { trace, receipt, revision }),
+                    Some(trace) => {
+                        deferred.notifications.push(PendingDelivery { trace, receipt, revision });
+                    }
                     None => self.unexplained_deliveries += 1,
                 }
             }
-            Part::Server(line) => waiting.server.add(index, line),
+            SpanLine::Server(line) => deferred.server.add(index, line),
         }
     }
 
-    fn deliver(&mut self, Pending { trace, receipt, revision }: Pending) {
+    fn deliver(&mut self, PendingDelivery { trace, receipt, revision }: PendingDelivery) {
         let Some(trace) = self.traces.get_mut(trace as usize) else { return };
         if matches!((revision, trace.revision), (Some(a), Some(b)) if a != b) {
             self.other_revisions += 1;
@@ -253,57 +241,28 @@ impl Joined {
     }
 }
 
-impl Trace {
-    /// What the ledger alone knows.
-    fn begin(step: u16, class: u16, op: &Op) -> Self {
-        Self {
-            op: op.op,
-            step,
-            kind: op.kind,
-            outcome: op.outcome,
-            class,
-            intended: op.intended,
-            sent: op.sent,
-            done: op.done,
-            gateway: None,
-            validate: None,
-            webhook: None,
-            seen: None,
-            // That of a read is of somebody else's write.
-            revision: op.revision.filter(|_| op.kind.is_write()),
-            receipts: Receipts::default(),
-        }
-    }
-}
-
-/// The operations that the store of `cell` names, and whether its evidence was
-/// cut off; none if the store was never read.
-///
-/// # Errors
-/// As [`Joined::read`].
+/// Reads the operation ids in the cell's `store.jsonl`, and whether that file is truncated. Returns
+/// `None` if the file does not exist.
 pub fn read_store(cell: &CellFolder) -> Result<Option<(OpIndex, bool)>, JsonlError> {
     let path = cell.store_path();
     if !path.is_file() {
         return Ok(None);
     }
     let mut found = Vec::new();
-    let cut = read_in_order(
+    let truncated = read_in_order(
         &[path],
         |ops: &mut Vec<OpId>, line| {
-            ops.extend(line::stored(line)?);
+            ops.extend(line::parse_stored_op(line)?);
             Ok(())
         },
         |_, ops| found.extend(ops),
     )?;
-    Ok(Some((found.into_iter().collect(), !cut.is_empty())))
+    Ok(Some((found.into_iter().collect(), !truncated.is_empty())))
 }
 
-/// The ledgers of `cell`: `ops.jsonl`, or one of each of several workers.
-///
-/// # Errors
-/// If the folder cannot be read.
-pub fn ledger_files(cell: &CellFolder) -> Result<Vec<PathBuf>, JsonlError> {
-    let mut files = lines_in(cell.path())?;
+/// Lists the cell's operation logs: `ops.jsonl` and `ops-*.jsonl`.
+pub fn oplog_files(cell: &CellFolder) -> Result<Vec<PathBuf>, JsonlError> {
+    let mut files = jsonl_files(cell.path())?;
     files.retain(|path| {
         let stem = path.file_stem().and_then(|stem| stem.to_str());
         stem.is_some_and(|stem| stem == "ops" || stem.starts_with("ops-"))
@@ -311,20 +270,17 @@ pub fn ledger_files(cell: &CellFolder) -> Result<Vec<PathBuf>, JsonlError> {
     Ok(files)
 }
 
-/// The files of spans of `cell`, one for each process, by name.
-///
-/// # Errors
-/// If the folder cannot be read.
+/// Lists the cell's span files, one per process, sorted by name.
 pub fn span_files(cell: &CellFolder) -> Result<Vec<PathBuf>, JsonlError> {
-    lines_in(&cell.spans_dir())
+    jsonl_files(&cell.spans_dir())
 }
 
-/// Files of JSON lines in `dir`, by name; none if there is no such folder.
-fn lines_in(dir: &Path) -> Result<Vec<PathBuf>, JsonlError> {
+/// Lists the JSONL files in `dir`, sorted by name. A missing folder counts as empty.
+fn jsonl_files(dir: &Path) -> Result<Vec<PathBuf>, JsonlError> {
     let entries = match std::fs::read_dir(dir) {
         Ok(entries) => entries,
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(Vec::new()),
-        Err(source) => return Err(failed("listing", dir)(source)),
+        Err(source) => return Err(io_error("listing", dir)(source)),
     };
     let mut files: Vec<PathBuf> =
         entries.filter_map(Result::ok).map(|entry| entry.path()).collect();
@@ -333,11 +289,12 @@ fn lines_in(dir: &Path) -> Result<Vec<PathBuf>, JsonlError> {
     Ok(files)
 }
 
-/// The index of `name` in `names`, added if it is new. The sets are small.
+/// Returns the index of `name` in `names`, adding it if needed. A linear search is fast enough for
+/// these few names.
 fn intern(names: &mut Vec<String>, name: &str) -> u16 {
-    let place = names.iter().position(|known| known == name).unwrap_or_else(|| {
+    let position = names.iter().position(|known| known == name).unwrap_or_else(|| {
         names.push(name.to_owned());
         names.len() - 1
     });
-    u16::try_from(place).unwrap_or(u16::MAX)
+    u16::try_from(position).unwrap_or(u16::MAX)
 }

@@ -1,4 +1,5 @@
-//! The notifications of one write.
+//! A compact list of the notifications that subscribers received for one write. Every trace has
+//! one, so the common cases do not allocate.
 
 use std::ops::Deref;
 
@@ -9,17 +10,15 @@ use crate::clock::Mono;
 pub struct Receipt {
     /// Which subscriber, from 0.
     pub subscriber: u32,
-    /// When it was read.
     pub received: Mono,
 }
 
-/// Notifications, in the order received. Most writes have none or one, for
-/// which nothing is allocated.
+/// Receipts in order of arrival. Stores up to one receipt inline.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Receipts(Few);
+pub struct Receipts(Storage);
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-enum Few {
+enum Storage {
     #[default]
     None,
     One(Receipt),
@@ -27,18 +26,17 @@ enum Few {
 }
 
 impl Receipts {
-    /// Adds one, at the end.
     pub(super) fn push(&mut self, receipt: Receipt) {
         match &mut self.0 {
-            Few::None => self.0 = Few::One(receipt),
-            Few::One(first) => self.0 = Few::Many(vec![*first, receipt]),
-            Few::Many(all) => all.push(receipt),
+            Storage::None => self.0 = Storage::One(receipt),
+            Storage::One(first) => self.0 = Storage::Many(vec![*first, receipt]),
+            Storage::Many(all) => all.push(receipt),
         }
     }
 
-    /// Puts them in the order received; equal instants stay as they are.
+    /// Sorts by arrival time. The sort is stable.
     pub(super) fn sort(&mut self) {
-        if let Few::Many(all) = &mut self.0 {
+        if let Storage::Many(all) = &mut self.0 {
             all.sort_by_key(|receipt| receipt.received);
         }
     }
@@ -49,9 +47,9 @@ impl Deref for Receipts {
 
     fn deref(&self) -> &[Receipt] {
         match &self.0 {
-            Few::None => &[],
-            Few::One(receipt) => std::slice::from_ref(receipt),
-            Few::Many(all) => all,
+            Storage::None => &[],
+            Storage::One(receipt) => std::slice::from_ref(receipt),
+            Storage::Many(all) => all,
         }
     }
 }

@@ -1,23 +1,20 @@
-//! The apiserver's own spans, by the operation that caused them.
+//! Assigns the API server's tracing spans to operations, and classifies them by [`Layer`].
 //!
-//! Only the span of a request names its operation, and it ends last, so that
-//! the spans within it are read before: they are sorted out at the end.
+//! Only the request span names its operation. It ends last, so its children come earlier in the
+//! file. Spans are therefore resolved after all files are read.
 
 use std::collections::HashMap;
 
-use super::line::ServerLine;
 use super::{Interval, OpIndex};
 use crate::id::OpId;
 
-/// What part of the apiserver's work a span is about, by the name that the
-/// apiserver (v1.36) gives it.
+/// The stage of request handling that a span covers, based on the span names of Kubernetes v1.36.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Layer {
     /// The whole request: `POST /apis/GROUP/VERSION/RESOURCE`.
     Request,
-    /// Auditing, priority and fairness, authorization: what a request passes
-    /// before its handler. Authentication comes before the trace begins: its time
-    /// is the request's own, which counts from when the request was received.
+    /// The filters before the handler: audit, API Priority and Fairness, authorization.
+    /// Authentication runs before the trace starts, so its time counts towards `Request`.
     Filter,
     /// The handler: `Create`, `Update`, `Patch`, `Delete`, `Get`, `List`.
     Handler,
@@ -27,14 +24,13 @@ pub enum Layer {
     Storage,
     /// A call to etcd.
     Etcd,
-    /// Writing the answer: `SerializeObject`.
+    /// Writing the response: `SerializeObject`.
     Answer,
-    /// Anything else.
     Other,
 }
 
 impl Layer {
-    /// Which one `name` is about.
+    /// Classifies a span by its name.
     pub fn of(name: &str) -> Self {
         const METHODS: [&str; 7] = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
         match name {
@@ -49,7 +45,7 @@ impl Layer {
             "Call validating webhook" | "Call mutating webhook" => Self::Webhook,
             "SerializeObject" => Self::Answer,
             _ if name.starts_with("etcdserverpb.") => Self::Etcd,
-            // How the apiserver's own client names its requests; here to webhooks.
+            // The API server's outgoing HTTP requests, which go to webhooks here.
             _ if name.starts_with("HTTP ") => Self::Webhook,
             _ if name.ends_with(" etcd3") || name.starts_with("cacher.") => Self::Storage,
             _ if METHODS.contains(&name.split(' ').next().unwrap_or_default()) => Self::Request,
@@ -58,18 +54,26 @@ impl Layer {
     }
 }
 
-/// A span of the apiserver that belongs to an operation of the ledger.
+/// A span of the API server that belongs to an operation in the operation log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ServerSpan {
     /// The operation, as an index into [`super::Joined::traces`].
     pub trace: u32,
-    /// Its id.
     pub id: u64,
-    /// The id of the span around it; for a request's, that of the client, or 0.
+    /// The id of the parent span. For a request span, this is the client's span or 0.
     pub parent: u64,
-    /// What it is about.
     pub layer: Layer,
-    /// From when to when.
+    pub interval: Interval,
+}
+
+/// A parsed [`crate::span::Span::Server`], with numeric span ids. `parent` is 0 for a root span.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct ServerLine {
+    pub trace: OpId,
+    pub op: Option<OpId>,
+    pub id: u64,
+    pub parent: u64,
+    pub layer: Layer,
     pub interval: Interval,
 }
 
@@ -77,7 +81,7 @@ pub struct ServerSpan {
 #[derive(Default)]
 pub(super) struct Unresolved {
     spans: Vec<ServerLine>,
-    /// By the apiserver's own trace: the operation that its link names.
+    /// Maps each trace that the API server started to the operation that it links to.
     links: HashMap<OpId, u32>,
 }
 
@@ -89,19 +93,19 @@ impl Unresolved {
         self.spans.push(line);
     }
 
-    /// Those that belong to operations of `index`, and how many do not.
+    /// Returns the spans of the operations in `index`, and the number of other spans.
     pub(super) fn resolve(self, index: &OpIndex) -> (Vec<ServerSpan>, u64) {
-        let all = self.spans.len();
-        let mut found: Vec<ServerSpan> = Vec::new();
+        let total = self.spans.len();
+        let mut resolved: Vec<ServerSpan> = Vec::new();
         for ServerLine { trace, id, parent, layer, interval, .. } in self.spans {
             let linked = self.links.get(&trace).copied();
             if let Some(trace) = linked.or_else(|| index.get(trace)) {
-                found.push(ServerSpan { trace, id, parent, layer, interval });
+                resolved.push(ServerSpan { trace, id, parent, layer, interval });
             }
         }
-        found.sort_by_key(|span| span.trace);
-        let others = (all - found.len()) as u64;
-        (found, others)
+        resolved.sort_by_key(|span| span.trace);
+        let others = (total - resolved.len()) as u64;
+        (resolved, others)
     }
 }
 
@@ -117,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_the_apiserver_are_known_and_others_are_not() {
+    fn classifies_span_names() {
         for (name, layer) in [
             ("POST /apis/kab.dev/v1/namespaces/{:namespace}/todos", Layer::Request),
             ("GET", Layer::Request),
@@ -138,23 +142,23 @@ mod tests {
     }
 
     #[test]
-    fn spans_find_their_operation_by_link_or_by_trace_in_any_order() {
+    fn resolves_by_link_or_trace_id_in_any_order() {
         let index: OpIndex = [OpId::new(1, 0), OpId::new(2, 0)].into_iter().collect();
         let mut spans = Unresolved::default();
         for line in [
-            // A trace of the apiserver's own, which names the operation last.
+            // The API server started this trace, and only its last span names the operation.
             line(70, None, 2, 1, Layer::Handler),
             line(70, Some(2), 1, 0, Layer::Request),
             // A privileged client's trace.
             line(1, None, 3, 9, Layer::Request),
-            // Of nobody, and of an operation that nobody knows.
+            // One span without an operation, and one with an unknown operation.
             line(80, None, 4, 0, Layer::Request),
             line(90, Some(8), 5, 0, Layer::Request),
         ] {
             spans.add(&index, line);
         }
-        let (found, others) = spans.resolve(&index);
-        let of: Vec<(u32, u64)> = found.iter().map(|span| (span.trace, span.id)).collect();
+        let (resolved, others) = spans.resolve(&index);
+        let of: Vec<(u32, u64)> = resolved.iter().map(|span| (span.trace, span.id)).collect();
         assert_eq!((of, others), (vec![(0, 3), (1, 2), (1, 1)], 2));
     }
 }

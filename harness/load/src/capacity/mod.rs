@@ -1,91 +1,69 @@
-//! The highest rate at which an objective holds.
+//! Searches for the highest rate that meets an objective.
 //!
-//! ```text
-//! climb: from, twice that, ... until two in a row break ─> halve the gap ─> ask both ends again
-//! ```
+//! The search doubles the rate until two rates in a row fail. It then bisects the gap, and probes
+//! both ends again.
 //!
-//! A search is a state machine without a clock: [`Search::next`] says which
-//! probe to run, [`Search::record`] is told what came of it, and
-//! [`Search::capacity`] says what is known by then. Everything it says follows
-//! from the list of probes alone.
+//! [`Search`] is a pure state machine: [`Search::next`] returns the next probe, [`Search::record`]
+//! stores its outcome, and [`Search::capacity`] returns the result so far.
 //!
-//! - **A level is a rate, probed `repeats` times**, always all of them. The
-//!   majority says where the search goes on (a tie counts as broken), because a
-//!   single hiccup of the machine would otherwise end the climb far below the
-//!   capacity. But the majority is not enough for a result: an end of the
-//!   interval is a level at which *all* repeats agree.
-//! - **A break is believed only if the next rung breaks too** (or there is
-//!   none): a search that stops at the first break can never find out that the
-//!   objective holds above it.
-//! - **A break below a rate that held is asked again**, once more often than
-//!   before, so that a hiccup at the first rates is outvoted. If it stays a
-//!   break, the answers contradict each other.
-//! - **Both ends are asked again**, the held one last: a server that does not
-//!   recover from overload (hysteresis) held there only while it was fresh. If
-//!   it does not hold any more, the search goes on below; what is found then is
-//!   the capacity after overload.
-//! - **A generator that was late is no answer.** Such a probe is repeated, and
-//!   if it stays so, the rate is the generator's ceiling: the search looks
-//!   below it, and never calls it broken.
-//! - **Answers that contradict each other widen the interval**: its lower end
-//!   has no broken level below it, its upper end no held level above it.
+//! - **Each rate (a level) is probed `repeats` times.** The majority steers the search, so that one
+//!   hiccup cannot end the climb. A tie fails. The ends of the reported interval must be unanimous.
+//! - **One failing level does not end the climb**, unless it is the last. The objective may be met
+//!   again above it.
+//! - **A failure below a passing rate is probed again**, with one more repeat, to outvote a hiccup.
+//!   If it still fails, it is reported as a contradiction.
+//! - **The passing end is confirmed last.** A server that does not recover from overload then
+//!   fails, and the search continues below. The result is the capacity after overload.
+//! - **A probe with a late generator is invalid**, and is repeated. If it stays invalid, the rate
+//!   is the generator's ceiling. The search continues below, and never blames the server.
+//! - **Contradictions widen the interval.** No level fails below it, and none passes above it.
 
-mod answer;
+mod result;
 mod search;
 
 #[cfg(test)]
 mod tests;
 
-pub use answer::{Capacity, Contradiction};
+pub use result::{Capacity, Contradiction};
 pub use search::{BadSearch, Search, SearchSpec};
 
 /// Why a rate is probed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Purpose {
-    /// To find a rate that breaks, at twice the one before.
+    /// Doubles the rate to find one that fails.
     Climb,
-    /// To halve the gap between what held and what broke.
+    /// Bisects the gap between a passing and a failing rate.
     Halve,
-    /// To ask an end of the gap again.
+    /// Repeats one end of the final gap.
     Confirm,
-    /// To ask a rate again that broke, although a higher one held.
+    /// Repeats a rate that failed although a higher one passed.
     Recheck,
 }
 
-/// One probe: a load at a rate, once.
+/// One run of the load at a fixed rate.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Probe {
-    /// Operations a second.
+    /// Operations per second.
     pub rate: f64,
-    /// Which probe at this rate it is, counted from 1. Rate and number name it
-    /// within the search.
+    /// Counts the probes at this rate, from 1. Rate and number identify a probe.
     pub number: u32,
-    /// Why it is made.
     pub purpose: Purpose,
 }
 
-/// What came of a probe.
+/// The result of a probe.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ProbeOutcome {
-    /// The objective held.
+    /// The objective was met.
     Held,
-    /// The objective did not hold.
-    Broke {
-        /// Which part of it, and by which value, in a sentence.
-        reason: String,
-    },
-    /// The generator did not produce the load, so the server was not asked.
-    Invalid {
-        /// What it failed in, in a sentence.
-        reason: String,
-    },
+    /// The objective was missed. `reason` names the failing part and its value.
+    Broke { reason: String },
+    /// The generator could not send the load, so the probe says nothing about the server.
+    Invalid { reason: String },
 }
 
-/// A probe that was made.
+/// A finished probe with its outcome.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Probed {
-    /// The probe.
     pub probe: Probe,
-    /// What came of it.
     pub outcome: ProbeOutcome,
 }

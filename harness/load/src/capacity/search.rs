@@ -1,62 +1,51 @@
-//! Which probe comes next.
+//! Chooses the next probe of a capacity search, by the rules in the [parent module](super). A
+//! *rung* is one of the doubling rates of the initial climb.
 
-use super::answer::{Leaning, Level, levels, same};
+use super::result::{Level, LevelStatus, levels, same_rate};
 use super::{Capacity, Probe, ProbeOutcome, Probed, Purpose};
 
-/// How many levels are asked again at most, for each rung of the climb: its two
-/// ends. Only a server whose answers keep turning needs more than two in all.
-const CONFIRMATIONS_A_RUNG: u32 = 2;
+/// Limits second passes, so that the search always ends. A stable server needs only two in total.
+const CONFIRMATIONS_PER_RUNG: u32 = 2;
 
-/// Steps of a rounded rate in the gap that it halves: rounding moves the middle
-/// by a twentieth of the gap at most.
+/// Midpoints are rounded to at most a tenth of the gap, so they move by at most a twentieth.
 const STEPS_IN_GAP: f64 = 10.0;
 
-/// What is left of a gap after one halving, at worst: half, and the rounding.
-const LEFT_OF_GAP: f64 = 0.5 + 0.5 / STEPS_IN_GAP;
+/// The largest share of a gap that remains after one bisection, including rounding.
+const MAX_REMAINING_GAP: f64 = 0.5 + 0.5 / STEPS_IN_GAP;
 
 /// Finest and coarsest resolution.
 const RESOLUTIONS: std::ops::RangeInclusive<f64> = 0.001..=1.0;
 
-/// Most repeats of a level.
-const MOST_REPEATS: u32 = 100;
+const MAX_REPEATS: u32 = 100;
 
-/// Where to search.
+/// The range and precision of a search.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct SearchSpec {
-    /// The first rate, in operations a second.
+    /// The first rate, in operations per second.
     pub from: f64,
     /// No rate above this is probed.
     pub up_to: f64,
-    /// How close the ends may be brought: the search is over once the gap is
-    /// at most this share of the rate that held.
+    /// The search ends when the gap is at most this fraction of the passing rate.
     pub resolution: f64,
     /// Valid probes at each rate.
     pub repeats: u32,
 }
 
-/// A search cannot be made of these numbers.
+/// A [`SearchSpec`] is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, thiserror::Error)]
 pub enum BadSearch {
-    /// The range of rates is none.
     #[error(
         "invalid search from {from}/s to {up_to}/s: the first rate must be above zero, and not \
          above the last one"
     )]
-    Range {
-        /// The first rate.
-        from: f64,
-        /// The last rate.
-        up_to: f64,
-    },
-    /// The resolution is out of range.
+    Range { from: f64, up_to: f64 },
     #[error("invalid resolution {0}: it must be from 0.001 to 1")]
     Resolution(f64),
-    /// Too few or too many repeats.
-    #[error("invalid number of repeats {0}: it must be from 1 to {MOST_REPEATS}")]
+    #[error("invalid number of repeats {0}: it must be from 1 to {MAX_REPEATS}")]
     Repeats(u32),
 }
 
-/// A search under way.
+/// The state of a search: its settings, and the probes so far.
 #[derive(Debug, Clone)]
 pub struct Search {
     spec: SearchSpec,
@@ -64,10 +53,7 @@ pub struct Search {
 }
 
 impl Search {
-    /// A search that has not begun.
-    ///
-    /// # Errors
-    /// If `spec` makes no sense.
+    /// Validates `spec`, and creates a search without probes.
     pub fn new(spec: SearchSpec) -> Result<Self, BadSearch> {
         let SearchSpec { from, up_to, resolution, repeats } = spec;
         if !(from.is_normal() && from > 0.0 && up_to.is_finite() && from <= up_to) {
@@ -76,21 +62,21 @@ impl Search {
         if !RESOLUTIONS.contains(&resolution) {
             return Err(BadSearch::Resolution(resolution));
         }
-        if repeats == 0 || repeats > MOST_REPEATS {
+        if repeats == 0 || repeats > MAX_REPEATS {
             return Err(BadSearch::Repeats(repeats));
         }
         Ok(Self { spec, probed: Vec::new() })
     }
 
-    /// The probe to make now; none if the search is over.
+    /// Returns the next probe to run, or `None` if the search has finished.
     pub fn next(&self) -> Option<Probe> {
-        let (rate, purpose) = self.unfinished().or_else(|| self.aim())?;
-        let before = self.probed.iter().filter(|p| same(p.probe.rate, rate)).count();
+        let (rate, purpose) = self.unfinished().or_else(|| self.next_level())?;
+        let before = self.probed.iter().filter(|p| same_rate(p.probe.rate, rate)).count();
         Some(Probe { rate, number: u32::try_from(before + 1).unwrap_or(u32::MAX), purpose })
     }
 
-    /// Notes what came of the probe that [`Self::next`] names. Nothing if the
-    /// search is over.
+    /// Stores the outcome of the probe from [`Self::next`]. Does nothing after the search has
+    /// finished.
     pub fn record(&mut self, outcome: ProbeOutcome) {
         if let Some(probe) = self.next() {
             self.probed.push(Probed { probe, outcome });
@@ -102,99 +88,100 @@ impl Search {
         &self.probed
     }
 
-    /// What is known by now.
+    /// Returns the result so far.
     pub fn capacity(&self) -> Capacity {
         Capacity::of(&self.probed, self.spec.repeats, self.next().is_none())
     }
 
-    /// How many probes it takes if each is valid and both ends stand: at most so
-    /// many.
+    /// Returns the maximum number of probes if all are valid and both ends are confirmed.
     pub fn planned_probes(&self) -> u32 {
         (self.rungs() + self.halvings() + 2) * self.spec.repeats
     }
 
-    /// How many probes it takes whatever comes of them: at most so many.
-    pub fn most_probes(&self) -> u32 {
+    /// Returns the maximum number of probes for any outcomes.
+    pub fn max_probes(&self) -> u32 {
         let confirmations = self.confirmations();
         let passes = self.rungs() + (confirmations + 1) * self.halvings() + confirmations;
         passes * (2 * self.spec.repeats + 1)
     }
 
-    /// The level under way, if it needs more probes.
+    /// Returns the current level if it needs more probes.
     fn unfinished(&self) -> Option<(f64, Purpose)> {
         let last = self.probed.last()?.probe;
-        let pass = |p: &&Probed| same(p.probe.rate, last.rate) && p.probe.purpose == last.purpose;
+        let pass =
+            |p: &&Probed| same_rate(p.probe.rate, last.rate) && p.probe.purpose == last.purpose;
         let invalid = |p: &&Probed| matches!(p.outcome, ProbeOutcome::Invalid { .. });
         let (invalid, valid): (Vec<_>, Vec<_>) = self.probed.iter().filter(pass).partition(invalid);
         let repeats = usize::try_from(self.spec.repeats).unwrap_or(usize::MAX);
-        // One more than before, so that they can outvote those that broke.
+        // A recheck has one extra probe, so that it can outvote the first pass.
         let wanted = repeats + usize::from(last.purpose == Purpose::Recheck);
-        let goes_on = valid.len() < wanted && invalid.len() <= repeats;
-        goes_on.then_some((last.rate, last.purpose))
+        let needs_more = valid.len() < wanted && invalid.len() <= repeats;
+        needs_more.then_some((last.rate, last.purpose))
     }
 
-    /// The rate to turn to when the one before is done with.
-    fn aim(&self) -> Option<(f64, Purpose)> {
+    /// Chooses the next level, after the current one is complete.
+    fn next_level(&self) -> Option<(f64, Purpose)> {
         let levels = levels(&self.probed, self.spec.repeats);
-        if let Some(rate) = self.doubtful(&levels) {
+        if let Some(rate) = self.rate_to_recheck(&levels) {
             return Some((rate, Purpose::Recheck));
         }
         if let Some(rung) = self.next_rung(&levels) {
             return Some((rung, Purpose::Climb));
         }
-        let low = levels.iter().rev().find(|level| level.leaning == Leaning::Held)?;
+        let low = levels.iter().rev().find(|level| level.status == LevelStatus::Passed)?;
         let high = levels.iter().find(|level| level.rate > low.rate)?;
         if high.rate - low.rate > self.spec.resolution * low.rate {
             return Some((middle(low.rate, high.rate), Purpose::Halve));
         }
-        // The held end comes last, when the server has been overloaded.
-        let end = [high, low].into_iter().find(|level| self.to_be_confirmed(level, &levels))?;
+        // Confirm the passing end last, after the server was overloaded.
+        let end = [high, low].into_iter().find(|level| self.needs_confirmation(level, &levels))?;
         Some((end.rate, Purpose::Confirm))
     }
 
-    /// The lowest rate that broke, although a higher one held, if it was not
-    /// asked again yet.
-    fn doubtful(&self, levels: &[Level]) -> Option<f64> {
-        let last_held = levels.iter().rev().find(|level| level.leaning == Leaning::Held)?;
-        let broke = |level: &&Level| level.leaning == Leaning::Broke && level.rate < last_held.rate;
+    /// Returns the lowest failing rate below a passing one that has had no second pass.
+    fn rate_to_recheck(&self, levels: &[Level]) -> Option<f64> {
+        let last_passed = levels.iter().rev().find(|level| level.status == LevelStatus::Passed)?;
+        let broke =
+            |level: &&Level| level.status == LevelStatus::Failed && level.rate < last_passed.rate;
         let level = levels.iter().find(|level| broke(level) && !level.confirmed)?;
         self.may_confirm(levels).then_some(level.rate)
     }
 
-    /// The next rung of the climb, unless it is over: two in a row that broke,
-    /// or one that the generator cannot produce, end it.
+    /// Returns the next rung. The climb ends after two failures in a row, or at the generator's
+    /// limit.
     fn next_rung(&self, levels: &[Level]) -> Option<f64> {
-        let mut broken_in_a_row = 0;
+        let mut failures_in_a_row = 0;
         for rung in rungs(&self.spec) {
-            match levels.iter().find(|level| same(level.rate, rung)).map(|level| level.leaning) {
+            match levels.iter().find(|level| same_rate(level.rate, rung)).map(|level| level.status)
+            {
                 None => return Some(rung),
-                Some(Leaning::Held) => broken_in_a_row = 0,
-                Some(Leaning::Broke) => broken_in_a_row += 1,
-                // An open level is `unfinished`, and does not come this far.
-                Some(Leaning::Ceiling | Leaning::Open) => return None,
+                Some(LevelStatus::Passed) => failures_in_a_row = 0,
+                Some(LevelStatus::Failed) => failures_in_a_row += 1,
+                // `unfinished` handles pending levels before this point.
+                Some(LevelStatus::Ceiling | LevelStatus::Pending) => return None,
             }
-            if broken_in_a_row == 2 {
+            if failures_in_a_row == 2 {
                 return None;
             }
         }
         None
     }
 
-    /// Whether `level`, an end of the gap, is to be asked again.
-    fn to_be_confirmed(&self, level: &Level, levels: &[Level]) -> bool {
-        let something_broke = levels.iter().any(|level| level.leaning == Leaning::Broke);
-        let answered = level.leaning != Leaning::Ceiling;
-        self.may_confirm(levels) && something_broke && answered && !level.confirmed
+    /// Returns true if `level`, an end of the gap, needs a second pass.
+    fn needs_confirmation(&self, level: &Level, levels: &[Level]) -> bool {
+        let any_failed = levels.iter().any(|level| level.status == LevelStatus::Failed);
+        let is_valid = level.status != LevelStatus::Ceiling;
+        self.may_confirm(levels) && any_failed && is_valid && !level.confirmed
     }
 
-    /// Whether another level may be asked again.
+    /// Returns true if the limit of second passes is not reached.
     fn may_confirm(&self, levels: &[Level]) -> bool {
         let confirmed = levels.iter().filter(|level| level.confirmed).count();
         confirmed < usize::try_from(self.confirmations()).unwrap_or(usize::MAX)
     }
 
     fn confirmations(&self) -> u32 {
-        CONFIRMATIONS_A_RUNG * self.rungs()
+        CONFIRMATIONS_PER_RUNG * self.rungs()
     }
 
     fn rungs(&self) -> u32 {
@@ -206,7 +193,7 @@ impl Search {
         let mut gap = 1.0;
         let mut halvings = 0;
         while gap > self.spec.resolution {
-            gap *= LEFT_OF_GAP;
+            gap *= MAX_REMAINING_GAP;
             halvings += 1;
         }
         halvings
@@ -220,7 +207,7 @@ fn rungs(spec: &SearchSpec) -> impl Iterator<Item = f64> {
     std::iter::successors(Some(spec.from), doubled)
 }
 
-/// The middle between two rates, rounded to a number that people would choose.
+/// Returns a round number near the midpoint of two rates.
 fn middle(low: f64, high: f64) -> f64 {
     let exponent = ((high - low) / STEPS_IN_GAP).log10().floor();
     let middle = f64::midpoint(low, high);

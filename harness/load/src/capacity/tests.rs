@@ -1,4 +1,5 @@
-//! Searches against servers whose capacity is known.
+//! Runs capacity searches against simulated servers with a known limit: exact, noisy, or degraded
+//! after overload.
 
 use proptest::prelude::*;
 use rand::rngs::ChaCha12Rng;
@@ -22,48 +23,48 @@ fn invalid() -> ProbeOutcome {
     ProbeOutcome::Invalid { reason: "late by 1 s".into() }
 }
 
-/// Searches to the end; `server` answers each probe.
+/// Runs a search to its end. `server` decides the outcome of each probe.
 fn run(spec: SearchSpec, mut server: impl FnMut(Probe) -> ProbeOutcome) -> Search {
     let mut search = Search::new(spec).unwrap();
     while let Some(probe) = search.next() {
         let outcome = server(probe);
         search.record(outcome);
-        let made = u32::try_from(search.probed().len()).unwrap();
-        assert!(made <= search.most_probes(), "{made} probes and no end");
+        let count = u32::try_from(search.probed().len()).unwrap();
+        assert!(count <= search.max_probes(), "{count} probes and no end");
     }
     assert!(search.capacity().complete);
     search
 }
 
-/// Rates at which something was asked, in order, repeats left out.
-fn road(search: &Search) -> Vec<f64> {
-    let mut asked: Vec<_> =
+/// Returns the probed rates in order, once per pass.
+fn probed_rates(search: &Search) -> Vec<f64> {
+    let mut passes: Vec<_> =
         search.probed().iter().map(|p| (p.probe.rate, p.probe.purpose)).collect();
-    asked.dedup();
-    asked.into_iter().map(|(rate, _)| rate).collect()
+    passes.dedup();
+    passes.into_iter().map(|(rate, _)| rate).collect()
 }
 
 #[test]
-fn it_climbs_looks_further_halves_and_asks_both_ends_again() {
+fn climbs_bisects_and_confirms() {
     let search = run(spec(1), |probe| outcome(probe.rate < 333.0));
-    // 640 is not the last word before 1280 breaks, too; 330 held before 350 broke.
+    // The climb continues past 640, until 1280 fails too.
     let climb = [10.0, 20.0, 40.0, 80.0, 160.0, 320.0, 640.0, 1280.0];
     let halve_and_confirm = [480.0, 400.0, 360.0, 340.0, 340.0, 320.0];
-    assert_eq!(road(&search), [&climb[..], &halve_and_confirm].concat());
+    assert_eq!(probed_rates(&search), [&climb[..], &halve_and_confirm].concat());
     let capacity = search.capacity();
     assert_eq!((capacity.held, capacity.broke), (Some(320.0), Some(340.0)));
     assert_eq!(capacity.to_string(), "objective met at 320/s, not met at 340/s");
 }
 
 #[test]
-fn a_search_says_when_nothing_broke_and_when_everything_did() {
+fn reports_all_passing_and_all_failing() {
     let never = run(spec(2), |_| ProbeOutcome::Held).capacity();
     assert_eq!((never.held, never.broke, never.highest_probed), (Some(5000.0), None, Some(5000.0)));
     assert_eq!(never.to_string(), "objective met up to 5000/s, the highest tested rate");
     let search = run(spec(2), |_| broke());
     let always = search.capacity();
     assert_eq!((always.held, always.broke), (None, Some(10.0)));
-    assert_eq!(road(&search), [10.0, 20.0]);
+    assert_eq!(probed_rates(&search), [10.0, 20.0]);
     assert_eq!(
         always.to_string(),
         "no rate meets the objective; 10/s is the lowest rate that certainly misses it"
@@ -81,13 +82,12 @@ fn a_hiccup_far_below_does_not_end_the_climb() {
     assert!(capacity.to_string().ends_with("; repeated measurements differ at 40/s"), "{capacity}");
 }
 
-/// With one probe a rate, as in short tests.
 #[test]
-fn a_single_break_below_a_rate_that_held_is_outvoted() {
+fn single_failure_below_a_pass_is_outvoted() {
     let search = run(spec(1), |probe| {
         outcome(probe.rate < 333.0 && (probe.rate, probe.number) != (10.0, 1))
     });
-    assert_eq!(road(&search)[..4], [10.0, 20.0, 10.0, 40.0]);
+    assert_eq!(probed_rates(&search)[..4], [10.0, 20.0, 10.0, 40.0]);
     let capacity = search.capacity();
     assert_eq!((capacity.held, capacity.broke), (Some(320.0), Some(340.0)));
     assert!(capacity.contradictions.is_empty());
@@ -103,7 +103,7 @@ fn repeats_that_disagree_at_an_end_widen_the_interval() {
 }
 
 #[test]
-fn an_objective_that_holds_above_a_break_is_reported_and_widens_the_interval() {
+fn contradiction_widens_the_interval() {
     let search = run(spec(1), |probe| outcome(probe.rate < 1000.0 && probe.rate != 40.0));
     let capacity = search.capacity();
     assert_eq!(capacity.held, Some(20.0));
@@ -114,14 +114,14 @@ fn an_objective_that_holds_above_a_break_is_reported_and_widens_the_interval() {
 }
 
 #[test]
-fn a_late_generator_is_never_called_a_broken_server() {
+fn late_generator_is_not_a_server_failure() {
     let search = run(spec(2), |probe| if probe.rate > 500.0 { invalid() } else { outcome(true) });
     let capacity = search.capacity();
     assert_eq!((capacity.held, capacity.broke), (Some(480.0), None));
     assert!(capacity.generator_limited());
     assert!(capacity.ceiling.unwrap() <= 480.0 * 1.1, "{capacity}");
     assert!(capacity.to_string().contains("this is its limit, not the server's"), "{capacity}");
-    // A single late probe is repeated, and no limit.
+    // A single invalid probe is repeated, and does not count as a ceiling.
     let mut late = 0;
     let search = run(spec(2), |probe| {
         late += u32::from(probe.rate == 80.0);
@@ -132,7 +132,7 @@ fn a_late_generator_is_never_called_a_broken_server() {
 }
 
 #[test]
-fn a_ceiling_above_the_break_limits_nothing() {
+fn ceiling_above_the_capacity_is_ignored() {
     let search =
         run(
             spec(1),
@@ -146,7 +146,7 @@ fn a_ceiling_above_the_break_limits_nothing() {
 }
 
 #[test]
-fn a_level_under_way_says_nothing() {
+fn unfinished_level_does_not_count() {
     let mut search = Search::new(spec(3)).unwrap();
     for _ in 0..4 {
         search.record(ProbeOutcome::Held);
@@ -161,7 +161,7 @@ fn a_level_under_way_says_nothing() {
 }
 
 #[test]
-fn nonsense_is_refused() {
+fn rejects_invalid_specs() {
     let with = |from, up_to, resolution, repeats| {
         Search::new(SearchSpec { from, up_to, resolution, repeats }).is_err()
     };
@@ -170,17 +170,16 @@ fn nonsense_is_refused() {
     assert!(!with(10.0, 10.0, 1.0, 1));
 }
 
-/// A server whose objective holds with a probability that falls from 1 to 0
-/// around `at`: 12 % above it still every fourth probe holds.
+/// Simulates a probe whose chance to pass falls from 1 to 0 around `at`. It is 25 % at a rate 12 %
+/// above `at`.
 fn noisy(at: f64, random: &mut ChaCha12Rng, rate: f64) -> bool {
     let chance = 1.0 / (1.0 + ((rate / at).ln() / 0.1).exp());
     f64::from(random.next_u32()) / f64::from(u32::MAX) < chance
 }
 
-/// The truth is the rate that holds every other time. 500 searches, the same
-/// every time.
+/// The true capacity is the rate that passes half of the time. Uses 500 fixed seeds.
 #[test]
-fn a_noisy_server_is_enclosed_nineteen_times_out_of_twenty() {
+fn interval_encloses_noisy_capacity_in_95_percent() {
     for (repeats, wanted) in [(3, 95), (5, 98)] {
         let enclosed = (0..500u64).filter(|seed| {
             let mut random = ChaCha12Rng::seed_from_u64(*seed);
@@ -216,30 +215,29 @@ proptest! {
         prop_assert!(search.probed().len() <= search.planned_probes() as usize);
     }
 
-    /// Once overloaded, the server holds less than before.
     #[test]
-    fn what_a_server_holds_after_overload_is_what_is_found(
+    fn finds_capacity_after_overload(
         fresh in 20.0f64..4_000.0, share in 0.2f64..1.0, repeats in 1u32..4,
     ) {
-        let tired = (fresh * share).max(10.0);
+        let degraded = (fresh * share).max(10.0);
         let mut overloaded = false;
         let search = run(spec(repeats), |probe| {
-            let held = probe.rate <= if overloaded { tired } else { fresh };
+            let held = probe.rate <= if overloaded { degraded } else { fresh };
             overloaded |= !held;
             outcome(held)
         });
         let capacity = search.capacity();
-        prop_assert!(capacity.held.is_none_or(|held| held <= tired), "{capacity} of {tired}");
-        prop_assert!(capacity.broke.is_some_and(|broke| broke > tired), "{capacity} of {tired}");
-        // A level that held and does not any more was noticed.
+        prop_assert!(capacity.held.is_none_or(|held| held <= degraded), "{capacity} of {degraded}");
+        prop_assert!(capacity.broke.is_some_and(|broke| broke > degraded), "{capacity} of {degraded}");
+        // The result must report a level that passed only before the overload.
         let first_held = search.probed().iter().filter(|p| p.outcome == ProbeOutcome::Held);
-        if first_held.map(|p| p.probe.rate).fold(0.0, f64::max) > tired {
+        if first_held.map(|p| p.probe.rate).fold(0.0, f64::max) > degraded {
             prop_assert!(!capacity.contradictions.is_empty() || !capacity.split.is_empty());
         }
     }
 
     #[test]
-    fn a_ceiling_of_the_generator_is_told_from_the_servers(
+    fn separates_generator_limit_from_server_limit(
         threshold in 20.0f64..4_000.0, ceiling in 20.0f64..4_000.0,
     ) {
         let capacity = run(spec(2), |probe| match probe.rate {
@@ -252,10 +250,9 @@ proptest! {
         prop_assert!(capacity.ceiling.is_none_or(|limit| limit > ceiling));
     }
 
-    /// Whatever comes back: it ends, repeats are never skipped, and probes have
-    /// names of their own.
+    /// Also checks that no repeat is skipped, and that probe names are unique.
     #[test]
-    fn any_answers_at_all_are_survived(seed: u64, repeats in 1u32..5, weights in (0u32..4, 0u32..4, 0u32..4)) {
+    fn terminates_for_any_outcomes(seed: u64, repeats in 1u32..5, weights in (0u32..4, 0u32..4, 0u32..4)) {
         let mut random = ChaCha12Rng::seed_from_u64(seed);
         let (held, broken, late) = (weights.0 + 1, weights.1, weights.2);
         let search = run(spec(repeats), |_| match random.next_u32() % (held + broken + late) {

@@ -1,7 +1,7 @@
-//! The apiserver's REST of kinds that every cluster has: unlike custom
-//! resources, an apiserver offers them in protobuf, too.
+//! The dialect for ConfigMaps and Leases. Unlike custom resources, built-in kinds exist in every
+//! cluster and support protobuf.
 
-use super::object::{Fields, Object, OfApiserver};
+use super::object::{Fields, KubernetesResource, Object};
 
 /// Objects of a built-in kind in a namespace.
 #[derive(Debug, Clone)]
@@ -13,14 +13,14 @@ pub struct BuiltIn {
 }
 
 impl BuiltIn {
-    /// ConfigMaps; an entity's fields are their `data`.
+    /// Stores each entity as a ConfigMap, with its fields in `data`.
     pub fn config_maps(namespace: &str) -> Self {
         let path = format!("/api/v1/namespaces/{namespace}/configmaps");
         Self { api_version: "v1", kind: "ConfigMap", path, fields: Fields::Data }
     }
 
-    /// Leases, held by whoever has the entity's name. A Lease has no room for
-    /// anything else, so an entity's fields are annotations.
+    /// Stores each entity as a Lease with its name as the holder. The fields go into annotations,
+    /// because a Lease has a fixed spec.
     pub fn leases(namespace: &str) -> Self {
         let api_version = "coordination.k8s.io/v1";
         let path = format!("/apis/{api_version}/namespaces/{namespace}/leases");
@@ -28,7 +28,7 @@ impl BuiltIn {
     }
 }
 
-impl OfApiserver for BuiltIn {
+impl KubernetesResource for BuiltIn {
     fn object(&self) -> Object<'_> {
         let Self { api_version, kind, ref path, fields } = *self;
         Object { api_version, kind, path, subresource: "", fields }
@@ -38,17 +38,17 @@ impl OfApiserver for BuiltIn {
 #[cfg(test)]
 mod tests {
     use kab_evidence::id::OpId;
-    use kab_evidence::ledger::OpKind;
+    use kab_evidence::oplog::OpKind;
     use serde_json::{Value, json};
 
-    use super::super::{Asked, Composed, Dialect};
+    use super::super::{Dialect, OpInput, RequestBuffer};
     use super::*;
 
     fn composed(dialect: &BuiltIn, kind: OpKind) -> (String, Value) {
         let fields = br#""message":"m","when":"w""#;
-        let asked = Asked { op: OpId::new(1, 2), kind, name: "a-1", fields };
-        let mut request = Composed::default();
-        dialect.compose(&asked, &mut request);
+        let input = OpInput { op: OpId::new(1, 2), kind, name: "a-1", fields };
+        let mut request = RequestBuffer::default();
+        dialect.compose(&input, &mut request);
         let body = serde_json::from_slice(&request.body).unwrap_or_default();
         (request.path, body)
     }

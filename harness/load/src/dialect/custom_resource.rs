@@ -1,22 +1,21 @@
-//! The apiserver's own REST of a custom resource, without a gateway.
+//! The dialect for custom resources, which sends requests directly to the API server without a
+//! gateway.
 
 use super::Template;
-use super::object::{Fields, Object, OfApiserver};
+use super::object::{Fields, KubernetesResource, Object};
 
-/// A custom resource, whose fields are in `spec` unless a template says
-/// where.
+/// The collection of custom resources that a load targets.
 #[derive(Debug, Clone)]
 pub struct CustomResource {
-    /// `k8sasbackend.com/v1`
+    /// For example `k8sasbackend.com/v1`.
     pub api_version: String,
-    /// `Todo`
     pub kind: String,
     /// Path of the collection:
     /// `/apis/k8sasbackend.com/v1/namespaces/kab01/todos`.
     pub path: String,
-    /// How its objects are written; none: the fields, in `spec`.
+    /// The shape of written objects. Without a template, the payload fields go into `spec`.
     pub template: Option<Template>,
-    /// What is read and written of them; empty: the objects themselves.
+    /// `/status`, or empty for the main resource.
     pub subresource: &'static str,
 }
 
@@ -43,20 +42,20 @@ impl CustomResource {
         }
     }
 
-    /// Only the status of its objects.
+    /// Targets the `status` subresource.
     #[must_use]
     pub fn status(self) -> Self {
         Self { subresource: "/status", ..self }
     }
 
-    /// The same, written after `template`.
+    /// Generates objects from `template`.
     #[must_use]
-    pub fn written_after(self, template: Template) -> Self {
+    pub fn with_template(self, template: Template) -> Self {
         Self { template: Some(template), ..self }
     }
 }
 
-impl OfApiserver for CustomResource {
+impl KubernetesResource for CustomResource {
     fn object(&self) -> Object<'_> {
         let Self { api_version, kind, path, template, subresource } = self;
         let fields = template.as_ref().map_or(Fields::Spec, Fields::Templated);
@@ -67,18 +66,18 @@ impl OfApiserver for CustomResource {
 #[cfg(test)]
 mod tests {
     use kab_evidence::id::OpId;
-    use kab_evidence::ledger::OpKind;
+    use kab_evidence::oplog::OpKind;
     use kab_wire::Media;
 
-    use super::super::{Answered, Asked, Composed, Dialect};
+    use super::super::{Dialect, EntityVersion, OpInput, RequestBuffer};
     use super::*;
 
-    fn composed(kind: OpKind) -> (Composed, serde_json::Value) {
+    fn composed(kind: OpKind) -> (RequestBuffer, serde_json::Value) {
         let dialect = CustomResource::namespaced("g.io/v1", "Todo", "ns", "todos");
         let fields = br#""message":"m","when":"w""#;
-        let asked = Asked { op: OpId::new(1, 2), kind, name: "a-1", fields };
-        let mut request = Composed::default();
-        dialect.compose(&asked, &mut request);
+        let input = OpInput { op: OpId::new(1, 2), kind, name: "a-1", fields };
+        let mut request = RequestBuffer::default();
+        dialect.compose(&input, &mut request);
         let body = match request.body.is_empty() {
             true => serde_json::Value::Null,
             false => serde_json::from_slice(&request.body).unwrap(),
@@ -87,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn a_create_names_the_entity_and_the_operation() {
+    fn create_sets_name_and_operation_id() {
         let (request, body) = composed(OpKind::Create);
         assert_eq!(request.path, "/apis/g.io/v1/namespaces/ns/todos");
         assert_eq!(
@@ -104,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_patch_changes_fields_and_the_operation_and_nothing_else() {
+    fn patch_sets_only_fields_and_operation_id() {
         let (request, body) = composed(OpKind::Patch);
         assert_eq!(request.path, "/apis/g.io/v1/namespaces/ns/todos/a-1");
         assert_eq!(request.content_type, "application/merge-patch+json");
@@ -120,16 +119,16 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_names_uid_and_revision_wherever_they_are() {
+    fn reads_only_top_level_metadata() {
         let dialect = CustomResource::namespaced("g.io/v1", "Todo", "ns", "todos");
         let body = br#"{"spec":{"metadata":{"uid":"no"}},"metadata":{"managedFields":[{}],"uid":"u","resourceVersion":"7"}}"#;
-        let answered = dialect.read(OpKind::Create, Media::Json, body);
-        assert_eq!(answered, Answered { uid: Some("u".into()), rv: Some("7".into()) });
-        assert_eq!(dialect.read(OpKind::Create, Media::Json, b"[1"), Answered::default());
+        let version = dialect.read(OpKind::Create, Media::Json, body);
+        assert_eq!(version, EntityVersion { uid: Some("u".into()), rv: Some("7".into()) });
+        assert_eq!(dialect.read(OpKind::Create, Media::Json, b"[1"), EntityVersion::default());
     }
 
     #[test]
-    fn a_template_says_what_is_written_and_kab_what_names_it() {
+    fn template_is_merged_with_generated_metadata() {
         let json = |value: serde_json::Value| value.as_object().cloned().unwrap();
         let whole = json(serde_json::json!({
             "metadata": { "labels": { "of": "{name}" }, "annotations": { "a": "{number}" } },
@@ -137,16 +136,16 @@ mod tests {
         }));
         let patch = json(serde_json::json!({ "spec": { "note": "again {text}" } }));
         let dialect = CustomResource::namespaced("g.io/v1", "Order", "ns", "orders")
-            .written_after(Template::new(&whole, &patch));
+            .with_template(Template::new(&whole, &patch));
         let mut fields = Vec::new();
         crate::Todos::new("s", 1, 4).unwrap().write_fields(0, &mut fields);
         let write = |kind| {
-            let asked = Asked { op: OpId::new(1, 2), kind, name: "a-1", fields: &fields };
-            let mut request = Composed::default();
-            dialect.compose(&asked, &mut request);
-            if request.follows {
-                let read = Answered { uid: None, rv: Some("41".to_owned()) };
-                assert!(dialect.follow(&read, &mut request));
+            let input = OpInput { op: OpId::new(1, 2), kind, name: "a-1", fields: &fields };
+            let mut request = RequestBuffer::default();
+            dialect.compose(&input, &mut request);
+            if request.has_follow_up {
+                let read = EntityVersion { uid: None, rv: Some("41".to_owned()) };
+                assert!(dialect.compose_follow_up(&read, &mut request));
             }
             serde_json::from_slice::<serde_json::Value>(&request.body).unwrap()
         };
@@ -172,12 +171,14 @@ mod tests {
         let dialect = CustomResource::namespaced("g.io/v1", "Todo", "ns", "todos");
         let (mut request, _) = composed(OpKind::Update);
         assert_eq!(request.method, kab_wire::Method::Get);
-        assert!(request.follows && request.body.is_empty());
+        assert!(request.has_follow_up && request.body.is_empty());
         for version in [None, Some(String::new()), Some("7\"".to_owned())] {
-            assert!(!dialect.follow(&Answered { uid: None, rv: version }, &mut request));
+            assert!(
+                !dialect.compose_follow_up(&EntityVersion { uid: None, rv: version }, &mut request)
+            );
         }
-        let read = Answered { uid: None, rv: Some("41".to_owned()) };
-        assert!(dialect.follow(&read, &mut request) && !request.follows);
+        let read = EntityVersion { uid: None, rv: Some("41".to_owned()) };
+        assert!(dialect.compose_follow_up(&read, &mut request) && !request.has_follow_up);
         assert_eq!(request.method, kab_wire::Method::Put);
         assert_eq!(request.path, "/apis/g.io/v1/namespaces/ns/todos/a-1");
         let body: serde_json::Value = serde_json::from_slice(&request.body).unwrap();

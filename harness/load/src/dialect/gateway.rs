@@ -1,21 +1,21 @@
-//! The gateway's REST: entities by their business code.
+//! The dialect for the gateway's REST API, which addresses entities by their business code. All
+//! systems under test offer this API, whatever store they use.
 
 use std::borrow::Cow;
 use std::fmt;
 
-use kab_evidence::ledger::{OpKind, Outcome};
+use kab_evidence::oplog::{OpKind, Outcome};
 use kab_wire::{Media, Method};
 use serde::Deserialize;
 
-use super::{Answered, Asked, Composed, Dialect};
+use super::{Dialect, EntityVersion, OpInput, RequestBuffer};
 
-/// The interface of the reference system's gateway, whatever is behind it.
+/// The gateway that a load targets.
 #[derive(Clone)]
 pub struct Gateway {
-    /// Where creates are POSTed and lists read, and below which each entity is:
-    /// `/api/todo`.
+    /// The path of the collection, such as `/api/todo`.
     pub path: String,
-    /// What a status means for a write.
+    /// Maps a status to an outcome. This differs between the systems.
     pub classify: fn(u16) -> Outcome,
 }
 
@@ -26,29 +26,29 @@ impl fmt::Debug for Gateway {
 }
 
 impl Dialect for Gateway {
-    fn compose(&self, asked: &Asked<'_>, request: &mut Composed) {
-        request.method = match asked.kind {
+    fn compose(&self, input: &OpInput<'_>, request: &mut RequestBuffer) {
+        request.method = match input.kind {
             OpKind::Create => Method::Post,
             OpKind::Get | OpKind::List => Method::Get,
-            // It replaces the two fields that there are.
+            // A patch sets both fields, so it equals a PUT.
             OpKind::Update | OpKind::Patch => Method::Put,
             OpKind::Delete => Method::Delete,
         };
-        request.address(&self.path, asked);
+        request.set_path(&self.path, input);
         request.body.clear();
-        request.follows = false;
+        request.has_follow_up = false;
         let body = &mut request.body;
-        match asked.kind {
+        match input.kind {
             OpKind::Get | OpKind::List | OpKind::Delete => return,
             OpKind::Create => {
                 body.extend_from_slice(br#"{"code":""#);
-                // A resource's name: nothing in it needs escaping.
-                body.extend_from_slice(asked.name.as_bytes());
+                // Resource names need no JSON escaping.
+                body.extend_from_slice(input.name.as_bytes());
                 body.extend_from_slice(br#"","#);
             }
             OpKind::Update | OpKind::Patch => body.push(b'{'),
         }
-        body.extend_from_slice(asked.fields);
+        body.extend_from_slice(input.fields);
         body.push(b'}');
     }
 
@@ -56,24 +56,24 @@ impl Dialect for Gateway {
         (self.classify)(status)
     }
 
-    fn read(&self, kind: OpKind, _: Media, body: &[u8]) -> Answered {
+    fn read(&self, kind: OpKind, _: Media, body: &[u8]) -> EntityVersion {
         #[derive(Deserialize)]
-        struct Shown<'a> {
+        struct Entity<'a> {
             #[serde(borrow)]
             id: Cow<'a, str>,
-            /// The origin's gateway says none when it creates.
+            /// The original application omits this for creates.
             #[serde(borrow, default)]
             revision: Option<Cow<'a, str>>,
         }
         if kind == OpKind::List {
-            return Answered::default();
+            return EntityVersion::default();
         }
-        let Ok(Shown { id, revision }) = serde_json::from_slice(body) else {
-            return Answered::default();
+        let Ok(Entity { id, revision }) = serde_json::from_slice(body) else {
+            return EntityVersion::default();
         };
-        // What was removed is told as it was: that is not what the removal did.
+        // A delete returns the entity's old revision, not the revision of the delete.
         let revision = revision.filter(|_| kind != OpKind::Delete);
-        Answered { uid: Some(id.into_owned()), rv: revision.map(Cow::into_owned) }
+        EntityVersion { uid: Some(id.into_owned()), rv: revision.map(Cow::into_owned) }
     }
 }
 
@@ -88,9 +88,9 @@ mod tests {
     }
 
     #[test]
-    fn each_operation_is_a_request_of_its_own() {
+    fn composes_each_kind_of_operation() {
         let fields = br#""message":"m","when":"w""#;
-        let mut request = Composed::default();
+        let mut request = RequestBuffer::default();
         let body = r#"{"message":"m","when":"w"}"#;
         let table = [
             (
@@ -107,18 +107,18 @@ mod tests {
         ];
         for (kind, method, path, body) in table {
             let fields: &[u8] = if body.is_empty() { b"" } else { fields };
-            let asked = Asked { op: OpId::new(1, 2), kind, name: "a-1", fields };
-            dialect().compose(&asked, &mut request);
+            let input = OpInput { op: OpId::new(1, 2), kind, name: "a-1", fields };
+            dialect().compose(&input, &mut request);
             assert_eq!((request.method, request.path.as_str()), (method, path), "{kind:?}");
             assert_eq!(request.body, body.as_bytes(), "{kind:?}");
-            assert!(!request.follows);
+            assert!(!request.has_follow_up);
         }
     }
 
     #[test]
-    fn an_answer_says_which_entity_and_which_state() {
+    fn reads_uid_and_revision() {
         let read = |kind, body: &str| {
-            let Answered { uid, rv } = dialect().read(kind, Media::Json, body.as_bytes());
+            let EntityVersion { uid, rv } = dialect().read(kind, Media::Json, body.as_bytes());
             (uid, rv)
         };
         let some = |text: &str| Some(text.to_owned());
@@ -127,11 +127,11 @@ mod tests {
             assert_eq!(read(kind, whole), (some("u"), some("7")));
         }
         assert_eq!(read(OpKind::Delete, whole), (some("u"), None));
-        let origin = r#"{"id":"u","code":"a","message":"m","when":"w"}"#;
-        assert_eq!(read(OpKind::Create, origin), (some("u"), None));
-        for nothing in ["", "[]", r#"{"items":[]}"#] {
-            assert_eq!(read(OpKind::List, nothing), (None, None));
-            assert_eq!(read(OpKind::Get, nothing), (None, None));
+        let without_revision = r#"{"id":"u","code":"a","message":"m","when":"w"}"#;
+        assert_eq!(read(OpKind::Create, without_revision), (some("u"), None));
+        for no_entity in ["", "[]", r#"{"items":[]}"#] {
+            assert_eq!(read(OpKind::List, no_entity), (None, None));
+            assert_eq!(read(OpKind::Get, no_entity), (None, None));
         }
     }
 }

@@ -1,18 +1,22 @@
-//! How a system is spoken to: the one thing that the generator does not know.
+//! Dialects translate operations into the HTTP API of a system, and interpret its responses. They
+//! keep the engine independent of the system under test.
+//!
+//! [`Gateway`] targets the application's REST API. [`CustomResource`] and [`BuiltIn`] target the
+//! Kubernetes API directly.
 
-mod answer;
 mod built_in;
 mod cbor;
 mod custom_resource;
 mod gateway;
 mod object;
 mod protobuf;
+mod response;
 mod template;
 
 use std::fmt::Debug;
 
 use kab_evidence::id::OpId;
-use kab_evidence::ledger::{OpKind, Outcome};
+use kab_evidence::oplog::{OpKind, Outcome};
 use kab_wire::{Media, Method};
 
 pub use built_in::BuiltIn;
@@ -20,12 +24,10 @@ pub use custom_resource::CustomResource;
 pub use gateway::Gateway;
 pub use template::Template;
 
-/// What is to be asked, in the terms of the business.
+/// An operation, independent of any API.
 #[derive(Debug, Clone, Copy)]
-pub struct Asked<'a> {
-    /// Which operation; the system carries it along.
+pub struct OpInput<'a> {
     pub op: OpId,
-    /// What is asked for.
     pub kind: OpKind,
     /// The entity's name; empty for a list.
     pub name: &'a str,
@@ -34,83 +36,75 @@ pub struct Asked<'a> {
     pub fields: &'a [u8],
 }
 
-/// A request, in buffers that are used again and again.
+/// An HTTP request. Its buffers are reused between operations.
 #[derive(Debug, Clone)]
-pub struct Composed {
-    /// Its method.
+pub struct RequestBuffer {
     pub method: Method,
     /// Path and query.
     pub path: String,
-    /// Type of the body, if there is one.
     pub content_type: &'static str,
-    /// The body.
     pub body: Vec<u8>,
-    /// Whether a second request follows, which the operation really is about,
-    /// and which needs the answer to this one. This one changes nothing.
-    pub follows: bool,
-    /// What of the second request's body is ready.
-    pub second: Vec<u8>,
+    /// Marks this request as the read before a write. [`Dialect::compose_follow_up`] builds the
+    /// write from its response.
+    pub has_follow_up: bool,
+    /// The prepared start of the follow-up request's body.
+    pub follow_up_body: Vec<u8>,
 }
 
-impl Default for Composed {
+impl Default for RequestBuffer {
     fn default() -> Self {
         Self {
             method: Method::Get,
             path: String::new(),
             content_type: "application/json",
             body: Vec::new(),
-            follows: false,
-            second: Vec::new(),
+            has_follow_up: false,
+            follow_up_body: Vec::new(),
         }
     }
 }
 
-impl Composed {
-    /// Sets the path: entities are made in, and listed at, the `collection`, and
-    /// each is below it by its name.
-    fn address(&mut self, collection: &str, asked: &Asked<'_>) {
+impl RequestBuffer {
+    /// Sets the path to `collection` for creates and lists, and to `collection/name` otherwise.
+    fn set_path(&mut self, collection: &str, input: &OpInput<'_>) {
         self.path.clear();
         self.path.push_str(collection);
-        if !matches!(asked.kind, OpKind::Create | OpKind::List) {
+        if !matches!(input.kind, OpKind::Create | OpKind::List) {
             self.path.push('/');
-            self.path.push_str(asked.name);
+            self.path.push_str(input.name);
         }
     }
 }
 
-/// What an answer says of the entity.
+/// The UID and resourceVersion that a response reports.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Answered {
-    /// Its UID.
+pub struct EntityVersion {
     pub uid: Option<String>,
-    /// Its resourceVersion.
     pub rv: Option<String>,
 }
 
-/// A system's interface: how operations become requests, and what its answers
-/// mean for the ledger.
+/// The HTTP API of a system under test.
 pub trait Dialect: Debug + Send + Sync {
-    /// Writes the request of `asked` into `request`, whose buffers hold what
-    /// was there before.
-    fn compose(&self, asked: &Asked<'_>, request: &mut Composed);
+    /// Overwrites `request` with the request for `input`.
+    fn compose(&self, input: &OpInput<'_>, request: &mut RequestBuffer);
 
-    /// What a status means for an operation: only the system can say which of
-    /// its refusals cannot follow a write.
+    /// Maps a response status to an outcome. It depends on the system which errors rule out a
+    /// write.
     fn classify(&self, kind: OpKind, status: u16) -> Outcome;
 
-    /// What the body of a successful answer says of the entity.
-    fn read(&self, kind: OpKind, media: Media, body: &[u8]) -> Answered;
+    /// Extracts the entity's version from a successful response.
+    fn read(&self, kind: OpKind, media: Media, body: &[u8]) -> EntityVersion;
 
-    /// Turns a request whose [`Composed::follows`] is set into the second one of
-    /// its operation; `read` is what the answer to the first one said. False if
-    /// that says too little: the operation ends then, and has changed nothing.
-    fn follow(&self, read: &Answered, request: &mut Composed) -> bool {
+    /// Turns a request with [`RequestBuffer::has_follow_up`] into the write, using the version that
+    /// was `read`. Returns false if the version is unusable; the operation then fails without a
+    /// write.
+    fn compose_follow_up(&self, read: &EntityVersion, request: &mut RequestBuffer) -> bool {
         let _ = (read, request);
         false
     }
 
-    /// What an answer that is no text says of a failure.
-    fn explain(&self, media: Media, body: &[u8]) -> Option<String> {
+    /// Extracts the error message from a binary response.
+    fn error_message(&self, media: Media, body: &[u8]) -> Option<String> {
         let _ = (media, body);
         None
     }

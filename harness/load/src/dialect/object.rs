@@ -1,100 +1,100 @@
-//! The apiserver's REST, which is the same for every kind of object.
+//! Implements [`Dialect`] for any resource of the Kubernetes API. Request bodies are concatenated
+//! from prepared bytes, which avoids a serializer on the hot path.
 
 use kab_evidence::id::OP_ANNOTATION;
-use kab_evidence::ledger::{OpKind, Outcome};
+use kab_evidence::oplog::{OpKind, Outcome};
 use kab_wire::{Media, Method};
 
-use super::{Answered, Asked, Composed, Dialect, Template, answer};
+use super::{Dialect, EntityVersion, OpInput, RequestBuffer, Template, response};
 
-/// Where an object has the fields that are written.
+/// Where an object stores the payload fields.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fields<'a> {
     /// In `spec`, as custom resources have them.
     Spec,
     /// In `data`, as ConfigMaps have them.
     Data,
-    /// In the annotations: those of a Lease are not free to choose.
+    /// In the annotations, for Leases, whose spec is fixed.
     Annotations,
     /// Wherever a template has them.
     Templated(&'a Template),
 }
 
-/// What an apiserver keeps: everything but the kind of object is the same.
-pub(super) trait OfApiserver: std::fmt::Debug + Send + Sync {
-    /// Which kind, and where.
+/// A resource of the Kubernetes API. Every implementor is a [`Dialect`].
+pub(super) trait KubernetesResource: std::fmt::Debug + Send + Sync {
     fn object(&self) -> Object<'_>;
 }
 
-impl<T: OfApiserver> Dialect for T {
-    fn compose(&self, asked: &Asked<'_>, request: &mut Composed) {
-        self.object().compose(asked, request);
+impl<T: KubernetesResource> Dialect for T {
+    fn compose(&self, input: &OpInput<'_>, request: &mut RequestBuffer) {
+        self.object().compose(input, request);
     }
 
-    fn follow(&self, read: &Answered, request: &mut Composed) -> bool {
-        follow(read, request)
+    fn compose_follow_up(&self, read: &EntityVersion, request: &mut RequestBuffer) -> bool {
+        compose_follow_up(read, request)
     }
 
     fn classify(&self, _: OpKind, status: u16) -> Outcome {
         classify(status)
     }
 
-    fn read(&self, kind: OpKind, media: Media, body: &[u8]) -> Answered {
-        if kind == OpKind::List { Answered::default() } else { answer::object(media, body) }
+    fn read(&self, kind: OpKind, media: Media, body: &[u8]) -> EntityVersion {
+        if kind == OpKind::List { EntityVersion::default() } else { response::object(media, body) }
     }
 
-    fn explain(&self, media: Media, body: &[u8]) -> Option<String> {
-        answer::message(media, body)
+    fn error_message(&self, media: Media, body: &[u8]) -> Option<String> {
+        response::message(media, body)
     }
 }
 
-/// A kind of objects in a namespace.
+/// The type and location of the objects that a load targets.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Object<'a> {
     pub api_version: &'a str,
     pub kind: &'a str,
     /// Path of the collection.
     pub path: &'a str,
-    /// Behind the path of an object: `/status`, or nothing.
+    /// Appended to the object's path: `/status`, or empty.
     pub subresource: &'a str,
     pub fields: Fields<'a>,
 }
 
 impl Object<'_> {
-    /// Writes the request of `asked`. An update begins with a read: what it
-    /// writes is made ready as far as it is known.
-    fn compose(&self, asked: &Asked<'_>, request: &mut Composed) {
-        request.method = match asked.kind {
+    /// Builds the request for `input`. An update starts with a GET, and prepares the body of its
+    /// PUT.
+    fn compose(&self, input: &OpInput<'_>, request: &mut RequestBuffer) {
+        request.method = match input.kind {
             OpKind::Create => Method::Post,
             OpKind::Get | OpKind::List | OpKind::Update => Method::Get,
             OpKind::Patch => Method::Patch,
             OpKind::Delete => Method::Delete,
         };
-        request.content_type = match asked.kind {
+        request.content_type = match input.kind {
             OpKind::Patch => "application/merge-patch+json",
             _ => "application/json",
         };
-        request.address(self.path, asked);
+        request.set_path(self.path, input);
         request.path.push_str(self.subresource);
         request.body.clear();
-        request.second.clear();
-        request.follows = asked.kind == OpKind::Update;
-        match asked.kind {
+        request.follow_up_body.clear();
+        request.has_follow_up = input.kind == OpKind::Update;
+        match input.kind {
             OpKind::Get | OpKind::List | OpKind::Delete => {}
             OpKind::Create | OpKind::Patch => {
-                self.write(asked, &mut request.body);
+                self.write(input, &mut request.body);
                 request.body.extend_from_slice(b"}}");
             }
-            OpKind::Update => self.write(asked, &mut request.second),
+            OpKind::Update => self.write(input, &mut request.follow_up_body),
         }
     }
 
-    /// Writes the object of `asked` up to the end of its metadata, which come
-    /// last and are left open.
-    fn write(&self, asked: &Asked<'_>, body: &mut Vec<u8>) {
+    /// Writes the object with `metadata` last, and without the two closing braces. An update can
+    /// then append the resourceVersion.
+    fn write(&self, input: &OpInput<'_>, body: &mut Vec<u8>) {
         let mut put = |part: &[u8]| body.extend_from_slice(part);
         put(b"{");
-        let whole = asked.kind != OpKind::Patch;
-        if whole {
+        let is_full_object = input.kind != OpKind::Patch;
+        if is_full_object {
             for part in [r#""apiVersion":""#, self.api_version, r#"","kind":""#, self.kind] {
                 put(part.as_bytes());
             }
@@ -103,70 +103,69 @@ impl Object<'_> {
         match self.fields {
             Fields::Spec | Fields::Data => {
                 put(if self.fields == Fields::Spec { br#""spec":{"# } else { br#""data":{"# });
-                put(asked.fields);
+                put(input.fields);
                 put(b"},");
             }
-            Fields::Annotations if whole => {
+            Fields::Annotations if is_full_object => {
                 put(br#""spec":{"holderIdentity":""#);
-                put(asked.name.as_bytes());
+                put(input.name.as_bytes());
                 put(br#""},"#);
             }
             Fields::Annotations => {}
             Fields::Templated(template) => {
-                let written = template.of(asked.kind);
-                written.members.write(asked, &mut put);
-                put(if written.members.is_empty() { b"" } else { b"," });
+                let compiled = template.of(input.kind);
+                compiled.members.write(input, &mut put);
+                put(if compiled.members.is_empty() { b"" } else { b"," });
             }
         }
         put(br#""metadata":{"#);
-        if whole {
+        if is_full_object {
             put(br#""name":""#);
-            put(asked.name.as_bytes());
+            put(input.name.as_bytes());
             put(br#"","#);
         }
-        let written = match self.fields {
-            Fields::Templated(template) => Some(template.of(asked.kind)),
+        let compiled = match self.fields {
+            Fields::Templated(template) => Some(template.of(input.kind)),
             _ => None,
         };
-        if let Some(written) = written.filter(|written| !written.labels.is_empty()) {
+        if let Some(compiled) = compiled.filter(|compiled| !compiled.labels.is_empty()) {
             put(br#""labels":{"#);
-            written.labels.write(asked, &mut put);
+            compiled.labels.write(input, &mut put);
             put(b"},");
         }
-        for part in [r#""annotations":{""#, OP_ANNOTATION, r#"":""#, asked.op.text().as_str()] {
+        for part in [r#""annotations":{""#, OP_ANNOTATION, r#"":""#, input.op.text().as_str()] {
             put(part.as_bytes());
         }
         put(br#"""#);
-        if self.fields == Fields::Annotations && !asked.fields.is_empty() {
+        if self.fields == Fields::Annotations && !input.fields.is_empty() {
             put(b",");
-            put(asked.fields);
+            put(input.fields);
         }
-        if let Some(written) = written.filter(|written| !written.annotations.is_empty()) {
+        if let Some(compiled) = compiled.filter(|compiled| !compiled.annotations.is_empty()) {
             put(b",");
-            written.annotations.write(asked, &mut put);
+            compiled.annotations.write(input, &mut put);
         }
         put(b"}");
     }
 }
 
-/// Turns the read of an update into its write, of the version that was read.
-/// False if none was.
-fn follow(read: &Answered, request: &mut Composed) -> bool {
-    // Versions are numbers, written as text; nothing else goes into a body.
-    let plain = |rv: &&String| !rv.is_empty() && rv.bytes().all(|byte| byte.is_ascii_digit());
-    let Some(version) = read.rv.as_ref().filter(plain) else { return false };
-    std::mem::swap(&mut request.body, &mut request.second);
+/// Turns the GET of an update into a PUT of the version that was read. Returns false if there is no
+/// valid version.
+fn compose_follow_up(read: &EntityVersion, request: &mut RequestBuffer) -> bool {
+    // Accept only digits, because the version is inserted without escaping.
+    let is_numeric = |rv: &&String| !rv.is_empty() && rv.bytes().all(|byte| byte.is_ascii_digit());
+    let Some(version) = read.rv.as_ref().filter(is_numeric) else { return false };
+    std::mem::swap(&mut request.body, &mut request.follow_up_body);
     for part in [r#","resourceVersion":""#, version, r#""}}"#] {
         request.body.extend_from_slice(part.as_bytes());
     }
     request.method = Method::Put;
-    request.follows = false;
+    request.has_follow_up = false;
     true
 }
 
-/// A request that the apiserver refuses with a 4xx was not applied. A 5xx
-/// says nothing: etcd may have committed what the apiserver has lost sight
-/// of, and a failure of a webhook is told as 500, too.
+/// A 4xx means that the request was not applied. A 5xx is ambiguous: etcd may have committed the
+/// write, or a webhook may have failed before it.
 const fn classify(status: u16) -> Outcome {
     match status {
         200..=299 => Outcome::Ok,

@@ -1,12 +1,11 @@
-//! The little of Kubernetes' protobuf that a ledger needs.
+//! Extracts three strings from Kubernetes protobuf responses. It stops at the field that it needs
+//! and does not copy the object, because it runs for every response.
 //!
-//! An answer is the magic `k8s\0` and a `runtime.Unknown`, whose field 2 (`raw`)
-//! is the object. Every object's field 1 is its metadata; of an `ObjectMeta`
-//! field 5 is the UID and field 6 the resourceVersion. Of a `Status` field 3 is
-//! the message. (apimachinery: pkg/runtime/generated.proto,
-//! pkg/apis/meta/v1/generated.proto.)
+//! A response is `k8s\0` followed by a `runtime.Unknown`, whose `raw` field is the object. The
+//! field numbers are from apimachinery's `pkg/runtime/generated.proto` and
+//! `pkg/apis/meta/v1/generated.proto`.
 
-use super::Answered;
+use super::EntityVersion;
 
 const MAGIC: &[u8] = b"k8s\0";
 const RAW: u64 = 2;
@@ -16,9 +15,9 @@ const RESOURCE_VERSION: u64 = 6;
 const STATUS_MESSAGE: u64 = 3;
 
 /// UID and resourceVersion of the object in `body`.
-pub(super) fn object(body: &[u8]) -> Answered {
+pub(super) fn object(body: &[u8]) -> EntityVersion {
     let metadata = raw(body).and_then(|object| field(object, METADATA)).unwrap_or_default();
-    Answered { uid: text(metadata, UID), rv: text(metadata, RESOURCE_VERSION) }
+    EntityVersion { uid: text(metadata, UID), rv: text(metadata, RESOURCE_VERSION) }
 }
 
 /// The message of the `Status` in `body`.
@@ -32,11 +31,11 @@ fn raw(body: &[u8]) -> Option<&[u8]> {
 
 fn text(message: &[u8], number: u64) -> Option<String> {
     let text = std::str::from_utf8(field(message, number)?).ok()?;
-    // Go writes strings that are not set, too: as empty ones.
+    // Go encodes unset strings as empty.
     (!text.is_empty()).then(|| text.to_owned())
 }
 
-/// Field `number` of `message`, which has a length; the first one.
+/// Returns the first length-delimited field with this `number`.
 fn field(mut message: &[u8], number: u64) -> Option<&[u8]> {
     while !message.is_empty() {
         let tag = varint(&mut message)?;
@@ -51,7 +50,7 @@ fn field(mut message: &[u8], number: u64) -> Option<&[u8]> {
                 Some(take(&mut message, length)?)
             }
             5 => take(&mut message, 4).map(|_| None)?,
-            // Groups, which Kubernetes has none of, and what is no type.
+            // Groups, which Kubernetes does not use, and invalid wire types.
             _ => return None,
         };
         if tag >> 3 == number && bytes.is_some() {
@@ -100,7 +99,7 @@ mod tests {
         out.extend_from_slice(bytes);
     }
 
-    fn answer(raw: &[u8]) -> Vec<u8> {
+    fn envelope(raw: &[u8]) -> Vec<u8> {
         let mut type_meta = Vec::new();
         put(&mut type_meta, 1, b"v1");
         put(&mut type_meta, 2, b"ConfigMap");
@@ -124,17 +123,17 @@ mod tests {
         let mut object = Vec::new();
         put(&mut object, METADATA, &meta);
         put(&mut object, 2, message);
-        answer(&object)
+        envelope(&object)
     }
 
     #[test]
-    fn an_object_that_was_deleted_is_answered_by_a_status_without_uid() {
+    fn status_has_a_message_but_no_uid() {
         let mut status = Vec::new();
         put(&mut status, 1, &[]);
         put(&mut status, 2, b"Failure");
         put(&mut status, STATUS_MESSAGE, b"configmaps \"x\" not found");
-        let body = answer(&status);
-        assert_eq!(object(&body), Answered::default());
+        let body = envelope(&status);
+        assert_eq!(object(&body), EntityVersion::default());
         assert_eq!(message(&body).as_deref(), Some("configmaps \"x\" not found"));
         assert_eq!(message(b"{}"), None);
     }
@@ -145,12 +144,12 @@ mod tests {
             name in ".{0,40}", uid in "[0-9a-f-]{1,36}", rv in "[0-9]{1,12}", data: Vec<u8>,
         ) {
             let body = config_map(&name, &uid, &rv, &data);
-            prop_assert_eq!(object(&body), Answered { uid: Some(uid), rv: Some(rv) });
+            prop_assert_eq!(object(&body), EntityVersion { uid: Some(uid), rv: Some(rv) });
         }
 
         #[test]
-        fn whatever_comes_is_no_panic(body: Vec<u8>, cut in 0_usize..200, at in 0_usize..200, byte: u8) {
-            let _ = (object(&body), message(&body), object(&answer(&body)));
+        fn corrupt_input_never_panics(body: Vec<u8>, cut in 0_usize..200, at in 0_usize..200, byte: u8) {
+            let _ = (object(&body), message(&body), object(&envelope(&body)));
             let mut whole = config_map("n", "u", "7", b"data");
             if let Some(place) = whole.get_mut(at) {
                 *place = byte;

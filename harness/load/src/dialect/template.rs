@@ -1,87 +1,86 @@
-//! Objects written after a template: JSON as the scenario has it, with what is drawn for each request
-//! in the place of its placeholders.
+//! Generates objects from a scenario's JSON template, with placeholders such as `{name}` and
+//! `{number}`. The template is compiled once into segments, so each request only concatenates
+//! bytes.
 
-use kab_evidence::ledger::OpKind;
-use kab_scenario::model::placeholder::{Bounds, Form, Piece, USUAL, form, pieces};
+use kab_evidence::oplog::OpKind;
+use kab_scenario::model::placeholder::{Bounds, Form, Piece, DEFAULT_BOUNDS, form, pieces};
 use serde_json::{Map, Value};
 
-use super::Asked;
-use crate::payload::drawn;
+use super::OpInput;
+use crate::payload::split_fields;
 
-/// What stands for itself, or for what is filled in.
+/// A piece of a compiled template: literal JSON, or a placeholder.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Part {
-    /// JSON as it is.
-    Plain(Vec<u8>),
+enum Segment {
+    Literal(Vec<u8>),
     Name,
     Text,
     Time,
     Op,
-    Number(Drawn),
-    /// One of these.
-    OneOf(Drawn, Vec<Parts>),
-    /// The items of a list, each as many times as drawn.
-    List(Vec<(Option<Drawn>, Parts)>),
+    Number(RandomInt),
+    /// A random choice among these values.
+    OneOf(RandomInt, Vec<Segments>),
+    /// The items of a list, each with an optional random repeat count.
+    List(Vec<(Option<RandomInt>, Segments)>),
 }
 
-type Parts = Vec<Part>;
+type Segments = Vec<Segment>;
 
-/// An integer to draw. Those with the same `id` are equal within an object.
+/// A random integer. Within one object, integers with the same `id` are equal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Drawn {
+struct RandomInt {
     range: Bounds,
     id: u64,
 }
 
-/// What the parts of one object are filled with.
-struct Filling<'a> {
-    asked: &'a Asked<'a>,
+/// Fills in the placeholders for one object.
+struct Renderer<'a> {
+    input: &'a OpInput<'a>,
     text: &'a [u8],
     time: &'a [u8],
-    /// Which item of a repeated one this is.
-    turn: u64,
+    /// Distinguishes the items of a list, so that each gets its own random values.
+    item_seed: u64,
 }
 
-/// Members of a JSON object, with what is filled in.
+/// The compiled members of a JSON object, without braces.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct Members(Parts);
+pub(super) struct Members(Segments);
 
 impl Members {
     fn of(object: &Map<String, Value>) -> Self {
-        let mut cut = Cut::default();
-        cut.members(object);
-        Self(cut.parts())
+        let mut compiler = Compiler::default();
+        compiler.members(object);
+        Self(compiler.finish())
     }
 
-    /// Whether there are none.
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Hands `put` the members, filled in for `asked`.
-    pub(super) fn write(&self, asked: &Asked<'_>, put: &mut impl FnMut(&[u8])) {
-        let (text, time) = drawn(asked.fields).unwrap_or_default();
-        Filling { asked, text, time, turn: 0 }.write(&self.0, put);
+    /// Renders the members for `input`, and passes the bytes to `put`.
+    pub(super) fn write(&self, input: &OpInput<'_>, put: &mut impl FnMut(&[u8])) {
+        let (text, time) = split_fields(input.fields).unwrap_or_default();
+        Renderer { input, text, time, item_seed: 0 }.write(&self.0, put);
     }
 }
 
-/// Cuts JSON at its placeholders.
+/// Splits JSON into segments at its placeholders.
 #[derive(Default)]
-struct Cut {
-    found: Parts,
-    plain: String,
-    /// How many integers have been given an id of their own.
-    drawn: u64,
+struct Compiler {
+    segments: Segments,
+    literal: String,
+    /// The last id given to a [`RandomInt`].
+    last_id: u64,
 }
 
-impl Cut {
+impl Compiler {
     fn members(&mut self, fields: &Map<String, Value>) {
-        for (place, (key, value)) in fields.iter().enumerate() {
-            if place > 0 {
-                self.plain.push(',');
+        for (index, (key, value)) in fields.iter().enumerate() {
+            if index > 0 {
+                self.literal.push(',');
             }
             self.text(pieces(key).0);
-            self.plain.push(':');
+            self.literal.push(':');
             self.value(value);
         }
     }
@@ -91,7 +90,7 @@ impl Cut {
             Value::String(text) => match pieces(text).0[..] {
                 [Piece::Number(range)] => {
                     let number = self.number(range);
-                    self.part(number);
+                    self.push(number);
                 }
                 ref found => self.text(found.to_vec()),
             },
@@ -99,117 +98,123 @@ impl Cut {
             Value::Object(fields) => match form(fields) {
                 Form::OneOf(values) => {
                     let high = i64::try_from(values.len()).unwrap_or(i64::MAX) - 1;
-                    let drawn = self.drawn(Bounds { low: 0, high });
-                    let values = values.iter().map(|value| self.apart(value)).collect();
-                    self.part(Part::OneOf(drawn, values));
+                    let drawn = self.random_int(Bounds { low: 0, high });
+                    let values = values.iter().map(|value| self.compile_nested(value)).collect();
+                    self.push(Segment::OneOf(drawn, values));
                 }
                 Form::Repeat(_, item) => self.value(item),
                 Form::Fields(fields) => {
-                    self.plain.push('{');
+                    self.literal.push('{');
                     self.members(fields);
-                    self.plain.push('}');
+                    self.literal.push('}');
                 }
             },
-            other => self.plain.push_str(&other.to_string()),
+            other => self.literal.push_str(&other.to_string()),
         }
     }
 
     fn list(&mut self, items: &[Value]) {
         let repeated = |item: &Value| matches!(item.as_object().map(form), Some(Form::Repeat(..)));
-        self.plain.push('[');
+        self.literal.push('[');
         if items.iter().any(repeated) {
             let item = |item: &Value| match item.as_object().map(form) {
-                Some(Form::Repeat(range, item)) => (Some(self.drawn(range)), self.apart(item)),
-                _ => (None, self.apart(item)),
+                Some(Form::Repeat(range, item)) => {
+                    (Some(self.random_int(range)), self.compile_nested(item))
+                }
+                _ => (None, self.compile_nested(item)),
             };
             let items = items.iter().map(item).collect();
-            self.part(Part::List(items));
+            self.push(Segment::List(items));
         } else {
-            for (place, item) in items.iter().enumerate() {
-                if place > 0 {
-                    self.plain.push(',');
+            for (index, item) in items.iter().enumerate() {
+                if index > 0 {
+                    self.literal.push(',');
                 }
                 self.value(item);
             }
         }
-        self.plain.push(']');
+        self.literal.push(']');
     }
 
-    /// A JSON text. Neither a name nor a drawn text has anything to escape.
+    /// Compiles a JSON string. Generated values never need escaping.
     fn text(&mut self, found: Vec<Piece<'_>>) {
-        self.plain.push('"');
+        self.literal.push('"');
         for piece in found {
             match piece {
                 Piece::Plain(text) => {
                     let text = Value::from(text).to_string();
-                    self.plain.push_str(&text[1..text.len() - 1]);
+                    self.literal.push_str(&text[1..text.len() - 1]);
                 }
-                Piece::Name => self.part(Part::Name),
-                Piece::Text => self.part(Part::Text),
-                Piece::Time => self.part(Part::Time),
-                Piece::Op => self.part(Part::Op),
+                Piece::Name => self.push(Segment::Name),
+                Piece::Text => self.push(Segment::Text),
+                Piece::Time => self.push(Segment::Time),
+                Piece::Op => self.push(Segment::Op),
                 Piece::Number(range) | Piece::Digits(range) => {
                     let number = self.number(range);
-                    self.part(number);
+                    self.push(number);
                 }
             }
         }
-        self.plain.push('"');
+        self.literal.push('"');
     }
 
-    fn part(&mut self, part: Part) {
-        if !self.plain.is_empty() {
-            self.found.push(Part::Plain(std::mem::take(&mut self.plain).into_bytes()));
+    fn push(&mut self, segment: Segment) {
+        if !self.literal.is_empty() {
+            self.segments.push(Segment::Literal(std::mem::take(&mut self.literal).into_bytes()));
         }
-        self.found.push(part);
+        self.segments.push(segment);
     }
 
-    /// `{number}` is the same everywhere in an object; one with a range is drawn by itself.
-    fn number(&mut self, range: Bounds) -> Part {
-        Part::Number(if range == USUAL { Drawn { range, id: 0 } } else { self.drawn(range) })
+    /// All plain `{number}`s of an object are equal. Each one with a range is independent.
+    fn number(&mut self, range: Bounds) -> Segment {
+        Segment::Number(if range == DEFAULT_BOUNDS {
+            RandomInt { range, id: 0 }
+        } else {
+            self.random_int(range)
+        })
     }
 
-    fn drawn(&mut self, range: Bounds) -> Drawn {
-        self.drawn += 1;
-        Drawn { range, id: self.drawn }
+    fn random_int(&mut self, range: Bounds) -> RandomInt {
+        self.last_id += 1;
+        RandomInt { range, id: self.last_id }
     }
 
-    /// The parts of `value` alone.
-    fn apart(&mut self, value: &Value) -> Parts {
-        let mut cut = Self { drawn: self.drawn, ..Self::default() };
-        cut.value(value);
-        self.drawn = cut.drawn;
-        cut.parts()
+    /// Compiles `value` into its own list of segments.
+    fn compile_nested(&mut self, value: &Value) -> Segments {
+        let mut compiler = Self { last_id: self.last_id, ..Self::default() };
+        compiler.value(value);
+        self.last_id = compiler.last_id;
+        compiler.finish()
     }
 
-    fn parts(mut self) -> Parts {
-        if !self.plain.is_empty() {
-            self.found.push(Part::Plain(self.plain.into_bytes()));
+    fn finish(mut self) -> Segments {
+        if !self.literal.is_empty() {
+            self.segments.push(Segment::Literal(self.literal.into_bytes()));
         }
-        self.found
+        self.segments
     }
 }
 
-impl Filling<'_> {
-    fn write(&self, parts: &[Part], put: &mut dyn FnMut(&[u8])) {
-        for part in parts {
-            match part {
-                Part::Plain(bytes) => put(bytes),
-                Part::Name => put(self.asked.name.as_bytes()),
-                Part::Text => put(self.text),
-                Part::Time => put(self.time),
-                Part::Op => put(self.asked.op.text().as_str().as_bytes()),
-                Part::Number(drawn) => put(self.number(*drawn).to_string().as_bytes()),
-                Part::OneOf(drawn, values) => {
+impl Renderer<'_> {
+    fn write(&self, segments: &[Segment], put: &mut dyn FnMut(&[u8])) {
+        for segment in segments {
+            match segment {
+                Segment::Literal(bytes) => put(bytes),
+                Segment::Name => put(self.input.name.as_bytes()),
+                Segment::Text => put(self.text),
+                Segment::Time => put(self.time),
+                Segment::Op => put(self.input.op.text().as_str().as_bytes()),
+                Segment::Number(drawn) => put(self.number(*drawn).to_string().as_bytes()),
+                Segment::OneOf(drawn, values) => {
                     let chosen = usize::try_from(self.number(*drawn)).unwrap_or_default();
                     self.write(&values[chosen], put);
                 }
-                Part::List(items) => self.items(items, put),
+                Segment::List(items) => self.items(items, put),
             }
         }
     }
 
-    fn items(&self, items: &[(Option<Drawn>, Parts)], put: &mut dyn FnMut(&[u8])) {
+    fn items(&self, items: &[(Option<RandomInt>, Segments)], put: &mut dyn FnMut(&[u8])) {
         let mut written = 0;
         for (times, item) in items {
             for _ in 0..times.map_or(1, |drawn| self.number(drawn)) {
@@ -217,16 +222,19 @@ impl Filling<'_> {
                     put(b",");
                 }
                 written += 1;
-                Filling { turn: self.turn.wrapping_mul(1_000).wrapping_add(written), ..*self }
-                    .write(item, put);
+                Renderer {
+                    item_seed: self.item_seed.wrapping_mul(1_000).wrapping_add(written),
+                    ..*self
+                }
+                .write(item, put);
             }
         }
     }
 
-    /// The same for the same entity and moment, which are drawn.
-    fn number(&self, Drawn { range, id }: Drawn) -> i64 {
-        let own = [id, self.turn].into_iter().flat_map(u64::to_le_bytes);
-        let bytes = self.asked.name.bytes().chain(self.time.iter().copied());
+    /// Derives the integer from the entity's name and its seeded timestamp, so it is reproducible.
+    fn number(&self, RandomInt { range, id }: RandomInt) -> i64 {
+        let own = [id, self.item_seed].into_iter().flat_map(u64::to_le_bytes);
+        let bytes = self.input.name.bytes().chain(self.time.iter().copied());
         // FNV-1a, 64 bits.
         let hash = bytes
             .chain(own.take(if id > 0 { 16 } else { 0 }))
@@ -237,36 +245,36 @@ impl Filling<'_> {
     }
 }
 
-/// What is written into an object, apart from what names it.
+/// A compiled template for objects and their patches. The dialect adds the kind and the name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Template {
-    whole: Written,
-    patch: Written,
+    whole: CompiledObject,
+    patch: CompiledObject,
 }
 
-/// The same of a whole object, or of a part of one.
+/// A compiled object or patch.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Written {
-    /// Everything beside the metadata.
+pub(super) struct CompiledObject {
+    /// All top-level members except `metadata`.
     pub(super) members: Members,
     pub(super) labels: Members,
     pub(super) annotations: Members,
 }
 
 impl Template {
-    /// Objects like `whole`, and changes of them like `patch`. Of their metadata,
-    /// labels and annotations count.
+    /// Compiles the templates for `whole` objects and for patches. Only labels and annotations are
+    /// taken from their metadata.
     pub fn new(whole: &Map<String, Value>, patch: &Map<String, Value>) -> Self {
-        Self { whole: Written::new(whole), patch: Written::new(patch) }
+        Self { whole: CompiledObject::new(whole), patch: CompiledObject::new(patch) }
     }
 
-    /// What an operation of this kind writes.
-    pub(super) fn of(&self, kind: OpKind) -> &Written {
+    /// Returns the template for operations of this kind.
+    pub(super) fn of(&self, kind: OpKind) -> &CompiledObject {
         if kind == OpKind::Patch { &self.patch } else { &self.whole }
     }
 }
 
-impl Written {
+impl CompiledObject {
     fn new(object: &Map<String, Value>) -> Self {
         let mut members = object.clone();
         let metadata = members.remove("metadata").unwrap_or_default();
@@ -287,18 +295,18 @@ mod tests {
     use super::*;
     use crate::Todos;
 
-    fn written(object: Value) -> Value {
-        written_by(1, &object)
+    fn render(object: Value) -> Value {
+        render_with_seed(1, &object)
     }
 
-    fn written_by(seed: u64, object: &Value) -> Value {
+    fn render_with_seed(seed: u64, object: &Value) -> Value {
         let mut fields = Vec::new();
         Todos::new("s", seed, 7).unwrap().write_fields(3, &mut fields);
-        let asked =
-            Asked { op: OpId::new(1, 2), kind: OpKind::Create, name: "a-1", fields: &fields };
+        let input =
+            OpInput { op: OpId::new(1, 2), kind: OpKind::Create, name: "a-1", fields: &fields };
         let mut out = b"{".to_vec();
         let members = Members::of(object.as_object().unwrap());
-        members.write(&asked, &mut |part| out.extend_from_slice(part));
+        members.write(&input, &mut |segment| out.extend_from_slice(segment));
         out.push(b'}');
         serde_json::from_slice(&out).unwrap_or_else(|e| {
             unreachable!("{e}: {}", String::from_utf8_lossy(&out));
@@ -306,8 +314,8 @@ mod tests {
     }
 
     #[test]
-    fn every_word_is_filled_in_wherever_it_stands() {
-        let object = written(json!({
+    fn fills_placeholders_in_keys_and_values() {
+        let object = render(json!({
             "spec": { "of": "{name}", "note": "say {text}!", "lines": [{ "count": "{number}" }] },
             "due": "{time}", "by": "{op}", "{name}": true,
         }));
@@ -328,7 +336,7 @@ mod tests {
             "kind": { "{oneOf}": ["a", { "b": "{name}" }, 3] },
             "items": ["first", { "{repeat:0..3}": { "count": "{number:1..1000}" } }],
         });
-        let all: Vec<Value> = (0..60).map(|seed| written_by(seed, &template)).collect();
+        let all: Vec<Value> = (0..60).map(|seed| render_with_seed(seed, &template)).collect();
         let mut lengths = [0; 4];
         let mut kinds = std::collections::BTreeSet::new();
         for object in &all {
@@ -345,8 +353,8 @@ mod tests {
     }
 
     #[test]
-    fn a_number_in_a_text_is_text_and_other_brackets_stay() {
-        let object = written(json!({
+    fn embedded_numbers_and_unknown_braces_stay_text() {
+        let object = render(json!({
             "a": "no. {number}", "b": "\"{number}", "c": "\"{number}\"", "d": "{other} {", "{number}": 1,
             "e": {},
         }));

@@ -1,5 +1,5 @@
-#![allow(dead_code, reason = "each test file uses a part of it")]
-//! A gateway of the tests' own, which misbehaves as it is told.
+//! Test fixtures: a fake gateway with selectable faults, load settings, and a temporary operation
+//! log.
 
 pub mod scripted;
 
@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::{self, JsonlWriter};
-use kab_evidence::ledger::{OpRecord, Outcome};
+use kab_evidence::oplog::{OpRecord, Outcome};
 use kab_load::{
     Arrivals, Deadlines, Gateway, Identities, LoadSpec, Mix, Schedule, Todos, Waiting, Work,
 };
@@ -22,22 +22,20 @@ use tokio::sync::watch;
 
 /// What the server does with a request that it has read.
 #[derive(Clone)]
-pub enum Manner {
-    /// Answers with this status and body.
-    Answers(u16, String),
-    /// Answers, and closes without having said so.
-    AnswersAndCloses,
-    /// Promises a hundred bytes, sends nine, closes.
-    BreaksOff,
-    /// Closes without an answer.
-    HangsUp,
-    /// Never says anything.
+pub enum ServerMode {
+    /// Responds with this status and body.
+    Responds(u16, String),
+    /// Announces 100 bytes, sends nine, and closes.
+    Truncates,
+    /// Closes without a response.
+    Disconnects,
+    /// Never responds.
     Silent,
-    /// Says more and more.
+    /// Sends an endless body.
     NeverEnds,
-    /// Answers once the gate is open.
+    /// Responds once the channel holds true.
     Gated(watch::Receiver<bool>),
-    /// Answers nothing for this long from the given request on.
+    /// Blocks all responses for `lasts`, from request number `at`.
     Stalls { at: usize, lasts: Duration },
 }
 
@@ -53,28 +51,28 @@ pub struct Server {
 }
 
 pub struct State {
-    manner: Manner,
+    mode: ServerMode,
     pub connections: Mutex<usize>,
     requests: watch::Sender<Vec<Request>>,
-    /// Beginning and end of the stall; held while it lasts.
+    /// The start and end of the stall. The lock is held during the stall.
     pub stall: tokio::sync::Mutex<Option<(Mono, Mono)>>,
 }
 
 impl Server {
-    pub async fn start(manner: Manner) -> Self {
+    pub async fn start(mode: ServerMode) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let state = Arc::new(State {
-            manner,
+            mode,
             connections: Mutex::default(),
             requests: watch::Sender::new(Vec::new()),
             stall: tokio::sync::Mutex::default(),
         });
-        let its = Arc::clone(&state);
+        let shared = Arc::clone(&state);
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                *its.connections.lock().unwrap() += 1;
-                tokio::spawn(Arc::clone(&its).serve(stream));
+                *shared.connections.lock().unwrap() += 1;
+                tokio::spawn(Arc::clone(&shared).serve(stream));
             }
         });
         Self { address, state }
@@ -84,7 +82,7 @@ impl Server {
         self.state.requests.borrow().clone()
     }
 
-    /// Waits until so many requests have been read.
+    /// Waits until the server has read `count` requests.
     pub fn has_read(&self, count: usize) -> impl Future<Output = ()> + use<> {
         let mut requests = self.state.requests.subscribe();
         async move {
@@ -104,25 +102,24 @@ impl State {
                 requests.push(request);
                 number = requests.len();
             });
-            match &self.manner {
-                Manner::Answers(status, body) => answer(&mut stream, *status, body).await?,
-                Manner::AnswersAndCloses => return answer(&mut stream, 201, "{}").await,
-                Manner::BreaksOff => {
+            match &self.mode {
+                ServerMode::Responds(status, body) => respond(&mut stream, *status, body).await?,
+                ServerMode::Truncates => {
                     let part = b"HTTP/1.1 201 Created\r\ncontent-length: 100\r\n\r\n{\"id\":\"a\"";
                     return stream.write_all(part).await.ok();
                 }
-                Manner::HangsUp => return None,
-                Manner::Silent => std::future::pending().await,
-                Manner::NeverEnds => {
+                ServerMode::Disconnects => return None,
+                ServerMode::Silent => std::future::pending().await,
+                ServerMode::NeverEnds => {
                     stream.write_all(b"HTTP/1.1 201 Created\r\n\r\n").await.ok()?;
                     while stream.write_all(b"and so on, ").await.is_ok() {}
                     return None;
                 }
-                Manner::Gated(gate) => {
+                ServerMode::Gated(gate) => {
                     gate.clone().wait_for(|open| *open).await.ok()?;
-                    answer(&mut stream, 201, r#"{"id":"gated"}"#).await?;
+                    respond(&mut stream, 201, r#"{"id":"gated"}"#).await?;
                 }
-                Manner::Stalls { at, lasts } => {
+                ServerMode::Stalls { at, lasts } => {
                     {
                         let mut stall = self.stall.lock().await;
                         if number == *at {
@@ -131,14 +128,14 @@ impl State {
                             *stall = Some((start, Mono::now()));
                         }
                     }
-                    answer(&mut stream, 201, r#"{"id":"stalled"}"#).await?;
+                    respond(&mut stream, 201, r#"{"id":"stalled"}"#).await?;
                 }
             }
         }
     }
 }
 
-async fn answer(stream: &mut TcpStream, status: u16, body: &str) -> Option<()> {
+async fn respond(stream: &mut TcpStream, status: u16, body: &str) -> Option<()> {
     let length = body.len();
     let text = format!("HTTP/1.1 {status} Whatever\r\ncontent-length: {length}\r\n\r\n{body}");
     stream.write_all(text.as_bytes()).await.ok()
@@ -168,7 +165,7 @@ async fn read(stream: &mut TcpStream, buffer: &mut Vec<u8>) -> Option<Request> {
     }
 }
 
-/// 2xx is ok, 4xx certainly not applied, the rest perhaps.
+/// 2xx succeeded, 4xx failed, and any other status has an unknown outcome.
 pub fn classify(status: u16) -> Outcome {
     match status {
         200..300 => Outcome::Ok,
@@ -192,7 +189,7 @@ pub fn work(address: SocketAddr) -> Work {
     }
 }
 
-/// `count` operations, at `rate` a second from now on.
+/// Returns a load of `count` creates at `rate` per second, starting now.
 pub fn load(address: SocketAddr, rate: f64, count: u32) -> LoadSpec {
     let duration = Duration::from_secs_f64(f64::from(count) / rate);
     LoadSpec {
@@ -206,34 +203,32 @@ pub fn load(address: SocketAddr, rate: f64, count: u32) -> LoadSpec {
     }
 }
 
-/// The schedule of `spec`, which has one.
+/// Returns the schedule of an open-loop `spec`.
 pub fn schedule(spec: &LoadSpec) -> &Schedule {
     let Arrivals::Open(schedule) = &spec.arrivals else { panic!("no schedule: {spec:?}") };
     schedule
 }
 
-/// A ledger on disk, read again once it is finished.
-pub struct Ledger {
+/// An operation log in a temporary folder.
+pub struct TempOplog {
     pub writer: Arc<JsonlWriter<OpRecord>>,
     path: PathBuf,
     _dir: tempfile::TempDir,
 }
 
-impl Ledger {
+impl TempOplog {
     pub fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("ops.jsonl");
         Self { writer: Arc::new(JsonlWriter::append_to(&path).unwrap()), path, _dir: dir }
     }
 
-    /// How many lines have been written yet.
     pub fn lines_so_far(&self) -> usize {
         std::fs::read(&self.path).unwrap().iter().filter(|&&byte| byte == b'\n').count()
     }
 
-    /// Its lines, of which no two are of the same operation.
+    /// Closes the log, and returns its records. Asserts that no operation occurs twice.
     pub fn finish(self) -> Vec<OpRecord> {
-        // Whoever wrote is done by now.
         Arc::into_inner(self.writer).unwrap().finish().unwrap();
         let records: Vec<OpRecord> = lines(&self.path);
         let ops: BTreeSet<_> = records.iter().map(|record| record.op).collect();
@@ -248,8 +243,8 @@ pub fn lines<T: serde::de::DeserializeOwned>(path: &Path) -> Vec<T> {
     lines.values
 }
 
-/// The first `reached` operations of `spec`, each once, at the instants that
-/// the schedule wanted; and none sent before its time.
+/// Asserts that `records` are exactly the first `reached` operations of the schedule, and that none
+/// was sent early.
 pub fn assert_on_schedule(spec: &LoadSpec, reached: u64, records: &[OpRecord]) {
     let mut records: Vec<_> = records.iter().collect();
     records.sort_by_key(|record| record.intended);

@@ -1,4 +1,5 @@
-//! A server over HTTP/1.1 that answers each request as a script says.
+//! An HTTP/1.1 test server that lets a closure decide the reaction to each request, and records all
+//! requests.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -6,63 +7,64 @@ use std::sync::{Arc, Mutex};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-/// A request, as far as scripts look at it.
 #[derive(Debug, Clone)]
-pub struct Seen {
+pub struct ReceivedRequest {
     pub method: String,
     pub path: String,
     pub head: String,
     pub body: Vec<u8>,
 }
 
-/// What the server does then.
+/// The server's reaction to a request.
 pub enum Reaction {
-    /// Answers with this status, type and body.
-    Answers(u16, &'static str, Vec<u8>),
-    /// Promises a body, and closes.
-    BreaksOff(u16),
-    /// Closes.
-    HangsUp,
-    /// Says nothing.
+    /// Responds with this status, content type and body.
+    Responds(u16, &'static str, Vec<u8>),
+    /// Sends this status and part of a body, then closes.
+    Truncates(u16),
+    /// Closes without a response.
+    Disconnects,
+    /// Never responds.
     Silent,
 }
 
-type Script = dyn Fn(&Seen) -> Reaction + Send + Sync;
+type Script = dyn Fn(&ReceivedRequest) -> Reaction + Send + Sync;
 
-pub struct Scripted {
+pub struct ScriptedServer {
     pub address: SocketAddr,
-    seen: Arc<Mutex<Vec<Seen>>>,
+    seen: Arc<Mutex<Vec<ReceivedRequest>>>,
 }
 
-impl Scripted {
-    pub async fn start(script: impl Fn(&Seen) -> Reaction + Send + Sync + 'static) -> Self {
+impl ScriptedServer {
+    pub async fn start(
+        script: impl Fn(&ReceivedRequest) -> Reaction + Send + Sync + 'static,
+    ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let seen = Arc::new(Mutex::new(Vec::new()));
-        let (its, script): (_, Arc<Script>) = (Arc::clone(&seen), Arc::new(script));
+        let (shared, script): (_, Arc<Script>) = (Arc::clone(&seen), Arc::new(script));
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                tokio::spawn(serve(stream, Arc::clone(&its), Arc::clone(&script)));
+                tokio::spawn(serve(stream, Arc::clone(&shared), Arc::clone(&script)));
             }
         });
         Self { address, seen }
     }
 
     /// Requests that were read, in order.
-    pub fn seen(&self) -> Vec<Seen> {
+    pub fn seen(&self) -> Vec<ReceivedRequest> {
         self.seen.lock().unwrap().clone()
     }
 }
 
 async fn serve(
     mut stream: TcpStream,
-    seen: Arc<Mutex<Vec<Seen>>>,
+    seen: Arc<Mutex<Vec<ReceivedRequest>>>,
     script: Arc<Script>,
 ) -> Option<()> {
     let mut buffer = Vec::new();
     loop {
         let request = loop {
-            if let Some(request) = take(&mut buffer) {
+            if let Some(request) = parse_request(&mut buffer) {
                 break request;
             }
             if stream.read_buf(&mut buffer).await.ok()? == 0 {
@@ -71,24 +73,24 @@ async fn serve(
         };
         seen.lock().unwrap().push(request.clone());
         match script(&request) {
-            Reaction::Answers(status, media, body) => {
+            Reaction::Responds(status, media, body) => {
                 let length = body.len();
                 let head = format!(
                     "HTTP/1.1 {status} Said\r\ncontent-type: {media}\r\ncontent-length: {length}\r\n\r\n"
                 );
                 stream.write_all(&[head.as_bytes(), &body].concat()).await.ok()?;
             }
-            Reaction::BreaksOff(status) => {
+            Reaction::Truncates(status) => {
                 let head = format!("HTTP/1.1 {status} Said\r\ncontent-length: 100\r\n\r\nbegun");
                 return stream.write_all(head.as_bytes()).await.ok();
             }
-            Reaction::HangsUp => return None,
+            Reaction::Disconnects => return None,
             Reaction::Silent => std::future::pending().await,
         }
     }
 }
 
-fn take(buffer: &mut Vec<u8>) -> Option<Seen> {
+fn parse_request(buffer: &mut Vec<u8>) -> Option<ReceivedRequest> {
     let end = buffer.windows(4).position(|four| four == b"\r\n\r\n")?;
     let head = String::from_utf8(buffer[..end].to_vec()).unwrap();
     let length = head.lines().find_map(|line| line.strip_prefix("content-length: "));
@@ -96,5 +98,5 @@ fn take(buffer: &mut Vec<u8>) -> Option<Seen> {
     let body = buffer.get(end + 4..end + 4 + length)?.to_vec();
     buffer.drain(..end + 4 + length);
     let mut words = head.split(' ').map(str::to_owned);
-    Some(Seen { method: words.next()?, path: words.next()?, body, head })
+    Some(ReceivedRequest { method: words.next()?, path: words.next()?, body, head })
 }

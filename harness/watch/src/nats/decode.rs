@@ -1,4 +1,5 @@
-//! Decodes what a NATS server sends to a subscriber, as far as the evidence needs it.
+//! Decodes the frames that a NATS server sends to a subscriber. It borrows from the read buffer and
+//! extracts only what the evidence needs, to keep the cost per message low.
 
 use std::io;
 
@@ -47,10 +48,10 @@ impl Message<'_> {
     }
 }
 
-/// The first frame of `bytes` and its length; none if it is incomplete.
+/// Returns the first frame of `bytes` and its length, or `None` if it is incomplete.
 ///
 /// # Errors
-/// With the line that the server sent, if it is an error or is unknown.
+/// If the server sent an error or an unknown frame. The message quotes the line.
 pub(super) fn first(bytes: &[u8]) -> io::Result<Option<(Frame<'_>, usize)>> {
     let Some(end) = memchr(b'\n', bytes) else { return Ok(None) };
     let (line, rest) = bytes.split_at(end + 1);

@@ -13,7 +13,7 @@ use std::thread;
 
 use futures::FutureExt;
 use futures::future::join_all;
-use kab_evidence::clock::Mono;
+use kab_evidence::clock::{Mono, thread_cpu};
 use kab_evidence::watch::{Revision, StreamEnd, WatchClient, WatchLine, WatchLog, Watcher};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -22,7 +22,7 @@ use tokio::sync::oneshot;
 
 use crate::progress::Progress;
 use crate::spec::WatchSpec;
-use crate::watchers::{Stop, Summary, WatchError, Watchers, thread_cpu};
+use crate::watchers::{Stop, Summary, WatchError, Watchers};
 
 mod decode;
 
@@ -36,11 +36,9 @@ const READ_BYTES: usize = 64 << 10;
 /// Where subscribers receive changes.
 #[derive(Debug, Clone)]
 pub struct Source {
-    /// Of nats-server.
+    /// The address of nats-server.
     pub address: SocketAddr,
-    /// The account at nats-server.
     pub user: String,
-    /// Of this account.
     pub password: String,
     /// One for each subscriber.
     pub subjects: Vec<String>,
@@ -48,10 +46,8 @@ pub struct Source {
     pub after: Revision,
 }
 
-/// Starts the subscribers on a thread of their own: see [`Watchers::await_opened`].
-///
-/// # Errors
-/// If there is no thread, or no file for the evidence.
+/// Starts the subscribers on a new thread. Use [`Watchers::await_opened`] to wait for their
+/// subscriptions.
 pub fn start(spec: &WatchSpec, source: Source) -> Result<Watchers, WatchError> {
     let mut evidence = spec.evidence(WatchClient::Nats, false);
     evidence.path = format!("/{}", spec.plural);
@@ -76,7 +72,7 @@ pub fn start(spec: &WatchSpec, source: Source) -> Result<Watchers, WatchError> {
     });
     Ok(Watchers {
         progress,
-        stop: Stop::Runtime(Some(stop)),
+        stop: Stop::Async(Some(stop)),
         thread: Some(thread.map_err(WatchError::Start)?),
         result: Some(result),
     })
@@ -124,7 +120,7 @@ impl Group {
             }
             buffer.drain(..used);
             self.log.borrow_mut().flush();
-            self.progress.tell();
+            self.progress.notify();
         }
         Ok(())
     }
@@ -153,7 +149,7 @@ impl Group {
             event
         });
         log.got(message.watcher, at, event);
-        self.progress.event();
+        self.progress.count_event();
         self.progress.reached(message.watcher, position(event));
     }
 

@@ -1,70 +1,69 @@
-//! The loop: what is due is sent, what comes is handed to its watcher.
+//! The event loop of the raw watchers' thread. It sends their pending requests through the
+//! connection pool, and routes the responses back to them.
 
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::thread;
 use std::time::Duration;
 
-use kab_evidence::clock::Mono;
-use kab_wire::{Reactor, Scratch};
+use kab_evidence::clock::{Mono, thread_cpu};
+use kab_wire::{Reactor, ReadBuffer};
 
-use super::fleet::{Fleet, Over};
-use super::watchers::Watchers;
+use super::group::Group;
+use super::pool::{ClosedConnection, Pool};
 use crate::spec::Stall;
-use crate::watchers::{Summary, WatchError, thread_cpu};
+use crate::watchers::{Summary, WatchError};
 
-/// After a connection could not be made, the first wait before another try.
-const RETRY: Duration = Duration::from_millis(100);
-/// The longest such wait.
-const LONGEST_RETRY: Duration = Duration::from_secs(5);
+/// The delay after the first failed connect. It doubles up to [`MAX_BACKOFF`].
+const INITIAL_BACKOFF: Duration = Duration::from_millis(100);
+const MAX_BACKOFF: Duration = Duration::from_secs(5);
 
-/// Drives all watchers until `stop` is set, standing still when `stall` says so.
+/// Runs all watchers until `stop` is set. Pauses reading once if `stall` is given.
 pub(super) fn drive(
     mut reactor: Reactor,
-    mut fleet: Fleet,
-    mut watchers: Watchers,
+    mut pool: Pool,
+    mut watchers: Group,
     mut stall: Option<Stall>,
     stop: &AtomicBool,
 ) -> Result<Summary, WatchError> {
-    let began = thread_cpu();
-    let mut scratch = Scratch::default();
+    let cpu_before = thread_cpu();
+    let mut scratch = ReadBuffer::default();
     let mut ready = Vec::new();
-    let mut gate = Gate::default();
+    let mut backoff = ConnectBackoff::default();
     while !stop.load(Relaxed) {
         let now = Mono::now();
-        let stalls = stall.and_then(|stall| Some(watchers.all_opened()?.plus(stall.after)));
-        if stalls.is_some_and(|at| at <= now) {
-            // Whoever waits for their streams is to know that they are there.
-            watchers.settle();
+        let stall_at = stall.and_then(|stall| Some(watchers.all_opened()?.plus(stall.after)));
+        if stall_at.is_some_and(|at| at <= now) {
+            // Steps that wait for open streams must be notified before the pause.
+            watchers.flush();
             let time = stall.take().and_then(|stall| stall.time);
-            stand_still(time.map(|time| now.plus(time)), stop);
+            pause(time.map(|time| now.plus(time)), stop);
             continue;
         }
         watchers.wake(now);
-        let over = send(&reactor, &mut fleet, &mut watchers, &mut gate, now);
-        over.into_iter().for_each(|over| lose(&mut watchers, &mut gate, over));
-        watchers.settle();
-        let until = [watchers.next_due(), gate.closed_until(now, watchers.waiting()), stalls];
+        let closed = send(&reactor, &mut pool, &mut watchers, &mut backoff, now);
+        closed.into_iter().for_each(|closed| on_closed(&mut watchers, &mut backoff, closed));
+        watchers.flush();
+        let until = [watchers.next_due(), backoff.retry_at(now, watchers.waiting()), stall_at];
         reactor.wait(until.into_iter().flatten().min(), &mut ready).map_err(WatchError::Wait)?;
-        for one in ready.drain(..) {
-            let over = fleet.turn(&reactor, one, &mut scratch, |at, tag, event| {
-                watchers.take(at, tag, event);
+        for readiness in ready.drain(..) {
+            let closed = pool.on_ready(&reactor, readiness, &mut scratch, |at, tag, event| {
+                watchers.on_event(at, tag, event);
             });
-            if let Some(over) = over {
-                lose(&mut watchers, &mut gate, over);
+            if let Some(closed) = closed {
+                on_closed(&mut watchers, &mut backoff, closed);
             }
-            for (place, tag) in watchers.cancelled() {
-                fleet.cancel(place, tag);
+            for (slot, tag) in watchers.take_cancelled() {
+                pool.cancel(slot, tag);
             }
         }
     }
     let events = watchers.events();
     let lines = watchers.finish()?;
-    Ok(Summary { events, lines, cpu: thread_cpu().saturating_sub(began) })
+    Ok(Summary { events, lines, cpu: thread_cpu().saturating_sub(cpu_before) })
 }
 
-/// Reads nothing `until` then, or until `stop` is set: what comes piles up in the
-/// kernel, and then at the server.
-fn stand_still(until: Option<Mono>, stop: &AtomicBool) {
+/// Stops reading until the deadline or `stop`. Events queue up in the kernel, then in the server.
+fn pause(until: Option<Mono>, stop: &AtomicBool) {
     while !stop.load(Relaxed) {
         match until.map(|until| until.since(Mono::now())) {
             None => thread::park(),
@@ -74,66 +73,66 @@ fn stand_still(until: Option<Mono>, stop: &AtomicBool) {
     }
 }
 
-/// Sends what wants to be sent, as far as there is room.
+/// Sends pending requests, and opens connections for the rest. Returns the connections that failed.
 fn send(
     reactor: &Reactor,
-    fleet: &mut Fleet,
-    watchers: &mut Watchers,
-    gate: &mut Gate,
+    pool: &mut Pool,
+    watchers: &mut Group,
+    backoff: &mut ConnectBackoff,
     now: Mono,
-) -> Vec<Over> {
-    while fleet.has_room() {
-        let Some(asked) = watchers.next(now) else { break };
-        gate.failures = 0;
-        match asked.with_request(|request| fleet.send(asked.tag(), request)) {
-            Some(place) => watchers.sent(&asked, place),
+) -> Vec<ClosedConnection> {
+    while pool.has_capacity() {
+        let Some(pending) = watchers.next_request(now) else { break };
+        backoff.failures = 0;
+        match pending.with_request(|request| pool.send(pending.tag(), request)) {
+            Some(slot) => watchers.on_sent(&pending, slot),
             None => break,
         }
     }
     if watchers.waiting() > 0
-        && gate.is_open(now)
-        && let Err(broken) = fleet.provide(reactor, watchers.waiting())
+        && backoff.has_elapsed(now)
+        && let Err(error) = pool.grow(reactor, watchers.waiting())
     {
-        watchers.unconnected(now, &broken.to_string());
-        gate.close(now);
+        watchers.on_connect_error(now, &error.to_string());
+        backoff.on_failure(now);
     }
-    fleet.flush(reactor)
+    pool.flush(reactor)
 }
 
-fn lose(watchers: &mut Watchers, gate: &mut Gate, over: Over) {
+fn on_closed(watchers: &mut Group, backoff: &mut ConnectBackoff, closed: ClosedConnection) {
     let now = Mono::now();
-    let why = over.why.to_string();
-    if over.was_open {
-        over.tags.into_iter().for_each(|tag| watchers.lost(now, tag, &why));
+    let error = closed.error.to_string();
+    if closed.was_open {
+        closed.tags.into_iter().for_each(|tag| watchers.on_connection_lost(now, tag, &error));
     } else {
-        watchers.unconnected(now, &why);
-        gate.close(now);
+        watchers.on_connect_error(now, &error);
+        backoff.on_failure(now);
     }
 }
 
-/// Holds back new connections for a while after one has failed.
+/// Delays new connections after a failed connect.
 #[derive(Default)]
-struct Gate {
+struct ConnectBackoff {
     failures: u32,
     until: Option<Mono>,
 }
 
-impl Gate {
-    fn close(&mut self, now: Mono) {
-        let wait = (RETRY * 2_u32.saturating_pow(self.failures.min(10))).min(LONGEST_RETRY);
+impl ConnectBackoff {
+    fn on_failure(&mut self, now: Mono) {
+        let wait = (INITIAL_BACKOFF * 2_u32.saturating_pow(self.failures.min(10))).min(MAX_BACKOFF);
         self.failures += 1;
         self.until = Some(now.plus(wait));
     }
 
-    fn is_open(&mut self, now: Mono) -> bool {
+    fn has_elapsed(&mut self, now: Mono) -> bool {
         if self.until.is_some_and(|until| until <= now) {
             self.until = None;
         }
         self.until.is_none()
     }
 
-    /// When it opens, if that is of interest.
-    fn closed_until(&self, now: Mono, waiting: usize) -> Option<Mono> {
+    /// Returns the time of the next attempt, if any request waits for it.
+    fn retry_at(&self, now: Mono, waiting: usize) -> Option<Mono> {
         self.until.filter(|until| waiting > 0 && *until > now)
     }
 }

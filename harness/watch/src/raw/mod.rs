@@ -1,14 +1,11 @@
-//! Bare watch streams: one thread drives thousands of them, and decodes only
-//! what the evidence needs.
+//! Raw watchers: minimal watch clients, so cheap that one thread runs thousands of them.
 //!
-//! All watchers of a group begin at the collection's revision when the first
-//! connection is up, as if each had listed it then. A stream that ends is taken
-//! up again from the last revision received; on 410 the watcher lists the
-//! collection (its metadata alone) and goes on from there. Over HTTP/2 streams
-//! share connections, as many on each as the server allows.
+//! All watchers of a group start at the collection's revision when the first connection opens.
+//! After a stream ends, its watcher resumes from the last received revision. After 410 Gone, it
+//! lists the collection's metadata and watches from there. With HTTP/2, each connection carries as
+//! many streams as the server allows.
 //!
-//! A group may be told to stand still for a while: it then reads none of its
-//! sockets, as a process does that hangs.
+//! A group can simulate a hung process with a [`crate::Stall`], during which it reads no socket.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -20,54 +17,50 @@ use tokio::sync::oneshot;
 
 use crate::progress::Progress;
 use crate::spec::WatchSpec;
-use crate::stopper::Stopper;
 use crate::watchers::{Stop, WatchError, Watchers};
 
-mod asking;
 pub mod decode;
 mod driver;
-mod fleet;
-mod watchers;
+mod group;
+mod pool;
+mod request;
 
-/// Starts the watchers of `spec` at `peer`, an apiserver, on a thread of their
-/// own. They open their streams from then on: see [`Watchers::await_opened`].
-///
-/// # Errors
-/// If there is no thread, no reactor, or no file for the evidence.
+/// Starts the watchers on a new thread, against the API server `peer`. Use
+/// [`Watchers::await_opened`] to wait for their streams.
 pub fn start(spec: &WatchSpec, mut peer: Peer) -> Result<Watchers, WatchError> {
-    // What is accepted differs from request to request here.
+    // Each request sets its own `accept` header.
     peer.headers.retain(|(name, _)| name != "accept");
     let log = WatchLog::open(&spec.watch_dir, spec.evidence(WatchClient::Raw, true))?;
     let progress = Arc::new(Progress::new(spec.count));
     let stop = Arc::new(AtomicBool::new(false));
-    let (its_stop, its_progress) = (Arc::clone(&stop), Arc::clone(&progress));
+    let (thread_stop, thread_progress) = (Arc::clone(&stop), Arc::clone(&progress));
     let (path, count, stall) = (spec.path(), spec.count, spec.stall);
     let (started, waker) = std::sync::mpsc::channel();
-    let (tell, result) = oneshot::channel();
+    let (result_sender, result) = oneshot::channel();
     let thread = thread::Builder::new().name("watch".into()).spawn(move || {
         let reactor = match Reactor::new() {
             Ok(reactor) => reactor,
             Err(error) => {
-                let _ = tell.send(Err(WatchError::Start(error)));
+                let _ = result_sender.send(Err(WatchError::Start(error)));
                 return;
             }
         };
         let _ = started.send(reactor.waker());
-        let watchers = watchers::Watchers::new(path, count, log, its_progress);
-        let fleet = fleet::Fleet::new(peer);
-        // Nobody may wait for it any more.
-        let _ = tell.send(driver::drive(reactor, fleet, watchers, stall, &its_stop));
+        let watchers = group::Group::new(path, count, log, thread_progress);
+        let pool = pool::Pool::new(peer);
+        // The receiver may have been dropped.
+        let _ = result_sender.send(driver::drive(reactor, pool, watchers, stall, &thread_stop));
     });
     let thread = thread.map_err(WatchError::Start)?;
     let Ok(waker) = waker.recv() else {
         return match result.blocking_recv() {
             Ok(Err(error)) => Err(error),
-            _ => Err(WatchError::Gone),
+            _ => Err(WatchError::ThreadExited),
         };
     };
     Ok(Watchers {
         progress,
-        stop: Stop::Raw(Stopper { stop, waker, thread: thread.thread().clone() }),
+        stop: Stop::Raw { stop, waker, thread: thread.thread().clone() },
         thread: Some(thread),
         result: Some(result),
     })

@@ -1,9 +1,8 @@
-//! kube clients over HTTP/2 with `TCP_NODELAY`.
+//! Builds the kube clients of the runtime watchers, with HTTP/2 and `TCP_NODELAY`.
 //!
-//! kube's own connector speaks HTTP/1.1 and leaves Nagle's algorithm on.
-//! hyper's HTTP/2 client keeps to one connection, where streams beyond the
-//! server's limit would wait unseen; so every so many watchers get one of
-//! their own. kube's retries of 429, 503 and 504 are not in this stack.
+//! kube's default connector uses HTTP/1.1 with Nagle's algorithm. hyper's HTTP/2 client uses one
+//! connection, and silently queues streams above the server's limit. So each batch of watchers gets
+//! its own hyper client. kube's retries of 429, 503 and 504 are left out.
 
 use std::sync::Arc;
 
@@ -17,15 +16,15 @@ use kube::config::Config;
 use tower::util::option_layer;
 use tower::{BoxError, Layer, ServiceExt};
 
-use super::observe::{Observed, Observing};
+use super::observe::{Recorder, RecordingService};
 use crate::watchers::WatchError;
 
-/// Watchers on one connection. An apiserver allows at least 100 streams.
-const ON_ONE: u32 = 80;
+/// An API server allows at least 100 streams per connection.
+const WATCHERS_PER_CONNECTION: u32 = 80;
 
 type Http = hyper_util::client::legacy::Client<HttpsConnector<Dialer>, Body>;
 
-/// Makes clients of one apiserver.
+/// Creates clients for one API server.
 pub(super) struct Connector {
     config: Config,
     tls: HttpsConnector<Dialer>,
@@ -37,32 +36,32 @@ impl Connector {
         let route = Route::of(config).map_err(|e| WatchError::Config(e.to_string()))?;
         let tls = route.https().enable_http2().wrap_connector(route.dialer());
         let connector = Self { config: config.clone(), tls, http: std::sync::Mutex::default() };
-        // What cannot be used is found now, not in a thread.
+        // Report bad credentials now, before the thread starts.
         connector.config.auth_layer().map_err(|e| WatchError::Config(e.to_string()))?;
         Ok(connector)
     }
 
-    /// The client of watcher `w`, whose requests `seat` sees.
-    pub fn client(&self, w: Watcher, seat: &Arc<Observed>) -> Client {
+    /// Returns a client for watcher `w` that reports its requests to `recorder`.
+    pub fn client(&self, w: Watcher, recorder: &Arc<Recorder>) -> Client {
         let stack = self.http(w).map_err(BoxError::from);
-        // Tried when the connector was made.
+        // `new` has already checked this for errors.
         let auth = self.config.auth_layer().ok().flatten();
         let stack = option_layer(auth).layer(stack);
         let stack = self.config.base_uri_layer().layer(stack);
-        let stack = Observing { inner: stack, seat: Arc::clone(seat) };
+        let stack = RecordingService { inner: stack, recorder: Arc::clone(recorder) };
         Client::new(stack, self.config.default_namespace.clone())
     }
 
     fn http(&self, w: Watcher) -> Http {
-        let mut all = self.http.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-        let wanted = (w / ON_ONE) as usize;
-        while all.len() <= wanted {
+        let mut clients = self.http.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let index = (w / WATCHERS_PER_CONNECTION) as usize;
+        while clients.len() <= index {
             let http = hyper_util::client::legacy::Client::builder(TokioExecutor::new())
                 .pool_timer(TokioTimer::new())
                 .http2_only(true)
                 .build(self.tls.clone());
-            all.push(http);
+            clients.push(http);
         }
-        all[wanted].clone()
+        clients[index].clone()
     }
 }

@@ -1,17 +1,16 @@
-//! Real clients: `kube::runtime::watcher`, as operators use it, with its
-//! default backoff. Each lists first, then watches; a stream that ends is taken
-//! up again, and a 410 makes it list anew.
+//! Watchers that use `kube::runtime::watcher` with its default backoff, to show what a real
+//! operator receives. Each lists, then watches, resumes ended streams, and lists again after 410
+//! Gone.
 //!
-//! The library hides requests, bookmarks and ends in order. Requests are seen
-//! by a layer below it ([`observe`]); an end in order shows in the next
-//! request; bookmarks are not seen, so the evidence says that it has none.
+//! The library hides requests, bookmarks and normal stream ends. A tower layer (`observe`) records
+//! the requests, and infers a normal end from the next request. Bookmarks are not recorded.
 
 use std::fmt::Debug;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 
 use futures::{StreamExt, pin_mut};
-use kab_evidence::clock::Mono;
+use kab_evidence::clock::{Mono, thread_cpu};
 use kab_evidence::id::{OP_ANNOTATION, OpId};
 use kab_evidence::watch::{StreamEnd, WatchClient, WatchKind, WatchLine, WatchLog, Watcher};
 use kube::Resource;
@@ -25,13 +24,13 @@ use tokio::sync::{oneshot, watch};
 
 use crate::progress::Progress;
 use crate::spec::WatchSpec;
-use crate::watchers::{Stop, Summary, WatchError, Watchers, thread_cpu};
+use crate::watchers::{Stop, Summary, WatchError, Watchers};
 
 mod connector;
 mod observe;
 
 use connector::Connector;
-use observe::Observed;
+use observe::Recorder;
 
 /// What all watchers of a group share.
 pub(crate) struct Shared {
@@ -40,7 +39,7 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
-    /// Writes to the log, and hands over what was written.
+    /// Calls `act` with the log, then flushes it. Returns `None` if the log is closed.
     pub(crate) fn with_log<T>(&self, act: impl FnOnce(&mut WatchLog) -> T) -> Option<T> {
         let mut log = self.log.lock().unwrap_or_else(PoisonError::into_inner);
         let done = log.as_mut().map(act);
@@ -51,20 +50,16 @@ impl Shared {
     }
 }
 
-/// A Todo as the author of an operator declares it. What is stored otherwise
-/// cannot be decoded.
+/// A Todo with a typed spec, as an operator would declare it. Malformed objects fail to decode.
 pub type TypedTodo = Object<TypedSpec, serde_json::Value>;
 
-/// The part of a Todo that is typed.
 #[derive(Debug, Clone, Deserialize)]
 pub struct TypedSpec {
-    /// What is to be done.
     pub message: String,
-    /// When.
     pub when: String,
 }
 
-/// What a watcher can read.
+/// An object type that a watcher can decode.
 trait Readable:
     Resource<DynamicType = ApiResource, Scope = DynamicResourceScope>
     + Clone
@@ -78,21 +73,13 @@ trait Readable:
 impl Readable for DynamicObject {}
 impl Readable for TypedTodo {}
 
-/// Starts the watchers of `spec` at the apiserver of `config`, on a thread of
-/// their own. They begin from then on: see [`Watchers::await_opened`]. They take
-/// objects of any form.
-///
-/// # Errors
-/// If there is no thread or no file for the evidence, or if the credentials
-/// cannot be used.
+/// Starts watchers of untyped objects on a new thread. Use [`Watchers::await_opened`] to wait for
+/// their streams.
 pub fn start(spec: &WatchSpec, config: &Config) -> Result<Watchers, WatchError> {
     start_as::<DynamicObject>(spec, config, WatchClient::Runtime)
 }
 
-/// The same, with a type for the objects: [`TypedTodo`].
-///
-/// # Errors
-/// As [`start`].
+/// Like [`start`], but decodes objects as [`TypedTodo`].
 pub fn start_typed(spec: &WatchSpec, config: &Config) -> Result<Watchers, WatchError> {
     start_as::<TypedTodo>(spec, config, WatchClient::Typed)
 }
@@ -109,110 +96,117 @@ fn start_as<K: Readable>(
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(WatchError::Start)?;
     let (stop, stopped) = oneshot::channel::<()>();
-    let (tell, result) = oneshot::channel();
+    let (result_sender, result) = oneshot::channel();
     let spec = spec.clone();
     let thread = thread::Builder::new().name("watch".into()).spawn(move || {
-        let began = thread_cpu();
-        runtime.block_on(all::<K>(&spec, &connector, &shared, stopped));
+        let cpu_before = thread_cpu();
+        runtime.block_on(run_all::<K>(&spec, &connector, &shared, stopped));
         drop(runtime);
         let log = shared.log.lock().unwrap_or_else(PoisonError::into_inner).take();
         let lines = log.map_or(Ok(0), WatchLog::finish);
         let events = shared.progress.events();
-        let cpu = thread_cpu().saturating_sub(began);
-        // Nobody may wait for it any more.
-        let _ = tell.send(lines.map(|lines| Summary { events, cpu, lines }).map_err(Into::into));
+        let cpu = thread_cpu().saturating_sub(cpu_before);
+        // The receiver may have been dropped.
+        let _ = result_sender
+            .send(lines.map(|lines| Summary { events, cpu, lines }).map_err(Into::into));
     });
     Ok(Watchers {
         progress,
-        stop: Stop::Runtime(Some(stop)),
+        stop: Stop::Async(Some(stop)),
         thread: Some(thread.map_err(WatchError::Start)?),
         result: Some(result),
     })
 }
 
-/// Runs all watchers until `stopped` is told or dropped.
-async fn all<K: Readable>(
+/// Runs all watchers until the sender of `stopped` fires or is dropped.
+async fn run_all<K: Readable>(
     spec: &WatchSpec,
     connector: &Connector,
     shared: &Arc<Shared>,
     stopped: oneshot::Receiver<()>,
 ) {
-    let (end, ending) = watch::channel(false);
+    let (end, stopping) = watch::channel(false);
     let mut tasks = tokio::task::JoinSet::new();
     let gvk = GroupVersionKind::gvk(&spec.group, &spec.version, &spec.kind);
     let resource = ApiResource::from_gvk_with_plural(&gvk, &spec.plural);
     for w in 0..spec.count {
-        let seat = Arc::new(Observed::new(w, Arc::clone(shared)));
-        let client = connector.client(w, &seat);
+        let recorder = Arc::new(Recorder::new(w, Arc::clone(shared)));
+        let client = connector.client(w, &recorder);
         let api: Api<K> = match &spec.namespace {
             Some(namespace) => Api::namespaced_with(client, namespace, &resource),
             None => Api::all_with(client, &resource),
         };
-        tasks.spawn(follow(api, seat, Arc::clone(shared), ending.clone()));
+        tasks.spawn(run_watcher(api, recorder, Arc::clone(shared), stopping.clone()));
     }
     let _ = stopped.await;
     let _ = end.send(true);
     while tasks.join_next().await.is_some() {}
 }
 
-/// One watcher, until the end.
-async fn follow<K: Readable>(
+/// Runs one watcher until `stopping` becomes true.
+async fn run_watcher<K: Readable>(
     api: Api<K>,
-    seat: Arc<Observed>,
+    recorder: Arc<Recorder>,
     shared: Arc<Shared>,
-    mut ending: watch::Receiver<bool>,
+    mut stopping: watch::Receiver<bool>,
 ) {
     let stream = watcher(api, watcher::Config::default()).default_backoff();
     pin_mut!(stream);
     loop {
         let event = tokio::select! {
             biased;
-            _ = ending.wait_for(|ending| *ending) => break,
+            _ = stopping.wait_for(|stopping| *stopping) => break,
             event = stream.next() => event,
         };
         let at = Mono::now();
         match event {
             None => break,
-            Some(Ok(event)) => take(&seat, &shared, at, &event),
-            Some(Err(error)) => failed(&seat, at, &error),
+            Some(Ok(event)) => on_event(&recorder, &shared, at, &event),
+            Some(Err(error)) => on_error(&recorder, at, &error),
         }
-        shared.progress.tell();
+        shared.progress.notify();
     }
-    seat.end(Mono::now(), StreamEnd::Ours, None, String::new());
+    recorder.end(Mono::now(), StreamEnd::Ours, None, String::new());
 }
 
-fn take<K: Readable>(seat: &Observed, shared: &Shared, at: Mono, event: &watcher::Event<K>) {
+fn on_event<K: Readable>(
+    recorder: &Recorder,
+    shared: &Shared,
+    at: Mono,
+    event: &watcher::Event<K>,
+) {
     match event {
-        watcher::Event::Init => seat.begin_list(),
+        watcher::Event::Init => recorder.begin_list(),
         watcher::Event::InitApply(object) => {
             if let Some((e, _)) = describe(shared, WatchKind::Listed, object) {
-                seat.list_item(e);
+                recorder.list_item(e);
             }
         }
-        watcher::Event::InitDone => seat.list_done(at),
+        watcher::Event::InitDone => recorder.list_done(at),
         watcher::Event::Apply(object) => {
-            got(seat.watcher(), shared, at, WatchKind::Applied, object);
+            on_change(recorder.watcher(), shared, at, WatchKind::Applied, object);
         }
         watcher::Event::Delete(object) => {
-            got(seat.watcher(), shared, at, WatchKind::Deleted, object);
+            on_change(recorder.watcher(), shared, at, WatchKind::Deleted, object);
         }
     }
 }
 
-fn got<K: Readable>(w: Watcher, shared: &Shared, at: Mono, kind: WatchKind, object: &K) {
+fn on_change<K: Readable>(w: Watcher, shared: &Shared, at: Mono, kind: WatchKind, object: &K) {
     let Some((e, rv)) = describe(shared, kind, object) else { return };
     shared.with_log(|log| log.got(w, at, e));
-    shared.progress.event();
+    shared.progress.count_event();
     shared.progress.reached(w, rv);
 }
 
-/// The number of a change, and its revision; none if it has none.
+/// Logs a change, and returns its event number and revision. Returns `None` if the object has no
+/// numeric revision or no UID.
 fn describe<K: Readable>(shared: &Shared, kind: WatchKind, object: &K) -> Option<(u32, u64)> {
     let meta = object.meta();
     let rv = meta.resource_version.as_deref()?.parse().ok()?;
     let annotations = meta.annotations.as_ref();
     let op: Option<OpId> = annotations.and_then(|all| all.get(OP_ANNOTATION)?.parse().ok());
-    // A removal carries the id of the write before.
+    // A delete event carries the id of the previous write.
     if let Some(op) = op.filter(|_| kind != WatchKind::Deleted) {
         shared.progress.seen(op, rv);
     }
@@ -221,23 +215,22 @@ fn describe<K: Readable>(shared: &Shared, kind: WatchKind, object: &K) -> Option
     Some((e, rv))
 }
 
-fn failed(seat: &Observed, at: Mono, error: &watcher::Error) {
+fn on_error(recorder: &Recorder, at: Mono, error: &watcher::Error) {
     use watcher::Error;
     let detail = error.to_string();
     match error {
-        Error::InitialListFailed(e) => seat.unlisted(at, status_of(e), detail),
-        // Written down when the answer came, if there was one.
+        Error::InitialListFailed(e) => recorder.list_failed(at, status_of(e), detail),
+        // If there was a response, the layer has already recorded the end.
         Error::WatchStartFailed(e) => {
-            seat.end(at, StreamEnd::Unconnected, status_of(e), detail);
+            recorder.end(at, StreamEnd::Unconnected, status_of(e), detail);
         }
         Error::WatchError(status) => {
-            seat.end(at, StreamEnd::Failed, Some(status.code), detail);
+            recorder.end(at, StreamEnd::Failed, Some(status.code), detail);
         }
-        // An event that the client cannot read: it leaves it out, and the stream
-        // goes on.
+        // The client skips an event that it cannot decode, and the stream continues.
         Error::WatchFailed(kube::Error::SerdeError(_)) => {}
-        Error::WatchFailed(_) => seat.end(at, StreamEnd::Lost, None, detail),
-        Error::NoResourceVersion => seat.end(at, StreamEnd::Malformed, None, detail),
+        Error::WatchFailed(_) => recorder.end(at, StreamEnd::Lost, None, detail),
+        Error::NoResourceVersion => recorder.end(at, StreamEnd::Malformed, None, detail),
     }
 }
 
@@ -248,7 +241,6 @@ fn status_of(error: &kube::Error) -> Option<u16> {
     }
 }
 
-/// Writes `line` for a watcher.
 pub(crate) fn write(shared: &Shared, line: WatchLine) {
     shared.with_log(|log| log.line(line));
 }

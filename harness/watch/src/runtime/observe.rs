@@ -1,4 +1,5 @@
-//! What one watcher asks for, seen from below the library.
+//! A tower layer that records the watch requests of a `kube::runtime::watcher`. The library does
+//! not report when it opens or resumes a stream, but the evidence needs both.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll};
@@ -11,8 +12,8 @@ use tower::{BoxError, Service};
 
 use super::{Shared, write};
 
-/// What is known of one watcher's requests.
-pub(crate) struct Observed {
+/// Tracks the lists and streams of one watcher, and writes them to the log.
+pub(crate) struct Recorder {
     w: Watcher,
     shared: Arc<Shared>,
     state: Mutex<State>,
@@ -20,14 +21,15 @@ pub(crate) struct Observed {
 
 #[derive(Default)]
 struct State {
-    /// A stream was asked for and has not ended.
-    wants: bool,
+    /// A watch was requested and has not ended.
+    is_watching: bool,
     list: Vec<u32>,
-    /// When the list was complete; its revision is in the next request.
+    /// When the last list completed. It is logged with the next watch request, which reveals its
+    /// revision.
     listed: Option<Mono>,
 }
 
-impl Observed {
+impl Recorder {
     pub fn new(w: Watcher, shared: Arc<Shared>) -> Self {
         Self { w, shared, state: Mutex::default() }
     }
@@ -52,24 +54,24 @@ impl Observed {
         self.state(|state| state.listed = Some(at));
     }
 
-    pub fn unlisted(&self, at: Mono, status: Option<u16>, detail: String) {
+    pub fn list_failed(&self, at: Mono, status: Option<u16>, detail: String) {
         write(&self.shared, WatchLine::Unlisted { w: self.w, at, status, detail });
     }
 
-    /// The stream is over, unless that is known already.
+    /// Records the end of the current stream, at most once.
     pub fn end(&self, at: Mono, how: StreamEnd, status: Option<u16>, detail: String) {
-        if self.state(|state| std::mem::take(&mut state.wants)) {
+        if self.state(|state| std::mem::take(&mut state.is_watching)) {
             write(&self.shared, WatchLine::Ended { w: self.w, at, how, status, detail });
         }
     }
 
-    /// A watch is asked for. If there was one, it had ended in order, or the
-    /// library would have told of an error.
-    fn ask(&self, rv: Option<Revision>, initial: bool) {
+    /// Records a watch request. A previous stream must have closed normally, or the library would
+    /// have reported an error.
+    fn on_request(&self, rv: Option<Revision>, initial: bool) {
         let at = Mono::now();
         self.end(at, StreamEnd::Closed, None, String::new());
         let list = self.state(|state| {
-            state.wants = true;
+            state.is_watching = true;
             state.listed.take().map(|at| (at, std::mem::take(&mut state.list)))
         });
         if let (Some((listed, events)), Some(rv)) = (list, rv) {
@@ -79,27 +81,27 @@ impl Observed {
         write(&self.shared, WatchLine::Asked { w: self.w, at, rv, initial });
     }
 
-    /// The answer's head has come.
-    fn answer(&self, status: u16) {
+    /// Records the status of a watch response.
+    fn on_response(&self, status: u16) {
         let at = Mono::now();
         if status == 200 {
             self.shared.progress.opened(self.w);
             write(&self.shared, WatchLine::Opened { w: self.w, at });
-            self.shared.progress.tell();
+            self.shared.progress.notify();
         } else {
             self.end(at, StreamEnd::Refused, Some(status), String::new());
         }
     }
 }
 
-/// A service that lets [`Observed`] see watches go through.
+/// A service that reports watch requests and responses to a [`Recorder`].
 #[derive(Clone)]
-pub(crate) struct Observing<S> {
+pub(crate) struct RecordingService<S> {
     pub inner: S,
-    pub seat: Arc<Observed>,
+    pub recorder: Arc<Recorder>,
 }
 
-impl<S, B, R> Service<Request<B>> for Observing<S>
+impl<S, B, R> Service<Request<B>> for RecordingService<S>
 where
     S: Service<Request<B>, Response = Response<R>, Error = BoxError>,
     S::Future: Send + 'static,
@@ -121,12 +123,12 @@ where
         }
         let rv = parameter(query, "resourceVersion").and_then(|rv| rv.parse().ok());
         let initial = parameter(query, "sendInitialEvents") == Some("true");
-        self.seat.ask(rv, initial);
-        let (answer, seat) = (self.inner.call(request), Arc::clone(&self.seat));
+        self.recorder.on_request(rv, initial);
+        let (response, recorder) = (self.inner.call(request), Arc::clone(&self.recorder));
         Box::pin(async move {
-            let answer = answer.await?;
-            seat.answer(answer.status().as_u16());
-            Ok(answer)
+            let response = response.await?;
+            recorder.on_response(response.status().as_u16());
+            Ok(response)
         })
     }
 }

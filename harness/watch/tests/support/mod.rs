@@ -1,8 +1,7 @@
-//! What the tests stand on: one control plane for all of them, a namespace for
-//! each, writes with a ledger, and the oracle over what watchers saw.
+//! Test fixtures: one shared control plane, and a namespace with an operation log for each test.
 
-// Helpers of tests are tests, to everybody but clippy.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, dead_code, missing_docs)]
+// clippy's exceptions for tests do not cover helper functions.
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, dead_code)]
 
 pub mod proxy;
 
@@ -16,7 +15,7 @@ use kab_evidence::folder::{CellFolder, RunFolder};
 use kab_evidence::id::{OP_ANNOTATION, OpId};
 use kab_evidence::join::Joined;
 use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::ledger::{OpKind, OpRecord, Outcome};
+use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
 use kab_lab::assets::Finder;
 use kab_lab::local::{Local, LocalSpec};
 use kab_lab::process::Supervisor;
@@ -28,19 +27,19 @@ use kube::core::GroupVersionKind;
 use serde_json::json;
 use tokio::sync::Mutex;
 
-/// Far beyond what anything here takes: only a test that fails waits so long.
+/// Generous, because only a failing test waits this long.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 
-struct Plane {
+struct ControlPlane {
     local: Local,
     _supervisor: Supervisor,
     _dir: tempfile::TempDir,
 }
 
 /// The control plane that the running tests share.
-static PLANE: Mutex<Weak<Plane>> = Mutex::const_new(Weak::new());
+static PLANE: Mutex<Weak<ControlPlane>> = Mutex::const_new(Weak::new());
 
-async fn plane() -> Arc<Plane> {
+async fn plane() -> Arc<ControlPlane> {
     let mut shared = PLANE.lock().await;
     if let Some(plane) = shared.upgrade() {
         return plane;
@@ -51,8 +50,8 @@ async fn plane() -> Arc<Plane> {
     let assets = Finder::from_env(Vec::new()).unwrap().find(false, &Silent).unwrap();
     let local = LocalSpec::default();
     let local = Local::start(&local, &assets, dir.path(), &supervisor, &Silent).await.unwrap();
-    let plane = Arc::new(Plane { local, _supervisor: supervisor, _dir: dir });
-    define(&connect(plane.local.kubeconfig()).await.unwrap()).await;
+    let plane = Arc::new(ControlPlane { local, _supervisor: supervisor, _dir: dir });
+    install_crd(&connect(plane.local.kubeconfig()).await.unwrap()).await;
     *shared = Arc::downgrade(&plane);
     plane
 }
@@ -61,8 +60,8 @@ fn resource(group: &str, version: &str, kind: &str, plural: &str) -> ApiResource
     ApiResource::from_gvk_with_plural(&GroupVersionKind::gvk(group, version, kind), plural)
 }
 
-/// Makes the Todo's definition, and waits until it is served.
-async fn define(client: &kube::Client) {
+/// Installs the Todo CRD, and waits until it is served.
+async fn install_crd(client: &kube::Client) {
     let crd = json!({
         "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
         "metadata": { "name": "todos.example.com" },
@@ -89,19 +88,19 @@ async fn define(client: &kube::Client) {
     tokio::time::timeout(TIMEOUT, served).await.unwrap();
 }
 
-/// A namespace with Todos, and the evidence of what is done to them.
-pub struct Scene {
+/// A namespace for Todos, and the evidence folder of one test.
+pub struct Fixture {
     pub client: kube::Client,
     pub kubeconfig: std::path::PathBuf,
     pub cell: CellFolder,
     namespace: String,
-    ledger: Option<JsonlWriter<OpRecord>>,
+    oplog: Option<JsonlWriter<OpRecord>>,
     ops: Vec<OpId>,
     _dir: tempfile::TempDir,
-    _plane: Arc<Plane>,
+    _plane: Arc<ControlPlane>,
 }
 
-impl Scene {
+impl Fixture {
     pub async fn new(namespace: &str) -> Self {
         let plane = plane().await;
         let client = connect(plane.local.kubeconfig()).await.unwrap();
@@ -114,13 +113,13 @@ impl Scene {
         namespaces.create(&PostParams::default(), &object).await.unwrap();
         let dir = tempfile::tempdir().unwrap();
         let cell = RunFolder::create(dir.path()).unwrap().cell("naive");
-        let ledger = Some(JsonlWriter::append_to(&cell.ops_path()).unwrap());
+        let oplog = Some(JsonlWriter::append_to(&cell.ops_path()).unwrap());
         Self {
             client,
             kubeconfig: plane.local.kubeconfig().to_owned(),
             cell,
             namespace: namespace.to_owned(),
-            ledger,
+            oplog,
             ops: Vec::new(),
             _dir: dir,
             _plane: plane,
@@ -146,7 +145,7 @@ impl Scene {
         &self.ops
     }
 
-    /// Creates `count` Todos one after the other, and writes them down.
+    /// Creates `count` Todos sequentially, and logs the operations.
     pub async fn create(&mut self, count: usize) {
         let todos = resource("example.com", "v1", "Todo", "todos");
         let todos: Api<DynamicObject> =
@@ -161,8 +160,8 @@ impl Scene {
             });
             let object: DynamicObject = serde_json::from_value(object).unwrap();
             let sent = Mono::now();
-            let made = todos.create(&PostParams::default(), &object).await.unwrap();
-            self.ledger.as_ref().unwrap().append(OpRecord {
+            let created = todos.create(&PostParams::default(), &object).await.unwrap();
+            self.oplog.as_ref().unwrap().append(OpRecord {
                 op,
                 step: "write".into(),
                 kind: OpKind::Create,
@@ -172,8 +171,8 @@ impl Scene {
                 done: Some(Mono::now()),
                 outcome: Outcome::Ok,
                 class: "http-201".into(),
-                uid: made.metadata.uid,
-                rv: made.metadata.resource_version,
+                uid: created.metadata.uid,
+                rv: created.metadata.resource_version,
                 bytes_out: 0,
                 bytes_in: 0,
                 detail: None,
@@ -182,7 +181,7 @@ impl Scene {
         }
     }
 
-    /// Creates a Todo that does not fit a typed client.
+    /// Creates a Todo that a typed client cannot decode.
     pub async fn poison(&self) {
         let todos = resource("example.com", "v1", "Todo", "todos");
         let todos: Api<DynamicObject> =
@@ -195,9 +194,9 @@ impl Scene {
         todos.create(&PostParams::default(), &object).await.unwrap();
     }
 
-    /// What the oracle says. The watchers must have been stopped.
-    pub fn judge(&mut self) -> Watch {
-        self.ledger.take().unwrap().finish().unwrap();
+    /// Evaluates the evidence. Stop the watchers first.
+    pub fn evaluate(&mut self) -> Watch {
+        self.oplog.take().unwrap().finish().unwrap();
         watch::read(&self.cell, &Joined::read(&self.cell).unwrap(), &[]).unwrap().unwrap()
     }
 }

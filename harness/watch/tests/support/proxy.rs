@@ -1,8 +1,7 @@
-//! A proxy between a watcher and a real apiserver, which does to the events of
-//! a watch what no server should.
+//! A proxy that injects faults into the watch streams of a real API server, to test that kab
+//! detects them.
 //!
-//! It speaks HTTP/1.1 and HTTP/2 without TLS to the watcher, and asks the
-//! apiserver as the test's own client.
+//! It serves HTTP/1.1 and HTTP/2 without TLS, and forwards requests with the test's kube client.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -21,10 +20,9 @@ use kube::client::Body;
 use tokio::net::TcpListener;
 use tokio::sync::{Notify, mpsc};
 
-/// What is done to the events, counted from 0 over all streams.
+/// A fault to inject. Events are numbered from 0 across all streams.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
-    /// Nothing.
     None,
     /// This event is left out.
     Drop(usize),
@@ -32,17 +30,15 @@ pub enum Fault {
     Duplicate(usize),
     /// This event is sent after the one that follows it.
     Swap(usize),
-    /// This event is sent after the next, and after a bookmark of that.
+    /// This event is sent after the next event and its bookmark.
     PastBookmark(usize),
-    /// The stream is ended after this many events; the next one begins with the
-    /// last of them again.
+    /// Closes the stream after this many events. The next stream repeats the last event.
     Repeat(usize),
-    /// The stream is ended after this many events; the next one lacks its first.
+    /// Closes the stream after this many events. The next stream omits its first event.
     Skip(usize),
-    /// The stream is ended after this many events, and goes on as it should.
+    /// Closes the stream after this many events. The next stream is correct.
     Cut(usize),
-    /// The stream is ended after this many events; the next one waits to be
-    /// released, and then says 410.
+    /// Closes the stream after this many events. The next one returns 410 after [`Proxy::release`].
     Expire(usize),
     /// Streams are opened, and nothing is ever sent on them.
     Mute,
@@ -81,12 +77,12 @@ impl Proxy {
         Self { address, shared, server }
     }
 
-    /// Waits until the watcher has asked for a second stream.
+    /// Waits until the watcher requests a second stream.
     pub async fn reopened(&self) {
         tokio::time::timeout(super::TIMEOUT, self.shared.reopened.notified()).await.unwrap();
     }
 
-    /// Lets the second stream say 410.
+    /// Lets the second stream return 410.
     pub fn release(&self) {
         self.shared.release.notify_one();
     }
@@ -105,18 +101,18 @@ async fn serve(listener: TcpListener, shared: Arc<Shared>) {
         tokio::spawn(async move {
             let service = service_fn(|request| {
                 let shared = Arc::clone(&shared);
-                async move { Ok::<_, Infallible>(answer(shared, request).await) }
+                async move { Ok::<_, Infallible>(respond(shared, request).await) }
             });
             let server = auto::Builder::new(TokioExecutor::new());
-            // A watcher that goes away is no failure of the test.
+            // Watchers may disconnect at any time.
             let _ = server.serve_connection(TokioIo::new(stream), service).await;
         });
     }
 }
 
-type Answer = Response<BoxBody<Bytes, Infallible>>;
+type ProxyResponse = Response<BoxBody<Bytes, Infallible>>;
 
-async fn answer(shared: Arc<Shared>, request: Request<Incoming>) -> Answer {
+async fn respond(shared: Arc<Shared>, request: Request<Incoming>) -> ProxyResponse {
     let target = request.uri().path_and_query().unwrap().to_string();
     let watch = target.contains("watch=");
     let stream = if watch { shared.streams.fetch_add(1, SeqCst) } else { 0 };
@@ -125,16 +121,16 @@ async fn answer(shared: Arc<Shared>, request: Request<Incoming>) -> Answer {
     }
     if watch && stream == 1 && matches!(shared.fault, Fault::Expire(_)) {
         shared.release.notified().await;
-        let gone = r#"{"type":"ERROR","object":{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Failure","message":"too old resource version","reason":"Expired","code":410}}"#;
-        let body = Full::new(Bytes::from(format!("{gone}\n")));
+        let expired = r#"{"type":"ERROR","object":{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Failure","message":"too old resource version","reason":"Expired","code":410}}"#;
+        let body = Full::new(Bytes::from(format!("{expired}\n")));
         return Response::new(body.boxed());
     }
-    let mut asked = Request::get(&target);
+    let mut upstream = Request::get(&target);
     if let Some(accept) = request.headers().get(http::header::ACCEPT) {
-        asked = asked.header(http::header::ACCEPT, accept);
+        upstream = upstream.header(http::header::ACCEPT, accept);
     }
-    let asked = asked.body(Body::empty()).unwrap();
-    let (head, body) = shared.client.send(asked).await.unwrap().into_parts();
+    let upstream = upstream.body(Body::empty()).unwrap();
+    let (head, body) = shared.client.send(upstream).await.unwrap().into_parts();
     let status = head.status;
     let body = if watch && status == 200 {
         let (out, lines) = mpsc::unbounded_channel::<Vec<u8>>();
@@ -147,12 +143,12 @@ async fn answer(shared: Arc<Shared>, request: Request<Incoming>) -> Answer {
     } else {
         Full::new(body.collect().await.unwrap().to_bytes()).boxed()
     };
-    let mut answer = Response::new(body);
-    *answer.status_mut() = status;
-    answer
+    let mut response = Response::new(body);
+    *response.status_mut() = status;
+    response
 }
 
-/// Passes the lines of a watch on, but for the fault.
+/// Forwards the lines of a watch, and applies the fault.
 async fn forward(
     shared: Arc<Shared>,
     body: Body,
@@ -160,18 +156,18 @@ async fn forward(
     out: mpsc::UnboundedSender<Vec<u8>>,
 ) {
     let mut frames = body.into_data_stream();
-    let (mut rest, mut held) = (Vec::new(), None::<Vec<u8>>);
-    let again = shared.last.lock().unwrap().clone();
+    let (mut rest, mut delayed) = (Vec::new(), None::<Vec<u8>>);
+    let last_event = shared.last.lock().unwrap().clone();
     if stream == 1 && matches!(shared.fault, Fault::Repeat(_)) {
-        let _ = out.send(again);
+        let _ = out.send(last_event);
     }
     loop {
-        let piece = tokio::select! {
+        let chunk = tokio::select! {
             () = out.closed() => return,
-            piece = frames.next() => piece,
+            chunk = frames.next() => chunk,
         };
-        let Some(Ok(piece)) = piece else { return };
-        rest.extend_from_slice(&piece);
+        let Some(Ok(chunk)) = chunk else { return };
+        rest.extend_from_slice(&chunk);
         while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
             let line: Vec<u8> = rest.drain(..=end).collect();
             if shared.fault == Fault::Mute {
@@ -185,16 +181,15 @@ async fn forward(
             shared.last.lock().unwrap().clone_from(&line);
             match shared.fault {
                 Fault::Drop(at) if n == at => {}
-                // The first of the second stream.
                 Fault::Skip(at) if n == at && stream == 1 => {}
                 Fault::Duplicate(at) if n == at => {
                     let _ = (out.send(line.clone()), out.send(line));
                 }
-                Fault::Swap(at) | Fault::PastBookmark(at) if n == at => held = Some(line),
+                Fault::Swap(at) | Fault::PastBookmark(at) if n == at => delayed = Some(line),
                 _ => {
                     let bookmark = bookmark(&line);
                     let _ = out.send(line);
-                    if let Some(late) = held.take() {
+                    if let Some(late) = delayed.take() {
                         if matches!(shared.fault, Fault::PastBookmark(_)) {
                             let _ = out.send(bookmark);
                         }

@@ -1,30 +1,35 @@
-//! From a connected socket to the first request: the tunnel of a proxy, then the TLS handshake.
+//! Sets up a connected socket for requests: first the proxy's CONNECT tunnel, then the TLS
+//! handshake. Both are optional.
 
 use std::io;
 
-use super::{Broken, Connection, Scratch, State};
+use super::{Connection, ConnectionError, ReadBuffer, State};
 use crate::peer::Protocol;
-use crate::socket::Step;
+use crate::socket::Transfer;
 
 const MAX_PROXY_RESPONSE: usize = 64 * 1024;
 
 impl Connection {
-    pub(super) fn on_connected(&mut self) -> Result<(), Broken> {
-        self.socket.connected().map_err(Broken::Connect)?;
+    pub(super) fn on_connected(&mut self) -> Result<(), ConnectionError> {
+        self.socket.connected().map_err(ConnectionError::Connect)?;
         let Some(request) = &self.peer.tunnel else { return self.start_handshake() };
-        self.wire.extend_from_slice(request.as_bytes());
+        self.outgoing.extend_from_slice(request.as_bytes());
         self.state = State::Tunnelling;
         Ok(())
     }
 
-    /// Nothing follows the proxy's response, because with TLS the client speaks first.
-    pub(super) fn read_proxy_response(&mut self, scratch: &mut Scratch) -> Result<(), Broken> {
-        let failed = |what: &str| Broken::Connect(io::Error::other(format!("the proxy {what}")));
+    /// Reads the response to CONNECT. No data follows it, because in TLS the client sends first.
+    pub(super) fn read_proxy_response(
+        &mut self,
+        scratch: &mut ReadBuffer,
+    ) -> Result<(), ConnectionError> {
+        let failed =
+            |what: &str| ConnectionError::Connect(io::Error::other(format!("the proxy {what}")));
         loop {
-            match self.socket.read(&mut scratch.0).map_err(Broken::Connect)? {
-                Step::Later => return Ok(()),
-                Step::Bytes(0) => return Err(failed("closed the connection")),
-                Step::Bytes(read) => self.partial.extend_from_slice(&scratch.0[..read]),
+            match self.socket.read(&mut scratch.0).map_err(ConnectionError::Connect)? {
+                Transfer::WouldBlock => return Ok(()),
+                Transfer::Bytes(0) => return Err(failed("closed the connection")),
+                Transfer::Bytes(read) => self.partial.extend_from_slice(&scratch.0[..read]),
             }
             let mut headers = [httparse::EMPTY_HEADER; 64];
             let mut response = httparse::Response::new(&mut headers);
@@ -42,14 +47,14 @@ impl Connection {
         self.start_handshake()
     }
 
-    fn start_handshake(&mut self) -> Result<(), Broken> {
+    fn start_handshake(&mut self) -> Result<(), ConnectionError> {
         self.state = State::Handshaking;
         match &mut self.tls {
             Some(tls) => {
-                tls.receive::<rustls::Error>(&mut [], &mut self.wire, |_| Ok(()))
-                    .map_err(Broken::Handshake)?;
+                tls.receive::<rustls::Error>(&mut [], &mut self.outgoing, |_| Ok(()))
+                    .map_err(ConnectionError::Handshake)?;
             }
-            None => self.speak(self.peer.protocol == Protocol::Http2),
+            None => self.start_http(self.peer.protocol == Protocol::Http2),
         }
         Ok(())
     }

@@ -1,64 +1,64 @@
-//! From the socket to the codec.
+//! The receive path of a connection: reads the socket, takes the timestamp, decrypts, and feeds the
+//! HTTP codec.
 
 use kab_evidence::clock::Mono;
 
-use super::{Broken, Codec, Connection, Scratch, State};
+use super::{Codec, Connection, ConnectionError, ReadBuffer, State};
 use crate::message::Event;
 use crate::peer::Protocol;
-use crate::socket::Step;
+use crate::socket::Transfer;
 use crate::{h1, h2};
 
 impl Connection {
-    /// Reads until nothing is left.
+    /// Drains the socket, and passes all response events to `sink`.
     pub(super) fn read(
         &mut self,
-        scratch: &mut Scratch,
+        scratch: &mut ReadBuffer,
         sink: &mut impl FnMut(Mono, u64, Event<'_>),
-    ) -> Result<(), Broken> {
+    ) -> Result<(), ConnectionError> {
         loop {
             let kept = self.partial.len();
             let buffer = &mut scratch.0;
             buffer[..kept].copy_from_slice(&self.partial);
-            let read = match self.socket.read(&mut buffer[kept..]).map_err(Broken::Io)? {
-                Step::Later => return Ok(()),
-                Step::Bytes(0) => return Err(self.ended(sink)),
-                Step::Bytes(read) => read,
+            let read = match self.socket.read(&mut buffer[kept..]).map_err(ConnectionError::Io)? {
+                Transfer::WouldBlock => return Ok(()),
+                Transfer::Bytes(0) => return Err(self.on_eof(sink)),
+                Transfer::Bytes(read) => read,
             };
             let at = Mono::now();
-            let room = buffer.len() - kept;
-            let closed = self.take(at, &mut buffer[..kept + read], sink)?;
+            let space = buffer.len() - kept;
+            let closed = self.process(at, &mut buffer[..kept + read], sink)?;
             if closed {
-                return Err(self.ended(sink));
+                return Err(self.on_eof(sink));
             }
             // A short read has emptied the socket.
-            if read < room {
+            if read < space {
                 return Ok(());
             }
         }
     }
 
-    /// Takes what was read; whether the other side has ended the connection.
-    fn take(
+    /// Decrypts and decodes `input`. Returns true if the server closed the TLS session.
+    fn process(
         &mut self,
         at: Mono,
         input: &mut [u8],
         sink: &mut impl FnMut(Mono, u64, Event<'_>),
-    ) -> Result<bool, Broken> {
+    ) -> Result<bool, ConnectionError> {
         let Some(mut tls) = self.tls.take() else {
             self.decode(at, input, sink)?;
             return Ok(false);
         };
-        let mut wire = std::mem::take(&mut self.wire);
+        let mut outgoing = std::mem::take(&mut self.outgoing);
         let was_handshaking = self.state == State::Handshaking;
-        let mut plain = |bytes: &[u8], this: &mut Self| this.decode(at, bytes, sink);
+        let mut decode = |bytes: &[u8], this: &mut Self| this.decode(at, bytes, sink);
         let received = {
-            // Early bytes of HTTP/2 may come with the end of the handshake,
-            // before this side has seen which protocol was chosen.
+            // HTTP/2 data may arrive with the end of the handshake, before the codec exists.
             let this = &mut *self;
             let mut early = Vec::new();
-            let received = tls.receive::<Broken>(input, &mut wire, |bytes| {
+            let received = tls.receive::<ConnectionError>(input, &mut outgoing, |bytes| {
                 if this.codec.is_some() {
-                    plain(bytes, this)
+                    decode(bytes, this)
                 } else {
                     early.extend_from_slice(bytes);
                     Ok(())
@@ -69,19 +69,19 @@ impl Connection {
                 && this.codec.is_none()
             {
                 let h2 = tls.chose_h2() || this.peer.protocol == Protocol::Http2;
-                this.speak(h2);
+                this.start_http(h2);
             }
             match received {
                 Ok(received) if !early.is_empty() && this.codec.is_some() => {
-                    plain(&early, this).map(|()| received)
+                    decode(&early, this).map(|()| received)
                 }
                 other => other,
             }
         };
-        self.wire = wire;
+        self.outgoing = outgoing;
         self.tls = Some(tls);
         let received = received.map_err(|error| match error {
-            Broken::Tls(error) if was_handshaking => Broken::Handshake(error),
+            ConnectionError::Tls(error) if was_handshaking => ConnectionError::Handshake(error),
             other => other,
         })?;
         self.partial.clear();
@@ -97,28 +97,28 @@ impl Connection {
         at: Mono,
         input: &[u8],
         sink: &mut impl FnMut(Mono, u64, Event<'_>),
-    ) -> Result<(), Broken> {
+    ) -> Result<(), ConnectionError> {
         let mut sink = |tag, event: Event<'_>| sink(at, tag, event);
         match &mut self.codec {
             Some(Codec::H1(h1)) => Ok(h1.receive(input, &mut sink)?),
             Some(Codec::H2(h2)) => {
-                let before = self.plain.len();
-                let received = h2.receive(input, &mut self.plain, &mut sink);
-                self.encoded += (self.plain.len() - before) as u64;
+                let before = self.plaintext.len();
+                let received = h2.receive(input, &mut self.plaintext, &mut sink);
+                self.encoded += (self.plaintext.len() - before) as u64;
                 Ok(received?)
             }
             None => Ok(()),
         }
     }
 
-    /// Begins to speak HTTP.
-    pub(super) fn speak(&mut self, http2: bool) {
+    /// Creates the codec, and opens the connection for requests.
+    pub(super) fn start_http(&mut self, http2: bool) {
         self.state = State::Open;
         let peer = &self.peer;
         self.codec = Some(if http2 {
             let secure = peer.tls.is_some();
-            let h2 = h2::Client::new(&peer.authority, &peer.headers, secure, &mut self.plain);
-            self.encoded += self.plain.len() as u64;
+            let h2 = h2::Client::new(&peer.authority, &peer.headers, secure, &mut self.plaintext);
+            self.encoded += self.plaintext.len() as u64;
             Codec::H2(Box::new(h2))
         } else {
             let headers = peer.headers.iter().map(|(name, value)| (name.as_str(), value.as_str()));
@@ -126,17 +126,17 @@ impl Connection {
         });
     }
 
-    /// The other side has ended it in order, which may complete an answer.
-    fn ended(&mut self, sink: &mut impl FnMut(Mono, u64, Event<'_>)) -> Broken {
+    /// Handles a clean close by the server, which completes an HTTP/1.1 body without a length.
+    fn on_eof(&mut self, sink: &mut impl FnMut(Mono, u64, Event<'_>)) -> ConnectionError {
         let at = Mono::now();
         if let Some(Codec::H1(h1)) = &mut self.codec {
             h1.end(&mut |tag, event| sink(at, tag, event));
         }
         match self.state {
-            State::Handshaking => Broken::Handshake(rustls::Error::General(
+            State::Handshaking => ConnectionError::Handshake(rustls::Error::General(
                 "the server closed the connection".to_owned(),
             )),
-            _ => Broken::Closed,
+            _ => ConnectionError::Closed,
         }
     }
 }

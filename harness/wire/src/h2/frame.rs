@@ -1,18 +1,16 @@
-//! Frames: their heads, and the ones that a client sends (RFC 9113, section 4
-//! and 6).
+//! The HTTP/2 frame format (RFC 9113, sections 4 and 6): constants, the frame header, and encoders
+//! that append the client's control frames to a buffer.
 
-/// Length of a frame's head.
-pub(super) const HEAD: usize = 9;
+pub(super) const HEADER_BYTES: usize = 9;
 
-/// What a client sends first (section 3.4).
+/// The first bytes of every connection (section 3.4).
 pub(super) const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-/// Largest window that flow control knows.
-pub(super) const LARGEST_WINDOW: u32 = (1 << 31) - 1;
-/// Window of the connection before any update, and of streams before settings.
-pub(super) const FIRST_WINDOW: u32 = 65_535;
-/// Largest frame before settings, and the largest that this client takes.
-pub(super) const FIRST_FRAME: usize = 16_384;
+pub(super) const MAX_WINDOW: u32 = (1 << 31) - 1;
+/// The initial flow control window of the connection and of each stream.
+pub(super) const DEFAULT_WINDOW: u32 = 65_535;
+/// The default maximum frame size. This client never raises its own limit.
+pub(super) const DEFAULT_FRAME_BYTES: usize = 16_384;
 
 pub(super) mod kind {
     pub const DATA: u8 = 0;
@@ -47,7 +45,7 @@ pub(super) mod code {
     pub const CANCEL: u32 = 8;
 }
 
-/// The head of a frame.
+/// The nine-byte header of a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Head {
     pub length: usize,
@@ -57,14 +55,14 @@ pub(super) struct Head {
 }
 
 impl Head {
-    pub(super) fn read(bytes: [u8; HEAD]) -> Self {
+    pub(super) fn read(bytes: [u8; HEADER_BYTES]) -> Self {
         let [a, b, c, kind, flags, s0, s1, s2, s3] = bytes;
         let length = u32::from_be_bytes([0, a, b, c]);
         Self {
             length: usize::try_from(length).unwrap_or(usize::MAX),
             kind,
             flags,
-            stream: u32::from_be_bytes([s0, s1, s2, s3]) & LARGEST_WINDOW,
+            stream: u32::from_be_bytes([s0, s1, s2, s3]) & MAX_WINDOW,
         }
     }
 
@@ -73,7 +71,7 @@ impl Head {
     }
 }
 
-/// Appends a frame's head; `length` is at most 2^24 - 1.
+/// Appends a frame header. `length` must be below 2^24.
 pub(super) fn head(out: &mut Vec<u8>, length: usize, kind: u8, flags: u8, stream: u32) {
     let [_, a, b, c] = u32::try_from(length).unwrap_or(0).to_be_bytes();
     out.extend_from_slice(&[a, b, c, kind, flags]);

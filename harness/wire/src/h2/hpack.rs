@@ -1,24 +1,21 @@
-//! Header compression (RFC 7541), both ways, reduced to what is needed.
+//! A minimal implementation of HPACK header compression (RFC 7541).
 //!
-//! What is sent: headers that are the same for every request go into the
-//! server's table once and are named by an index of a byte from then on; the
-//! others are literals without Huffman coding.
+//! The encoder adds the headers that all requests share to the server's dynamic table once. After
+//! that, each takes one byte. Other headers are literals without Huffman coding.
 //!
-//! What is read: this client grants the server a table of size 0, so that every
-//! block stands alone. Of its headers only `:status`, `retry-after` and
-//! `content-type` are looked at; the rest is skipped by its length.
+//! The decoder is stateless, because the client sets its table size to 0. It reads only `:status`,
+//! `retry-after` and `content-type`, and skips all other headers.
 
 use std::time::Duration;
 
 use super::huffman;
 use crate::message::{Head, Media, Method};
 
-/// Entries of the static table; the first of the dynamic one is next.
-const STATIC: usize = 61;
-/// What each entry costs beside its text (section 4.1).
-const ENTRY: usize = 32;
-/// Size of the server's table unless it says otherwise.
-const TABLE: usize = 4096;
+/// Dynamic table indices start after these entries.
+const STATIC_ENTRIES: usize = 61;
+/// The size of a table entry in addition to its name and value (section 4.1).
+const ENTRY_OVERHEAD: usize = 32;
+const DEFAULT_TABLE_BYTES: usize = 4096;
 
 const AUTHORITY: usize = 1;
 const PATH: usize = 4;
@@ -26,8 +23,8 @@ const STATUS: usize = 8;
 const CONTENT_TYPE: usize = 31;
 const RETRY_AFTER: usize = 53;
 
-/// Longest value that is looked at.
-const LONGEST: usize = 128;
+/// Longer Huffman-coded values are not decoded.
+const MAX_VALUE_BYTES: usize = 128;
 
 /// Writes the header blocks of one connection.
 #[derive(Debug)]
@@ -37,16 +34,15 @@ pub struct Encoder {
     table: Table,
 }
 
-/// What the server's table holds.
+/// The state of the server's dynamic table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Table {
-    /// Nothing yet.
     Empty,
-    /// The constant headers, the first one oldest.
+    /// Holds the constant headers, in order of insertion.
     Constant,
-    /// It must stay empty, and the server has to be told.
-    Forbidden,
-    /// It must stay empty.
+    /// The server reduced the table, so the next block must set its size to 0.
+    MustClear,
+    /// All headers are sent as literals.
     Unused,
 }
 
@@ -55,15 +51,16 @@ impl Encoder {
     pub fn new(authority: &str, constant: &[(String, String)], secure: bool) -> Self {
         let mut all = vec![(":authority".to_owned(), authority.to_owned())];
         all.extend_from_slice(constant);
-        let size: usize = all.iter().map(|(n, v)| n.len() + v.len() + ENTRY).sum();
-        let table = if size <= TABLE { Table::Empty } else { Table::Unused };
+        let size: usize = all.iter().map(|(n, v)| n.len() + v.len() + ENTRY_OVERHEAD).sum();
+        let table = if size <= DEFAULT_TABLE_BYTES { Table::Empty } else { Table::Unused };
         Self { constant: all, secure, table }
     }
 
-    /// The server's table has this size from now on.
+    /// Applies the server's SETTINGS_HEADER_TABLE_SIZE. A size below the default disables the
+    /// table.
     pub fn limit(&mut self, size: u32) {
-        if usize::try_from(size).is_ok_and(|size| size < TABLE) {
-            self.table = Table::Forbidden;
+        if usize::try_from(size).is_ok_and(|size| size < DEFAULT_TABLE_BYTES) {
+            self.table = Table::MustClear;
         }
     }
 
@@ -76,7 +73,7 @@ impl Encoder {
         length: Option<usize>,
         out: &mut Vec<u8>,
     ) {
-        if self.table == Table::Forbidden {
+        if self.table == Table::MustClear {
             // Dynamic table size update to 0 (section 6.3).
             integer(out, 0x20, 5, 0);
             self.table = Table::Unused;
@@ -88,40 +85,39 @@ impl Encoder {
         }
         out.push(if self.secure { 0x87 } else { 0x86 });
         literal(out, PATH, "", path);
-        for (place, (name, value)) in self.constant.iter().enumerate() {
+        for (position, (name, value)) in self.constant.iter().enumerate() {
             match self.table {
                 Table::Constant => {
                     // The newest entry comes first.
-                    let index = STATIC + self.constant.len() - place;
+                    let index = STATIC_ENTRIES + self.constant.len() - position;
                     integer(out, 0x80, 7, index);
                 }
                 Table::Empty => {
                     // Literal with incremental indexing (section 6.2.1).
-                    let index = known(name);
+                    let index = static_index(name);
                     integer(out, 0x40, 6, index);
                     if index == 0 {
                         text(out, name);
                     }
                     text(out, value);
                 }
-                _ => literal(out, known(name), name, value),
+                _ => literal(out, static_index(name), name, value),
             }
         }
         if self.table == Table::Empty {
             self.table = Table::Constant;
         }
         for (name, value) in headers {
-            literal(out, known(name), name, value);
+            literal(out, static_index(name), name, value);
         }
         if let Some(length) = length {
-            literal(out, known("content-length"), "", &length.to_string());
+            literal(out, static_index("content-length"), "", &length.to_string());
         }
     }
 }
 
-/// Index of a name in the static table (appendix A); 0 if it is not there, or
-/// not worth looking for.
-fn known(name: &str) -> usize {
+/// Returns the static table index (appendix A) of a common header name, or 0.
+fn static_index(name: &str) -> usize {
     match name {
         ":authority" => AUTHORITY,
         "accept" => 19,
@@ -134,7 +130,7 @@ fn known(name: &str) -> usize {
     }
 }
 
-/// A literal that goes into no table (section 6.2.2).
+/// Appends a literal header without indexing (section 6.2.2).
 fn literal(out: &mut Vec<u8>, index: usize, name: &str, value: &str) {
     integer(out, 0, 4, index);
     if index == 0 {
@@ -148,17 +144,16 @@ fn text(out: &mut Vec<u8>, text: &str) {
     out.extend_from_slice(text.as_bytes());
 }
 
-/// An integer with a prefix of `bits` bits, below the pattern `high` (section
-/// 5.1).
+/// Appends an integer with a prefix of `bits` bits (section 5.1). `high` fills the bits above.
 fn integer(out: &mut Vec<u8>, high: u8, bits: u32, value: usize) {
-    let most = (1_usize << bits) - 1;
+    let prefix_max = (1_usize << bits) - 1;
     let byte = |n: usize| u8::try_from(n).unwrap_or(u8::MAX);
-    if value < most {
+    if value < prefix_max {
         out.push(high | byte(value));
         return;
     }
-    out.push(high | byte(most));
-    let mut rest = value - most;
+    out.push(high | byte(prefix_max));
+    let mut rest = value - prefix_max;
     while rest >= 128 {
         out.push(byte(rest % 128) | 128);
         rest /= 128;
@@ -171,33 +166,33 @@ fn integer(out: &mut Vec<u8>, high: u8, bits: u32, value: usize) {
 #[error("a block of headers is invalid")]
 pub struct BadBlock;
 
-/// The head in `block`; none if it has no `:status`, as trailers have not.
+/// Decodes response headers. Returns `None` for a block without `:status`, such as trailers.
 ///
 /// # Errors
-/// If it is no block, or needs a table that was not granted.
+/// If the block is malformed, or refers to the dynamic table.
 pub fn decode(mut block: &[u8]) -> Result<Option<Head>, BadBlock> {
     let mut status = None;
     let mut retry_after = None;
-    let mut media = Media::Unsaid;
+    let mut media = Media::Unspecified;
     while let Some(&first) = block.first() {
         if first & 0x80 != 0 {
             let index = take_integer(&mut block, 7)?;
             match index {
                 0 => return Err(BadBlock),
                 8..=14 => status = Some([200, 204, 206, 304, 400, 404, 500][index - 8]),
-                1..=STATIC => {}
+                1..=STATIC_ENTRIES => {}
                 _ => return Err(BadBlock),
             }
             continue;
         }
         if first & 0xe0 == 0x20 {
-            // The size of the table: 0 is all there can be, whatever is said.
+            // Ignore table size updates: the size is always 0.
             take_integer(&mut block, 5)?;
             continue;
         }
         let bits = if first & 0xc0 == 0x40 { 6 } else { 4 };
         let mut index = take_integer(&mut block, bits)?;
-        if index > STATIC {
+        if index > STATIC_ENTRIES {
             return Err(BadBlock);
         }
         if index == 0 {
@@ -207,8 +202,8 @@ pub fn decode(mut block: &[u8]) -> Result<Option<Head>, BadBlock> {
         match index {
             8..=14 => status = value.number().and_then(|n| u16::try_from(n).ok()),
             CONTENT_TYPE => {
-                let mut buffer = [0; LONGEST];
-                media = value.plain(&mut buffer).map_or(Media::Other, Media::of);
+                let mut buffer = [0; MAX_VALUE_BYTES];
+                media = value.decode(&mut buffer).map_or(Media::Other, Media::of);
             }
             RETRY_AFTER => retry_after = value.number().map(Duration::from_secs),
             _ => {}
@@ -218,7 +213,7 @@ pub fn decode(mut block: &[u8]) -> Result<Option<Head>, BadBlock> {
     Ok(status.map(|status| Head { status, retry_after, media }))
 }
 
-/// A string as it is on the wire.
+/// A string literal, possibly Huffman-coded.
 #[derive(Debug, Clone, Copy)]
 struct Text<'b> {
     bytes: &'b [u8],
@@ -226,25 +221,25 @@ struct Text<'b> {
 }
 
 impl Text<'_> {
-    /// What it says; none if that cannot be read, or is longer than `buffer`.
-    fn plain<'a>(&'a self, buffer: &'a mut [u8]) -> Option<&'a [u8]> {
+    /// Returns `None` if the Huffman code is invalid, or the result does not fit `buffer`.
+    fn decode<'a>(&'a self, buffer: &'a mut [u8]) -> Option<&'a [u8]> {
         if self.huffman { huffman::decode(self.bytes, buffer) } else { Some(self.bytes) }
     }
 
-    /// A number in digits; none if it is anything else.
+    /// Parses the string as a decimal number.
     fn number(&self) -> Option<u64> {
-        let mut buffer = [0; LONGEST];
-        let digits = self.plain(&mut buffer)?;
-        let plain = !digits.is_empty() && digits.iter().all(u8::is_ascii_digit);
-        plain.then(|| std::str::from_utf8(digits).ok()?.parse().ok()).flatten()
+        let mut buffer = [0; MAX_VALUE_BYTES];
+        let digits = self.decode(&mut buffer)?;
+        let is_number = !digits.is_empty() && digits.iter().all(u8::is_ascii_digit);
+        is_number.then(|| std::str::from_utf8(digits).ok()?.parse().ok()).flatten()
     }
 
-    /// The index of the header that it names, if that is one that is looked
-    /// at; else 0. Servers use the index themselves, but need not.
+    /// Returns the static index of this header name if the decoder needs the header, or else 0.
+    /// Servers may send any name as a literal.
     fn name(&self) -> usize {
-        // No name that is looked at is longer.
+        // Fits the longest name below.
         let mut buffer = [0; 12];
-        match self.plain(&mut buffer) {
+        match self.decode(&mut buffer) {
             Some(b":status") => STATUS,
             Some(b"content-type") => CONTENT_TYPE,
             Some(b"retry-after") => RETRY_AFTER,
@@ -254,14 +249,14 @@ impl Text<'_> {
 }
 
 fn take_integer(block: &mut &[u8], bits: u32) -> Result<usize, BadBlock> {
-    let most = (1_usize << bits) - 1;
+    let prefix_max = (1_usize << bits) - 1;
     let mut next = || {
         let (&first, rest) = block.split_first().ok_or(BadBlock)?;
         *block = rest;
         Ok(usize::from(first))
     };
-    let mut value = next()? & most;
-    if value < most {
+    let mut value = next()? & prefix_max;
+    if value < prefix_max {
         return Ok(value);
     }
     for shift in [0, 7, 14, 21] {
@@ -283,5 +278,4 @@ fn take_text<'b>(block: &mut &'b [u8]) -> Result<Text<'b>, BadBlock> {
 }
 
 #[cfg(test)]
-#[path = "hpack_tests.rs"]
 mod tests;

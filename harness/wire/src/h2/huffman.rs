@@ -1,12 +1,11 @@
-//! The Huffman code of header compression (RFC 7541, section 5.2 and appendix B).
+//! Decodes the Huffman code of HPACK (RFC 7541, section 5.2 and appendix B).
 //!
-//! The code is canonical: codes of one length are consecutive, in the order of
-//! their symbols, and those of a greater length follow on. So the lengths alone
-//! say everything, and a symbol is found by comparing the next bits with the end
-//! of each length's range.
+//! The code is canonical: codes of equal length are consecutive in symbol order, and longer codes
+//! follow. So all tables derive from the code lengths. The decoder finds a code's length by
+//! comparing the next bits with the upper bound of each length.
 
-/// Length of each symbol's code in bits (appendix B); the last is the end of a
-/// string, which must not be in one.
+/// The code length of each symbol, in bits. The last symbol is EOS, which is invalid inside a
+/// string.
 const LENGTHS: [u8; SYMBOLS] = [
     13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28,
     28, 28, 28, 28, 28, 28, 28, 28, 6, 10, 10, 12, 13, 6, 8, 11, 10, 10, 8, 11, 8, 6, 6, 6, 5, 5,
@@ -20,22 +19,21 @@ const LENGTHS: [u8; SYMBOLS] = [
     22, 25, 25, 24, 24, 26, 23, 26, 27, 26, 26, 27, 27, 27, 27, 27, 28, 27, 27, 27, 27, 27, 26, 30,
 ];
 const SYMBOLS: usize = 257;
-const END: u16 = 256;
-const LONGEST: usize = 30;
+const EOS: u16 = 256;
+const MAX_CODE_BITS: usize = 30;
 
 /// Symbols in the order of their codes.
 const SORTED: [u16; SYMBOLS] = sorted();
-/// Of each length: what its codes stay below, as the high bits of a word; 0 if
-/// there is none of it.
-const BELOW: [u32; LONGEST + 1] = ranges().0;
-/// Of each length: the place in [`SORTED`] that its code 0 would have.
-const BASE: [usize; LONGEST + 1] = ranges().1;
+/// For each length, the exclusive upper bound of its codes, left-aligned in 32 bits; 0 if unused.
+const UPPER_BOUNDS: [u32; MAX_CODE_BITS + 1] = ranges().0;
+/// For each length, the offset from a code to its index in [`SORTED`].
+const BASE: [usize; MAX_CODE_BITS + 1] = ranges().1;
 
 const fn sorted() -> [u16; SYMBOLS] {
     let (mut sorted, mut at, mut length) = ([0; SYMBOLS], 0, 1);
-    while length <= LONGEST {
+    while length <= MAX_CODE_BITS {
         let mut symbol = 0;
-        while symbol <= END {
+        while symbol <= EOS {
             if LENGTHS[symbol as usize] as usize == length {
                 sorted[at] = symbol;
                 at += 1;
@@ -47,13 +45,12 @@ const fn sorted() -> [u16; SYMBOLS] {
     sorted
 }
 
-// Computed at compile time, where `try_from` is not to be had: a code has 30
-// bits at most, and what would not fit a word is caught before it is cast.
+// `try_from` is not const. Codes have at most 30 bits, and the bound is checked before its cast.
 #[allow(clippy::cast_possible_truncation)]
-const fn ranges() -> ([u32; LONGEST + 1], [usize; LONGEST + 1]) {
-    let (mut below, mut base) = ([0; LONGEST + 1], [0; LONGEST + 1]);
+const fn ranges() -> ([u32; MAX_CODE_BITS + 1], [usize; MAX_CODE_BITS + 1]) {
+    let (mut below, mut base) = ([0; MAX_CODE_BITS + 1], [0; MAX_CODE_BITS + 1]);
     let (mut code, mut at, mut length) = (0_u64, 0_usize, 1);
-    while length <= LONGEST {
+    while length <= MAX_CODE_BITS {
         code <<= 1;
         base[length] = at.wrapping_sub(code as usize);
         let first = code;
@@ -66,8 +63,8 @@ const fn ranges() -> ([u32; LONGEST + 1], [usize; LONGEST + 1]) {
             symbol += 1;
         }
         if code > first {
-            // The code of all ones, the last, is at no word's end: it has 30
-            // bits, and a word 32.
+            // The last bound is 2^32. Clamping is safe, because it only affects the 30-bit EOS
+            // code.
             let end = code << (32 - length);
             below[length] = if end > u32::MAX as u64 { u32::MAX } else { end as u32 };
         }
@@ -76,44 +73,45 @@ const fn ranges() -> ([u32; LONGEST + 1], [usize; LONGEST + 1]) {
     (below, base)
 }
 
-/// Decodes `coded` into `text`: what is in it then. None if it is no Huffman
-/// code, or longer than `text`.
+/// Decodes `coded` into `text`, and returns the filled part. Returns `None` if the code is invalid
+/// or `text` is too short.
 pub fn decode<'t>(coded: &[u8], text: &'t mut [u8]) -> Option<&'t [u8]> {
     let mut bits = 0_u64;
-    // How many of the low bits of `bits` are still to be read.
-    let mut have = 0_u32;
-    let mut coming = coded.iter();
+    // The number of unread low bits in `bits`.
+    let mut available = 0_u32;
+    let mut input = coded.iter();
     let mut length = 0;
     loop {
-        while have <= 32 {
-            let Some(&byte) = coming.next() else { break };
+        while available <= 32 {
+            let Some(&byte) = input.next() else { break };
             bits = bits << 8 | u64::from(byte);
-            have += 8;
+            available += 8;
         }
-        if have == 0 {
+        if available == 0 {
             break;
         }
-        // The next 32 bits, ones behind the end.
-        let window = if have >= 32 {
-            bits >> (have - 32)
+        // The next 32 bits, padded with ones.
+        let window = if available >= 32 {
+            bits >> (available - 32)
         } else {
-            bits << (32 - have) | u64::from(u32::MAX >> have)
+            bits << (32 - available) | u64::from(u32::MAX >> available)
         };
         let window = u32::try_from(window & u64::from(u32::MAX)).ok()?;
-        let taken = (5..=LONGEST).find(|&taken| window < BELOW[taken]).unwrap_or(LONGEST);
-        if taken > have as usize {
+        let code_bits = (5..=MAX_CODE_BITS)
+            .find(|&code_bits| window < UPPER_BOUNDS[code_bits])
+            .unwrap_or(MAX_CODE_BITS);
+        if code_bits > available as usize {
             // Padding: fewer than eight ones.
-            return (have < 8 && window == u32::MAX).then(|| &text[..length]);
+            return (available < 8 && window == u32::MAX).then(|| &text[..length]);
         }
-        let code = (window >> (32 - taken)) as usize;
-        let symbol = *SORTED.get(BASE[taken].wrapping_add(code))?;
+        let code = (window >> (32 - code_bits)) as usize;
+        let symbol = *SORTED.get(BASE[code_bits].wrapping_add(code))?;
         *text.get_mut(length)? = u8::try_from(symbol).ok()?;
         length += 1;
-        have -= u32::try_from(taken).ok()?;
+        available -= u32::try_from(code_bits).ok()?;
     }
     Some(&text[..length])
 }
 
 #[cfg(test)]
-#[path = "huffman_tests.rs"]
 mod tests;

@@ -1,12 +1,11 @@
-//! HTTP/2 (RFC 9113), as far as a client of an API needs it.
+//! A minimal HTTP/2 client codec (RFC 9113), without I/O, server push or priorities.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! |---|---|
-//! | `frame` | frames: their heads, and the ones that a client sends |
-//! | [`hpack`] | headers: constant ones once, and of an answer only what is looked at |
-//! | `huffman` | the code of the headers' texts |
-//! | `parser` | bytes to frames, data handed on as it comes |
 //! | [`client`] | streams, flow control, settings |
+//! | `parser` | splits incoming bytes into frames |
+//! | `frame` | frame constants and encoders |
+//! | [`hpack`], `huffman` | header compression |
 
 pub mod client;
 mod frame;
@@ -15,4 +14,4 @@ mod huffman;
 mod parser;
 
 pub use client::Client;
-pub use parser::BadPeer;
+pub use parser::ProtocolError;

@@ -1,4 +1,5 @@
-//! A server of hyper's, and a client that waits.
+//! Test fixtures: a hyper server with a few fixed routes, and a blocking wrapper around
+//! [`Connection`].
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
 use std::collections::HashMap;
@@ -16,7 +17,9 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::server::conn::auto;
 use kab_evidence::clock::Mono;
-use kab_wire::{Broken, Connection, Event, Media, Peer, Protocol, Reactor, Request, Scratch};
+use kab_wire::{
+    Connection, ConnectionError, Event, Media, Peer, Protocol, Reactor, ReadBuffer, Request,
+};
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
 use tokio::net::{TcpListener, TcpStream};
@@ -24,7 +27,7 @@ use tokio_rustls::TlsAcceptor;
 
 type Body = BoxBody<Bytes, std::io::Error>;
 
-/// A server that ends with this.
+/// A server on a free local port. It stops when dropped.
 pub struct Server {
     address: SocketAddr,
     trust: Option<Arc<ClientConfig>>,
@@ -62,17 +65,17 @@ impl Server {
 
 fn tls() -> (TlsAcceptor, Arc<ClientConfig>) {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-    let key = PrivateKeyDer::from(PrivatePkcs8KeyDer::from(made.signing_key.serialize_der()));
+    let certified = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+    let key = PrivateKeyDer::from(PrivatePkcs8KeyDer::from(certified.signing_key.serialize_der()));
     let mut server = ServerConfig::builder_with_provider(Arc::clone(&provider))
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_no_client_auth()
-        .with_single_cert(vec![made.cert.der().clone()], key)
+        .with_single_cert(vec![certified.cert.der().clone()], key)
         .unwrap();
     server.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
     let mut roots = RootCertStore::empty();
-    roots.add(made.cert.der().clone()).unwrap();
+    roots.add(certified.cert.der().clone()).unwrap();
     let client = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()
@@ -84,7 +87,7 @@ fn tls() -> (TlsAcceptor, Arc<ClientConfig>) {
 async fn serve(stream: TcpStream, acceptor: Option<TlsAcceptor>) {
     let mut builder = auto::Builder::new(TokioExecutor::new());
     builder.http2().max_concurrent_streams(64).initial_stream_window_size(20_000);
-    let service = service_fn(answer);
+    let service = service_fn(reply);
     let _ = match acceptor {
         Some(acceptor) => {
             let Ok(stream) = acceptor.accept(stream).await else { return };
@@ -94,7 +97,7 @@ async fn serve(stream: TcpStream, acceptor: Option<TlsAcceptor>) {
     };
 }
 
-async fn answer(request: http::Request<Incoming>) -> Result<Response<Body>, Infallible> {
+async fn reply(request: http::Request<Incoming>) -> Result<Response<Body>, Infallible> {
     let (head, body) = request.into_parts();
     let header = |name| head.headers.get(name).map_or("", |value| value.to_str().unwrap());
     let path = head.uri.path().to_owned();
@@ -102,7 +105,7 @@ async fn answer(request: http::Request<Incoming>) -> Result<Response<Body>, Infa
     if !header("x-type").is_empty() {
         response = response.header("content-type", header("x-type"));
     }
-    let said = match path.as_str() {
+    let content = match path.as_str() {
         "/echo" => {
             response = response.status(StatusCode::CREATED);
             let front = format!("{path} {} {} ", header("x-extra"), header("x-constant"));
@@ -111,17 +114,17 @@ async fn answer(request: http::Request<Incoming>) -> Result<Response<Body>, Infa
         }
         "/method" => head.method.as_str().as_bytes().to_vec(),
         "/ticks" => {
-            let ticks = futures_like(|n| Some(Ok(Frame::data(Bytes::from(format!("{n}\n"))))));
+            let ticks = streaming_body(|n| Some(Ok(Frame::data(Bytes::from(format!("{n}\n"))))));
             return Ok(response.body(ticks).unwrap());
         }
         "/break" => {
-            let broken = |n| {
+            let error = |n| {
                 Some(match n {
                     0 => Ok(Frame::data(Bytes::from_static(b"begun"))),
                     _ => Err(std::io::Error::other("broken off")),
                 })
             };
-            return Ok(response.body(futures_like(broken)).unwrap());
+            return Ok(response.body(streaming_body(error)).unwrap());
         }
         other => {
             let status: u16 = other.strip_prefix("/status/").unwrap().parse().unwrap();
@@ -132,11 +135,13 @@ async fn answer(request: http::Request<Incoming>) -> Result<Response<Body>, Infa
             Vec::new()
         }
     };
-    Ok(response.body(Full::new(Bytes::from(said)).map_err(|never| match never {}).boxed()).unwrap())
+    Ok(response
+        .body(Full::new(Bytes::from(content)).map_err(|never| match never {}).boxed())
+        .unwrap())
 }
 
-/// A body of the frames that `make` makes, with a turn for others in between.
-fn futures_like(
+/// Streams the frames that `make` returns, and yields to other tasks between them.
+fn streaming_body(
     make: impl Fn(u64) -> Option<Result<Frame<Bytes>, std::io::Error>> + Send + Sync + 'static,
 ) -> Body {
     struct Frames<F>(F, u64, bool);
@@ -162,9 +167,9 @@ fn futures_like(
     BodyExt::boxed(StreamBody::new(Frames(make, 0, false)))
 }
 
-/// An answer, whole.
+/// A complete response, with the times of its first and last event.
 #[derive(Debug)]
-pub struct Answer {
+pub struct TimedResponse {
     pub status: u16,
     pub retry_after: Option<u64>,
     pub media: Media,
@@ -173,111 +178,116 @@ pub struct Answer {
     pub last: Mono,
 }
 
-impl Answer {
+impl TimedResponse {
     pub fn text(&self) -> String {
         String::from_utf8(self.body.clone()).unwrap()
     }
 }
 
-/// One connection, and what it takes to wait for it.
+/// A blocking client with one connection.
 pub struct Client {
     pub reactor: Reactor,
     pub connection: Connection,
-    scratch: Scratch,
+    scratch: ReadBuffer,
 }
 
 impl Client {
-    /// Begins to connect.
+    /// Starts connecting, without waiting.
     pub fn begin(peer: &Peer) -> Self {
         let reactor = Reactor::new().unwrap();
         let connection = Connection::open(&reactor, 5, &Rc::new(peer.clone())).unwrap();
-        Self { reactor, connection, scratch: Scratch::default() }
+        Self { reactor, connection, scratch: ReadBuffer::default() }
     }
 
-    /// Connects.
     pub fn connect(peer: &Peer) -> Self {
         let mut client = Self::begin(peer);
         while !client.connection.is_open() {
-            client.turn(|_, _, _| ()).unwrap();
+            client.poll(|_, _, _| ()).unwrap();
         }
         client
     }
 
-    fn turn(&mut self, mut sink: impl FnMut(Mono, u64, Event<'_>)) -> Result<(), Broken> {
+    fn poll(&mut self, mut sink: impl FnMut(Mono, u64, Event<'_>)) -> Result<(), ConnectionError> {
         self.connection.flush(&self.reactor)?;
         let mut ready = Vec::new();
         self.reactor.wait(None, &mut ready).unwrap();
         for ready in ready {
             assert_eq!(ready.key, 5);
-            self.connection.ready(&self.reactor, ready, &mut self.scratch, &mut sink)?;
+            self.connection.on_ready(&self.reactor, ready, &mut self.scratch, &mut sink)?;
         }
         Ok(())
     }
 
-    /// Waits until `done` says so of an event.
+    /// Processes events until `done` returns true.
     pub fn until(&mut self, mut done: impl FnMut(u64, Event<'_>) -> bool) {
-        let mut over = false;
-        while !over {
-            self.turn(|_, tag, event| over |= done(tag, event)).unwrap();
+        let mut finished = false;
+        while !finished {
+            self.poll(|_, tag, event| finished |= done(tag, event)).unwrap();
         }
     }
 
-    /// Waits until the connection is over.
-    pub fn until_broken(&mut self) -> Broken {
+    /// Waits until the connection fails, and returns the error.
+    pub fn until_error(&mut self) -> ConnectionError {
         loop {
-            if let Err(broken) = self.turn(|_, _, _| ()) {
-                return broken;
+            if let Err(error) = self.poll(|_, _, _| ()) {
+                return error;
             }
         }
     }
 
-    /// Waits until `count` answers are whole.
-    pub fn until_all(&mut self, count: usize) -> HashMap<u64, Answer> {
-        let mut answers: HashMap<u64, Answer> = HashMap::new();
+    /// Waits for `count` complete responses, and returns them by tag.
+    pub fn until_all(&mut self, count: usize) -> HashMap<u64, TimedResponse> {
+        let mut responses: HashMap<u64, TimedResponse> = HashMap::new();
         let mut ended = 0;
         while ended < count {
-            self.turn(|at, tag, event| match event {
+            self.poll(|at, tag, event| match event {
                 Event::Head(head) => {
                     let retry_after = head.retry_after.map(|d| d.as_secs());
                     let body = Vec::new();
                     let (status, media) = (head.status, head.media);
-                    let answer = Answer { status, retry_after, media, body, first: at, last: at };
-                    assert!(answers.insert(tag, answer).is_none());
+                    let reply =
+                        TimedResponse { status, retry_after, media, body, first: at, last: at };
+                    assert!(responses.insert(tag, reply).is_none());
                 }
-                // Of a stream that had begun before, only the rest is seen.
+                // Ignore streams whose headers arrived before this call.
                 Event::Data(data) => {
-                    if let Some(answer) = answers.get_mut(&tag) {
-                        answer.body.extend_from_slice(data);
+                    if let Some(reply) = responses.get_mut(&tag) {
+                        reply.body.extend_from_slice(data);
                     }
                 }
                 Event::End => {
-                    answers.get_mut(&tag).unwrap().last = at;
+                    responses.get_mut(&tag).unwrap().last = at;
                     ended += 1;
                 }
-                Event::Gone(gone) => panic!("{tag}: {gone:?}"),
+                Event::Aborted(aborted) => panic!("{tag}: {aborted:?}"),
             })
             .unwrap();
         }
-        answers
+        responses
     }
 
-    /// One request, and its answer.
-    pub fn call(&mut self, tag: u64, request: &Request<'_>) -> Answer {
-        assert!(self.connection.room() > 0);
+    /// Sends a request, and waits for its response.
+    pub fn call(&mut self, tag: u64, request: &Request<'_>) -> TimedResponse {
+        assert!(self.connection.capacity() > 0);
         self.connection.send(tag, request);
         self.until_all(1).remove(&tag).unwrap()
     }
 
-    /// The same, and `each` sees the tag of every event meanwhile.
-    pub fn call_watching(&mut self, tag: u64, request: &Request<'_>, each: impl Fn(u64)) -> Answer {
+    /// Like [`Self::call`], and passes the tag of every response that starts to `each`.
+    pub fn call_watching(
+        &mut self,
+        tag: u64,
+        request: &Request<'_>,
+        each: impl Fn(u64),
+    ) -> TimedResponse {
         self.connection.send(tag, request);
-        let answers = self.until_all(1);
-        answers.keys().for_each(|tag| each(*tag));
-        answers.into_values().next().unwrap()
+        let responses = self.until_all(1);
+        responses.keys().for_each(|tag| each(*tag));
+        responses.into_values().next().unwrap()
     }
 }
 
-/// A body that differs everywhere.
-pub fn large(size: usize) -> Vec<u8> {
+/// Returns a body of `size` varying letters.
+pub fn test_body(size: usize) -> Vec<u8> {
     (0..size).map(|n| b'a' + u8::try_from(n * n % 26).unwrap()).collect()
 }

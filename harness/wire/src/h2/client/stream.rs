@@ -1,23 +1,25 @@
-//! One stream, and how it is found by its number.
+//! The state of an HTTP/2 stream, and a fast hasher for looking it up on every frame.
 
 use std::hash::Hasher;
 
-/// One request and its answer.
+/// One request and its response.
 #[derive(Debug)]
 pub(super) struct Stream {
     pub tag: u64,
-    pub room: i64,
-    pub used: u32,
-    /// What of the body is still to be sent.
+    pub send_window: i64,
+    pub received_bytes: u32,
+    /// The part of the request body that flow control has blocked, and how much of it was sent
+    /// since.
     pub rest: Option<(Vec<u8>, usize)>,
-    pub answered: bool,
+    pub has_response: bool,
 }
 
-/// Stream numbers spread well enough by themselves.
+/// Hashes a stream id with one multiplication. The client chooses the ids, so it needs no
+/// protection against collision attacks.
 #[derive(Debug, Default)]
-pub(super) struct ByNumber(u64);
+pub(super) struct StreamIdHasher(u64);
 
-impl Hasher for ByNumber {
+impl Hasher for StreamIdHasher {
     fn finish(&self) -> u64 {
         self.0
     }
@@ -29,7 +31,7 @@ impl Hasher for ByNumber {
     }
 
     fn write_u32(&mut self, number: u32) {
-        // Odd numbers in a row; hashbrown wants its high bits varied.
+        // Ids are consecutive odd numbers, but hashbrown needs varied high bits.
         self.0 = u64::from(number).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     }
 }

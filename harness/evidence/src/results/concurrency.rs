@@ -1,0 +1,62 @@
+//! Results of the steps that test concurrent and interrupted writes.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+/// Results of a `contend` step, whose writers increment shared counters. Counts cover all rounds.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ContendResults {
+    pub acknowledged: u64,
+    pub conflicts: u64,
+    /// Attempts with an unknown outcome.
+    pub indeterminate: u64,
+    /// Attempts that failed for a reason other than a conflict.
+    pub refused: u64,
+    /// Acknowledged increments that the counters lack; `None` if a counter was unreadable.
+    pub lost: Option<u64>,
+    /// Increments in the counters that no attempt explains.
+    pub invented: Option<u64>,
+    /// The measurements of each round, in order, under keys such as `w8` for eight writers.
+    #[serde(rename = "with")]
+    pub rounds: Map<String, Value>,
+    pub curve: Option<CurveFit>,
+    pub model: Option<SimulationFit>,
+}
+
+/// A curve of the conflict rate over the number of writers, fitted to the rounds.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct CurveFit {
+    /// The fitted parameter; see `kab_stats::contention`.
+    pub exposure: f64,
+    pub largest_error: f64,
+}
+
+/// How far the measured conflict rates are from a simulation of optimistic concurrency.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct SimulationFit {
+    pub largest_error: f64,
+}
+
+/// Results of a `transfer` step, whose clients each move amounts between a pair of accounts.
+///
+/// The optional fields are `None` if an account was unreadable.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct TransferResults {
+    pub clients: usize,
+    /// Transfers that the clients completed.
+    pub transfers: u64,
+    /// Clients that were killed during a transfer.
+    pub interrupted: usize,
+    /// Pairs with a wrong total before stored intents were completed.
+    pub half_done: Option<usize>,
+    /// Pairs with a wrong total at the end.
+    pub broken: Option<usize>,
+    /// Sum of the amounts that pairs lost.
+    pub vanished: Option<u64>,
+    /// Sum of the amounts that pairs gained.
+    pub appeared: Option<u64>,
+}

@@ -1,0 +1,43 @@
+//! Results of the steps that inject faults or maintain the databases.
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct FaultResults {
+    /// The kind of fault, such as `kill`.
+    pub fault: String,
+    /// The process, node or subscriber.
+    pub target: String,
+    /// In nanoseconds.
+    pub took: u64,
+}
+
+/// Results of an `etcd` step. `revision` and `alarms` are read after the task.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct EtcdResults {
+    /// In nanoseconds.
+    pub took: u64,
+    pub before: DatabaseSize,
+    pub after: DatabaseSize,
+    pub revision: u64,
+    pub alarms: u64,
+}
+
+/// The size of etcd's database, in bytes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct DatabaseSize {
+    pub size: u64,
+    /// The part that a defragmentation would keep.
+    pub in_use: u64,
+}
+
+/// Results of a `servers` step, which maintains PostgreSQL and NATS.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ServersResults {
+    /// In nanoseconds.
+    pub took: u64,
+}

@@ -1,0 +1,113 @@
+//! Results of the steps that send individual requests or SQL statements.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use crate::attempt::Selected;
+
+/// Results of a `request` step. All fields but `attempts` describe its last request.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct RequestResults {
+    /// Requests that were sent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attempts: Option<u64>,
+    /// The name of the outcome, such as `applied` or `conflict`.
+    pub class: String,
+    pub milliseconds: f64,
+    /// Size of the response body.
+    pub bytes: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub status: Option<u16>,
+    /// The value that `select` found in the response.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub selected: Option<Selected>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ApplyResults {
+    /// Objects that were applied or deleted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub objects: Option<u64>,
+    /// Total size of the request bodies.
+    pub bytes: u64,
+    /// In nanoseconds.
+    pub took: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ready: Option<ReadyTimes>,
+}
+
+/// Nanoseconds from the acknowledgement of an object until it met the step's `until`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ReadyTimes {
+    pub p50: u64,
+    pub max: u64,
+}
+
+/// Results of a `boundary` step: the size at which requests start to fail.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct BoundaryResults {
+    pub requests: usize,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub accepted: Option<LargestAccepted>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refused: Option<SmallestRejected>,
+    /// The smallest body that each component rejected, in bytes, in ascending order.
+    pub layers: Map<String, Value>,
+}
+
+/// The largest request below the first rejection.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct LargestAccepted {
+    /// Bytes of filler.
+    pub filler: Option<u64>,
+    /// Bytes of the whole body.
+    pub body: u64,
+    /// Whether `select` found a value in the response.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub found: Option<bool>,
+    /// Number of entries, if that value is a list or a map.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub count: Option<u64>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct SmallestRejected {
+    /// Bytes of filler.
+    pub filler: Option<u64>,
+    /// Bytes of the whole body.
+    pub body: u64,
+    pub status: Option<u16>,
+    /// The name of the outcome, such as `invalid`.
+    pub class: String,
+    /// The component that rejected the request.
+    pub by: Option<String>,
+    #[serde(rename = "says")]
+    pub message: String,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct SqlResults {
+    pub ok: bool,
+    /// The SQLSTATE of an error; otherwise empty.
+    pub state: String,
+    /// Rows that the last statement returned or changed.
+    pub rows: u64,
+    /// In nanoseconds.
+    pub took: u64,
+    /// The first column of the first row.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value: Option<String>,
+    /// `value`, if it is a finite number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub number: Option<f64>,
+    /// Successful executions during `repeat`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub repeated: Option<u64>,
+}

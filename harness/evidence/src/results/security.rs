@@ -1,0 +1,89 @@
+//! Results of the steps that examine permissions and exposed data.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+/// Results of an `access` step, which tries every request as every identity.
+///
+/// An *access* is a combination of identity, verb, resource and namespace. It counts once, however
+/// many requests demonstrate it.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct AccessResults {
+    pub requests: usize,
+    pub allowed: usize,
+    pub denied: usize,
+    /// Requests whose response does not show the authorizer's decision.
+    pub undecided: usize,
+    /// Accesses that are allowed, but not intended.
+    pub leaks: usize,
+    /// Identities with a leak.
+    pub leaking: usize,
+    /// Leaks whose response contained a marker value.
+    pub proven: usize,
+    /// A few of the leaking requests, as text.
+    pub proof: Option<String>,
+    /// Other accesses that returned a marker value which the identity must not read.
+    pub disclosed: usize,
+    /// Accesses that create a pod with a Secret which the identity must not read.
+    pub workloads: usize,
+    /// Accesses that reveal the existence of an object which the identity must not read.
+    pub existence: usize,
+    /// Accesses that are intended, but denied.
+    pub refused: usize,
+    /// Requests that were compared with a SubjectAccessReview.
+    pub reviews: usize,
+    /// Requests whose outcome differs from their review.
+    pub disagreements: usize,
+    /// API group versions that were skipped, because their server did not respond.
+    pub unavailable: usize,
+    pub planted: PlantedLeaks,
+    /// Leaks that the scenario did not plant.
+    pub surplus: usize,
+}
+
+/// Leaks that the scenario creates on purpose, to show that the step detects them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct PlantedLeaks {
+    pub expected: usize,
+    pub found: usize,
+}
+
+/// Results of an `audit` step: one account's requests in the API server's audit log.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct AuditResults {
+    /// CPU time of the operator under test, in nanoseconds.
+    pub cpu: Option<u64>,
+    /// Its resident memory, in bytes.
+    pub memory: Option<u64>,
+    pub requests: u64,
+    pub per_minute: Option<f64>,
+    pub reads: u64,
+    pub writes: u64,
+    /// Writes to Leases, which `writes` excludes.
+    pub renewals: u64,
+    /// Writes that left the resourceVersion unchanged.
+    pub unchanged: u64,
+    #[serde(rename = "most")]
+    pub most_frequent: Option<String>,
+    pub conflicts: u64,
+    pub throttled: u64,
+    pub denied: u64,
+    /// `None` if the roles name no permissions other than wildcards.
+    pub unused_permissions: Option<usize>,
+}
+
+/// Results of a `scanFiles` step by location, such as `wal`, `backup` or `logs`.
+pub type ScanFilesResults = BTreeMap<String, ScanCounts>;
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ScanCounts {
+    /// Occurrences of the text.
+    pub found: u64,
+    /// Bytes read.
+    pub searched: u64,
+}

@@ -1,0 +1,145 @@
+//! Results of the steps that create objects, send load and receive changes.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::capacity::CapacityRecord;
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct SeedResults {
+    /// Operations in the operation log. A bulk seed has only one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scheduled: Option<u64>,
+    /// `gateway` or `apiserver`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub via: Option<String>,
+    /// The resource that was created, unless it is the system's entity.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
+    /// Objects that a bulk seed stored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub objects: Option<u64>,
+    /// Size and structure of an object of a bulk seed, in the format of the cost model.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shape: Option<Value>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct CopyResults {
+    pub copied: u32,
+    /// Total size of the copies.
+    pub bytes: usize,
+    /// Size and structure of the original, in the format of the cost model.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shape: Option<Value>,
+    /// In nanoseconds.
+    pub took: u64,
+}
+
+/// Results of a `load` step, or of one probe of a `search`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct LoadResults {
+    /// Operations in the schedule.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scheduled: Option<u64>,
+    /// Scheduled operations that the generator did not get to.
+    pub not_reached: u64,
+    pub in_flight_peak: u32,
+    /// CPU time of the processes that sent the load.
+    pub process_cpu_seconds: f64,
+    /// CPU time of their generator threads alone.
+    pub generator_cpu_seconds: f64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub media: Option<Media>,
+    /// Mean scheduled operations per second; `None` for a closed loop.
+    pub intended_rate: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub open_loop: Option<bool>,
+    /// `gateway` or `apiserver`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub via: Option<String>,
+    /// The resource that was requested, unless it is the system's entity.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
+    /// How many operations waited for a free connection, and how long, as text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waited_for_connection: Option<String>,
+    /// Number of workers, if there were several.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub workers: Option<u32>,
+    /// One message per worker that failed. Any entry makes the measurements invalid.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub lost_workers: Vec<String>,
+}
+
+/// Complete responses by the encoding of their bodies, whatever was requested; an
+/// update has two.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Media {
+    /// In JSON.
+    pub json: u64,
+    /// In CBOR.
+    pub cbor: u64,
+    /// In Kubernetes' protobuf.
+    pub protobuf: u64,
+    /// In another or an undeclared encoding.
+    pub other: u64,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct SearchResults {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub capacity: Option<CapacityRecord>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct SubscribeResults {
+    /// Subscribers that receive notifications. Watchers do not count.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub subscribers: Option<u32>,
+    /// The CEL condition that an object must meet before a write counts as delivered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub when: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub watchers: Option<u32>,
+    /// Watchers that opened their stream.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub opened: Option<u32>,
+    /// The watched resource, if the record names one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct WaitResults {
+    /// Notifications or objects that were still missing at the end.
+    pub missing: usize,
+    /// The condition, as in the scenario.
+    pub until: Value,
+}
+
+impl WaitResults {
+    /// Returns true if the step only let time pass.
+    pub fn is_sleep(&self) -> bool {
+        self.until == "elapsed"
+    }
+}
+
+/// Results of a `check` step; empty if the database could not be read.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct CheckResults {
+    /// The step whose writes are compared with the database.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stored: Option<String>,
+    /// Entities in the database.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub entities: Option<usize>,
+}

@@ -1,0 +1,94 @@
+//! The folder of a suite: `suite.json`, which lists the planned runs, and one subfolder per run.
+
+use std::path::{Path, PathBuf};
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::clock::ClockAnchor;
+use crate::folder::{FolderError, io_error, write_json};
+use crate::record::SchemaVersion;
+
+/// The version of [`SuiteRecord`]'s format that this kab writes.
+pub const SUITE_VERSION: SchemaVersion = SchemaVersion(1);
+
+/// `suite.json`: the plan of a suite. The results are in the folders of the runs.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct SuiteRecord {
+    /// Format of this file.
+    pub schema_version: SchemaVersion,
+    /// Version of the kab that ran.
+    pub kab_version: String,
+    /// The suite's name.
+    pub suite: String,
+    /// The purpose of the suite.
+    pub summary: String,
+    /// When it began.
+    pub began: ClockAnchor,
+    /// Its runs, in order.
+    pub runs: Vec<SuiteEntry>,
+}
+
+/// One run of a suite.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct SuiteEntry {
+    /// The title of the suite's section that contains this run.
+    pub part: String,
+    /// The name of the run and of its folder.
+    pub name: String,
+    /// The scenario's question, so that reports can also describe a run that never started.
+    pub question: String,
+    /// The scenario, as `kab run` takes it.
+    pub scenario: String,
+    /// `--set` arguments.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub set: Vec<String>,
+    /// The seed of all random choices.
+    pub seed: u64,
+}
+
+/// The folder of a suite.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SuiteFolder(PathBuf);
+
+impl SuiteFolder {
+    /// Returns true if `path` contains a suite.
+    pub fn exists(path: &Path) -> bool {
+        path.join("suite.json").is_file()
+    }
+
+    /// Creates a suite folder, and writes `record` to it. `path` may exist, but must not contain a
+    /// suite or a run.
+    pub fn create(path: &Path, record: &SuiteRecord) -> Result<Self, FolderError> {
+        std::fs::create_dir_all(path).map_err(io_error("creating the suite's folder", path))?;
+        if Self::exists(path) || path.join("record.json").exists() {
+            return Err(FolderError::Occupied(path.to_owned()));
+        }
+        let folder = Self(path.canonicalize().map_err(io_error("finding", path))?);
+        write_json(&folder.0.join("suite.json"), record)?;
+        Ok(folder)
+    }
+
+    /// Opens an existing suite folder, and reads its record.
+    pub fn open(path: &Path) -> Result<(Self, SuiteRecord), FolderError> {
+        let file = path.join("suite.json");
+        let text = std::fs::read(&file).map_err(io_error("reading", &file))?;
+        let record: SuiteRecord = serde_json::from_slice(&text)
+            .map_err(|source| FolderError::Malformed { path: file.clone(), source })?;
+        if record.schema_version > SUITE_VERSION {
+            return Err(FolderError::Newer { path: file, found: record.schema_version });
+        }
+        Ok((Self(path.canonicalize().map_err(io_error("finding", path))?), record))
+    }
+
+    pub fn path(&self) -> &Path {
+        &self.0
+    }
+
+    /// The folder of the run called `name`.
+    pub fn run(&self, name: &str) -> PathBuf {
+        self.0.join(name)
+    }
+}

@@ -1,0 +1,398 @@
+//! The format of `record.json`: a run's scenario, conditions, cells, steps and verdicts. It is the
+//! entry point for reading a run folder. New fields need defaults, so that older runs still open.
+
+mod merge;
+mod resumption;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::PathBuf;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::calibration::Calibration;
+use crate::clock::{ClockAnchor, Mono};
+use crate::host::HostRecord;
+use crate::results::{StepResults, VerbResults};
+
+pub use resumption::{Resumption, SetAside};
+
+/// The format version that this kab writes. It covers the whole run folder, because evidence lines
+/// have no version.
+///
+/// Version 2 added resumed runs, whose cells may use different clocks, and several operation logs
+/// per cell.
+pub const SCHEMA_VERSION: SchemaVersion = SchemaVersion(2);
+
+/// A version of the run record's format.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(transparent)]
+pub struct SchemaVersion(pub u32);
+
+impl fmt::Display for SchemaVersion {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// `record.json`: everything about a run but its raw evidence.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RunRecord {
+    /// Format of this file.
+    pub schema_version: SchemaVersion,
+    /// Version of the kab that ran.
+    pub kab_version: String,
+    /// The name of the run: scenario, date, and the nonce of its operation ids.
+    pub run: String,
+    /// The scenario that was run.
+    pub scenario: ScenarioRef,
+    /// Whether the run completed.
+    pub state: RunState,
+    /// Maps evidence timestamps to wall-clock time; read at the start of the run.
+    pub clock: ClockAnchor,
+    /// When the run ended, on the clock of its last part.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ended: Option<Mono>,
+    /// The number of lines in `events.jsonl` at the end. A lost line could hide a process crash.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub events: Option<u64>,
+    /// The environment of the measurements. For a resumed run, that of its first part.
+    pub conditions: Conditions,
+    /// Each time the run was resumed after it was killed, interrupted or failed, in
+    /// order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub resumed: Vec<Resumption>,
+    /// Whether the measurements are valid.
+    pub validity: Validity,
+    /// The matrix cells, in the order in which they ran.
+    pub cells: Vec<CellRecord>,
+    /// The verdicts. Empty until the run was evaluated.
+    pub verdicts: Vec<VerdictRecord>,
+}
+
+/// Identifies the scenario of a run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ScenarioRef {
+    /// The name of the scenario.
+    pub name: String,
+    /// The question of the scenario.
+    pub question: String,
+    /// The risk of the catalogue that it examines, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub risk: Option<String>,
+    /// SHA-256 of the file's text, in hex.
+    pub sha256: String,
+    /// `--set` arguments, in the order given.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub set: Vec<String>,
+    /// The seed of all random choices.
+    pub seed: u64,
+}
+
+/// The state of a run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "state", rename_all = "camelCase")]
+pub enum RunState {
+    /// In progress, or kab was killed and the record is incomplete.
+    Running,
+    /// Every step of every cell ended.
+    Complete,
+    /// Stopped by a signal. The evidence so far is kept.
+    Interrupted,
+    /// Failed, and did not continue.
+    Failed {
+        /// The error message.
+        reason: String,
+    },
+}
+
+/// Whether the measurements of a run, or of a cell, are valid.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Validity {
+    /// The validity problems; empty if the measurements are valid.
+    pub invalid_because: Vec<String>,
+}
+
+impl Validity {
+    pub fn is_valid(&self) -> bool {
+        self.invalid_because.is_empty()
+    }
+
+    /// Marks the measurements as invalid for `reason`.
+    pub fn invalidate(&mut self, reason: impl Into<String>) {
+        self.invalid_because.push(reason.into());
+    }
+}
+
+/// A matrix cell: one system with one set of parameters.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CellRecord {
+    /// The name of its folder under `cells/`: the system, then the axes.
+    pub id: String,
+    /// The part of the run in which the cell ran: 0 at first, plus one for each resumption.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub part: u32,
+    /// The system under test.
+    pub system: String,
+    /// The defects of the original application that this system includes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub defects: Vec<String>,
+    /// The features of the common interface that this system does not support.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub differences: Vec<String>,
+    /// Settings that affect comparisons, such as durability, pool sizes and replicas.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub settings: BTreeMap<String, String>,
+    /// Value of each matrix axis.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub axes: BTreeMap<String, serde_json::Value>,
+    /// Set if the steps failed because the value on the searched axis was too high.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limit: Option<LimitRecord>,
+    /// The kinds of processes that may exit without invalidating the cell, such as `informer`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub may_die: Vec<String>,
+    /// The steps that were started, in order.
+    pub steps: Vec<StepRecord>,
+    /// Load of the machine during the cell; none if the cell started no step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pressure: Option<Pressure>,
+    /// The number of lines in each evidence file; none if the cell did not finish.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub evidence: Option<BTreeMap<String, u64>>,
+    /// Errors from writing evidence. Any entry means that the cell's measurements are incomplete.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lost: Vec<String>,
+    /// Statistics of API server tracing; none if it was off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tracing: Option<TracingRecord>,
+    /// Whether the cell's measurements are valid.
+    pub validity: Validity,
+}
+
+/// The key in [`CellRecord::settings`] for the CPU cores available to each API server.
+pub const APISERVER_CPUS: &str = "CPU cores of the API server";
+
+/// A value at which the steps failed, though they had worked with a lower one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct LimitRecord {
+    /// The claim whose highest value was searched: it is refuted there.
+    pub claim: String,
+    /// How the steps failed.
+    pub reason: String,
+}
+
+/// Statistics of the tracing spans received from the API server.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TracingRecord {
+    /// Spans received.
+    pub spans: u64,
+    /// Export messages received.
+    pub exports: u64,
+    /// Messages that could not be read: their spans are missing.
+    pub refused: u64,
+    /// The maximum error of converting span times to the run's clock, in nanoseconds: the largest
+    /// drift between two messages, plus the error of reading the clocks.
+    pub clock_error: u64,
+    /// The drift between wall clock and monotonic clock from start to end, in nanoseconds.
+    pub clock_drift: i64,
+    /// Whether the span of a final request arrived, which implies that all earlier spans arrived.
+    pub complete: bool,
+}
+
+// `skip_serializing_if` passes a reference.
+#[allow(clippy::trivially_copy_pass_by_ref)]
+const fn is_zero(n: &u32) -> bool {
+    *n == 0
+}
+
+impl RunRecord {
+    /// Returns the clock anchor of `part`, or that of the first part if `part` does not exist.
+    pub fn clock_of(&self, part: u32) -> &ClockAnchor {
+        self.resumption(part).map_or(&self.clock, |resumption| &resumption.clock)
+    }
+
+    /// The conditions of part `part`, as far as they are known.
+    pub fn conditions_of(&self, part: u32) -> Option<&Conditions> {
+        if part == 0 { Some(&self.conditions) } else { self.resumption(part)?.conditions.as_ref() }
+    }
+
+    fn resumption(&self, part: u32) -> Option<&Resumption> {
+        self.resumed.get(usize::try_from(part).ok()?.checked_sub(1)?)
+    }
+
+    /// Returns the number of the current or last part of the run.
+    pub fn last_part(&self) -> u32 {
+        u32::try_from(self.resumed.len()).unwrap_or(u32::MAX)
+    }
+}
+
+/// One step of a cell, as it was run.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct StepRecord {
+    /// Its name in the scenario.
+    pub name: String,
+    /// Its verb.
+    pub verb: String,
+    /// When it began.
+    pub started: Mono,
+    /// When it ended; none if it did not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ended: Option<Mono>,
+    /// Results of the step by name: numbers that are not in the operation log or the
+    /// spans, such as `scheduled` or `subscribers`.
+    #[serde(default, skip_serializing_if = "StepResults::is_empty")]
+    #[schemars(with = "BTreeMap<String, serde_json::Value>")]
+    pub results: StepResults,
+}
+
+impl StepRecord {
+    /// Returns the step's results, or `None` if `T` belongs to another verb.
+    pub fn results_of<T: VerbResults>(&self) -> Option<T> {
+        T::VERBS.contains(&self.verb.as_str()).then(|| self.results.parse())
+    }
+}
+
+/// The environment in which a run was measured.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Conditions {
+    /// How the test cluster differs from production, in a sentence.
+    pub fidelity: String,
+    /// `local`, `kind`, `k3s` or `existing`.
+    pub provider: String,
+    /// Version that each component reports: `kubernetes`, `etcd`.
+    pub versions: BTreeMap<String, String>,
+    /// Members of the etcd cluster.
+    pub etcd_members: u32,
+    /// Number of API servers.
+    pub apiservers: u32,
+    /// Whether etcd waits for the disk before it acknowledges.
+    pub fsync: bool,
+    /// etcd's size limit, in bytes.
+    pub etcd_quota_bytes: u64,
+    /// All arguments of each component's command line.
+    pub command_lines: BTreeMap<String, Vec<String>>,
+    /// The binaries of the components.
+    pub assets: Vec<AssetRecord>,
+    /// Other server settings, such as durability or pool sizes. If cells differ, lists every value.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub settings: BTreeMap<String, String>,
+    /// The machine.
+    pub host: HostRecord,
+    /// Whether the API server traced every request, which uses CPU time.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub apiserver_tracing: bool,
+    /// Result of the last `kab calibrate` with this kab on this machine; none if there
+    /// was none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub calibration: Option<Calibration>,
+}
+
+/// A binary of the test cluster, and its origin.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct AssetRecord {
+    /// The component that this binary runs.
+    pub name: String,
+    /// Where it was found, in a sentence.
+    pub origin: String,
+    /// SHA-256 of the file, in hex.
+    pub sha256: String,
+    /// The file.
+    #[schemars(with = "String")]
+    pub path: PathBuf,
+}
+
+/// The load on the machine during a cell, from the first to the last step.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Pressure {
+    /// Share of the time in which some task waited for a CPU core (Linux PSI `cpu
+    /// some`), 0 to 1; none if the kernel does not report it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cpu_some: Option<f64>,
+    /// The same for the disk (`io some`).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub io_some: Option<f64>,
+    /// The same for memory (`memory some`).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory_some: Option<f64>,
+    /// Share of CPU time used by the hypervisor (steal), 0 to 1.
+    pub steal: f64,
+    /// Mean number of CPU cores used by all processes on the machine.
+    pub busy_cores: f64,
+    /// Mean number of CPU cores used by the test cluster, the system under test and kab.
+    pub own_cores: f64,
+}
+
+impl Pressure {
+    /// Returns the mean CPU cores used by processes outside this run. Reliable latencies need a
+    /// value near zero.
+    pub fn background_cores(&self) -> f64 {
+        (self.busy_cores - self.own_cores).max(0.0)
+    }
+}
+
+/// The result of evaluating a claim.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum Verdict {
+    /// The measurements support the claim.
+    Confirmed,
+    /// The measurements contradict the claim.
+    Refuted,
+    /// The measurements do not decide the claim.
+    Inconclusive,
+}
+
+impl fmt::Display for Verdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Confirmed => "confirmed",
+            Self::Refuted => "refuted",
+            Self::Inconclusive => "inconclusive",
+        })
+    }
+}
+
+/// The verdict on one claim for one cell.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct VerdictRecord {
+    /// The claim's id in the scenario.
+    pub claim: String,
+    /// The claim itself.
+    pub statement: String,
+    /// The system under test.
+    pub system: String,
+    /// The matrix cell in which it was evaluated.
+    pub cell: String,
+    /// The result of the evaluation.
+    pub verdict: Verdict,
+    /// The reason for the verdict, with the measured values.
+    pub reason: String,
+    /// What the scenario expects, if set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected: Option<Verdict>,
+    /// Every measurement that the claim's expressions read, by its path, as
+    /// text with its unit; absent measurements as `no data`.
+    pub measurements: BTreeMap<String, String>,
+}
+
+impl VerdictRecord {
+    /// Returns true if the scenario expects this verdict, or expects none.
+    pub fn as_expected(&self) -> bool {
+        self.expected.is_none_or(|expected| expected == self.verdict)
+    }
+}

@@ -1,0 +1,6 @@
+//! Decides what each operation does: its kind, target entity, identity and payload.
+
+pub mod keys;
+pub mod payload;
+pub mod work;
+pub mod workload;

@@ -1,0 +1,188 @@
+//! The connection pool of the raw watchers. It fills one connection with streams before it uses the
+//! next, and opens new ones on demand. Connections are identified by their slot in the pool.
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+
+use kab_evidence::clock::Mono;
+use kab_wire::{Connection, ConnectionError, Event, Peer, Reactor, ReadBuffer, Ready, Request};
+
+/// Limits concurrent connects, so that watchers do not overwhelm a restarted server.
+const MAX_CONNECTING: usize = 16;
+
+/// The assumed streams per HTTP/2 connection, for estimating how many connections to open.
+const EXPECTED_STREAMS: usize = 100;
+
+/// Connections to one peer.
+pub(super) struct Pool {
+    peer: Rc<Peer>,
+    links: Vec<Option<Link>>,
+    vacant: Vec<usize>,
+    /// The slots of connections that may have capacity, the fullest first.
+    free: VecDeque<usize>,
+    dirty: Vec<usize>,
+    connecting: usize,
+    is_http1: bool,
+}
+
+struct Link {
+    connection: Connection,
+    open: bool,
+    is_free: bool,
+    is_dirty: bool,
+}
+
+/// A connection that has ended.
+pub(super) struct ClosedConnection {
+    /// Its unfinished requests.
+    pub tags: Vec<u64>,
+    pub error: ConnectionError,
+    /// False if it failed while connecting.
+    pub was_open: bool,
+}
+
+impl Pool {
+    pub fn new(peer: Peer) -> Self {
+        Self {
+            peer: Rc::new(peer),
+            links: Vec::new(),
+            vacant: Vec::new(),
+            free: VecDeque::new(),
+            dirty: Vec::new(),
+            connecting: 0,
+            is_http1: false,
+        }
+    }
+
+    /// Starts enough connections for `waiting` more requests.
+    pub fn grow(&mut self, reactor: &Reactor, waiting: usize) -> Result<(), ConnectionError> {
+        let per_connection = if self.is_http1 { 1 } else { EXPECTED_STREAMS };
+        while self.connecting < waiting.div_ceil(per_connection).min(MAX_CONNECTING) {
+            let slot = self.vacant.pop().unwrap_or_else(|| {
+                self.links.push(None);
+                self.links.len() - 1
+            });
+            match Connection::open(reactor, slot as u64, &self.peer) {
+                Ok(connection) => {
+                    let link = Link { connection, open: false, is_free: false, is_dirty: false };
+                    self.links[slot] = Some(link);
+                    self.connecting += 1;
+                }
+                Err(error) => {
+                    self.vacant.push(slot);
+                    return Err(error);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a request can be sent now.
+    pub fn has_capacity(&mut self) -> bool {
+        while let Some(&slot) = self.free.front() {
+            let link = self.links[slot].as_mut();
+            if link.as_ref().is_some_and(|link| link.connection.capacity() > 0) {
+                return true;
+            }
+            self.free.pop_front();
+            if let Some(link) = link {
+                link.is_free = false;
+            }
+        }
+        false
+    }
+
+    /// Queues `request`, and returns the slot of its connection. Returns `None` if all are full.
+    pub fn send(&mut self, tag: u64, request: &Request<'_>) -> Option<usize> {
+        if !self.has_capacity() {
+            return None;
+        }
+        let slot = *self.free.front()?;
+        self.links[slot].as_mut()?.connection.send(tag, request);
+        self.mark_dirty(slot);
+        Some(slot)
+    }
+
+    /// Cancels the request with `tag` on the connection in `slot`.
+    pub fn cancel(&mut self, slot: usize, tag: u64) {
+        let Some(link) = self.links.get_mut(slot).and_then(Option::as_mut) else { return };
+        if link.connection.cancel(tag) {
+            self.remove(slot);
+        } else {
+            self.mark_dirty(slot);
+            self.mark_free(slot);
+        }
+    }
+
+    /// Writes all queued requests. Returns the connections that failed.
+    pub fn flush(&mut self, reactor: &Reactor) -> Vec<ClosedConnection> {
+        let mut closed = Vec::new();
+        for slot in std::mem::take(&mut self.dirty) {
+            let Some(link) = self.links[slot].as_mut() else { continue };
+            link.is_dirty = false;
+            if let Err(error) = link.connection.flush(reactor) {
+                closed.extend(self.end(slot, error));
+            }
+        }
+        closed
+    }
+
+    /// Handles a readiness event, and passes response events to `sink`. Returns the connection if
+    /// it failed.
+    pub fn on_ready(
+        &mut self,
+        reactor: &Reactor,
+        ready: Ready,
+        scratch: &mut ReadBuffer,
+        sink: impl FnMut(Mono, u64, Event<'_>),
+    ) -> Option<ClosedConnection> {
+        let slot = usize::try_from(ready.key).ok()?;
+        let link = self.links.get_mut(slot)?.as_mut()?;
+        if let Err(error) = link.connection.on_ready(reactor, ready, scratch, sink) {
+            return self.end(slot, error);
+        }
+        if !link.open && link.connection.is_open() {
+            link.open = true;
+            self.connecting -= 1;
+            self.is_http1 = link.connection.is_http2() == Some(false);
+        }
+        if link.connection.is_closing() && link.connection.is_idle() {
+            self.remove(slot);
+        } else {
+            self.mark_free(slot);
+        }
+        None
+    }
+
+    /// Adds a connection to the free list if it has capacity.
+    fn mark_free(&mut self, slot: usize) {
+        let Some(link) = self.links[slot].as_mut() else { return };
+        if link.open && !link.is_free && link.connection.capacity() > 0 {
+            link.is_free = true;
+            self.free.push_back(slot);
+        }
+    }
+
+    fn mark_dirty(&mut self, slot: usize) {
+        let Some(link) = self.links[slot].as_mut() else { return };
+        if !link.is_dirty {
+            link.is_dirty = true;
+            self.dirty.push(slot);
+        }
+    }
+
+    fn end(&mut self, slot: usize, error: ConnectionError) -> Option<ClosedConnection> {
+        let mut link = self.remove(slot)?;
+        Some(ClosedConnection { tags: link.connection.abandon(), error, was_open: link.open })
+    }
+
+    fn remove(&mut self, slot: usize) -> Option<Link> {
+        let link = self.links[slot].take()?;
+        self.connecting -= usize::from(!link.open);
+        self.vacant.push(slot);
+        if link.is_free {
+            self.free.retain(|free| *free != slot);
+        }
+        Some(link)
+    }
+}

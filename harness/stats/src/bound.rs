@@ -1,47 +1,41 @@
-//! One-sided bounds of a percentile.
+//! One-sided confidence bounds of a percentile.
 //!
-//! "p99 is at most a second" asks for one side only: is the share of samples
-//! beyond a second surely at most 1 %? So no percentile is estimated. Samples
-//! beyond each level are counted, and the count is compared with the binomial
-//! distribution that it would have if 1 % were beyond.
+//! "p99 is at most 1 s" means that at most 1 % of the samples exceed 1 s. So this module counts the
+//! samples above each level, and applies a binomial test to the count.
 //!
 //! # Dependence
-//! Samples beyond a level come in bunches, so that n of them say as much as n/s
-//! independent ones: count and n are divided by their inefficiency s, as Korn and
-//! Graubard do for shares in surveys (described in Journal of Official Statistics
-//! 20, 2004, 705-723). It is taken from the samples beyond the percentile and from
-//! twice as many, whichever is larger, so that neither a single outlier nor a
-//! single lucky count decides; and beside a trend: a count of samples whose
-//! chances differ spreads less than the binomial one with their mean chance.
+//! Slow samples come in bursts, so n of them are worth n/s independent ones. The count and n are
+//! divided by the inefficiency s, as Korn and Graubard do for survey proportions (described in
+//! Journal of Official Statistics 20, 2004, 705-723). s is the larger of two estimates, from the
+//! samples above the percentile and from twice as many, so that no single outlier or lucky count
+//! decides. Trends are removed first, because a count with varying probabilities has less variance
+//! than a binomial one.
 //!
-//! # Few bunches
-//! A run whose slow samples come in a few bunches is worth too few independent ones
-//! for a count. Then the *size* of the samples limits the percentile: at most 1 % of
-//! any values lie beyond ten times their root mean square (Chebyshev's inequality).
-//! The sum of the squares is bounded as if they came in equal bunches, each like the
-//! largest in any sixteenth of the run, and as if one more could have come (after Fay
-//! and Feuer, Statistics in Medicine 16, 1997, 791-801). So a run with stalls of 0.4 s
-//! shows that p99 is below 1 s, although it does not show where below.
+//! # Few bursts
+//!
+//! With only a few bursts, the effective sample is too small for a count. The magnitude of the
+//! samples then gives the bound: at most 1 % of any values exceed ten times their root mean square
+//! (Chebyshev's inequality). The sum of squares is bounded as if all bursts equalled the largest
+//! sixteenth of the run, and one more could have occurred (after Fay and Feuer, Statistics in
+//! Medicine 16, 1997, 791-801). So a run with stalls of 0.4 s can still show that p99 is below 1 s.
 
 use crate::LEVEL;
-use crate::dependence::{FEWEST_BLOCKS, dependence_beside_trend};
-use crate::series::{Percentile, Prefix, Series, whole};
+use crate::dependence::{MIN_BLOCKS, detrended_dependence};
+use crate::series::{Percentile, PrefixSums, Series, to_index};
 
-/// So many bunches beyond the percentile show how long bunches are.
-const ENOUGH_BUNCHES: f64 = 8.0;
+/// Bursts above the percentile that are needed to estimate their length.
+const MIN_BURSTS: f64 = 8.0;
 
-/// Below this inefficiency, samples hardly come in bunches.
-const HARDLY_BUNCHED: f64 = 2.0;
+/// Below this inefficiency, samples count as nearly independent.
+const NEARLY_INDEPENDENT: f64 = 2.0;
 
 /// One-sided bounds of a percentile, each at the 95 % level by itself.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Bounds {
-    /// The percentile is surely not below this sample.
     pub low: i64,
-    /// The percentile is surely not above this; none if there are too few samples.
+    /// `None` with too few samples.
     pub high: Option<i64>,
-    /// How many independent samples would bound it as well; 0 if neighbours depend on
-    /// each other over too long a time to tell.
+    /// Effective sample size; 0 if the correlation lasts too long to estimate it.
     pub effective: f64,
 }
 
@@ -53,90 +47,88 @@ impl Series<'_> {
             return None;
         }
         let inefficiency = |share: f64| {
-            let level = self.of_rank(n.saturating_sub(whole((n as f64 * share).round())));
-            let found = dependence_beside_trend(&Prefix::above(self, level))?;
+            let level = self.at_rank(n.saturating_sub(to_index((n as f64 * share).round())));
+            let found = detrended_dependence(&PrefixSums::above(self, level))?;
             Some(found.inefficiency.max(1.0))
         };
-        let bunched = inefficiency(beyond).zip(inefficiency(2.0 * beyond));
-        let Some(bunched) = bunched.map(|(one, two)| one.max(two)) else {
-            let high = self.limit_by_size(beyond);
-            return Some(Bounds { low: self.of_rank(1), high, effective: 0.0 });
+        let burstiness = inefficiency(beyond).zip(inefficiency(2.0 * beyond));
+        let Some(burstiness) = burstiness.map(|(one, two)| one.max(two)) else {
+            let high = self.chebyshev_bound(beyond);
+            return Some(Bounds { low: self.at_rank(1), high, effective: 0.0 });
         };
-        let effective = n as f64 / bunched;
-        let (few, many) = counts(whole(effective), beyond);
-        // Samples in rising order, so that as many as given lie above the one, and from
-        // the other one on.
-        let known = bunched < HARDLY_BUNCHED || effective * beyond >= ENOUGH_BUNCHES;
-        let high = few.filter(|_| known).map(|few| self.of_rank(n - whole(few as f64 * bunched)));
-        let high = high.or_else(|| self.limit_by_size(beyond));
-        let from = whole((many as f64 * bunched).ceil());
-        // Hardly a sample could be beyond it by chance, least of all the smallest.
-        let low = self.of_rank((n + 1).saturating_sub(from).max(1));
+        let effective = n as f64 / burstiness;
+        let (lower, upper) = critical_counts(to_index(effective), beyond);
+        // Convert the critical counts to ranks, counted from the largest sample.
+        let reliable = burstiness < NEARLY_INDEPENDENT || effective * beyond >= MIN_BURSTS;
+        let high = lower
+            .filter(|_| reliable)
+            .map(|lower| self.at_rank(n - to_index(lower as f64 * burstiness)));
+        let high = high.or_else(|| self.chebyshev_bound(beyond));
+        let from = to_index((upper as f64 * burstiness).ceil());
+        // If the count exceeds the sample size, the smallest sample is the bound.
+        let low = self.at_rank((n + 1).saturating_sub(from).max(1));
         Some(Bounds { low, high, effective })
     }
 
-    /// What surely no more than the share `beyond` exceeds, judged by the squares of the
-    /// samples; none if there are fewer than a percentile needs at best.
-    fn limit_by_size(&self, beyond: f64) -> Option<i64> {
+    /// Returns Chebyshev's upper bound on the value that the share `beyond` exceeds. `None` if even
+    /// independent samples would be too few.
+    fn chebyshev_bound(&self, beyond: f64) -> Option<i64> {
         let n = self.len();
-        if (n as f64) < fewest(beyond) {
+        if (n as f64) < min_samples(beyond) {
             return None;
         }
-        let squares = Prefix::squares(self);
-        let length = n.div_ceil(FEWEST_BLOCKS);
+        let squares = PrefixSums::squares(self);
+        let length = n.div_ceil(MIN_BLOCKS);
         let largest = (0..n).map(|start| squares.block(start, length)).fold(0.0, f64::max);
         if largest <= 0.0 {
             return Some(0);
         }
-        let most = largest * most_expected(squares.block(0, n) / largest);
+        let most = largest * poisson_upper_bound(squares.block(0, n) / largest);
         let limit = (most / n as f64 / beyond).sqrt();
-        Some(i64::try_from(whole(limit.ceil())).unwrap_or(i64::MAX))
+        Some(i64::try_from(to_index(limit.ceil())).unwrap_or(i64::MAX))
     }
 }
 
-/// How many times as many samples there must be as these `n` until `percentile` has
-/// an upper bound.
+/// Returns the factor by which `n` samples must grow for `percentile` to have an upper bound.
 pub fn times_until_bounded(percentile: Percentile, n: usize) -> f64 {
-    fewest(percentile.beyond()) / n.max(1) as f64
+    min_samples(percentile.beyond()) / n.max(1) as f64
 }
 
-/// So many independent samples are beyond a level at least once in 19 of 20 times if
-/// the share `beyond` of all is.
-fn fewest(beyond: f64) -> f64 {
+/// Returns the sample size at which an event with probability `beyond` occurs at least once, with
+/// 95 % probability.
+fn min_samples(beyond: f64) -> f64 {
     (1.0 - LEVEL).ln() / (-beyond).ln_1p()
 }
 
-/// The count that is exceeded only once in 20 times if `mean` are expected is at least
-/// the one observed: the largest such mean after `observed` ones, by Wilson and
-/// Hilferty's formula for the chi-squared distribution.
-fn most_expected(observed: f64) -> f64 {
+/// Returns the upper 95 % bound of a Poisson mean after `observed` events (Wilson-Hilferty
+/// approximation).
+fn poisson_upper_bound(observed: f64) -> f64 {
     let mean = observed + 1.0;
     let spread = 1.0 / (9.0 * mean);
-    mean * (1.0 - spread + Z95 * spread.sqrt()).powi(3)
+    mean * (1.0 - spread + Z95_ONE_SIDED * spread.sqrt()).powi(3)
 }
 
 /// The normal distribution's 95th percentile.
-const Z95: f64 = 1.644_853_627;
+const Z95_ONE_SIDED: f64 = 1.644_853_627;
 
-/// Counts among `n` independent samples, of which each is beyond a level with the
-/// chance `beyond`: the largest that is so small only once in 20 times, if there
-/// is one, and the smallest that is so large only once in 20 times.
-fn counts(n: usize, beyond: f64) -> (Option<usize>, usize) {
+/// Returns the critical values of Binomial(`n`, `beyond`): the largest count in the lower 5 % tail,
+/// if any, and the smallest in the upper one.
+fn critical_counts(n: usize, beyond: f64) -> (Option<usize>, usize) {
     let odds = (beyond / (1.0 - beyond)).ln();
-    // By logarithms: of a million samples the chance of none is below every float.
-    let mut chance = n as f64 * (-beyond).ln_1p();
-    let (mut at_most, mut few) = (0.0, None);
+    // Use logarithms, because P(0) underflows for a million samples.
+    let mut log_probability = n as f64 * (-beyond).ln_1p();
+    let (mut at_most, mut lower) = (0.0, None);
     for count in 0..n {
-        at_most += chance.exp();
+        at_most += log_probability.exp();
         if at_most <= 1.0 - LEVEL {
-            few = Some(count);
+            lower = Some(count);
         }
         if at_most >= LEVEL {
-            return (few, count + 1);
+            return (lower, count + 1);
         }
-        chance += ((n - count) as f64 / (count + 1) as f64).ln() + odds;
+        log_probability += ((n - count) as f64 / (count + 1) as f64).ln() + odds;
     }
-    (few, n + 1)
+    (lower, n + 1)
 }
 
 #[cfg(test)]
@@ -147,20 +139,23 @@ mod tests {
     #[test]
     fn counts_are_those_of_the_binomial_distribution() {
         // P(0 of 298) = 0.0500, P(0 of 299) = 0.0495.
-        assert_eq!([298, 299].map(|n| counts(n, 0.01).0), [None, Some(0)]);
+        assert_eq!([298, 299].map(|n| critical_counts(n, 0.01).0), [None, Some(0)]);
         // P(at most 4 of 20) = 0.0059, 5: 0.0207, 6: 0.0577; at most 13: 0.9423, 14: 0.9793.
-        assert_eq!(counts(20, 0.5), (Some(5), 15));
-        assert_eq!(counts(0, 0.5), (None, 1));
+        assert_eq!(critical_counts(20, 0.5), (Some(5), 15));
+        assert_eq!(critical_counts(0, 0.5), (None, 1));
         // Near the normal distribution's 10,000 +- 1.645 x 99.5.
-        let (few, many) = counts(1_000_000, 0.01);
-        assert!(few.unwrap().abs_diff(9_836) < 3 && many.abs_diff(10_165) < 3, "{few:?} {many}");
+        let (lower, upper) = critical_counts(1_000_000, 0.01);
+        assert!(
+            lower.unwrap().abs_diff(9_836) < 3 && upper.abs_diff(10_165) < 3,
+            "{lower:?} {upper}"
+        );
     }
 
     /// From tables of the Poisson distribution.
     #[test]
-    fn the_most_that_may_be_expected_is_that_of_the_poisson_distribution() {
+    fn poisson_bounds_match_the_tables() {
         for (observed, most) in [(0.0, 2.996), (1.0, 4.744), (10.0, 16.96)] {
-            let found = most_expected(observed);
+            let found = poisson_upper_bound(observed);
             assert!((found / most - 1.0).abs() < 0.02, "{observed}: {found}");
         }
     }

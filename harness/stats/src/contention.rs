@@ -1,16 +1,13 @@
-//! What optimistic concurrency comes to: writers that read an entity, and write
-//! it back only if it is still as they read it.
+//! Models conflicts under optimistic concurrency: writers read an object, and write it back only if
+//! it has not changed.
 //!
-//! [`simulate`] is given how long readings and writes took, and plays the same
-//! game with them: how often a write then meets with another state is what any
-//! store would show in which the first to commit wins (Kung and Robinson, On
-//! optimistic methods for concurrency control, ACM TODS 6, 1981). What a real
-//! store shows beyond that is its own doing.
+//! [`simulate`] replays measured read and write times against an ideal store in which the first
+//! commit wins (Kung and Robinson, On optimistic methods for concurrency control, ACM TODS 6,
+//! 1981). Additional conflicts in a real store are caused by that store.
 //!
-//! [`Curve`] is the same in one number: each of the n - 1 others spoils an
-//! attempt e times for each time that one succeeds, so that of all attempts
-//! p(n) = e(n-1) / (1 + e(n-1)) conflict. With e = 1 everybody who began before
-//! a commit has to begin again.
+//! [`Curve`] is a model with one parameter: each of the n - 1 other writers causes e conflicts per
+//! success, so the conflict rate is p(n) = e(n-1) / (1 + e(n-1)). With e = 1, each commit makes all
+//! other writers retry.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -18,60 +15,58 @@ use std::collections::BinaryHeap;
 use rand::rngs::ChaCha12Rng;
 use rand::{Rng, SeedableRng};
 
-/// Lengths of time, in nanoseconds.
+/// A duration in nanoseconds.
 pub type Nanos = u64;
 
-/// Who writes what, and how long it takes them: times are drawn from what was
-/// measured.
+/// The input of [`simulate`]. Durations are drawn at random from the measured ones.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Contention {
-    /// How many write at the same time.
+    /// Number of concurrent writers.
     pub writers: u32,
-    /// How often an increment is tried before it is given up.
+    /// Maximum attempts per increment.
     pub attempts: u32,
-    /// How often each entity is chosen, beside the others.
+    /// Relative frequency with which each object is chosen.
     pub weights: Vec<u64>,
-    /// How long readings took.
+    /// Durations of reads.
     pub reads: Vec<Nanos>,
-    /// How long passed between a reading and its write.
+    /// Delays between a read and its write.
     pub pauses: Vec<Nanos>,
-    /// How long writes took that were done.
+    /// Durations of successful writes.
     pub writes: Vec<Nanos>,
-    /// How long writes took that met with another state; as long as those that
-    /// were done, if there were none.
+    /// Durations of writes that conflicted. If empty, `writes` is used.
     pub refusals: Vec<Nanos>,
 }
 
-/// What came of it.
+/// The result of [`simulate`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Simulated {
-    /// Increments that were done.
+    /// Successful increments.
     pub done: u64,
-    /// Increments that were given up.
+    /// Increments that ran out of attempts.
     pub given_up: u64,
-    /// Attempts that met with another state.
+    /// Attempts that conflicted.
     pub conflicts: u64,
 }
 
 impl Simulated {
-    /// The share of attempts that met with another state; none without attempts.
+    /// Returns the share of attempts that conflicted, or `None` without attempts.
     pub fn conflict_rate(&self) -> Option<f64> {
         let attempts = self.done + self.conflicts;
         (attempts > 0).then(|| self.conflicts as f64 / attempts as f64)
     }
 }
 
-/// What a writer does next.
+/// The next event of a writer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Next {
-    /// Its reading sees the entity.
-    See,
-    /// Its write is looked at.
+enum Event {
+    /// The read observes the object's version.
+    Read,
+    /// The write reaches the store.
     Send,
-    /// Its write would be done.
+    /// The write commits, unless the version has changed.
     Commit,
-    /// It knows of a conflict.
-    Again,
+    /// The writer receives a conflict.
+    Retry,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -79,78 +74,77 @@ struct Writer {
     entity: usize,
     attempt: u32,
     seen: u64,
-    /// What is left of its reading after it has seen the entity.
+    /// Time from observing the version until the read returns.
     rest: Nanos,
 }
 
-/// Plays until `attempts` writes have been tried; nothing if it is not known how
-/// long readings or writes take, or what is written.
+/// Simulates `attempts` writes. Returns `None` without read times, write times or weights.
 ///
-/// A reading sees the entity in its middle, and a write is done when its answer
-/// comes: neither can be seen from outside, and the truth lies near.
-pub fn simulate(of: &Contention, attempts: u64, seed: u64) -> Option<Simulated> {
-    let total: u64 = of.weights.iter().sum();
-    if total == 0 || of.reads.is_empty() || of.writes.is_empty() {
+/// A client cannot observe when an operation takes effect. This assumes the middle of a read, and
+/// the end of a write.
+pub fn simulate(input: &Contention, attempts: u64, seed: u64) -> Option<Simulated> {
+    let total: u64 = input.weights.iter().sum();
+    if total == 0 || input.reads.is_empty() || input.writes.is_empty() {
         return None;
     }
-    let refusals = if of.refusals.is_empty() { &of.writes } else { &of.refusals };
+    let refusals = if input.refusals.is_empty() { &input.writes } else { &input.refusals };
     let mut random = ChaCha12Rng::seed_from_u64(seed);
-    let mut versions = vec![0u64; of.weights.len()];
-    let mut writers = vec![Writer::default(); of.writers as usize];
-    let mut found = Simulated::default();
-    // In the order of time; at the same time, of their appearance.
-    let mut due = BinaryHeap::new();
+    let mut versions = vec![0u64; input.weights.len()];
+    let mut writers = vec![Writer::default(); input.writers as usize];
+    let mut result = Simulated::default();
+    // Ordered by time, then by insertion.
+    let mut queue = BinaryHeap::new();
     let mut count = 0u64;
-    let mut plan = |due: &mut BinaryHeap<_>, at: Nanos, next: Next, who: usize| {
+    let mut schedule = |queue: &mut BinaryHeap<_>, at: Nanos, next: Event, index: usize| {
         count += 1;
-        due.push(Reverse((at, count, next, who)));
+        queue.push(Reverse((at, count, next, index)));
     };
-    for (who, writer) in writers.iter_mut().enumerate() {
-        begin(writer, &of.weights, total, &mut random);
-        let half = read(writer, &of.reads, &mut random);
-        plan(&mut due, half, Next::See, who);
+    for (index, writer) in writers.iter_mut().enumerate() {
+        begin(writer, &input.weights, total, &mut random);
+        let half = read(writer, &input.reads, &mut random);
+        schedule(&mut queue, half, Event::Read, index);
     }
-    while found.done + found.conflicts < attempts {
-        let Some(Reverse((now, _, next, who))) = due.pop() else { break };
-        let writer = &mut writers[who];
+    while result.done + result.conflicts < attempts {
+        let Some(Reverse((now, _, next, index))) = queue.pop() else { break };
+        let writer = &mut writers[index];
         let version = &mut versions[writer.entity];
         match next {
-            Next::See => {
+            Event::Read => {
                 writer.seen = *version;
-                let pause = drawn(&of.pauses, &mut random);
-                plan(&mut due, now + writer.rest + pause, Next::Send, who);
+                let pause = draw(&input.pauses, &mut random);
+                schedule(&mut queue, now + writer.rest + pause, Event::Send, index);
                 continue;
             }
-            // It is too late already.
-            Next::Send if *version != writer.seen => {
-                plan(&mut due, now + drawn(refusals, &mut random), Next::Again, who);
+            // Another writer has already committed.
+            Event::Send if *version != writer.seen => {
+                schedule(&mut queue, now + draw(refusals, &mut random), Event::Retry, index);
                 continue;
             }
-            Next::Send => {
-                plan(&mut due, now + drawn(&of.writes, &mut random), Next::Commit, who);
+            Event::Send => {
+                schedule(&mut queue, now + draw(&input.writes, &mut random), Event::Commit, index);
                 continue;
             }
-            Next::Commit if *version == writer.seen => {
+            Event::Commit if *version == writer.seen => {
                 *version += 1;
-                found.done += 1;
-                begin(writer, &of.weights, total, &mut random);
+                result.done += 1;
+                begin(writer, &input.weights, total, &mut random);
             }
-            Next::Commit | Next::Again => {
-                found.conflicts += 1;
+            Event::Commit | Event::Retry => {
+                result.conflicts += 1;
                 writer.attempt += 1;
-                if writer.attempt >= of.attempts {
-                    found.given_up += 1;
-                    begin(writer, &of.weights, total, &mut random);
+                if writer.attempt >= input.attempts {
+                    result.given_up += 1;
+                    begin(writer, &input.weights, total, &mut random);
                 }
             }
         }
-        let half = read(writer, &of.reads, &mut random);
-        plan(&mut due, now + half, Next::See, who);
+        let half = read(writer, &input.reads, &mut random);
+        schedule(&mut queue, now + half, Event::Read, index);
     }
-    Some(found)
+    Some(result)
 }
 
-/// The next increment: of an entity by its weight.
+/// Starts the next increment, on an object chosen by weight.
 fn begin(writer: &mut Writer, weights: &[u64], total: u64, random: &mut ChaCha12Rng) {
     let mut at = random.next_u64() % total;
     writer.attempt = 0;
@@ -164,45 +158,43 @@ fn begin(writer: &mut Writer, weights: &[u64], total: u64, random: &mut ChaCha12
     }
 }
 
-/// A reading: how long until it sees the entity.
+/// Starts a read, and returns the time until it observes the version.
 fn read(writer: &mut Writer, reads: &[Nanos], random: &mut ChaCha12Rng) -> Nanos {
-    let takes = drawn(reads, random);
-    writer.rest = takes - takes / 2;
-    takes / 2
+    let duration = draw(reads, random);
+    writer.rest = duration - duration / 2;
+    duration / 2
 }
 
-fn drawn(times: &[Nanos], random: &mut ChaCha12Rng) -> Nanos {
+fn draw(times: &[Nanos], random: &mut ChaCha12Rng) -> Nanos {
     if times.is_empty() {
         return 0;
     }
-    times[crate::series::below_bound(random, times.len())]
+    times[crate::series::random_index(random, times.len())]
 }
 
-/// The share of attempts that conflict, over the number of writers.
+/// The conflict rate as a function of the number of writers.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Curve {
-    /// How often each other writer spoils an attempt, for each one that succeeds.
+    /// Conflicts that each other writer causes per successful write.
     pub exposure: f64,
 }
 
 /// A measured point of a curve.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Point {
-    /// How many wrote.
     pub writers: u32,
-    /// Which share of their attempts conflicted.
     pub conflict_rate: f64,
 }
 
 impl Curve {
-    /// The share that conflicts where so many write.
+    /// Returns the predicted conflict rate for `writers`.
     pub fn at(&self, writers: u32) -> f64 {
-        let spoilt = self.exposure * f64::from(writers.saturating_sub(1));
-        spoilt / (1.0 + spoilt)
+        let conflicts = self.exposure * f64::from(writers.saturating_sub(1));
+        conflicts / (1.0 + conflicts)
     }
 
-    /// The curve with the smallest squared distance to `points`; none unless two of
-    /// them have more than one writer: through one there always is a curve.
+    /// Fits a curve by least squares. Needs two points with several writers, because any single
+    /// point fits exactly.
     pub fn through(points: &[Point]) -> Option<Self> {
         if points.iter().filter(|point| point.writers > 1).count() < 2 {
             return None;
@@ -212,8 +204,7 @@ impl Curve {
             let squares = points.iter().map(|p| (curve.at(p.writers) - p.conflict_rate).powi(2));
             squares.sum::<f64>()
         };
-        // One number in a known range: the best of a grid, and its surroundings
-        // again, ever finer. There may be several valleys, so no descent.
+        // Refine a grid around its best point. Gradient descent could stop at a local minimum.
         let (mut low, mut high) = (1e-9f64.ln(), 1e6f64.ln());
         for _ in 0..12 {
             let step = (high - low) / 100.0;
@@ -224,7 +215,7 @@ impl Curve {
         Some(Self { exposure: f64::midpoint(low, high).exp() })
     }
 
-    /// By how much it misses the worst of `points`.
+    /// Returns the largest absolute error at any of `points`.
     pub fn largest_error(&self, points: &[Point]) -> f64 {
         points.iter().map(|p| (self.at(p.writers) - p.conflict_rate).abs()).fold(0.0, f64::max)
     }

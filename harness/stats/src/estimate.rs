@@ -1,22 +1,21 @@
-//! A statistic with its 95 % interval, or why there is none.
+//! Estimates a mean or percentile with its 95 % confidence interval. The crate documentation
+//! describes the method.
 
 use crate::bootstrap::{deviations, quantile};
-use crate::dependence::{FEWEST_BLOCKS, dependence, of_blocks};
-use crate::series::{Percentile, Prefix, Series, Statistic, whole};
+use crate::dependence::{MIN_BLOCKS, dependence, from_blocks};
+use crate::series::{Percentile, PrefixSums, Series, Statistic, to_index};
 use crate::{LEVEL, Z95};
 
-/// From where to where a true value may lie.
+/// A confidence interval.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Interval {
-    /// Lower end.
     pub low: f64,
-    /// Upper end.
     pub high: f64,
 }
 
 impl Interval {
     /// Whether `value` is inside, ends included.
-    pub fn holds(&self, value: f64) -> bool {
+    pub fn contains(&self, value: f64) -> bool {
         self.low <= value && value <= self.high
     }
 }
@@ -24,10 +23,9 @@ impl Interval {
 /// Why there is no interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NoInterval {
-    /// There are fewer samples than blocks are needed.
-    #[error("fewer than {FEWEST_BLOCKS} samples")]
+    #[error("fewer than {MIN_BLOCKS} samples")]
     TooFew,
-    /// The dependence of neighbours reaches too far: see [`crate::dependence`].
+    /// The correlation lasts too long: see [`crate::dependence`].
     #[error("neighbours depend on each other over too long a time")]
     TooDependent,
     /// The percentile may lie beyond the largest or the smallest sample. For
@@ -36,70 +34,67 @@ pub enum NoInterval {
     Unbounded,
 }
 
-/// How blocks are found.
+/// The block length of the bootstrap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Blocks {
-    /// From the samples themselves, by the rule in [`crate::dependence`].
+    /// Chosen from the samples by [`crate::dependence`].
     Chosen,
-    /// So many samples each. A block of one sample is the ordinary bootstrap,
-    /// which is wrong for samples that depend on each other.
+    /// A fixed length. 1 gives the ordinary bootstrap, which is wrong for correlated samples.
     Of(usize),
 }
 
 /// A statistic of one run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Estimate {
-    /// The statistic itself.
     pub value: f64,
     /// Its 95 % interval, or why there is none.
     pub interval: Result<Interval, NoInterval>,
-    /// How many independent samples would tell the statistic as well; none
-    /// where that cannot be said.
+    /// Effective sample size, if it can be estimated.
     pub effective: Option<f64>,
-    /// Samples a block; none where no length could be chosen.
+    /// Block length in samples, if one could be chosen.
     pub block: Option<usize>,
-    /// Where the true value may lie, by draw; empty without an interval.
+    /// The bootstrap distribution; empty without an interval.
     pub(crate) draws: Vec<f64>,
 }
 
 impl Series<'_> {
-    /// `statistic` with its interval; none without samples. The same samples
-    /// and `seed` give the same interval.
+    /// Estimates `statistic`, or returns `None` without samples. The result is deterministic for a
+    /// given `seed`.
     pub fn estimate(&self, statistic: Statistic, seed: u64) -> Option<Estimate> {
         self.estimate_by(statistic, Blocks::Chosen, seed)
     }
 
-    /// The same with blocks as `blocks` says.
+    /// Like [`Self::estimate`], with a choice of block length.
     pub fn estimate_by(&self, statistic: Statistic, blocks: Blocks, seed: u64) -> Option<Estimate> {
         if self.is_empty() {
             return None;
         }
         let value = match statistic {
             Statistic::Mean => self.mean(),
-            Statistic::Percentile(p) => self.of_rank(p.rank(self.len())) as f64,
+            Statistic::Percentile(p) => self.at_rank(p.rank(self.len())) as f64,
         };
-        let none = |why| Estimate {
+        let without_interval = |why| Estimate {
             value,
             interval: Err(why),
             effective: None,
             block: None,
             draws: Vec::new(),
         };
-        if self.len() < FEWEST_BLOCKS {
-            return Some(none(NoInterval::TooFew));
+        if self.len() < MIN_BLOCKS {
+            return Some(without_interval(NoInterval::TooFew));
         }
-        let prefix = Prefix::of(self, statistic, seed);
+        let prefix = PrefixSums::of(self, statistic, seed);
         let found = match blocks {
             Blocks::Chosen => dependence(&prefix),
             Blocks::Of(length) => {
-                Some(of_blocks(&prefix, length.clamp(1, self.len() / FEWEST_BLOCKS)))
+                Some(from_blocks(&prefix, length.clamp(1, self.len() / MIN_BLOCKS)))
             }
         };
-        let Some(found) = found else { return Some(none(NoInterval::TooDependent)) };
+        let Some(found) = found else { return Some(without_interval(NoInterval::TooDependent)) };
         let mut estimate = Estimate {
             effective: Some(found.effective(self.len())),
             block: Some(found.block),
-            ..none(NoInterval::Unbounded)
+            ..without_interval(NoInterval::Unbounded)
         };
         let drawn = deviations(&prefix, found.block, seed);
         let ends = ends(&drawn);
@@ -108,13 +103,16 @@ impl Series<'_> {
                 estimate.draws = drawn.into_iter().map(|d| value + d).collect();
                 estimate.interval = Ok(Interval { low: value + ends.low, high: value + ends.high });
             }
-            Statistic::Percentile(percentile) => self.bound(&mut estimate, percentile, ends, drawn),
+            Statistic::Percentile(percentile) => {
+                self.set_percentile_interval(&mut estimate, percentile, ends, drawn);
+            }
         }
         Some(estimate)
     }
 
-    /// Carries deviations of the share at or below `percentile` over to time.
-    fn bound(
+    /// Converts deviations of the share below `percentile` to sample values, and stores them in
+    /// `estimate`.
+    fn set_percentile_interval(
         &self,
         estimate: &mut Estimate,
         percentile: Percentile,
@@ -130,22 +128,21 @@ impl Series<'_> {
             return;
         }
         estimate.interval = Ok(Interval {
-            low: self.of_rank(whole(first)) as f64,
-            high: self.of_rank(whole(last) + 1) as f64,
+            low: self.at_rank(to_index(first)) as f64,
+            high: self.at_rank(to_index(last) + 1) as f64,
         });
         estimate.draws = drawn.into_iter().map(|d| self.at_position(rank + n * d + 0.5)).collect();
     }
 }
 
-/// How many times as many samples there must be as those that are worth `effective`
-/// independent ones, until `percentile` has an interval: its upper end is so many
-/// standard errors above it, and must not be beyond the largest sample.
+/// Returns the factor by which the `effective` sample size must grow for `percentile` to have an
+/// interval. The upper end must not exceed the largest sample.
 pub fn times_until_interval(percentile: Percentile, effective: f64) -> f64 {
     let beyond = percentile.beyond();
     Z95.powi(2) * (1.0 - beyond) / beyond / effective.max(1.0)
 }
 
-/// The ends that leave out half of what [`LEVEL`] leaves on either side.
+/// Returns the central interval that contains [`LEVEL`] of the draws.
 pub(crate) fn ends(drawn: &[f64]) -> Interval {
     let mut sorted = drawn.to_vec();
     sorted.sort_unstable_by(f64::total_cmp);

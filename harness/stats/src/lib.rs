@@ -1,46 +1,42 @@
-//! Intervals for autocorrelated latencies, and differences of two runs.
+//! Confidence intervals for autocorrelated latencies, and comparisons of two runs.
 //!
-//! Latencies of one run depend on each other: a stall of the disk makes a
-//! hundred operations slow, not one. Formulas for independent samples then
-//! claim far too much. Here the samples are taken in the order of their
-//! intended starts, and everything is built on *blocks* of neighbours:
+//! Latencies within a run are correlated: one disk stall delays a hundred operations. Formulas for
+//! independent samples would give intervals that are far too narrow. This crate orders samples by
+//! scheduled start, and works on *blocks* of consecutive samples:
 //!
 //! ```text
-//! Series ─ influence ─> Prefix ─ dependence ─> block length ─ draws ─> Estimate ─┐
+//! Series ─────────> PrefixSums ─ dependence ─> block length ─ draws ─> Estimate ─┐
 //!                                                          the same of run B ──┴─> Difference
 //! ```
 //!
-//! | module | idea |
+//! | module | purpose |
 //! |---|---|
-//! | [`series`] | samples in time order and by size, and what each says about a statistic |
-//! | [`dependence`] | how strongly neighbours depend, from batch means; how long a block must be |
+//! | [`series`] | samples, and their prefix sums |
+//! | [`dependence`] | correlation between samples, and the block length |
 //! | [`bootstrap`] | resampled deviations of a statistic, from whole blocks |
 //! | [`estimate`] | a statistic with its 95 % interval, or why there is none |
 //! | [`bound`] | one-sided bounds of a percentile, for claims that ask on which side of a limit it is |
-//! | [`difference`] | two runs: difference, ratio, and the smallest effect that would have been seen |
+//! | [`difference`] | two runs: difference, ratio, and minimum detectable effect |
 //! | [`ratio`] | the ratio of two runs where many numbers are compared |
-//! | [`contention`] | apart from all that: how often writers of one entity meet, simulated |
+//! | [`contention`] | unrelated to the rest: a model of write conflicts |
 //!
 //! # Method
-//! A statistic is turned into a mean: the mean itself, or for a percentile the
-//! share of samples at or below it. The share's sampling error comes from a
-//! circular moving-block bootstrap (Künsch 1989; Politis and Romano 1992), and
-//! is carried over to time through the order statistics (Woodruff 1952). That
-//! keeps the interval right where few samples lie beyond the percentile: the
-//! usual bootstrap of the percentile itself ends too low there, and it costs
-//! 2,000 sums of at most a thousand blocks instead of 2,000 sorts.
+//! Each statistic is expressed as a mean; for a percentile, that is the share of samples at or
+//! below it. A circular moving-block bootstrap (Künsch 1989; Politis and Romano 1992) gives its
+//! sampling error, and order statistics convert that to latencies (Woodruff 1952). Bootstrapping
+//! the percentile directly would give too low an upper end when few samples exceed it. It would
+//! also take 2,000 sorts, instead of 2,000 sums of at most 1,000 blocks.
 //!
 //! # Limits
-//! - The series is taken as stationary. A trend within the run (a store that
-//!   fills up) widens the interval, or denies it, but is not modelled.
-//! - Dependence that reaches further than about a sixteenth of the run cannot
-//!   be told from a trend: there is no interval then.
-//! - What happens less often than a few times in a run, no run shows: neither an
-//!   interval nor a bound excludes a stall that comes once an hour.
-//! - A run with only a few stalls may have fewer or shorter ones than usual: its upper
-//!   bound may be a fifth too low.
-//! - An interval speaks of the run it was taken from: how much *another* run
-//!   differs, by page cache, placement or neighbours, only further runs show.
+//! - The series is assumed to be stationary. A trend, such as a store that fills up, widens or
+//!   removes the interval, but is not modelled.
+//! - Correlation over more than about a sixteenth of the run looks like a trend, and gives no
+//!   interval.
+//! - Events must occur several times per run: no interval or bound rules out an hourly stall.
+//! - A run with only a few stalls may have fewer or shorter ones than usual, so its upper bound may
+//!   be a fifth too low.
+//! - An interval describes one run. Only more runs show the variation that page cache, placement
+//!   and other tenants cause.
 
 pub mod bootstrap;
 pub mod bound;
@@ -56,8 +52,7 @@ pub use difference::Difference;
 pub use estimate::{Blocks, Estimate, Interval, NoInterval};
 pub use series::{Percentile, Series, Statistic};
 
-/// The level of every interval and every bound: in 95 of 100 runs it holds the
-/// true value.
+/// The confidence level of all intervals and bounds.
 pub const LEVEL: f64 = 0.95;
 
 /// The standard normal's 97.5 % quantile: both ends of a 95 % interval.

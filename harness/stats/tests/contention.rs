@@ -1,11 +1,9 @@
-//! The simulated writers against what can be computed, and curves against points
-//! of their own.
-#![allow(clippy::unwrap_used)]
+//! Tests the conflict simulation on cases with known results, and the fit of the conflict curve.
 
 use kab_stats::contention::{Contention, Curve, Point, Simulated, simulate};
 use proptest::prelude::*;
 
-fn even(writers: u32, entities: usize) -> Contention {
+fn uniform(writers: u32, entities: usize) -> Contention {
     Contention {
         writers,
         attempts: 5,
@@ -17,25 +15,24 @@ fn even(writers: u32, entities: usize) -> Contention {
     }
 }
 
-fn rate(of: &Contention, seed: u64) -> f64 {
-    simulate(of, 20_000, seed).unwrap().conflict_rate().unwrap()
+fn rate(input: &Contention, seed: u64) -> f64 {
+    simulate(input, 20_000, seed).unwrap().conflict_rate().unwrap()
 }
 
-/// Whoever needs equally long and begins together reads the same state, and the
-/// first one alone is done.
+/// Writers with equal timing all read the same version, so only one succeeds per round.
 #[test]
-fn in_step_one_of_all_succeeds() {
+fn one_writer_succeeds_per_round_in_lockstep() {
     for writers in [2, 4, 16] {
         let attempts = u64::from(writers) * 100;
-        let found = simulate(&even(writers, 1), attempts, 1).unwrap();
+        let found = simulate(&uniform(writers, 1), attempts, 1).unwrap();
         let expected = Simulated { done: 100, conflicts: attempts - 100, ..found };
         assert_eq!(found, expected);
     }
 }
 
 #[test]
-fn what_was_not_measured_cannot_be_played() {
-    let known = even(2, 1);
+fn missing_inputs_give_no_result() {
+    let known = uniform(2, 1);
     for unknown in [
         Contention { reads: vec![], ..known.clone() },
         Contention { writes: vec![], ..known.clone() },
@@ -51,23 +48,23 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(32))]
 
     #[test]
-    fn alone_nobody_conflicts(
+    fn a_single_writer_never_conflicts(
         reads in prop::collection::vec(0u64..10_000, 1..20),
         writes in prop::collection::vec(0u64..10_000, 1..20), seed: u64,
     ) {
-        let alone = Contention { reads, writes, ..even(1, 3) };
+        let alone = Contention { reads, writes, ..uniform(1, 3) };
         prop_assert_eq!(simulate(&alone, 500, seed).unwrap().conflicts, 0);
     }
 
     /// More writers conflict more often, and more entities less.
     #[test]
-    fn it_grows_with_writers_and_shrinks_with_entities(
+    fn conflicts_rise_with_writers_and_fall_with_objects(
         reads in prop::collection::vec(500u64..2_000, 5..20),
         writes in prop::collection::vec(500u64..2_000, 5..20), seed: u64,
     ) {
         let with = |writers, entities| {
-            let of = Contention { reads: reads.clone(), writes: writes.clone(), ..even(writers, entities) };
-            rate(&of, seed)
+            let input = Contention { reads: reads.clone(), writes: writes.clone(), ..uniform(writers, entities) };
+            rate(&input, seed)
         };
         let (few, many, spread) = (with(2, 1), with(16, 1), with(16, 64));
         prop_assert!(few < many && spread < many, "{few} {many} {spread}");
@@ -75,9 +72,9 @@ proptest! {
     }
 
     #[test]
-    fn the_same_seed_is_the_same_game(seed: u64, writers in 1u32..20) {
-        let of = Contention { reads: vec![1, 500, 900], ..even(writers, 2) };
-        prop_assert_eq!(simulate(&of, 1_000, seed), simulate(&of, 1_000, seed));
+    fn the_simulation_is_deterministic(seed: u64, writers in 1u32..20) {
+        let input = Contention { reads: vec![1, 500, 900], ..uniform(writers, 2) };
+        prop_assert_eq!(simulate(&input, 1_000, seed), simulate(&input, 1_000, seed));
     }
 
     #[test]

@@ -1,15 +1,8 @@
-//! When there is an interval and when there is none; block lengths; effective
-//! samples; the same seed, the same interval.
-#![allow(clippy::unwrap_used)]
+//! Tests the edge cases of estimates: too few samples, stalls, trends, ties and seeds.
 
-use crate::support;
+use kab_stats::{NoInterval, Series, Statistic};
 
-use kab_stats::{NoInterval, Percentile, Series, Statistic};
-use support::*;
-
-const P50: Statistic = Statistic::Percentile(Percentile::P50);
-const P99: Statistic = Statistic::Percentile(Percentile::P99);
-const P999: Statistic = Statistic::Percentile(Percentile::P999);
+use crate::support::*;
 
 fn why_none(samples: &[i64], statistic: Statistic) -> Option<NoInterval> {
     Series::new(samples).estimate(statistic, 1).unwrap().interval.err()
@@ -36,14 +29,14 @@ fn a_single_stall_bounds_no_percentile() {
 }
 
 #[test]
-fn a_trend_is_no_sample_of_anything() {
+fn a_pure_trend_has_no_interval() {
     let rising: Vec<i64> = (0..5_000).collect();
     assert_eq!(why_none(&rising, P50), Some(NoInterval::TooDependent));
     assert_eq!(Series::new(&rising).effective_samples(), None);
 }
 
 #[test]
-fn equal_samples_have_no_error_but_need_as_many() {
+fn constant_samples_still_need_the_minimum_count() {
     assert_eq!(why_none(&[5; 300], P99), Some(NoInterval::Unbounded));
     let interval = Series::new(&[5; 1_000]).estimate(P99, 1).unwrap().interval.unwrap();
     assert_eq!((interval.low, interval.high), (5.0, 5.0));
@@ -64,8 +57,8 @@ fn dependence_makes_blocks_longer_and_samples_fewer() {
         let samples = autocorrelated_of(5, 20_000, rho);
         let series = Series::new(&samples);
         let estimate = series.estimate(P50, 1).unwrap();
-        let lag_one = series.autocorrelation().unwrap();
-        (estimate.block.unwrap(), series.effective_samples().unwrap(), lag_one)
+
+        (estimate.block.unwrap(), series.effective_samples().unwrap())
     };
     let (independent, dependent) = (of(0.0), of(0.9));
     assert!(independent.0 < dependent.0, "{independent:?} {dependent:?}");
@@ -75,7 +68,6 @@ fn dependence_makes_blocks_longer_and_samples_fewer() {
     let s = 1.0 + 2.0 * (1..200).map(at).sum::<f64>();
     assert!((dependent.1 * s / 20_000.0 - 1.0).abs() < 0.2, "{} {}", dependent.1, 20_000.0 / s);
     assert!(independent.1 > 16_000.0 && independent.1 <= 20_000.0, "{}", independent.1);
-    assert!((dependent.2 - at(1)).abs() < 0.03 && independent.2.abs() < 0.03);
 }
 
 #[test]

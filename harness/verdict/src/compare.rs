@@ -1,9 +1,7 @@
-//! Two runs compared with each other, from their folders alone.
+//! Compares the latencies and counts of two runs step by step, for `kab compare`.
 //!
-//! Cells are matched by their id and steps by their name. Each latency is
-//! compared by its percentiles and mean: the difference with its 95 %
-//! interval, the ratio, and the smallest difference that runs as variable as
-//! these would have shown. An invalid run says nothing, and is not compared.
+//! Cells are matched by id, and steps by name. Each percentile and mean gets the difference with
+//! its 95 % interval, the ratio, and the minimum detectable difference. Invalid runs are rejected.
 
 use std::collections::BTreeMap;
 
@@ -12,24 +10,23 @@ use kab_evidence::jsonl::JsonlError;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::conditions::{Differing, differing};
-use crate::interval::STATISTICS;
+use crate::differences::conditions::{DifferingCondition, differing};
+use crate::differences::latencies::{LatencyComparison, Samples, latencies};
 use crate::judge::{JudgeError, Judged, judge};
-use crate::latencies::{LatencyComparison, Samples, latencies};
-use crate::measurements::StepMeasurements;
-use crate::value::Nanos;
+use crate::measure::measurements::StepMeasurements;
+use crate::values::interval::STATISTICS;
+use crate::values::value::Nanos;
 
-/// Run B against run A. Lengths of time are in nanoseconds.
+/// Run B compared with run A. Durations are in nanoseconds.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Comparison {
-    /// Names run A, that B is compared with.
+    /// Name of run A, the baseline.
     pub a: String,
-    /// Names run B.
+    /// Name of run B.
     pub b: String,
-    /// Conditions under which the two were not alike. Any of them may be the
-    /// cause of any difference.
-    pub conditions: Vec<Differing>,
+    /// Conditions in which the runs differ. Any of them may have caused a difference.
+    pub conditions: Vec<DifferingCondition>,
     /// Every step that sends operations and that both runs have.
     pub steps: Vec<StepComparison>,
     /// Cells and steps that only one of the runs has, in sentences.
@@ -44,23 +41,22 @@ pub struct StepComparison {
     pub cell: String,
     /// The step.
     pub step: String,
-    /// Rates in operations a second and counts of operations, by the name that
-    /// claims use: in A, and in B.
+    /// Rates (operations/s) and counts in A and in B, by measurement name.
     pub counts: BTreeMap<String, (Option<f64>, Option<f64>)>,
     /// Latencies that both runs have.
     pub latencies: Vec<LatencyComparison>,
-    /// Where the difference lies: the segments of a write's way, in their order.
+    /// The segments of the write path, in order. They show where a difference arises.
     pub segments: Vec<SegmentComparison>,
 }
 
-/// The mean of one segment of a write's way in both runs. Those of a way add up to the
-/// mean of the whole, and so do their differences.
+/// Mean duration of one segment of the write path in both runs. The segments add up to the total,
+/// and so do their differences.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SegmentComparison {
-    /// Which way: `acknowledgement` or `delivery`.
+    /// The end of the path: `acknowledgement` or `delivery`.
     pub way: String,
-    /// Which segment of it, as claims call it.
+    /// Name of the segment, as in claims.
     pub segment: String,
     /// In A.
     pub a: Nanos,
@@ -71,41 +67,19 @@ pub struct SegmentComparison {
 /// Two runs could not be compared.
 #[derive(Debug, thiserror::Error)]
 pub enum CompareError {
-    /// A folder could not be read.
     #[error(transparent)]
     Folder(#[from] FolderError),
-    /// The evidence could not be read.
     #[error(transparent)]
     Evidence(#[from] JsonlError),
-    /// A run is invalid.
     #[error(
         "cannot compare the runs: the measurements of {run} are not valid: {}", .because.join(" ")
     )]
-    Invalid {
-        /// The run.
-        run: String,
-        /// Why.
-        because: Vec<String>,
-    },
-    /// The runs have no step in common.
+    Invalid { run: String, because: Vec<String> },
     #[error(
         "cannot compare {a} and {b}: no step of the same matrix cell is in both; compare runs of \
          one scenario"
     )]
-    NothingInCommon {
-        /// Run A.
-        a: String,
-        /// Run B.
-        b: String,
-    },
-}
-
-impl From<JudgeError> for CompareError {
-    fn from(error: JudgeError) -> Self {
-        match error {
-            JudgeError::Folder(error) => Self::Folder(error),
-        }
-    }
+    NothingInCommon { a: String, b: String },
 }
 
 /// Compares the run in folder `b` with that in `a`.
@@ -116,7 +90,7 @@ pub fn compare(a: &RunFolder, b: &RunFolder) -> Result<Comparison, CompareError>
     compare_judged((a, &valid(a)?), (b, &valid(b)?))
 }
 
-/// The same of runs that were judged.
+/// Like [`compare`], for runs that are already evaluated.
 ///
 /// # Errors
 /// If their evidence cannot be read, or if they have no step in common.
@@ -130,15 +104,19 @@ pub fn compare_judged(
         let record = |of: &Judged| of.record.cells.iter().find(|c| c.id == cell.cell).cloned();
         let samples_a = Samples::read(a, record(run_a).as_ref(), cell)?;
         let samples_b = Samples::read(b, record(run_b).as_ref(), other)?;
-        let every = STATISTICS.map(|(name, _)| name);
+        let statistics = STATISTICS.map(|(name, _)| name);
         for step in &cell.steps {
-            let Some(twin) = other.step(&step.name) else { continue };
+            let Some(counterpart) = other.step(&step.name) else { continue };
             steps.push(StepComparison {
                 cell: cell.cell.clone(),
                 step: step.name.clone(),
-                counts: counts(step, twin),
-                latencies: latencies(&samples_a.of(&step.name), &samples_b.of(&step.name), &every),
-                segments: segments(step, twin),
+                counts: counts(step, counterpart),
+                latencies: latencies(
+                    &samples_a.of(&step.name),
+                    &samples_b.of(&step.name),
+                    &statistics,
+                ),
+                segments: segments(step, counterpart),
             });
         }
     }
@@ -152,12 +130,12 @@ pub fn compare_judged(
     Ok(Comparison { a: names.0, b: names.1, conditions, steps, unmatched })
 }
 
-/// The run in `folder`, if nothing speaks against its numbers.
+/// Evaluates the run in `folder`, and checks that its measurements are valid.
 ///
 /// # Errors
 /// If it cannot be read, or is invalid.
 pub fn valid(folder: &RunFolder) -> Result<Judged, CompareError> {
-    let judged = judge(folder)?;
+    let judged = judge(folder).map_err(|JudgeError::Folder(error)| error)?;
     let cells = judged.record.cells.iter().flat_map(|cell| &cell.validity.invalid_because);
     let because: Vec<_> =
         judged.record.validity.invalid_because.iter().chain(cells).cloned().collect();
@@ -167,7 +145,7 @@ pub fn valid(folder: &RunFolder) -> Result<Judged, CompareError> {
     Err(CompareError::Invalid { run: judged.record.run, because })
 }
 
-/// What `here` has and `there` has not.
+/// Lists the cells and steps of `here` that `there` lacks.
 fn only_in(name: &str, here: &Judged, there: &Judged) -> Vec<String> {
     let mut only = Vec::new();
     for cell in &here.cells {
@@ -182,7 +160,7 @@ fn only_in(name: &str, here: &Judged, there: &Judged) -> Vec<String> {
     only
 }
 
-/// Rates and outcomes side by side, those that either run has.
+/// Pairs the rates and outcome counts that at least one run has.
 fn counts(
     a: &StepMeasurements,
     b: &StepMeasurements,
@@ -207,7 +185,7 @@ fn counts(
         .collect()
 }
 
-/// The ways of a step's writes, segment by segment, as far as both runs know them.
+/// Pairs the waterfall segments that both runs have.
 fn segments(a: &StepMeasurements, b: &StepMeasurements) -> Vec<SegmentComparison> {
     let (Some(a), Some(b)) = (&a.waterfall, &b.waterfall) else { return Vec::new() };
     let ways = [
@@ -216,12 +194,13 @@ fn segments(a: &StepMeasurements, b: &StepMeasurements) -> Vec<SegmentComparison
     ];
     let segments = ways.into_iter().flat_map(|(way, a, b)| {
         a.segments.iter().filter_map(move |segment| {
-            let twin = b.segments.iter().find(|twin| twin.name == segment.name)?;
+            let counterpart =
+                b.segments.iter().find(|counterpart| counterpart.name == segment.name)?;
             Some(SegmentComparison {
                 way: way.to_owned(),
                 segment: segment.name.clone(),
                 a: segment.mean?,
-                b: twin.mean?,
+                b: counterpart.mean?,
             })
         })
     });

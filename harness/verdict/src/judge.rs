@@ -1,4 +1,5 @@
-//! A whole run judged, from its folder alone.
+//! Evaluates a run from its folder: measures each cell, checks validity, decides the claims, and
+//! derives the finding. It needs no cluster, so a newer kab can evaluate an older run.
 
 use std::collections::BTreeSet;
 
@@ -10,36 +11,35 @@ use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES, REMEDY};
 use kab_scenario::model::{Claim, Curve, Scenario, Spec, remedy_of};
 use kab_scenario::{Plan, load_text};
 
-use crate::claim::{judge_claim, verdict_of, with_number};
-use crate::control;
-use crate::extent::plain;
-use crate::measurements::CellMeasurements;
-use crate::remarks::remarks;
-use crate::resumed;
-use crate::risk::{Risk, risk};
-use crate::side_by_side::{SideBySide, side_by_side};
-use crate::threshold::{Threshold, thresholds};
-use crate::tone;
-use crate::unfinished::{self, finished};
-use crate::validity::{cell_doubts, died, doubt, missing_evidence, run_doubts};
+use crate::claims::caveats::caveats;
+use crate::claims::claim::{judge_claim, lacks_watchers, verdict_of, with_number};
+use crate::claims::control;
+use crate::claims::resumed;
+use crate::claims::unfinished::{self, finished};
+use crate::claims::validity::{add_problems, cell_problems, died, missing_evidence, run_problems};
+use crate::differences::side_by_side::{SideBySide, side_by_side};
+use crate::findings::risk::{Risk, risk};
+use crate::findings::threshold::{Threshold, thresholds};
+use crate::findings::tone;
+use crate::measure::measurements::CellMeasurements;
+use crate::values::axes::plain;
 
-/// A run, judged.
+/// An evaluated run: the input of all reports.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Judged {
-    /// Its record, with verdicts and what speaks against them.
+    /// The run record, with verdicts and validity problems filled in.
     pub record: RunRecord,
-    /// What was measured, by cell, in the order of the record.
+    /// Measurements of each cell, in the order of `record.cells`.
     pub cells: Vec<CellMeasurements>,
     /// The claims that were evaluated.
     pub claims: Vec<Claim>,
-    /// What the scenario wants drawn over an axis.
+    /// The charts over a matrix axis that the scenario requests.
     pub curves: Vec<Curve>,
-    /// What happened to the run itself.
+    /// The run's event log: process starts, exits and faults.
     pub events: Vec<Event>,
-    /// What a reader should know of this judgement, in sentences.
+    /// Caveats to show before the numbers.
     pub notes: Vec<String>,
-    /// What the run says of the risk that its scenario examines; none if the
-    /// scenario could not be read again.
+    /// The finding on the scenario's risk; `None` if the scenario is unreadable.
     pub risk: Option<Risk>,
     /// Whether the scenario tests an operator, so that readers can name their own.
     pub tests_operator: bool,
@@ -49,46 +49,45 @@ pub struct Judged {
     pub thresholds: Vec<Threshold>,
 }
 
-/// A run could not be judged.
+/// A run could not be evaluated.
 #[derive(Debug, thiserror::Error)]
 pub enum JudgeError {
-    /// Its folder could not be read.
     #[error(transparent)]
     Folder(#[from] FolderError),
 }
 
-/// Judges the run in `folder` by the claims of its own scenario, from its
-/// evidence alone. The folder is not changed.
+/// Evaluates the run in `folder` with the claims of its own scenario. Does not change the folder.
 ///
-/// If the scenario cannot be read again, nothing is judged; if it is not the
-/// file that was run, the run is invalid.
+/// If the scenario file is unreadable or has changed since the run, the run is invalid. An
+/// unreadable one also gives no verdicts.
 ///
 /// # Errors
 /// If the run record cannot be read.
 pub fn judge(folder: &RunFolder) -> Result<Judged, JudgeError> {
-    let before = folder.read_record()?;
+    let record = folder.read_record()?;
     let loaded = std::fs::read_to_string(folder.scenario_path())
         .map_err(|error| error.to_string())
         .and_then(|text| {
-            load_text("scenario.yaml", text, None, &before.scenario.set)
+            load_text("scenario.yaml", text, None, &record.scenario.set)
                 .map_err(|problems| problems.to_string())
         });
     match loaded {
         Ok(loaded) => {
-            let other = "scenario.yaml in the run folder has changed since the run.";
-            let same = loaded.sha256 == before.scenario.sha256;
-            // What was planned matters only where it was not done.
-            let stopped = same && before.state != RunState::Complete;
-            let plan = stopped.then(|| Plan::new(&loaded, before.scenario.seed).ok()).flatten();
-            let against = (!same).then(|| other.to_owned());
-            let judged = judge_with(folder, &loaded.scenario.spec.claims, against, plan.as_ref())?;
+            let changed = "scenario.yaml in the run folder has changed since the run.";
+            let same = loaded.sha256 == record.scenario.sha256;
+            // The plan is only needed to find the unfinished cells of a stopped run.
+            let stopped = same && record.state != RunState::Complete;
+            let plan = stopped.then(|| Plan::new(&loaded, record.scenario.seed).ok()).flatten();
+            let scenario_problem = (!same).then(|| changed.to_owned());
+            let judged =
+                judge_with(folder, &loaded.scenario.spec.claims, scenario_problem, plan.as_ref())?;
             Ok(interpret(judged, loaded.scenario))
         }
         Err(why) => {
-            let unread = format!(
+            let problem = format!(
                 "kab cannot evaluate the claims, because it cannot read scenario.yaml: {why}"
             );
-            judge_with(folder, &[], Some(unread), None)
+            judge_with(folder, &[], Some(problem), None)
         }
     }
 }
@@ -102,7 +101,7 @@ pub fn judge_again(mut stored: Judged, plan: Plan) -> Judged {
 
 /// Adds what the verdicts mean for the risk, the remedies and the limits of `scenario`.
 fn interpret(mut judged: Judged, Scenario { metadata, mut spec, .. }: Scenario) -> Judged {
-    tone::settle(&mut spec);
+    tone::apply_problem_defaults(&mut spec);
     expect_remedies(&mut judged.record, &spec);
     Judged {
         risk: Some(Risk { title: metadata.title, ..risk(&spec, &judged.record, &judged.cells) }),
@@ -114,8 +113,8 @@ fn interpret(mut judged: Judged, Scenario { metadata, mut spec, .. }: Scenario) 
     }
 }
 
-/// A claim's `expect` is about the system without a remedy. With one, the remedy says what it expects of the
-/// first claim.
+/// Sets the expected verdicts in cells with a remedy. A claim's `expect` applies only without a
+/// remedy; the remedy's own `expect` applies to the first claim.
 fn expect_remedies(record: &mut RunRecord, spec: &Spec) {
     let is_control = |id: &str| spec.claims.iter().any(|claim| claim.id == id && claim.control);
     for cell in &record.cells {
@@ -130,10 +129,9 @@ fn expect_remedies(record: &mut RunRecord, spec: &Spec) {
     }
 }
 
-/// Judges the run in `folder` by `claims`, from its evidence alone. The
-/// folder is not changed. Evidence that cannot be read makes the cell invalid.
+/// Like [`judge`], but with the given `claims`. Unreadable evidence makes its cell invalid.
 ///
-/// If the run stopped before its end, the last cell is not judged.
+/// If the run stopped early, its last cell is inconclusive.
 ///
 /// # Errors
 /// If the run record cannot be read.
@@ -144,12 +142,11 @@ pub fn judge_claims(folder: &RunFolder, claims: &[Claim]) -> Result<Judged, Judg
 fn judge_with(
     folder: &RunFolder,
     claims: &[Claim],
-    against: Option<String>,
+    scenario_problem: Option<String>,
     plan: Option<&Plan>,
 ) -> Result<Judged, JudgeError> {
     let mut record = folder.read_record()?;
-    // Doubts are derived from the evidence that is there now: an earlier
-    // judgement, perhaps of a folder half copied, must not stick.
+    // Discard stored problems: an earlier evaluation may have seen a half-copied folder.
     record.validity = Validity::default();
     let (events, unreadable) = match jsonl::read(&folder.events_path()) {
         Ok(lines) if lines.truncated => {
@@ -160,8 +157,11 @@ fn judge_with(
             (Vec::new(), Some(format!("kab cannot read the events of the run: {error}.")))
         }
     };
-    let validity_problems = run_doubts(&record, &events);
-    doubt(&mut record.validity, validity_problems.into_iter().chain(unreadable).chain(against));
+    let problems = run_problems(&record, &events);
+    add_problems(
+        &mut record.validity,
+        problems.into_iter().chain(unreadable).chain(scenario_problem),
+    );
 
     let finished = finished(&record, plan);
     let stopped = unfinished::why(&record);
@@ -170,28 +170,28 @@ fn judge_with(
         let (mut measured, unreadable) = measure(folder, &record.cells[index]);
         let conditions = record.conditions_of(record.cells[index].part);
         if conditions.is_some_and(|known| known.host.file_system == "tmpfs") {
-            measured.in_memory();
+            measured.clear_written_bytes();
         }
         measured.died = died(&record, index, &events);
         record.cells[index].validity = Validity::default();
-        let mut validity_problems = cell_doubts(&record, index, &measured, &events);
-        validity_problems
+        let mut problems = cell_problems(&record, index, &measured, &events);
+        problems
             .extend(missing_evidence(&folder.cell(&record.cells[index].id), &record.cells[index]));
         if record.cells[index].limit.is_some() {
-            // That its steps failed is its result.
+            // In a limit search, failed steps are the result and do not invalidate the cell.
             cells.push(measured);
             continue;
         }
         let stopped = stopped.clone().filter(|_| !done);
-        let validity_problems = stopped.into_iter().chain(validity_problems).chain(unreadable);
-        doubt(&mut record.cells[index].validity, validity_problems);
+        let problems = stopped.into_iter().chain(problems).chain(unreadable);
+        add_problems(&mut record.cells[index].validity, problems);
         cells.push(measured);
     }
 
     decide(&mut record, claims, &cells, &finished);
     let mut notes: Vec<_> = unfinished::note(&record, &finished, plan).into_iter().collect();
     notes.extend(resumed::notes(&record));
-    notes.extend(remarks(&record, &cells));
+    notes.extend(caveats(&record, &cells));
     let side_by_side = side_by_side(folder, &record, &cells);
     let (claims, curves) = (claims.to_vec(), Vec::new());
     let (risk, tests_operator, thresholds) = (None, false, Vec::new());
@@ -214,31 +214,31 @@ fn decide(record: &mut RunRecord, claims: &[Claim], cells: &[CellMeasurements], 
     record.verdicts = claims
         .iter()
         .flat_map(|claim| cells.iter().zip(&record.cells).map(move |pair| (claim, pair)))
-        .filter(|(claim, (_, cell))| claim.is_about(&cell.system, &cell.axes))
-        .filter(|(claim, (_, cell))| !crate::unwatched::skips(claim, cell))
+        .filter(|(claim, (_, cell))| claim.applies_to(&cell.system, &cell.axes))
+        .filter(|(claim, (_, cell))| !lacks_watchers(claim, cell))
         .filter(|(claim, (_, cell))| cell.limit.iter().all(|limit| limit.claim == claim.id))
         .map(|(claim, (measured, cell))| {
-            let validity_problems =
-                [&record.validity, &cell.validity].map(|v| v.invalid_because.as_slice());
-            let verdict = judge_claim(claim, measured, &validity_problems.concat());
+            let problems = [&record.validity, &cell.validity].map(|v| v.invalid_because.as_slice());
+            let verdict = judge_claim(claim, measured, &problems.concat());
             match &cell.limit {
-                Some(limit) => too_much(verdict, &limit.reason),
+                Some(limit) => refuted_by_failure(verdict, &limit.reason),
                 None => with_number(verdict, claim, &cell.axes, measured),
             }
         })
         .collect();
-    heed_controls(record, claims, finished);
+    apply_controls_by_group(record, claims, finished);
 }
 
-/// The verdict on a value at which the steps themselves failed, though they work with a lower one.
-fn too_much(verdict: VerdictRecord, reason: &str) -> VerdictRecord {
+/// Refutes the claim at an axis value where the steps failed, although they work with a lower one.
+fn refuted_by_failure(verdict: VerdictRecord, reason: &str) -> VerdictRecord {
     let reason = format!("The steps failed: {}.", reason.trim_end_matches('.'));
     VerdictRecord { verdict: Verdict::Refuted, reason, ..verdict }
 }
 
-/// Controls speak of the whole system, so that one in a cell that was not finished must not speak
-/// against those that were. With another version, database or remedy, it is another system.
-fn heed_controls(record: &mut RunRecord, claims: &[Claim], finished: &[bool]) {
+/// Applies control checks within each group of comparable cells. Another version, database or
+/// remedy is another system. Unfinished cells form their own group, so that they do not affect
+/// finished ones.
+fn apply_controls_by_group(record: &mut RunRecord, claims: &[Claim], finished: &[bool]) {
     let subject = |verdict: &VerdictRecord| {
         let mut cells = record.cells.iter().zip(finished);
         let (cell, finished) = cells.find(|(cell, _)| cell.id == verdict.cell)?;
@@ -248,11 +248,11 @@ fn heed_controls(record: &mut RunRecord, claims: &[Claim], finished: &[bool]) {
     };
     let subjects: Vec<_> = record.verdicts.iter().map(subject).collect();
     for of in subjects.iter().collect::<BTreeSet<_>>() {
-        let places: Vec<_> = (0..subjects.len()).filter(|at| subjects[*at] == *of).collect();
-        let mut verdicts: Vec<_> = places.iter().map(|at| record.verdicts[*at].clone()).collect();
+        let indices: Vec<_> = (0..subjects.len()).filter(|at| subjects[*at] == *of).collect();
+        let mut verdicts: Vec<_> = indices.iter().map(|at| record.verdicts[*at].clone()).collect();
         control::apply_controls(&mut verdicts, claims);
-        for (place, verdict) in places.into_iter().zip(verdicts) {
-            record.verdicts[place] = verdict;
+        for (index, verdict) in indices.into_iter().zip(verdicts) {
+            record.verdicts[index] = verdict;
         }
     }
 }
@@ -262,26 +262,26 @@ fn measure(folder: &RunFolder, cell: &CellRecord) -> (CellMeasurements, Option<S
         Ok(measured) => (measured, None),
         Err(error) => {
             let why = format!("kab cannot read the records of the matrix cell: {error}.");
-            (CellMeasurements::none(cell), Some(why))
+            (CellMeasurements::from_record(cell), Some(why))
         }
     }
 }
 
-/// The exit code of a judged run: 0 if every verdict is reached and as the
-/// scenario expects, 1 if one differs from what it expects, 3 if one is
-/// inconclusive, if the run or a cell is invalid, if the run stopped before its
-/// end, or if nothing was judged.
-/// A verdict that differs is the stronger news.
+/// Returns the exit code of an evaluated run.
+///
+/// 1 means that a verdict differs from the expected one; this takes precedence. 3 means that a
+/// verdict is inconclusive, the run or a cell is invalid, the run stopped early, or there are no
+/// verdicts. Otherwise it is 0.
 pub fn exit_code(record: &RunRecord) -> u8 {
-    let reached = |verdict: Verdict| verdict != Verdict::Inconclusive;
-    let differs = |v: &kab_evidence::record::VerdictRecord| reached(v.verdict) && !v.as_expected();
+    let is_decided = |verdict: Verdict| verdict != Verdict::Inconclusive;
+    let differs = |v: &VerdictRecord| is_decided(v.verdict) && !v.as_expected();
     let valid = record.validity.is_valid() && record.cells.iter().all(|c| c.validity.is_valid());
-    let whole = valid && record.state == RunState::Complete;
+    let complete = valid && record.state == RunState::Complete;
     if record.verdicts.iter().any(differs) {
         1
-    } else if !whole
+    } else if !complete
         || record.verdicts.is_empty()
-        || !record.verdicts.iter().all(|v| reached(v.verdict))
+        || !record.verdicts.iter().all(|v| is_decided(v.verdict))
     {
         3
     } else {

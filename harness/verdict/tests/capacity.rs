@@ -1,18 +1,16 @@
-//! A search, from its record and its ledgers to its verdict.
-
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
-
-use crate::support;
+//! Tests capacity searches: how a probe is evaluated, and that recorded results must match the
+//! operation log.
 
 use std::time::Duration;
 
 use kab_evidence::capacity::ProbeResult;
-use kab_evidence::ledger::Outcome;
+use kab_evidence::oplog::Outcome;
 use kab_evidence::record::Verdict;
-use kab_verdict::objective::{Objective, Said};
+use kab_verdict::objective::{Objective, ProbeOutcome};
 use kab_verdict::{Judged, Nanos, StepMeasurements, judge_claims};
-use support::search::{BROKE, HELD, HOLD, SLOW, search};
-use support::{PLAIN, Parts, Synthetic, claim};
+
+use crate::support::search::{BROKE, HELD, HOLD, SLOW, search};
+use crate::support::{PLAIN, Parts, Synthetic, claim};
 
 fn judged(run: &Synthetic, confirmed: &str, refuted: &str) -> Judged {
     let dir = tempfile::tempdir().unwrap();
@@ -41,87 +39,95 @@ fn a_claim_reads_what_the_search_found() {
 }
 
 #[test]
-fn a_probe_whose_evidence_says_otherwise_invalidates() {
-    let lie = (80.0, ProbeResult::Held, SLOW, Outcome::Ok);
-    let result =
-        judged(&search(&[HELD, lie]), "creates.capacity.held > 1.0", "creates.capacity.held < 1.0");
+fn a_misrecorded_probe_invalidates_the_cell() {
+    let misrecorded = (80.0, ProbeResult::Held, SLOW, Outcome::Ok);
+    let result = judged(
+        &search(&[HELD, misrecorded]),
+        "creates.capacity.held > 1.0",
+        "creates.capacity.held < 1.0",
+    );
     assert_eq!(result.record.verdicts[0].verdict, Verdict::Inconclusive);
-    let validity_problems = result.record.cells[0].validity.invalid_because.join(" ");
+    let problems = result.record.cells[0].validity.invalid_because.join(" ");
     assert!(
-        validity_problems.contains(
+        problems.contains(
             "Probe creates@80#2 has the recorded result passed, but its operations give failed"
         ),
-        "{validity_problems}"
+        "{problems}"
     );
 }
 
 #[test]
-fn evidence_that_is_gone_invalidates() {
+fn missing_evidence_invalidates_the_cell() {
     let mut run = search(&[HELD, BROKE]);
     run.ops.pop();
     let result = judged(&run, "creates.capacity.held > 1.0", "creates.capacity.held < 1.0");
-    let validity_problems = result.record.cells[0].validity.invalid_because.join(" ");
-    assert!(
-        validity_problems.contains("the operation log contains 99 of 100"),
-        "{validity_problems}"
-    );
+    let problems = result.record.cells[0].validity.invalid_because.join(" ");
+    assert!(problems.contains("the operation log contains 99 of 100"), "{problems}");
 
     run.ops.retain(|op| op.step == "creates@40#1");
     let result = judged(&run, "creates.capacity.held > 1.0", "creates.capacity.held < 1.0");
     assert!(!result.record.cells[0].validity.is_valid());
 
-    run.step_mut("creates").results.clear();
+    run.step_mut("creates").results = Default::default();
     let result = judged(&run, "creates.capacity.held > 1.0", "creates.capacity.held < 1.0");
-    let validity_problems = result.record.cells[0].validity.invalid_because.join(" ");
-    assert!(validity_problems.contains("did not record its result"), "{validity_problems}");
+    let problems = result.record.cells[0].validity.invalid_because.join(" ");
+    assert!(problems.contains("did not record its result"), "{problems}");
 }
 
-/// 100 operations that count, 40 a second.
+/// Measures a probe of 100 operations at 40/s.
 fn probe(parts: Parts, outcome: Outcome) -> StepMeasurements {
     let run = search(&[(40.0, ProbeResult::Held, parts, outcome)]);
     judged(&run, "true", "false").cells[0].step("creates@40#1").unwrap().clone()
 }
 
-fn ask(hold: &str, probe: &StepMeasurements) -> Said {
-    Objective::new(hold, Duration::from_millis(10)).unwrap().ask(probe)
+fn evaluate(hold: &str, probe: &StepMeasurements) -> ProbeOutcome {
+    Objective::new(hold, Duration::from_millis(10)).unwrap().evaluate(probe)
 }
 
 #[test]
-fn an_objective_holds_or_breaks_with_its_values() {
-    assert_eq!(ask(HOLD, &probe(PLAIN, Outcome::Ok)), Said::Held);
-    let Said::Broke(why) = ask(HOLD, &probe(SLOW, Outcome::Ok)) else { panic!() };
+fn a_failed_probe_lists_its_measurements() {
+    assert_eq!(evaluate(HOLD, &probe(PLAIN, Outcome::Ok)), ProbeOutcome::Passed);
+    let ProbeOutcome::Failed(why) = evaluate(HOLD, &probe(SLOW, Outcome::Ok)) else { panic!() };
     assert_eq!(why, "ops.failed = 0, response.p99 = 302 ms");
-    let Said::Broke(why) = ask(HOLD, &probe(PLAIN, Outcome::Failed)) else { panic!() };
+    let ProbeOutcome::Failed(why) = evaluate(HOLD, &probe(PLAIN, Outcome::Failed)) else {
+        panic!()
+    };
     assert!(why.starts_with("ops.failed = 100"), "{why}");
 }
 
 #[test]
-fn a_load_that_was_thinned_never_holds() {
-    let Said::Broke(why) = ask("ops.failed == 0", &probe(PLAIN, Outcome::Missed)) else { panic!() };
+fn dropped_operations_fail_the_probe() {
+    let ProbeOutcome::Failed(why) = evaluate("ops.failed == 0", &probe(PLAIN, Outcome::Missed))
+    else {
+        panic!()
+    };
     assert!(why.starts_with("100 of 100 operations were dropped"), "{why}");
 }
 
 #[test]
-fn a_generator_that_was_late_or_slow_says_nothing_of_the_server() {
+fn a_late_or_slow_generator_invalidates_the_probe() {
     let late = probe(Parts { queue: 10_500, ..PLAIN }, Outcome::Ok);
-    let Said::Invalid(why) = ask("ops.failed > 0", &late) else { panic!() };
+    let ProbeOutcome::Invalid(why) = evaluate("ops.failed > 0", &late) else { panic!() };
     assert!(why.starts_with("the load generator's send delay was 10.5 ms"), "{why}");
-    assert_eq!(ask(HOLD, &probe(Parts { queue: 9_500, ..PLAIN }, Outcome::Ok)), Said::Held);
+    assert_eq!(
+        evaluate(HOLD, &probe(Parts { queue: 9_500, ..PLAIN }, Outcome::Ok)),
+        ProbeOutcome::Passed
+    );
     let mut slow = probe(PLAIN, Outcome::Ok);
     slow.rate.as_mut().unwrap().achieved = 39.0;
-    let Said::Invalid(why) = ask(HOLD, &slow) else { panic!() };
+    let ProbeOutcome::Invalid(why) = evaluate(HOLD, &slow) else { panic!() };
     assert!(why.contains("only 97.5 % of the intended rate"), "{why}");
 }
 
 #[test]
-fn an_objective_without_data_says_nothing() {
-    let thin = StepMeasurements { response: Default::default(), ..probe(PLAIN, Outcome::Ok) };
-    let Said::Invalid(why) = ask(HOLD, &thin) else { panic!() };
+fn a_probe_without_data_is_invalid() {
+    let no_latency = StepMeasurements { response: Default::default(), ..probe(PLAIN, Outcome::Ok) };
+    let ProbeOutcome::Invalid(why) = evaluate(HOLD, &no_latency) else { panic!() };
     assert_eq!(why, "no data for response.p99");
-    let Said::Invalid(why) = ask("true", &probe(PLAIN, Outcome::Ok)) else { panic!() };
+    let ProbeOutcome::Invalid(why) = evaluate("true", &probe(PLAIN, Outcome::Ok)) else { panic!() };
     assert!(why.contains("no measurement that has data"), "{why}");
     let mut unwritten = probe(PLAIN, Outcome::Ok);
     unwritten.ops.as_mut().unwrap().recorded = 90;
-    assert!(matches!(ask(HOLD, &unwritten), Said::Invalid(_)));
+    assert!(matches!(evaluate(HOLD, &unwritten), ProbeOutcome::Invalid(_)));
     assert!(Objective::new("a b", Duration::ZERO).is_err());
 }

@@ -1,21 +1,19 @@
-//! What changed from one synthetic run to another.
-#![allow(clippy::unwrap_used)]
-
-use crate::support;
+//! Tests regression detection on pairs of synthetic runs.
 
 use kab_evidence::record::Verdict;
 use kab_scenario::model::LimitScope;
+use kab_verdict::axes::Axes;
 use kab_verdict::change::{Changes, Trend, changes};
 use kab_verdict::conditions::Cause;
-use kab_verdict::extent::Axes;
 use kab_verdict::results::RunResults;
 use kab_verdict::threshold::{Tested, Threshold};
-use support::*;
 
-fn run(mut of: Synthetic) -> RunResults {
+use crate::support::*;
+
+fn run(mut synthetic: Synthetic) -> RunResults {
     let dir = tempfile::tempdir().unwrap();
-    of.judgeable();
-    let folder = of.save(dir.path());
+    synthetic.judgeable();
+    let folder = synthetic.save(dir.path());
     let judged = kab_verdict::judge(&folder).unwrap();
     RunResults::new("synthetic", &folder, judged.record, judged.cells)
 }
@@ -33,7 +31,7 @@ fn equal_runs_show_no_change() {
     assert!(found.conditions.is_empty() && found.unmatched.is_empty());
 }
 
-/// With a limit that kab searched by the run's first verdict.
+/// Returns a run whose limit search on the first claim found `highest`.
 fn searched(highest: u64) -> RunResults {
     let mut run = run(Synthetic::noisy(2_000, 0));
     run.record.verdicts[0].verdict = Verdict::Refuted;
@@ -68,7 +66,7 @@ fn limits_are_compared_and_not_the_values_tested_on_the_way() {
 }
 
 #[test]
-fn a_planted_delay_is_a_regression_and_its_removal_is_none() {
+fn only_an_added_delay_is_a_regression() {
     let slow = || Synthetic::noisy(2_000, 5_000);
     let fast = || Synthetic::noisy(2_000, 0);
     for (a, b, trend) in [(fast(), slow(), Trend::Worse), (slow(), fast(), Trend::Better)] {
@@ -81,7 +79,7 @@ fn a_planted_delay_is_a_regression_and_its_removal_is_none() {
 }
 
 #[test]
-fn a_busier_machine_accounts_for_a_slower_run_and_for_no_faster_one() {
+fn a_busier_machine_explains_only_a_slowdown() {
     let busy = |mut run: Synthetic| {
         run.record.cells[0].pressure.as_mut().unwrap().busy_cores += 0.5;
         run
@@ -118,7 +116,7 @@ fn a_verdict_is_worse_only_if_it_was_good_and_is_bad() {
 }
 
 #[test]
-fn a_setting_is_named_and_is_no_change() {
+fn a_different_setting_is_listed_but_is_not_a_regression() {
     let mut b = Synthetic::noisy(2_000, 0);
     b.record.conditions.versions.insert("etcd".into(), "3.7.0".into());
     b.record.scenario.seed = 43;

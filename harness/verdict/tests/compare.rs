@@ -1,13 +1,11 @@
-//! Two synthetic runs compared with each other.
-#![allow(clippy::unwrap_used)]
-
-use crate::support;
+//! Tests `compare` on pairs of synthetic runs with known differences.
 
 use kab_evidence::folder::RunFolder;
 use kab_verdict::compare::{CompareError, Comparison};
 use kab_verdict::latencies::{Direction, LatencyComparison};
 use kab_verdict::{Nanos, compare};
-use support::*;
+
+use crate::support::*;
 
 struct Pair {
     _dir: tempfile::TempDir,
@@ -15,7 +13,7 @@ struct Pair {
     b: RunFolder,
 }
 
-/// Saves two runs with a scenario that they can be judged by.
+/// Saves two runs, each with a matching scenario file.
 fn pair(mut a: Synthetic, mut b: Synthetic) -> Pair {
     let dir = tempfile::tempdir().unwrap();
     let [a, b] = [("a", &mut a), ("b", &mut b)].map(|(name, run)| {
@@ -31,14 +29,18 @@ fn compared(a: Synthetic, b: Synthetic) -> Comparison {
     compare(&pair.a, &pair.b).unwrap()
 }
 
-fn of<'a>(comparison: &'a Comparison, latency: &str, statistic: &str) -> &'a LatencyComparison {
+fn write_latency<'a>(
+    comparison: &'a Comparison,
+    latency: &str,
+    statistic: &str,
+) -> &'a LatencyComparison {
     let step = comparison.steps.iter().find(|step| step.step == "write").unwrap();
     let wanted = |l: &&LatencyComparison| l.latency == latency && l.statistic == statistic;
     step.latencies.iter().find(wanted).unwrap()
 }
 
 #[test]
-fn a_slower_run_is_shown_slower_and_the_other_way_faster() {
+fn a_difference_is_detected_in_both_directions() {
     let slow = || Synthetic::noisy(2_000, 2_000);
     let fast = || Synthetic::noisy(2_000, 0);
     for (a, b, direction, by) in [
@@ -47,7 +49,7 @@ fn a_slower_run_is_shown_slower_and_the_other_way_faster() {
     ] {
         let comparison = compared(a, b);
         for latency in ["response", "service"] {
-            let p50 = of(&comparison, latency, "p50");
+            let p50 = write_latency(&comparison, latency, "p50");
             let found = p50.found.clone().unwrap();
             assert_eq!((found.direction, p50.difference), (direction, Nanos(by)));
             assert!(found.interval.low <= Nanos(by) && Nanos(by) <= found.interval.high);
@@ -59,7 +61,7 @@ fn a_slower_run_is_shown_slower_and_the_other_way_faster() {
 }
 
 #[test]
-fn a_run_against_itself_shows_nothing_and_says_what_it_would_have_seen() {
+fn equal_runs_report_only_the_detectable_difference() {
     let comparison = compared(Synthetic::noisy(2_000, 0), Synthetic::noisy(2_000, 0));
     let step = &comparison.steps[0];
     for latency in &step.latencies {
@@ -75,9 +77,9 @@ fn a_run_against_itself_shows_nothing_and_says_what_it_would_have_seen() {
 }
 
 #[test]
-fn few_samples_are_set_side_by_side_without_a_word_on_the_difference() {
+fn too_few_samples_get_no_significance_test() {
     let comparison = compared(Synthetic::noisy(200, 0), Synthetic::noisy(200, 50_000));
-    let p99 = of(&comparison, "response", "p99");
+    let p99 = write_latency(&comparison, "response", "p99");
     assert!(p99.difference > Nanos(0) && p99.found.is_none());
 }
 
@@ -91,7 +93,7 @@ fn conditions_that_differ_are_listed() {
     b.record.conditions.host.kernel = "Linux 7.0".into();
     let flags = b.record.conditions.command_lines.get_mut("etcd").unwrap();
     flags.push("--unsafe-no-fsync".into());
-    // A path is the run's own.
+    // Paths differ in every run, and must be ignored.
     flags.push("--cert-file=/a/b".into());
     b.record.cells[0].pressure.as_mut().unwrap().busy_cores += 0.5;
     let mut a = Synthetic::noisy(200, 0);
@@ -102,9 +104,9 @@ fn conditions_that_differ_are_listed() {
     let flags = a.record.conditions.command_lines.get_mut("etcd").unwrap();
     flags.push("--cert-file=/c/d".into());
     let comparison = compared(a, b);
-    let whats: Vec<_> = comparison.conditions.iter().map(|c| c.what.as_str()).collect();
+    let names: Vec<_> = comparison.conditions.iter().map(|c| c.what.as_str()).collect();
     assert_eq!(
-        whats,
+        names,
         [
             "kab",
             "seed",
@@ -122,7 +124,7 @@ fn conditions_that_differ_are_listed() {
 }
 
 #[test]
-fn nothing_is_said_of_an_invalid_run() {
+fn an_invalid_run_is_rejected() {
     let mut died = Synthetic::noisy(200, 0);
     died.died("webhook", 5);
     let pair = pair(Synthetic::noisy(200, 0), died);

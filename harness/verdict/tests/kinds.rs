@@ -1,16 +1,15 @@
-//! Operations of several kinds in one step, measured apart.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
-use crate::support;
+//! Tests that each kind of operation in a mixed load is measured separately.
 
 use std::time::Duration;
 
-use kab_evidence::ledger::{OpKind, Outcome};
-use kab_evidence::record::{Verdict, VerdictRecord};
-use kab_verdict::kinds::OfKind;
+use kab_evidence::oplog::{OpKind, Outcome};
+use kab_evidence::record::Verdict;
+use kab_evidence::results::LoadResults;
+use kab_verdict::kinds::KindMeasurements;
 use kab_verdict::path::Paths;
-use kab_verdict::{CellMeasurements, Nanos, StepMeasurements, Value};
-use support::*;
+use kab_verdict::{Nanos, StepMeasurements, Value};
+
+use crate::support::*;
 
 /// 600 creates, and after each a get that takes 1 ms; the tenth get fails.
 fn mixed() -> Synthetic {
@@ -25,17 +24,7 @@ fn mixed() -> Synthetic {
     run
 }
 
-fn measured(run: &Synthetic) -> CellMeasurements {
-    let dir = tempfile::tempdir().unwrap();
-    let folder = run.save(dir.path());
-    CellMeasurements::read(&folder.cell(CELL), &run.record.cells[0]).unwrap()
-}
-
-fn written(run: &Synthetic) -> StepMeasurements {
-    measured(run).step("write").unwrap().clone()
-}
-
-fn of(step: &StepMeasurements, kind: OpKind) -> &OfKind {
+fn of(step: &StepMeasurements, kind: OpKind) -> &KindMeasurements {
     step.kinds.iter().find(|one| one.kind == kind).unwrap()
 }
 
@@ -51,41 +40,35 @@ fn each_kind_has_its_own_counts_and_percentiles() {
     assert_eq!(get.response.all.p50, Some(Nanos(1_100_000)));
     assert_eq!(get.service.all.p99, Some(Nanos(1_000_000)));
     assert_eq!((get.response.all.count, get.response.ok.count), (600, 599));
-    // The mixture is neither of the two: half of all is what every get took.
+    // The median of the mix equals the GET latency, and hides the creates.
     assert_eq!(step.response.all.p50, Some(Nanos(1_100_000)));
-    let half = create.response.all.p50.unwrap();
-    assert!(half > Nanos(6_000_000), "{half}");
-    // What a step of creates alone would have come to.
+    let median = create.response.all.p50.unwrap();
+    assert!(median > Nanos(6_000_000), "{median}");
+    // The creates must measure the same as in a step of their own.
     let mut creates = mixed();
     creates.ops.retain(|op| op.kind == OpKind::Create);
-    creates.step_mut("write").results.remove("scheduled");
+    creates.step_mut("write").results.update(|load: &mut LoadResults| load.scheduled = None);
     let alone = written(&creates);
     assert_eq!(alone.response, create.response);
     assert_eq!(alone.service, create.service);
 }
 
 #[test]
-fn a_step_of_one_kind_stays_as_it_is() {
+fn a_step_with_one_kind_has_no_breakdown() {
     let step = written(&Synthetic::flawless(200));
     assert!(step.kinds.is_empty());
     let json = serde_json::to_value(&step).unwrap();
     assert!(json.get("kinds").is_none());
     let paths = Paths::of(&measured(&Synthetic::flawless(200)));
-    assert!(paths.names("write.kinds.create.response.p99"));
+    assert!(paths.is_measurement("write.kinds.create.response.p99"));
     assert_eq!(paths.get("write.kinds.create.response.p99"), None);
-}
-
-fn verdict(confirmed: &str, refuted: &str) -> VerdictRecord {
-    let dir = tempfile::tempdir().unwrap();
-    let folder = mixed().save(dir.path());
-    let judged = kab_verdict::judge_claims(&folder, &[claim(confirmed, refuted)]).unwrap();
-    judged.record.verdicts[0].clone()
 }
 
 #[test]
 fn a_claim_about_one_kind_is_judged_by_that_kind() {
     let within = |kind: &str, time: &str| {
         verdict(
+            &mixed(),
             &format!("write.kinds.{kind}.response.interval.p99.high < duration('{time}')"),
             &format!("write.kinds.{kind}.response.interval.p99.low >= duration('{time}')"),
         )
@@ -101,10 +84,10 @@ fn a_claim_about_one_kind_is_judged_by_that_kind() {
 }
 
 #[test]
-fn failures_are_of_the_kind_that_failed() {
+fn failures_are_counted_by_kind() {
     let failed = |kind: &str| {
         let of = format!("write.kinds.{kind}.ops.failed");
-        verdict(&format!("{of} == 0"), &format!("{of} > 0")).verdict
+        verdict(&mixed(), &format!("{of} == 0"), &format!("{of} > 0")).verdict
     };
     assert_eq!((failed("create"), failed("get")), (Verdict::Confirmed, Verdict::Refuted));
     let paths = Paths::of(&measured(&mixed()));

@@ -1,6 +1,6 @@
-//! Every integration test of this crate, in one program: a program links in seconds.
+//! All integration tests of this crate, in one binary to save link time.
 
-// Helpers of tests are tests, to everybody but clippy.
+// Clippy does not treat test helpers as test code.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
 
 mod capacity;

@@ -1,22 +1,11 @@
-//! What is measured from synthetic evidence with known content.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
+//! Tests counts, rates, latencies and waterfalls on synthetic evidence with known values.
 
-use crate::support;
-
-use kab_evidence::ledger::Outcome;
+use kab_evidence::oplog::Outcome;
+use kab_evidence::results::{LoadResults, SubscribeResults};
+use kab_verdict::Nanos;
 use kab_verdict::number::Number;
-use kab_verdict::{CellMeasurements, Nanos, StepMeasurements};
-use support::*;
 
-fn measured(run: &Synthetic) -> CellMeasurements {
-    let dir = tempfile::tempdir().unwrap();
-    let folder = run.save(dir.path());
-    CellMeasurements::read(&folder.cell(CELL), &run.record.cells[0]).unwrap()
-}
-
-fn written(run: &Synthetic) -> StepMeasurements {
-    measured(run).step("write").unwrap().clone()
-}
+use crate::support::*;
 
 #[test]
 fn a_flawless_run_is_measured_as_it_was_made() {
@@ -55,13 +44,12 @@ fn a_headline_can_be_a_sum() {
     assert_eq!(text("write.ops.ok - listen.status"), None);
 }
 
-/// Of a write that went straight to the apiserver no gateway is to be expected,
-/// and the store has all the time that is not the webhook's.
+/// Without a gateway, all time outside the webhook belongs to the store.
 #[test]
-fn writes_without_a_gateway_are_whole_without_its_spans() {
+fn direct_writes_need_no_gateway_span() {
     let mut run = Synthetic::flawless(200);
     let step = run.step_mut("write");
-    step.results.insert("via".into(), serde_json::json!("apiserver"));
+    step.results.update(|load: &mut LoadResults| load.via = Some("apiserver".into()));
     let step = written(&run);
     let coverage = step.coverage.unwrap();
     assert_eq!((coverage.gateway, coverage.complete), (None, 1.0));
@@ -72,27 +60,22 @@ fn writes_without_a_gateway_are_whole_without_its_spans() {
 }
 
 #[test]
-fn of_a_closed_loop_nobody_intended_a_rate() {
+fn a_closed_loop_has_no_intended_rate() {
     let mut run = Synthetic::flawless(200);
-    run.step_mut("write").results.insert("openLoop".into(), serde_json::json!(false));
-    let dir = tempfile::tempdir().unwrap();
-    let folder = run.save(dir.path());
-    let judged = kab_verdict::judge_claims(&folder, &[]).unwrap();
+    run.step_mut("write").results.update(|load: &mut LoadResults| load.open_loop = Some(false));
+    assert!(judged(&Synthetic::flawless(200), &[]).notes.is_empty());
+    let judged = judged(&run, &[]);
     assert!(judged.notes.iter().any(|note| note.contains("closed loop")), "{:?}", judged.notes);
     let paths = kab_verdict::path::Paths::of(&judged.cells[0]);
     assert!(paths.get("write.rate.intended").is_none());
     assert!(paths.get("write.rate.achieved").is_some());
-
-    let dir = tempfile::tempdir().unwrap();
-    let folder = Synthetic::flawless(200).save(dir.path());
-    assert!(kab_verdict::judge_claims(&folder, &[]).unwrap().notes.is_empty());
 }
 
-/// Bursts of 50 each second: 50/s, though the last ones lie a second before the end.
+/// With bursts, the time from the first operation to the last would give a wrong rate.
 #[test]
 fn the_schedules_own_mean_is_the_intended_rate() {
     let mut run = Synthetic::flawless(200);
-    run.step_mut("write").results.insert("intendedRate".into(), serde_json::json!(50.0));
+    run.step_mut("write").results.update(|load: &mut LoadResults| load.intended_rate = Some(50.0));
     let rate = written(&run).rate.unwrap();
     assert_eq!(rate.intended, 50.0);
     assert!(rate.achieved <= 50.0);
@@ -105,8 +88,8 @@ fn a_lost_notification_is_counted_and_has_no_lag() {
     let step = written(&run);
     let delivery = step.delivery.unwrap();
     assert_eq!((delivery.lost, delivery.delivered, delivery.lag.count), (1, 199, 199));
-    let untold: u64 = step.timeline.unwrap().outcomes.iter().map(|b| b.undelivered).sum();
-    assert_eq!(untold, 1);
+    let undelivered: u64 = step.timeline.unwrap().outcomes.iter().map(|b| b.undelivered).sum();
+    assert_eq!(undelivered, 1);
     assert_eq!(step.coverage.unwrap().complete, 0.995);
 }
 
@@ -116,7 +99,7 @@ fn a_second_notification_of_the_same_write_is_a_duplicate() {
     run.deliver(op(3), 0, Some("1003"), at(30_000_000_000));
     let delivery = written(&run).delivery.unwrap();
     assert_eq!((delivery.duplicated, delivery.delivered, delivery.lost), (1, 200, 0));
-    // The lag is the first one's.
+    // Only the first notification has a delivery latency.
     assert_eq!(delivery.lag.max, Some(Nanos(7_950_000)));
 }
 
@@ -140,9 +123,11 @@ fn a_notification_of_a_write_never_acknowledged_is_neither_delivered_nor_duplica
 }
 
 #[test]
-fn each_subscriber_is_due_its_own_notification() {
+fn each_subscriber_expects_its_own_notification() {
     let mut run = Synthetic::flawless(100);
-    run.step_mut("listen").results.insert("subscribers".into(), 2.into());
+    run.step_mut("listen")
+        .results
+        .update(|listen: &mut SubscribeResults| listen.subscribers = Some(2));
     run.deliver(op(0), 1, Some("1000"), at(500_000_000));
     let delivery = written(&run).delivery.unwrap();
     assert_eq!((delivery.expected, delivery.delivered, delivery.lost), (200, 101, 99));
@@ -154,9 +139,9 @@ fn an_acknowledged_write_that_the_store_lacks_is_missing() {
     let mut run = Synthetic::flawless(200);
     run.store.as_mut().unwrap().remove(5);
     let lost = run.write(PLAIN, Outcome::Indeterminate);
-    let refused = run.write(PLAIN, Outcome::Failed);
+    let rejected = run.write(PLAIN, Outcome::Failed);
     run.keep(lost);
-    run.keep(refused);
+    run.keep(rejected);
     run.schedule(202);
     let stored = written(&run).stored.unwrap();
     assert_eq!((stored.expected, stored.missing), (200, 1));
@@ -164,7 +149,7 @@ fn an_acknowledged_write_that_the_store_lacks_is_missing() {
 }
 
 #[test]
-fn a_store_that_was_not_read_says_nothing() {
+fn an_unread_store_gives_no_counts() {
     let mut run = Synthetic::flawless(10);
     run.store = None;
     assert_eq!(written(&run).stored, None);
@@ -180,14 +165,13 @@ fn failures_do_not_vanish_from_percentiles() {
     (0..50).for_each(|_| {
         run.write(slow, Outcome::Indeterminate);
     });
-    let missed = run.write(PLAIN, Outcome::Missed);
-    let _ = missed;
+    run.write(PLAIN, Outcome::Missed);
     run.schedule(201);
     let step = written(&run);
     assert_eq!((step.response.all.count, step.response.ok.count), (200, 150));
     assert!(step.response.all.p90 > Some(Nanos(9_000_000_000)), "{:?}", step.response.all);
     assert_eq!(step.response.ok.p90, Some(Nanos(6_400_000)));
-    // A missed one has no latency, and is counted as what it is.
+    // A dropped operation is counted, but has no latency.
     let ops = step.ops.unwrap();
     assert_eq!((ops.missed, ops.indeterminate, ops.recorded, ops.sent), (1, 50, 201, 200));
     assert!(step.rate.unwrap().achieved < step.rate.unwrap().intended);
@@ -202,16 +186,17 @@ fn segments_add_up_to_the_whole() {
         run.write(parts, Outcome::Ok);
     }
     run.schedule(300);
-    let falls = written(&run).waterfall.unwrap();
-    for chain in [&falls.acknowledgement, &falls.delivery] {
+    let waterfall = written(&run).waterfall.unwrap();
+    for chain in [&waterfall.acknowledgement, &waterfall.delivery] {
         assert_eq!(chain.count, 300);
         let sum: i64 = chain.segments.iter().map(|s| s.mean.unwrap().0).sum();
         let whole = chain.whole.mean.unwrap().0;
         // Each mean is rounded to a nanosecond.
         assert!(sum.abs_diff(whole) <= chain.segments.len() as u64, "{sum} is not {whole}");
     }
-    let mean =
-        |name: &str| falls.acknowledgement.segments.iter().find(|s| s.name == name).unwrap().mean;
+    let mean = |name: &str| {
+        waterfall.acknowledgement.segments.iter().find(|s| s.name == name).unwrap().mean
+    };
     assert_eq!(mean("rules"), Some(Nanos(50_000)));
     assert_eq!(mean("webhookHop"), Some(Nanos(400_000)));
     assert_eq!(mean("gateway"), Some(Nanos(500_000)));
@@ -225,8 +210,8 @@ fn a_contradiction_between_clocks_is_kept_and_counted() {
             *seen = at(0);
         }
     }
-    let falls = written(&run).waterfall.unwrap();
-    let segment = falls.delivery.segments.iter().find(|s| s.name == "storeAndWatch").unwrap();
+    let waterfall = written(&run).waterfall.unwrap();
+    let segment = waterfall.delivery.segments.iter().find(|s| s.name == "storeAndWatch").unwrap();
     assert_eq!(segment.negative, 100);
     assert!(segment.mean.unwrap() < Nanos(0));
 }

@@ -1,20 +1,12 @@
-//! Runs that were not made in one go.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
-use crate::support;
+//! Tests the verdicts and notes of runs that `kab resume` continued.
 
 use kab_evidence::clock::{ClockAnchor, Mono};
-use kab_evidence::event::{Event, Happening};
+use kab_evidence::event::{Event, EventKind};
 use kab_evidence::record::{Resumption, RunState, SetAside, Verdict};
-use kab_verdict::{Judged, judge_claims};
-use support::*;
 
-fn judged(run: &Synthetic) -> Judged {
-    let dir = tempfile::tempdir().unwrap();
-    judge_claims(&run.save(dir.path()), &claims()).unwrap()
-}
+use crate::support::*;
 
-/// A whole run, made in a second part after the machine had been restarted.
+/// Returns a complete run whose only cell ran again after a reboot.
 fn resumed() -> Synthetic {
     let mut run = Synthetic::flawless(200);
     let mut before = run.record.cells[0].clone();
@@ -34,13 +26,13 @@ fn resumed() -> Synthetic {
     run
 }
 
-fn event(nanos: u64, what: Happening) -> Event {
+fn event(nanos: u64, what: EventKind) -> Event {
     Event { at: at(nanos), what }
 }
 
 #[test]
-fn it_is_judged_as_any_other_and_the_reader_is_told() {
-    let judged = judged(&resumed());
+fn a_resumed_run_has_verdicts_and_notes() {
+    let judged = judged(&resumed(), &claims());
     assert!(judged.record.verdicts.iter().all(|v| v.verdict == Verdict::Confirmed));
     assert_eq!(
         judged.notes,
@@ -54,32 +46,32 @@ fn it_is_judged_as_any_other_and_the_reader_is_told() {
 }
 
 #[test]
-fn a_death_counts_in_the_part_it_happened_in() {
-    let died = |name: &str| Happening::ChildDied {
+fn an_exit_affects_only_its_part_of_the_run() {
+    let died = |name: &str| EventKind::ChildDied {
         name: name.into(),
         pid: 1,
         how: "signal 9".into(),
         log_tail: Vec::new(),
     };
-    // In the cell that was set aside: none of the new one's business.
+    // An exit before the resumption belongs to the discarded cell.
     let mut run = resumed();
-    run.events = vec![event(1_000, died("etcd")), event(2_000, Happening::Resumed { part: 1 })];
-    assert!(judged(&run).record.cells[0].validity.is_valid());
-    // In this one.
+    run.events = vec![event(1_000, died("etcd")), event(2_000, EventKind::Resumed { part: 1 })];
+    assert!(judged(&run, &claims()).record.cells[0].validity.is_valid());
+    // An exit after it invalidates the new cell.
     run.events.push(event(3_000, died("gateway")));
-    let validity_problems = judged(&run).record.cells[0].validity.invalid_because.clone();
-    assert_eq!(validity_problems.len(), 1, "{validity_problems:?}");
-    assert!(validity_problems[0].contains("gateway"), "{validity_problems:?}");
+    let problems = judged(&run, &claims()).record.cells[0].validity.invalid_because.clone();
+    assert_eq!(problems.len(), 1, "{problems:?}");
+    assert!(problems[0].contains("gateway"), "{problems:?}");
 }
 
 #[test]
 fn other_conditions_are_named() {
     let mut run = resumed();
-    assert_eq!(judged(&run).notes.len(), 2);
+    assert_eq!(judged(&run, &claims()).notes.len(), 2);
     let now = run.record.resumed[0].conditions.as_mut().unwrap();
     now.host.cores = 64;
     now.versions.insert("etcd".into(), "3.7.0".into());
-    let notes = judged(&run).notes;
+    let notes = judged(&run, &claims()).notes;
     assert_eq!(notes.len(), 4, "{notes:?}");
     assert!(notes.iter().any(|note| note.contains("CPU cores 64 instead of 2")), "{notes:?}");
     assert!(notes.iter().any(|note| note.contains("etcd 3.7.0")), "{notes:?}");

@@ -1,24 +1,22 @@
-//! What the servers did, from synthetic series: numbers where both ends of a
-//! stretch were read, and none where one was not.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
-use crate::support;
+//! Tests server metrics on synthetic series. A period has values only if there are readings at both
+//! ends.
 
 use kab_evidence::record::Verdict;
 use kab_evidence::series::{Sample, WAIT};
-use kab_verdict::server::{AllSeries, Servers, observed, servers};
-use kab_verdict::{CellMeasurements, Nanos};
+use kab_verdict::Nanos;
+use kab_verdict::server::{SeriesStore, Servers, observed, servers};
 use proptest::prelude::*;
-use support::servers::*;
-use support::*;
 
-/// Of the ten seconds from 10 s on.
+use crate::support::servers::*;
+use crate::support::*;
+
+/// Measures the period from 10 s to 20 s.
 fn ten_seconds(samples: Vec<Sample>) -> Servers {
-    servers(&AllSeries::of(samples), when(10.0), when(20.0), 100).unwrap()
+    servers(&SeriesStore::of(samples), when(10.0), when(20.0), 100).unwrap()
 }
 
 #[test]
-fn counts_are_those_between_the_readings_around_the_stretch() {
+fn counts_use_the_readings_around_the_period() {
     let found = ten_seconds(healthy());
     // Read at 9 s and at 21 s: six times two seconds.
     let api = found.apiserver.unwrap();
@@ -38,12 +36,12 @@ fn counts_are_those_between_the_readings_around_the_stretch() {
     let p50 = fsync.p50.unwrap();
     assert_eq!((p50.above, p50.at_most), (Nanos(0), Some(Nanos(1_000_000))));
     assert_eq!((found.scrapes.apiserver, found.scrapes.failed), (5, 0));
-    // Nothing was told of these, so there is nothing to say.
+    // The series do not contain these metrics.
     assert_eq!((found.webhook, found.watch, found.requests), (None, None, None));
 }
 
 #[test]
-fn a_reading_that_was_under_way_at_the_end_does_not_stand_for_it() {
+fn a_scrape_requested_before_the_end_is_skipped() {
     let waited = |seconds: f64| {
         let mut samples = healthy();
         samples.push(sample(21.0, API, WAIT, seconds));
@@ -63,13 +61,13 @@ fn a_counter_that_appears_midway_was_zero_before() {
 
 #[test]
 fn objects_read_for_lists_are_those_from_the_cache_and_from_etcd() {
-    let told = |from: &str, what: &str, read: f64| {
+    let counter = |from: &str, what: &str, read: f64| {
         let metric = format!("apiserver_{from}_list_{what}_objects_total");
         labelled(sample(15.0, API, &metric, read), &[("group", "g"), ("resource", "todos")])
     };
     let mut samples = healthy();
-    samples.extend([told("cache", "fetched", 1000.0), told("cache", "returned", 10.0)]);
-    samples.extend([told("storage", "fetched", 5.0), told("storage", "returned", 5.0)]);
+    samples.extend([counter("cache", "fetched", 1000.0), counter("cache", "returned", 10.0)]);
+    samples.extend([counter("storage", "fetched", 5.0), counter("storage", "returned", 5.0)]);
     let lists = ten_seconds(samples).lists.unwrap();
     assert_eq!((lists.read, lists.returned), (1005, 15));
     assert_eq!(ten_seconds(healthy()).lists, None);
@@ -80,12 +78,12 @@ fn without_a_reading_after_the_end_there_is_no_number() {
     let found = ten_seconds(silent_from(API, 15.0));
     assert_eq!((&found.apiserver, &found.apf), (&None, &None));
     assert_eq!(found.scrapes.failed, 3);
-    // The other server is not touched by it.
+    // The other server is unaffected.
     assert!(found.etcd.is_some() && found.wal_fsync.is_some());
 }
 
 #[test]
-fn a_server_that_began_anew_has_lost_what_it_counted() {
+fn a_restarted_server_has_no_counts() {
     let mut samples = healthy();
     for sample in &mut samples {
         if sample.at > when(15.0) && sample.metric == "process_start_time_seconds" {
@@ -98,52 +96,42 @@ fn a_server_that_began_anew_has_lost_what_it_counted() {
 
 #[test]
 fn without_series_there_is_nothing() {
-    assert_eq!(servers(&AllSeries::default(), when(0.0), when(1.0), 1), None);
-    let dir = tempfile::tempdir().unwrap();
-    let run = Synthetic::flawless(100);
-    let folder = run.save(dir.path());
-    let cell = &run.record.cells[0];
-    let measured = CellMeasurements::read(&folder.cell(CELL), cell).unwrap();
+    assert_eq!(servers(&SeriesStore::default(), when(0.0), when(1.0), 1), None);
+    let measured = measured(&Synthetic::flawless(100));
     assert_eq!((measured.servers, measured.servers_over_time), (None, None));
 }
 
 fn verdict(series: Vec<Sample>, confirmed: &str, refuted: &str) -> (Verdict, String) {
-    let dir = tempfile::tempdir().unwrap();
     let mut run = Synthetic::flawless(200);
     run.series = series;
-    let folder = run.save(dir.path());
-    let judged = kab_verdict::judge_claims(&folder, &[claim(confirmed, refuted)]).unwrap();
-    let verdict = &judged.record.verdicts[0];
-    (verdict.verdict, verdict.reason.clone())
+    let record = crate::support::verdict(&run, confirmed, refuted);
+    (record.verdict, record.reason)
 }
 
 #[test]
-fn claims_speak_of_servers_in_a_step_and_over_all() {
+fn claims_read_server_metrics_per_step_and_per_cell() {
     let fast = "write.server.walFsync.p99.atMost <= duration('4ms') && server.apf.rejected == 0";
     let slow = "write.server.walFsync.p99.above >= duration('4ms') || server.apf.rejected > 0";
     assert_eq!(verdict(healthy(), fast, slow).0, Verdict::Confirmed);
-    // The bucket straddles 3 ms: neither can be said.
+    // The bucket contains 3 ms, so neither condition is true.
     let between = |text: &str| text.replace("4ms", "3ms");
-    let (open, why) = verdict(healthy(), &between(fast), &between(slow));
-    assert_eq!(open, Verdict::Inconclusive, "{why}");
+    let (undecided, why) = verdict(healthy(), &between(fast), &between(slow));
+    assert_eq!(undecided, Verdict::Inconclusive, "{why}");
 }
 
 #[test]
-fn a_server_that_fell_silent_confirms_nothing() {
-    let (open, why) =
+fn an_unresponsive_server_confirms_nothing() {
+    let (undecided, why) =
         verdict(silent_from(API, 30.0), "server.apf.rejected == 0", "server.apf.rejected > 0");
-    assert_eq!(open, Verdict::Inconclusive);
+    assert_eq!(undecided, Verdict::Inconclusive);
     assert!(why.contains("no data for server.apf.rejected"), "{why}");
 }
 
 #[test]
 fn over_time_knows_steps_and_gaps() {
-    let dir = tempfile::tempdir().unwrap();
     let mut run = Synthetic::flawless(100);
     run.series = silent_from(API, 30.0);
-    let folder = run.save(dir.path());
-    let measured = CellMeasurements::read(&folder.cell(CELL), &run.record.cells[0]).unwrap();
-    let time = measured.servers_over_time.unwrap();
+    let time = measured(&run).servers_over_time.unwrap();
     assert_eq!(time.steps.len(), 4);
     assert_eq!(time.gaps.len(), 1);
     assert_eq!((time.gaps[0].of.as_str(), time.gaps[0].to), (API, None));
@@ -170,7 +158,7 @@ proptest! {
             histogram(seconds, ETCD, "took", sum, &all)
         };
         let both = [before.clone(), during.clone()].concat();
-        let all = AllSeries::of([reading(1.0, &before), reading(3.0, &both)]);
+        let all = SeriesStore::of([reading(1.0, &before), reading(3.0, &both)]);
         let span = kab_verdict::server::Span { from: when(1.0), to: when(3.0) };
         let found = observed(&all, ETCD, "took", span, |_| true).unwrap();
         prop_assert_eq!(found.count, during.len() as u64);

@@ -1,34 +1,23 @@
-//! What single requests, faults and instances leave behind, from evidence that
-//! was written by hand: each measurement where there is something, and where
-//! there is nothing.
-
-#![allow(clippy::unwrap_used)]
+//! Tests delete notifications, webhook counts and tolerated process exits on minimal evidence
+//! files.
 
 use std::collections::BTreeMap;
 
 use kab_evidence::clock::Mono;
-use kab_evidence::event::{Event, Happening};
+use kab_evidence::event::{Event, EventKind};
 use kab_evidence::folder::{CellFolder, RunFolder};
 use kab_evidence::id::OpId;
-use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::ledger::{OpKind, OpRecord, Outcome};
+use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
 use kab_evidence::record::{CellRecord, RunRecord, StepRecord};
 use kab_evidence::span::Span;
 use kab_verdict::CellMeasurements;
 use kab_verdict::measurements::{Deletes, Reviews};
-use kab_verdict::validity::{cell_doubts, died, run_doubts};
-use serde::Serialize;
+use kab_verdict::validity::{cell_problems, died, run_problems};
 
-use crate::support;
+use crate::support::{self, write_lines};
 
 fn at(nanos: u64) -> Mono {
     Mono::from_nanos(nanos)
-}
-
-fn lines<T: Serialize + Send + 'static>(path: &std::path::Path, lines: Vec<T>) {
-    let file = JsonlWriter::append_to(path).unwrap();
-    lines.into_iter().for_each(|line| file.append(line));
-    file.finish().unwrap();
 }
 
 fn step(name: &str, verb: &str, results: &[(&str, u64)]) -> StepRecord {
@@ -37,7 +26,7 @@ fn step(name: &str, verb: &str, results: &[(&str, u64)]) -> StepRecord {
         verb: verb.into(),
         started: at(1),
         ended: Some(at(1_000)),
-        results: results.iter().map(|(name, n)| ((*name).to_owned(), (*n).into())).collect(),
+        results: serde_json::from_value(results.iter().copied().collect()).unwrap(),
     }
 }
 
@@ -60,9 +49,9 @@ fn op(step: &str, number: u64, kind: OpKind, uid: Option<&str>) -> OpRecord {
     }
 }
 
-fn receipt(of: u64, uid: &str, rv: &str, received: u64) -> Span {
+fn receipt(sequence: u64, uid: &str, rv: &str, received: u64) -> Span {
     Span::Delivery {
-        op: Some(OpId::new(7, of)),
+        op: Some(OpId::new(7, sequence)),
         subscriber: 0,
         uid: uid.into(),
         rv: Some(rv.into()),
@@ -70,14 +59,14 @@ fn receipt(of: u64, uid: &str, rv: &str, received: u64) -> Span {
     }
 }
 
-/// A cell in which one entity was made and removed, and `told` was received.
-fn removal(told: Vec<Span>) -> CellMeasurements {
+/// Measures a cell that created and deleted one object, and received `receipts`.
+fn measure_delete(receipts: Vec<Span>) -> CellMeasurements {
     let dir = tempfile::tempdir().unwrap();
     let folder = RunFolder::create(dir.path()).unwrap().cell("naive");
-    let made = op("fill", 0, OpKind::Create, Some("u-1"));
-    let gone = OpRecord { sent: Some(at(500)), ..op("gone", 1, OpKind::Delete, None) };
-    lines(&folder.ops_path(), vec![made, gone]);
-    lines(&folder.spans_dir().join("subscriber-0.jsonl"), told);
+    let create = op("fill", 0, OpKind::Create, Some("u-1"));
+    let delete = OpRecord { sent: Some(at(500)), ..op("gone", 1, OpKind::Delete, None) };
+    write_lines(&folder.ops_path(), &[create, delete]);
+    write_lines(&folder.spans_dir().join("subscriber-0.jsonl"), &receipts);
     let cell = CellRecord {
         steps: vec![
             step("listen", "subscribe", &[("subscribers", 1)]),
@@ -91,19 +80,19 @@ fn removal(told: Vec<Span>) -> CellMeasurements {
 
 #[test]
 fn a_delete_is_announced_by_its_own_notification_alone() {
-    let found = |told| {
+    let found = |receipts| {
         let Deletes { expected, announced, first_lost } =
-            removal(told).step("gone")?.deletes.clone()?;
+            measure_delete(receipts).step("gone")?.deletes.clone()?;
         let named = first_lost.iter().filter(|loss| loss.kind == Some(OpKind::Delete));
         Some((expected, announced, named.count() as u64))
     };
     let announced = |announced: u64| Some((1, announced, 1 - announced));
     assert_eq!(found(vec![]), announced(0));
     assert_eq!(found(vec![receipt(0, "u-1", "9", 600)]), announced(1));
-    // Twice is once.
+    // A duplicate counts once.
     let twice = vec![receipt(0, "u-1", "9", 600), receipt(0, "u-1", "9", 601)];
     assert_eq!(found(twice), announced(1));
-    // Before it was sent; of the create, late; of nothing; of something else.
+    // These do not count: before the delete, for the create, without a UID, for another object.
     for other in [
         receipt(0, "u-1", "9", 400),
         receipt(0, "u-1", "5", 600),
@@ -112,27 +101,32 @@ fn a_delete_is_announced_by_its_own_notification_alone() {
     ] {
         assert_eq!(found(vec![other.clone()]), announced(0), "{other:?}");
     }
-    let measured = removal(vec![]);
+    let measured = measure_delete(vec![]);
     assert_eq!(measured.step("fill").unwrap().deletes, None, "nothing was deleted there");
-    let heard = removal(vec![receipt(0, "", "9", 600), receipt(0, "u-1", "9", 600)]).notifications;
-    assert_eq!(heard.map(|n| (n.received, n.nameless)), Some((2, 1)));
+    let counts =
+        measure_delete(vec![receipt(0, "", "9", 600), receipt(0, "u-1", "9", 600)]).notifications;
+    assert_eq!(counts.map(|n| (n.received, n.nameless)), Some((2, 1)));
 }
 
-fn judged(folder: &CellFolder, file: &str, of: u64) {
-    let span =
-        Span::Webhook { op: Some(OpId::new(7, of)), start: at(101), end: at(102), allowed: true };
-    lines(&folder.spans_dir().join(file), vec![span]);
+fn write_webhook_span(folder: &CellFolder, file: &str, sequence: u64) {
+    let span = Span::Webhook {
+        op: Some(OpId::new(7, sequence)),
+        start: at(101),
+        end: at(102),
+        allowed: true,
+    };
+    write_lines(&folder.spans_dir().join(file), &[span]);
 }
 
 #[test]
-fn events_that_are_gone_are_missed() {
-    let events = [Event { at: at(1), what: Happening::Ready { what: "etcd".into() } }];
-    let validity_problems = |written| {
-        let record = RunRecord { events: written, ..with(CellRecord::default()) };
-        run_doubts(&record, &events)
+fn missing_events_invalidate_the_run() {
+    let events = [Event { at: at(1), what: EventKind::Ready { what: "etcd".into() } }];
+    let problems = |written| {
+        let record = RunRecord { events: written, ..run_with(CellRecord::default()) };
+        run_problems(&record, &events)
     };
-    assert_eq!((validity_problems(Some(1)), validity_problems(None)), (vec![], vec![]));
-    let missed = validity_problems(Some(2));
+    assert_eq!((problems(Some(1)), problems(None)), (vec![], vec![]));
+    let missed = problems(Some(2));
     assert!(
         missed[0].contains("events.jsonl had 2 lines when the run ended, but has 1"),
         "{missed:?}"
@@ -140,7 +134,7 @@ fn events_that_are_gone_are_missed() {
 }
 
 #[test]
-fn judgements_are_counted_by_whose_they_are() {
+fn reviews_are_counted_by_instance() {
     let cell = CellRecord {
         steps: vec![step("write", "load", &[("scheduled", 2)])],
         ..CellRecord::default()
@@ -149,32 +143,32 @@ fn judgements_are_counted_by_whose_they_are() {
         let dir = tempfile::tempdir().unwrap();
         let folder = RunFolder::create(dir.path()).unwrap().cell("naive");
         let ops = (0..2).map(|n| op("write", n, OpKind::Create, Some("u")));
-        lines(&folder.ops_path(), ops.collect());
-        files.iter().for_each(|(file, of)| judged(&folder, file, *of));
+        write_lines(&folder.ops_path(), &ops.collect::<Vec<_>>());
+        files.iter().for_each(|(file, sequence)| write_webhook_span(&folder, file, *sequence));
         CellMeasurements::read(&folder, &cell).unwrap().step("write").unwrap().reviews
     };
     assert_eq!(measure(&[]), None);
     let alone = measure(&[("webhook-9.jsonl", 0)]);
     assert_eq!(alone, Some(Reviews { own: 1, foreign: None }), "nobody else could");
-    // Of an operation that is none of the step's, nothing is counted.
+    // Operation 77 does not belong to the step.
     let both = [("webhook-9.jsonl", 0), ("kab02-webhook-8.jsonl", 77)];
     assert_eq!(measure(&both), Some(Reviews { own: 1, foreign: Some(0) }));
     let both = [("webhook-9.jsonl", 0), ("kab02-webhook-8.jsonl", 1)];
     assert_eq!(measure(&both), Some(Reviews { own: 1, foreign: Some(1) }));
 }
 
-fn with(cell: CellRecord) -> RunRecord {
+fn run_with(cell: CellRecord) -> RunRecord {
     RunRecord { cells: vec![cell], ..support::record::record(Vec::new()) }
 }
 
-fn event(what: Happening) -> Event {
+fn event(what: EventKind) -> Event {
     Event { at: at(500), what }
 }
 
 #[test]
-fn some_may_die_and_are_counted_and_others_make_the_cell_invalid() {
-    let started = |name: &str| event(Happening::ChildStarted { name: name.into(), pid: 1 });
-    let death = event(Happening::ChildDied {
+fn only_tolerated_exits_keep_the_cell_valid() {
+    let started = |name: &str| event(EventKind::ChildStarted { name: name.into(), pid: 1 });
+    let exit = event(EventKind::ChildDied {
         name: "informer-0".into(),
         pid: 3,
         how: "exit status 1".into(),
@@ -185,12 +179,12 @@ fn some_may_die_and_are_counted_and_others_make_the_cell_invalid() {
         steps: vec![step("rest", "wait", &[])],
         ..CellRecord::default()
     };
-    let events = [started("gateway"), started("informer-0"), started("etcd"), death];
+    let events = [started("gateway"), started("informer-0"), started("etcd"), exit];
     let none = CellMeasurements::default();
-    let validity_problems = |may_die: &[&str]| cell_doubts(&with(cell(may_die)), 0, &none, &events);
-    assert_eq!(validity_problems(&["informer"]), Vec::<String>::new());
-    assert_eq!(validity_problems(&["webhook"]).len(), 1);
-    let counted = died(&with(cell(&["informer"])), 0, &events);
+    let problems = |may_die: &[&str]| cell_problems(&run_with(cell(may_die)), 0, &none, &events);
+    assert_eq!(problems(&["informer"]), Vec::<String>::new());
+    assert_eq!(problems(&["webhook"]).len(), 1);
+    let counted = died(&run_with(cell(&["informer"])), 0, &events);
     let expected = BTreeMap::from([("gateway".to_owned(), 0), ("informer".to_owned(), 1)]);
     assert_eq!(counted, expected, "of what there was");
 }
@@ -199,42 +193,35 @@ fn some_may_die_and_are_counted_and_others_make_the_cell_invalid() {
 fn servers_may_die_while_their_disk_is_full_and_no_longer() {
     let cell = CellRecord { steps: vec![step("rest", "wait", &[])], ..CellRecord::default() };
     let fault = |fault: &str| {
-        event(Happening::Fault { fault: fault.into(), target: "store".into(), pid: None })
+        event(EventKind::Fault { fault: fault.into(), target: "store".into(), pid: None })
     };
-    let death = |name: &str| {
+    let exit = |name: &str| {
         let (name, how) = (name.to_owned(), "exit status 1".to_owned());
-        event(Happening::ChildDied { name, pid: 3, how, log_tail: Vec::new() })
+        event(EventKind::ChildDied { name, pid: 3, how, log_tail: Vec::new() })
     };
-    let serves = || event(Happening::Ready { what: "the store".into() });
+    let serves = || event(EventKind::Ready { what: "the store".into() });
     let none = CellMeasurements::default();
-    let validity_problems =
-        |events: &[Event]| cell_doubts(&with(cell.clone()), 0, &none, events).len();
-    // What becomes of it while room is made is of that, too.
-    assert_eq!(
-        validity_problems(&[fault("full"), death("etcd"), fault("well"), death("etcd"), serves()]),
-        0
-    );
-    assert_eq!(validity_problems(&[fault("full"), fault("well"), serves(), death("etcd")]), 1);
-    assert_eq!(validity_problems(&[death("etcd"), fault("full")]), 1);
-    assert_eq!(
-        validity_problems(&[fault("full"), death("gateway")]),
-        1,
-        "an app has no such excuse"
-    );
-    assert_eq!(validity_problems(&[fault("cut"), death("etcd")]), 1);
+    let problems =
+        |events: &[Event]| cell_problems(&run_with(cell.clone()), 0, &none, events).len();
+    // Exits are tolerated until the store is ready again.
+    assert_eq!(problems(&[fault("full"), exit("etcd"), fault("well"), exit("etcd"), serves()]), 0);
+    assert_eq!(problems(&[fault("full"), fault("well"), serves(), exit("etcd")]), 1);
+    assert_eq!(problems(&[exit("etcd"), fault("full")]), 1);
+    assert_eq!(problems(&[fault("full"), exit("gateway")]), 1, "an app has no such excuse");
+    assert_eq!(problems(&[fault("cut"), exit("etcd")]), 1);
 }
 
 #[test]
-fn what_a_killed_process_wrote_last_may_be_cut_off() {
+fn a_killed_process_may_leave_an_incomplete_line() {
     let cell = CellRecord { steps: vec![step("rest", "wait", &[])], ..CellRecord::default() };
     let mut measured = CellMeasurements::default();
     measured.join.truncated = vec!["spans/webhook-42.jsonl".into()];
     let kill = |pid| {
-        event(Happening::Fault { fault: "kill".into(), target: "webhook".into(), pid: Some(pid) })
+        event(EventKind::Fault { fault: "kill".into(), target: "webhook".into(), pid: Some(pid) })
     };
-    let validity_problems =
-        |events: &[Event]| cell_doubts(&with(cell.clone()), 0, &measured, events).len();
-    assert_eq!(validity_problems(&[kill(42)]), 0);
-    assert_eq!(validity_problems(&[kill(2)]), 1);
-    assert_eq!(validity_problems(&[]), 1);
+    let problems =
+        |events: &[Event]| cell_problems(&run_with(cell.clone()), 0, &measured, events).len();
+    assert_eq!(problems(&[kill(42)]), 0);
+    assert_eq!(problems(&[kill(2)]), 1);
+    assert_eq!(problems(&[]), 1);
 }

@@ -1,27 +1,20 @@
-//! Several systems in one run: what each took, and how they stand beside each
-//! other.
-#![allow(clippy::unwrap_used)]
-
-use crate::support;
+//! Tests the resource use of a system, and the comparison of several systems in one run.
 
 use kab_evidence::record::{Verdict, VerdictRecord};
 use kab_evidence::series::Sample;
 use kab_verdict::cost::Cost;
 use kab_verdict::latencies::Direction;
-use kab_verdict::{CellMeasurements, Judged, Nanos};
-use support::servers::{sample, when};
-use support::systems::{save, series, three};
-use support::*;
+use kab_verdict::{Judged, Nanos};
+
+use crate::support::servers::{sample, when};
+use crate::support::systems::{save, series, three};
+use crate::support::*;
 
 /// The cost of the step `write`, which lasts 60 s, of 100 flawless writes.
 fn cost(series: Vec<Sample>) -> Option<Cost> {
-    let dir = tempfile::tempdir().unwrap();
     let mut run = Synthetic::flawless(100);
     run.series = series;
-    let folder = run.save(dir.path());
-    let cell = &run.record.cells[0];
-    let measured = CellMeasurements::read(&folder.cell(CELL), cell).unwrap();
-    measured.step("write").unwrap().cost.clone()
+    written(&run).cost
 }
 
 fn judged(runs: &[Synthetic], claims: &[kab_scenario::model::Claim]) -> Judged {
@@ -44,11 +37,11 @@ fn the_cost_is_that_of_the_systems_processes_alone() {
         ("write-worker-0", 0.5, 1e6),
     ]));
     let found = found.unwrap();
-    // 60 s of 0.06 processors, over 100 writes.
+    // 60 s at 0.06 cores, over 100 writes.
     assert_eq!(found.cpu, Some(Nanos::from_seconds(3.6)));
     assert_eq!(found.cpu_per_op, Some(Nanos::from_seconds(0.036)));
     assert!((found.cores.unwrap() - 0.06).abs() < 1e-9);
-    // What apps write is evidence.
+    // Applications write only evidence, which is excluded.
     assert_eq!((found.written, found.bytes_per_op), (Some(480_000), Some(4_800)));
     let names: Vec<_> = found.processes.iter().map(|share| share.name.as_str()).collect();
     assert_eq!(names, ["consumer-0", "etcd", "gateway"]);
@@ -56,7 +49,7 @@ fn the_cost_is_that_of_the_systems_processes_alone() {
 }
 
 #[test]
-fn every_instance_costs() {
+fn all_instances_count_towards_the_cost() {
     let found = cost(series(&[
         ("gateway", 0.03, 0.0),
         ("kab02-gateway", 0.01, 0.0),
@@ -74,7 +67,7 @@ fn every_instance_costs() {
 fn a_process_that_began_in_mid_step_counts_from_its_beginning() {
     let mut samples = series(&[("etcd", 0.02, 8_000.0), ("informer-0", 0.01, 0.0)]);
     samples.retain(|s| s.of != "informer-0" || s.at > when(30.0));
-    // It had used 7 s before it was first read, which began in the step.
+    // It started during the step, so the 7 s before its first reading count.
     let found = cost(samples).unwrap();
     assert_eq!(found.cpu, Some(Nanos::from_seconds(1.2 + 7.0 + 0.6)));
 }
@@ -88,7 +81,7 @@ fn a_process_that_ended_in_mid_step_leaves_no_total() {
         assert_eq!(found.unknown, ["webhook"]);
         assert_eq!((found.cpu, found.cpu_per_op, found.written), (None, None, None));
     }
-    // Begun anew under the same name, it has lost what the first one used.
+    // A restart under the same name resets the counters.
     let mut samples = series(&[("etcd", 0.02, 8_000.0)]);
     samples.iter_mut().filter(|s| s.at > when(30.0)).for_each(|s| s.value /= 100.0);
     assert_eq!(cost(samples).unwrap().unknown, ["etcd"]);
@@ -108,16 +101,16 @@ fn without_readings_nothing_is_known_and_in_memory_nothing_is_written() {
     let mut run = Synthetic::flawless(100);
     run.series = series(&[("etcd", 0.02, 8_000.0)]);
     run.record.conditions.host.file_system = "tmpfs".into();
-    let open = verdict(&[run], written.0, written.1);
-    assert_eq!(open.verdict, Verdict::Inconclusive);
-    assert!(open.reason.contains("no data for write.cost.bytesPerOp"), "{}", open.reason);
+    let undecided = verdict(&[run], written.0, written.1);
+    assert_eq!(undecided.verdict, Verdict::Inconclusive);
+    assert!(undecided.reason.contains("no data for write.cost.bytesPerOp"), "{}", undecided.reason);
 }
 
 #[test]
-fn what_it_takes_at_rest_is_told_and_not_subtracted() {
+fn idle_use_is_reported_but_not_subtracted() {
     let mut run = Synthetic::flawless(100);
     run.rest(70.0, 73.0);
-    // Busier while it works, until the step's end at 60 s.
+    // 0.05 cores until the load ends at 60 s, then 0.01.
     let mut samples = series(&[("etcd", 0.0, 8_000.0)]);
     samples.retain(|s| s.metric != "cpu_seconds_total");
     for n in 0..160u32 {
@@ -141,32 +134,36 @@ fn a_claim_asks_for_the_webhook_only_where_there_is_one() {
     };
     let flawless = || Synthetic::flawless(200);
     assert_eq!(with_need(flawless()), Verdict::Confirmed);
-    assert_eq!(with_need(flawless().unhooked()), Verdict::Inconclusive);
+    assert_eq!(with_need(flawless().without_webhook()), Verdict::Inconclusive);
     for system in ["hardenedPolicy", "conventional"] {
-        assert_eq!(with_need(flawless().of_system(system).unhooked()), Verdict::Confirmed);
+        assert_eq!(with_need(flawless().of_system(system).without_webhook()), Verdict::Confirmed);
     }
-    // What is given shows nothing.
+    // `system.webhook` is a constant, and cannot decide a claim.
     let given = verdict(&[flawless()], "system.webhook", "!system.webhook");
     assert_eq!(given.verdict, Verdict::Inconclusive);
 }
 
 #[test]
 fn a_system_without_a_webhook_has_shorter_chains_and_whole_coverage() {
-    let found = judged(&[Synthetic::flawless(200).of_system("conventional").unhooked()], &[]);
+    let found =
+        judged(&[Synthetic::flawless(200).of_system("conventional").without_webhook()], &[]);
     let step = found.cells[0].step("write").unwrap();
     let coverage = step.coverage.clone().unwrap();
     assert_eq!((coverage.webhook, coverage.complete), (None, 1.0));
-    let falls = step.waterfall.clone().unwrap();
+    let waterfall = step.waterfall.clone().unwrap();
     let names = |chain: &kab_verdict::waterfall::Chain| -> Vec<String> {
         chain.segments.iter().map(|segment| segment.name.clone()).collect()
     };
-    assert_eq!(falls.acknowledgement.count, 200);
-    assert_eq!(names(&falls.acknowledgement), ["queue", "toGateway", "gateway", "store", "back"]);
-    assert_eq!(names(&falls.delivery), ["queue", "toGateway", "storeAndWatch", "notify"]);
+    assert_eq!(waterfall.acknowledgement.count, 200);
+    assert_eq!(
+        names(&waterfall.acknowledgement),
+        ["queue", "toGateway", "gateway", "store", "back"]
+    );
+    assert_eq!(names(&waterfall.delivery), ["queue", "toGateway", "storeAndWatch", "notify"]);
     // Nothing is left out: the parts add up to the whole response.
-    assert_eq!(falls.acknowledgement.whole.p50, step.response.all.p50);
-    // The same evidence of a system that should have one is not whole.
-    let lacking = judged(&[Synthetic::flawless(200).unhooked()], &[]);
+    assert_eq!(waterfall.acknowledgement.whole.p50, step.response.all.p50);
+    // The same evidence is incomplete for a system that has a webhook.
+    let lacking = judged(&[Synthetic::flawless(200).without_webhook()], &[]);
     let coverage = lacking.cells[0].step("write").unwrap().coverage.clone().unwrap();
     assert_eq!((coverage.webhook, coverage.complete), (Some(0.0), 0.0));
 }
@@ -181,7 +178,7 @@ fn systems_stand_side_by_side_with_their_differences() {
     assert_eq!(systems, ["naive", "hardened", "conventional"]);
     let number = |column: usize, name: &str| of.columns[column].numbers.get(name).copied();
     assert_eq!((number(0, "delivery.lost"), number(1, "delivery.lost")), (Some(1.0), Some(0.0)));
-    // 0.16 processors for 60 s over 2,000 writes, and 0.09.
+    // 0.16 and 0.09 cores for 60 s, over 2,000 writes.
     assert_eq!(number(0, "cost.cpuPerOp"), Some(4_800_000.0));
     assert_eq!(number(2, "cost.cpuPerOp"), Some(2_700_000.0));
     assert_eq!(number(0, "cost.bytesPerOp"), number(2, "cost.bytesPerOp"));
@@ -197,14 +194,14 @@ fn systems_stand_side_by_side_with_their_differences() {
         latencies.filter_map(|of| Some(of.found.as_ref()?.direction)).collect()
     };
     assert_eq!(shown(0), [Direction::NoneShown; 4]);
-    // The subscriber hears of a write as soon as ever: only the response is late.
+    // Only the response is slower; delivery latency is the same.
     let [slower, none] = [Direction::Slower, Direction::NoneShown];
     assert_eq!(shown(2), [slower, slower, none, none]);
     assert!(of.pairs.iter().all(|pair| pair.conditions.is_empty()));
 }
 
 #[test]
-fn where_the_machine_was_not_alike_that_is_said() {
+fn different_background_load_is_reported() {
     let mut runs = three();
     runs[1].record.cells[0].pressure.as_mut().unwrap().busy_cores += 0.7;
     let found = judged(&runs, &[]).side_by_side;
@@ -213,7 +210,7 @@ fn where_the_machine_was_not_alike_that_is_said() {
 }
 
 #[test]
-fn an_invalid_cell_is_in_no_pair_and_one_system_alone_stands_beside_nobody() {
+fn invalid_cells_and_single_systems_are_not_compared() {
     let mut runs = three();
     runs[1].record.cells[0].lost.push("its disk was full".into());
     let found = judged(&runs, &[]).side_by_side;
@@ -224,7 +221,7 @@ fn an_invalid_cell_is_in_no_pair_and_one_system_alone_stands_beside_nobody() {
 }
 
 #[test]
-fn cells_are_held_against_those_with_the_same_axes() {
+fn only_cells_with_equal_axes_are_compared() {
     let mut runs = Vec::new();
     for rate in [10, 20] {
         for system in ["naive", "hardened"] {

@@ -1,17 +1,15 @@
-//! Runs that stopped before their end: what had been measured by then is judged.
-#![allow(clippy::unwrap_used)]
+//! Tests that a run which stopped early keeps the verdicts of its finished cells.
 
-use crate::support;
-
-use kab_evidence::event::{Event, Happening};
+use kab_evidence::event::{Event, EventKind};
 use kab_evidence::record::{RunState, Verdict};
 use kab_scenario::model::Claim;
 use kab_verdict::{Judged, exit_code, judge, judge_claims};
-use support::systems::save;
-use support::*;
 
-/// Three cells of one system, the last of which was left in its third step.
-fn three(state: RunState) -> Vec<Synthetic> {
+use crate::support::systems::save;
+use crate::support::*;
+
+/// Returns three cells of one system. The last one stopped in its third step.
+fn three_cells(state: RunState) -> Vec<Synthetic> {
     let cell = |id: &str| {
         let mut run = Synthetic::flawless(200).of_system(id);
         run.record.cells[0].system = "naive".into();
@@ -28,7 +26,7 @@ fn judged(runs: &[Synthetic]) -> Judged {
     let dir = tempfile::tempdir().unwrap();
     let written =
         Claim { id: "written".into(), ..claim("write.ops.ok == 200", "write.ops.ok < 200") };
-    // What it needs is there only at the end of a cell.
+    // This control check needs the last step of a cell.
     let found = "write.stored.missing == 0";
     let control =
         Claim { id: "control".into(), control: true, ..claim(found, "run.valid && false") };
@@ -38,25 +36,25 @@ fn judged(runs: &[Synthetic]) -> Judged {
 #[test]
 fn finished_cells_keep_their_verdicts_however_the_run_stopped() {
     let failed = RunState::Failed { reason: "etcd died".into() };
-    for (state, says) in [
+    for (state, message) in [
         (RunState::Interrupted, "The run was interrupted."),
         (RunState::Running, "The run is incomplete"),
         (failed, "The run failed: etcd died."),
     ] {
-        let Judged { record, notes, .. } = judged(&three(state));
+        let Judged { record, notes, .. } = judged(&three_cells(state));
         let verdicts: Vec<_> = record.verdicts.iter().map(|verdict| verdict.verdict).collect();
-        let [yes, open] = [Verdict::Confirmed, Verdict::Inconclusive];
-        assert_eq!(verdicts, [yes, yes, open, yes, yes, open], "{:#?}", record.verdicts);
-        assert!(record.verdicts[2].reason.contains(says), "{}", record.verdicts[2].reason);
+        let [yes, undecided] = [Verdict::Confirmed, Verdict::Inconclusive];
+        assert_eq!(verdicts, [yes, yes, undecided, yes, yes, undecided], "{:#?}", record.verdicts);
+        assert!(record.verdicts[2].reason.contains(message), "{}", record.verdicts[2].reason);
         assert!(record.validity.is_valid() && record.cells[0].validity.is_valid());
-        assert!(notes[0].starts_with(says), "{notes:?}");
+        assert!(notes[0].starts_with(message), "{notes:?}");
         assert!(notes[0].contains("2 of 3 cells") && notes[0].contains("kab resume"), "{notes:?}");
-        // It has not answered everything that was asked.
+        // The run as a whole is still incomplete.
         assert_eq!(exit_code(&record), 3);
     }
 }
 
-/// With the scenario it is known what was planned.
+/// The scenario file shows which steps were planned.
 #[test]
 fn a_cell_whose_steps_all_ended_is_finished_whatever_failed_after_it() {
     let judged = |change: fn(&mut Synthetic)| {
@@ -80,31 +78,31 @@ fn a_cell_whose_steps_all_ended_is_finished_whatever_failed_after_it() {
 }
 
 #[test]
-fn a_death_while_a_cell_is_taken_down_is_none_of_the_next_ones() {
-    let validity_problems = |started: u64| {
-        let mut runs = three(RunState::Complete);
+fn an_exit_during_teardown_does_not_affect_the_next_cell() {
+    let problems = |started: u64| {
+        let mut runs = three_cells(RunState::Complete);
         runs.truncate(2);
         // The second cell begins ten seconds after the end of the first one.
         for step in &mut runs[1].record.cells[0].steps {
             (step.started, step.ended) = (at(70_000_000_000), Some(at(130_000_000_000)));
         }
-        let start = Happening::ChildStarted { name: "gateway".into(), pid: 4242 };
+        let start = EventKind::ChildStarted { name: "gateway".into(), pid: 4242 };
         runs[0].events = vec![Event { at: at(started), what: start }];
         runs[0].died("gateway", 61_000_000_000);
         let cells = judged(&runs).record.cells;
         cells.into_iter().map(|cell| cell.validity.invalid_because).collect::<Vec<_>>()
     };
-    assert_eq!(validity_problems(1), [Vec::<String>::new(), Vec::new()]);
-    // One of its own, which died before the first step.
-    let own = validity_problems(60_500_000_000);
+    assert_eq!(problems(1), [Vec::<String>::new(), Vec::new()]);
+    // A process of the second cell that exits before its first step does count.
+    let own = problems(60_500_000_000);
     assert!(own[0].is_empty() && own[1][0].contains("gateway"), "{own:?}");
 }
 
-/// A kab that was killed as it began a part had no time to say so.
+/// If kab is killed right after resuming, that part has no `Resumed` event.
 #[test]
-fn events_of_a_later_part_are_none_of_an_earlier_ones() {
+fn events_of_a_later_part_do_not_affect_earlier_cells() {
     let mut run = Synthetic::flawless(200);
-    run.events = vec![Event { at: at(0), what: Happening::Resumed { part: 2 } }];
+    run.events = vec![Event { at: at(0), what: EventKind::Resumed { part: 2 } }];
     run.died("gateway", 1_000);
     assert!(judged(&[run]).record.cells[0].validity.is_valid());
 }

@@ -1,23 +1,12 @@
-//! Claims, validity and exit codes, judged from run folders.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
+//! Tests verdicts, validity checks and exit codes on synthetic run folders.
 
-use crate::support;
-
-use kab_evidence::ledger::Outcome;
-use kab_evidence::record::{LimitRecord, RunRecord, RunState, Verdict, VerdictRecord};
+use kab_evidence::oplog::Outcome;
+use kab_evidence::record::{LimitRecord, RunRecord, RunState, Verdict};
 use kab_scenario::model::Claim;
 use kab_verdict::claim::judge_claim;
-use kab_verdict::{Judged, exit_code, judge_claims};
-use support::*;
+use kab_verdict::{exit_code, judge_claims};
 
-fn judged(run: &Synthetic, claims: &[Claim]) -> Judged {
-    let dir = tempfile::tempdir().unwrap();
-    judge_claims(&run.save(dir.path()), claims).unwrap()
-}
-
-fn verdict(run: &Synthetic, confirmed: &str, refuted: &str) -> VerdictRecord {
-    judged(run, &[claim(confirmed, refuted)]).record.verdicts.remove(0)
-}
+use crate::support::*;
 
 const LOST: (&str, &str) = ("write.delivery.lost == 0", "write.delivery.lost > 0");
 
@@ -76,10 +65,10 @@ fn durations_are_compared_as_durations() {
 }
 
 #[test]
-fn a_need_that_is_not_given_leaves_the_claim_open() {
-    let mut wanting = claims().remove(0);
-    wanting.needs = vec!["write.ops.ok >= 1000".into()];
-    let record = judged(&Synthetic::flawless(200), &[wanting.clone()]).record;
+fn an_unmet_precondition_is_inconclusive() {
+    let mut guarded = claims().remove(0);
+    guarded.needs = vec!["write.ops.ok >= 1000".into()];
+    let record = judged(&Synthetic::flawless(200), &[guarded.clone()]).record;
     let verdict = &record.verdicts[0];
     assert_eq!(verdict.verdict, Verdict::Inconclusive);
     assert!(
@@ -91,8 +80,8 @@ fn a_need_that_is_not_given_leaves_the_claim_open() {
     assert!(!verdict.reason.contains("repeat the run"), "{}", verdict.reason);
 
     // On a busy machine, it says what to do.
-    wanting.needs = vec!["host.foreignCores < 0.1".into()];
-    let record = judged(&Synthetic::flawless(200), &[wanting]).record;
+    guarded.needs = vec!["host.foreignCores < 0.1".into()];
+    let record = judged(&Synthetic::flawless(200), &[guarded]).record;
     let reason = &record.verdicts[0].reason;
     assert!(reason.contains("host.foreignCores = 0.2"), "{reason}");
     assert!(reason.ends_with("repeat the run while they use less."), "{reason}");
@@ -111,31 +100,31 @@ fn both_or_neither_is_inconclusive() {
 
 #[test]
 fn zero_data_neither_confirms_nor_refutes() {
-    // Nothing was written: that nothing was lost says nothing.
+    // Without writes, "0 lost" proves nothing.
     let mut run = Synthetic::new(1);
     run.schedule(0);
-    let open = verdict(&run, LOST.0, LOST.1);
-    assert_eq!(open.verdict, Verdict::Inconclusive);
-    assert!(open.reason.contains("no data for write.delivery.lost"), "{}", open.reason);
-    assert_eq!(open.measurements["write.delivery.lost"], "no data");
+    let undecided = verdict(&run, LOST.0, LOST.1);
+    assert_eq!(undecided.verdict, Verdict::Inconclusive);
+    assert!(undecided.reason.contains("no data for write.delivery.lost"), "{}", undecided.reason);
+    assert_eq!(undecided.measurements["write.delivery.lost"], "no data");
     // Nothing was acknowledged.
     run.write(PLAIN, Outcome::Failed);
     run.schedule(1);
     assert_eq!(verdict(&run, LOST.0, LOST.1).verdict, Verdict::Inconclusive);
-    // Nobody listened.
-    let mut deaf = Synthetic::new(0);
-    deaf.write(PLAIN, Outcome::Ok);
-    deaf.schedule(1);
-    assert_eq!(verdict(&deaf, LOST.0, LOST.1).verdict, Verdict::Inconclusive);
-    // A claim that looks at nothing, or only at whether something is absent.
-    for blind in ["true", "run.valid", "1 < 2", "!has(write.delivery.lag.p99)"] {
-        let open = verdict(&run, blind, "false");
-        assert_eq!(open.verdict, Verdict::Inconclusive, "{blind}: {}", open.reason);
+    // There were no subscribers.
+    let mut unsubscribed = Synthetic::new(0);
+    unsubscribed.write(PLAIN, Outcome::Ok);
+    unsubscribed.schedule(1);
+    assert_eq!(verdict(&unsubscribed, LOST.0, LOST.1).verdict, Verdict::Inconclusive);
+    // These conditions use no measured value.
+    for constant in ["true", "run.valid", "1 < 2", "!has(write.delivery.lag.p99)"] {
+        let undecided = verdict(&run, constant, "false");
+        assert_eq!(undecided.verdict, Verdict::Inconclusive, "{constant}: {}", undecided.reason);
     }
 }
 
 #[test]
-fn what_is_lost_refutes_though_it_has_no_lag() {
+fn losses_refute_without_a_latency() {
     let mut run = Synthetic::flawless(120);
     (0..120).for_each(|i| run.lose(op(i)));
     let (on_time, late) = (
@@ -144,13 +133,17 @@ fn what_is_lost_refutes_though_it_has_no_lag() {
     );
     let refuted = verdict(&run, on_time, late);
     assert_eq!(refuted.verdict, Verdict::Refuted, "{}", refuted.reason);
-    let open = verdict(
+    let undecided = verdict(
         &run,
         "write.delivery.lag.p99 < duration('1s')",
         "write.delivery.lag.p99 >= duration('1s')",
     );
-    assert_eq!(open.verdict, Verdict::Inconclusive);
-    assert!(open.reason.contains("no data for write.delivery.lag.p99"), "{}", open.reason);
+    assert_eq!(undecided.verdict, Verdict::Inconclusive);
+    assert!(
+        undecided.reason.contains("no data for write.delivery.lag.p99"),
+        "{}",
+        undecided.reason
+    );
 }
 
 #[test]
@@ -171,25 +164,25 @@ fn too_few_samples_are_not_called_no_data() {
 #[test]
 fn a_mistake_in_a_claim_is_inconclusive_and_named() {
     let run = Synthetic::flawless(200);
-    for (bad, says) in [
+    for (bad, message) in [
         ("write.delivery.lots == 0", "there is no measurement `write.delivery.lots`"),
         ("wirte.ops.ok > 0", "there is no measurement `wirte.ops.ok`"),
         ("write.ops.ok >", "is not a CEL expression"),
         ("write.ops.ok + 1", "neither true nor false"),
         ("write.ops.ok > duration('1s')", "cannot be evaluated"),
     ] {
-        let open = verdict(&run, bad, "write.ops.ok < 0");
-        assert_eq!(open.verdict, Verdict::Inconclusive, "{bad}");
-        assert!(open.reason.contains(says), "{bad}: {}", open.reason);
+        let undecided = verdict(&run, bad, "write.ops.ok < 0");
+        assert_eq!(undecided.verdict, Verdict::Inconclusive, "{bad}");
+        assert!(undecided.reason.contains(message), "{bad}: {}", undecided.reason);
     }
 }
 
 #[test]
-fn validity_may_be_a_need() {
-    let mut needy = claim(LOST.0, LOST.1);
-    needy.needs = vec!["run.valid".into()];
+fn validity_can_be_a_precondition() {
+    let mut guarded = claim(LOST.0, LOST.1);
+    guarded.needs = vec!["run.valid".into()];
     assert_eq!(
-        judged(&Synthetic::flawless(200), &[needy]).record.verdicts[0].verdict,
+        judged(&Synthetic::flawless(200), &[guarded]).record.verdicts[0].verdict,
         Verdict::Confirmed
     );
 }
@@ -203,92 +196,98 @@ fn a_class_that_never_occurred_occurred_zero_times() {
     assert_eq!(all.verdict, Verdict::Confirmed, "{}", all.reason);
     let mut none = Synthetic::new(1);
     none.schedule(0);
-    let open = verdict(&none, "write.classes['http-429'] == 0", "write.classes['http-429'] > 0");
-    assert_eq!(open.verdict, Verdict::Inconclusive);
+    let undecided =
+        verdict(&none, "write.classes['http-429'] == 0", "write.classes['http-429'] > 0");
+    assert_eq!(undecided.verdict, Verdict::Inconclusive);
 }
 
-/// Plants something that makes the run or the cell invalid; the sentence must
-/// be there, every verdict inconclusive, and the exit code 3.
-fn invalid(says: &str, plant: impl FnOnce(&mut Synthetic)) {
+/// Applies `corrupt` to a valid run. Asserts that `message` is reported, all verdicts are inconclusive,
+/// and the exit code is 3.
+fn assert_invalid(message: &str, corrupt: impl FnOnce(&mut Synthetic)) {
     let mut run = Synthetic::flawless(200);
     assert!(judged(&run, &claims()).record.cells[0].validity.is_valid());
-    plant(&mut run);
+    corrupt(&mut run);
     let record = judged(&run, &claims()).record;
-    let validity_problems =
-        [record.validity.invalid_because.clone(), cell_doubts(&record)].concat();
-    assert!(
-        validity_problems.iter().any(|doubt| doubt.contains(says)),
-        "{says}: {validity_problems:?}"
-    );
+    let problems = [record.validity.invalid_because.clone(), cell_problems(&record)].concat();
+    assert!(problems.iter().any(|problem| problem.contains(message)), "{message}: {problems:?}");
     for verdict in &record.verdicts {
         assert_eq!(verdict.verdict, Verdict::Inconclusive);
-        assert!(verdict.reason.contains(says), "{}", verdict.reason);
+        assert!(verdict.reason.contains(message), "{}", verdict.reason);
     }
     assert_eq!(exit_code(&record), 3);
 }
 
-fn cell_doubts(record: &RunRecord) -> Vec<String> {
+fn cell_problems(record: &RunRecord) -> Vec<String> {
     record.cells.iter().flat_map(|cell| cell.validity.invalid_because.clone()).collect()
 }
 
 #[test]
-fn a_ledger_shorter_than_the_schedule_is_invalid() {
-    invalid("Step write scheduled 200 operations, but the operation log contains 199.", |run| {
-        run.ops.remove(9);
-        run.spans.retain(|span| !format!("{span:?}").contains("sequence: 10 "));
-    });
+fn a_log_shorter_than_the_schedule_is_invalid() {
+    assert_invalid(
+        "Step write scheduled 200 operations, but the operation log contains 199.",
+        |run| {
+            run.ops.remove(9);
+            run.spans.retain(|span| !format!("{span:?}").contains("sequence: 10 "));
+        },
+    );
 }
 
 #[test]
-fn a_ledger_longer_than_the_schedule_is_invalid() {
-    invalid("scheduled 199 operations, but the operation log contains 200", |run| {
+fn a_log_longer_than_the_schedule_is_invalid() {
+    assert_invalid("scheduled 199 operations, but the operation log contains 200", |run| {
         run.schedule(199);
     });
 }
 
 #[test]
-fn a_request_that_the_ledger_does_not_know_is_invalid() {
-    invalid("The gateway received 1 request that the operation log does not contain.", |run| {
-        run.ops.remove(9);
-        run.schedule(199);
-    });
+fn an_unlogged_request_is_invalid() {
+    assert_invalid(
+        "The gateway received 1 request that the operation log does not contain.",
+        |run| {
+            run.ops.remove(9);
+            run.schedule(199);
+        },
+    );
 }
 
 #[test]
 fn a_load_step_that_hides_its_schedule_is_invalid() {
-    invalid("did not record how many operations", |run| {
-        run.step_mut("write").results.clear();
+    assert_invalid("did not record how many operations", |run| {
+        run.step_mut("write").results = Default::default();
     });
 }
 
 #[test]
 fn an_unfinished_run_or_step_is_invalid() {
-    invalid("The run is incomplete", |run| run.record.state = RunState::Running);
-    invalid("The run was interrupted", |run| run.record.state = RunState::Interrupted);
-    invalid("The run failed: etcd died.", |run| {
+    assert_invalid("The run is incomplete", |run| run.record.state = RunState::Running);
+    assert_invalid("The run was interrupted", |run| run.record.state = RunState::Interrupted);
+    assert_invalid("The run failed: etcd died.", |run| {
         run.record.state = RunState::Failed { reason: "etcd died".into() };
     });
-    invalid("Step settle did not end.", |run| run.step_mut("settle").ended = None);
+    assert_invalid("Step settle did not end.", |run| run.step_mut("settle").ended = None);
 }
 
 #[test]
-fn a_death_during_the_cell_is_invalid_and_one_after_it_is_not() {
-    invalid("webhook exited unexpectedly: signal 9.", |run| run.died("webhook", 5));
+fn only_an_exit_during_the_cell_invalidates_it() {
+    assert_invalid("webhook exited unexpectedly: signal 9.", |run| run.died("webhook", 5));
     let mut run = Synthetic::flawless(200);
     run.died("webhook", 60_500_000_000);
     assert!(judged(&run, &claims()).record.cells[0].validity.is_valid());
 }
 
 #[test]
-fn a_notification_from_nowhere_is_invalid() {
-    invalid("1 notification of step write came from a subscriber that no step started", |run| {
-        run.deliver(op(1), 7, Some("1001"), at(1));
-    });
+fn an_unknown_subscriber_is_invalid() {
+    assert_invalid(
+        "1 notification of step write came from a subscriber that no step started",
+        |run| {
+            run.deliver(op(1), 7, Some("1001"), at(1));
+        },
+    );
 }
 
 #[test]
-fn a_generator_without_a_schedule_is_invalid() {
-    invalid("did not keep the schedule", |run| {
+fn a_high_send_delay_is_invalid() {
+    assert_invalid("did not keep the schedule", |run| {
         for _ in 0..10 {
             run.write(Parts { queue: 600_000, ..PLAIN }, Outcome::Ok);
         }
@@ -298,7 +297,7 @@ fn a_generator_without_a_schedule_is_invalid() {
 
 #[test]
 fn evidence_cut_off_or_unreadable_is_invalid() {
-    let spoilt = |text: &str| {
+    let with_appended = |text: &str| {
         let dir = tempfile::tempdir().unwrap();
         let folder = Synthetic::flawless(200).save(dir.path());
         let path = folder.cell(CELL).spans_dir().join("gateway-1.jsonl");
@@ -306,16 +305,16 @@ fn evidence_cut_off_or_unreadable_is_invalid() {
         std::fs::write(&path, format!("{whole}{text}")).unwrap();
         judge_claims(&folder, &claims()).unwrap().record
     };
-    let cut = spoilt("{\"span\":\"gate");
+    let cut = with_appended("{\"span\":\"gate");
     assert_eq!(
-        cell_doubts(&cut),
+        cell_problems(&cut),
         [
             "spans/gateway-1.jsonl ends in the middle of a line: its writer was killed, or the disk was full."
         ]
     );
-    let broken = spoilt("nonsense\n");
-    assert!(cell_doubts(&broken)[0].contains("cannot read line 401 of"), "{broken:?}");
-    assert!(cell_doubts(&spoilt("")).is_empty());
+    let broken = with_appended("nonsense\n");
+    assert!(cell_problems(&broken)[0].contains("cannot read line 401 of"), "{broken:?}");
+    assert!(cell_problems(&with_appended("")).is_empty());
     assert_eq!((exit_code(&cut), exit_code(&broken)), (3, 3));
 }
 
@@ -334,7 +333,7 @@ fn a_run_that_never_began_is_judged_without_a_verdict() {
 }
 
 #[test]
-fn judging_twice_says_the_same() {
+fn evaluation_is_idempotent() {
     let mut run = Synthetic::flawless(200);
     run.died("webhook", 5);
     let dir = tempfile::tempdir().unwrap();
@@ -345,7 +344,7 @@ fn judging_twice_says_the_same() {
 }
 
 #[test]
-fn a_verdict_that_differs_outweighs_one_that_is_open() {
+fn an_unexpected_verdict_outweighs_an_inconclusive_one() {
     let mut run = Synthetic::flawless(200);
     run.lose(op(1));
     let mut claims = claims();
@@ -379,22 +378,22 @@ fn a_run_is_judged_again_by_its_own_scenario() {
     assert_eq!(judged.record.verdicts.len(), 1);
     assert_eq!(judged.record.verdicts[0].verdict, Verdict::Confirmed);
     assert_eq!(exit_code(&judged.record), 0);
-    // Once the file is another one, nothing it claims is judged.
+    // A changed scenario file makes the verdicts inconclusive.
     std::fs::write(folder.scenario_path(), SCENARIO.replace("lost == 0", "lost < 5")).unwrap();
     let other = kab_verdict::judge(&folder).unwrap();
     assert_eq!(other.record.verdicts[0].verdict, Verdict::Inconclusive);
     assert!(other.record.verdicts[0].reason.contains("has changed since the run"));
-    // And if it is gone, nothing is: an older verdict must not outlive its evidence.
+    // A deleted scenario file also removes the stored verdicts.
     folder.write_record(&judged.record).unwrap();
     std::fs::remove_file(folder.scenario_path()).unwrap();
-    let gone = kab_verdict::judge(&folder).unwrap().record;
-    assert!(gone.verdicts.is_empty());
-    assert!(gone.validity.invalid_because[0].contains("cannot read scenario.yaml"));
-    assert_eq!(exit_code(&gone), 3);
+    let deleted = kab_verdict::judge(&folder).unwrap().record;
+    assert!(deleted.verdicts.is_empty());
+    assert!(deleted.validity.invalid_because[0].contains("cannot read scenario.yaml"));
+    assert_eq!(exit_code(&deleted), 3);
 }
 
 #[test]
-fn evidence_that_is_gone_is_not_taken_for_loss() {
+fn missing_evidence_is_not_reported_as_loss() {
     let mut run = Synthetic::flawless(200);
     let (_dir, folder) = with_scenario(&mut run, SCENARIO);
     let mut record = folder.read_record().unwrap();
@@ -403,18 +402,24 @@ fn evidence_that_is_gone_is_not_taken_for_loss() {
     folder.write_record(&record).unwrap();
     assert_eq!(exit_code(&kab_verdict::judge(&folder).unwrap().record), 0);
 
-    // A file cut at the end of a line, then gone, then back: the doubt comes and goes.
+    // Truncate, delete and restore a file: validity must follow its current state.
     let ops = std::fs::read_to_string(cell.ops_path()).unwrap();
     let half: String = ops.split_inclusive('\n').take(100).collect();
     std::fs::write(cell.ops_path(), half).unwrap();
     let cut = kab_verdict::judge(&folder).unwrap().record;
-    let says = "ops.jsonl had 200 lines when the cell ended, but now has 100.";
-    assert!(cell_doubts(&cut).iter().any(|doubt| doubt == says), "{:?}", cell_doubts(&cut));
+    let message = "ops.jsonl had 200 lines when the cell ended, but now has 100.";
+    assert!(
+        cell_problems(&cut).iter().any(|problem| problem == message),
+        "{:?}",
+        cell_problems(&cut)
+    );
     folder.write_record(&cut).unwrap();
     std::fs::remove_file(cell.ops_path()).unwrap();
-    let gone = kab_verdict::judge(&folder).unwrap().record;
-    assert!(cell_doubts(&gone).iter().any(|doubt| doubt.ends_with("but no longer exists.")));
-    assert_eq!(exit_code(&gone), 3);
+    let deleted = kab_verdict::judge(&folder).unwrap().record;
+    assert!(
+        cell_problems(&deleted).iter().any(|problem| problem.ends_with("but no longer exists."))
+    );
+    assert_eq!(exit_code(&deleted), 3);
     std::fs::write(cell.ops_path(), ops).unwrap();
     assert_eq!(exit_code(&kab_verdict::judge(&folder).unwrap().record), 0);
 }
@@ -424,7 +429,7 @@ fn the_claims_of_the_quickstart_can_be_decided() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/quickstart.yaml");
     let text = std::fs::read_to_string(path).unwrap();
     let loaded = kab_scenario::load_text("quickstart.yaml", text, None, &[]).unwrap();
-    // The controls are about steps that this run has not.
+    // The control checks need steps that this run lacks.
     let mut claims = loaded.scenario.spec.claims;
     claims.retain(|claim| !claim.control);
     let claims = &claims;
@@ -463,16 +468,16 @@ fn a_control_that_fails_with_one_database_says_nothing_of_another() {
     let works = claim("write.ops.failed == 0", "write.ops.failed > 0");
     let works = Claim { id: "works".into(), control: true, ..works };
     let dir = tempfile::tempdir().unwrap();
-    let folder = support::systems::save(&runs, dir.path());
+    let folder = systems::save(&runs, dir.path());
     let record = kab_verdict::judge_claims(&folder, &[found, works]).unwrap().record;
     let verdicts: Vec<_> = record.verdicts.iter().map(|one| one.verdict).collect();
     use Verdict::{Confirmed, Inconclusive, Refuted};
     assert_eq!(verdicts, [Confirmed, Inconclusive, Confirmed, Refuted], "{:?}", record.verdicts);
 }
 
-/// What the operating system does not grant kab says nothing of the system.
+/// A resource limit of kab's own process is not a fault of the system.
 #[test]
-fn what_kab_itself_ran_out_of_forbids_to_judge() {
+fn a_resource_limit_of_kab_invalidates_the_cell() {
     let mut run = Synthetic::flawless(200);
     let last = run.ops.last_mut().unwrap();
     (last.outcome, last.sent, last.done) = (Outcome::Missed, None, None);

@@ -1,7 +1,5 @@
-//! The watch oracle, on streams with known faults.
-#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
-
-use crate::streams;
+//! Tests the watch check on scripted streams: each injected fault must violate exactly one
+//! guarantee.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +10,8 @@ use kab_evidence::watch::{StreamEnd, WatchClient};
 use kab_verdict::path::Paths;
 use kab_verdict::watch::{self, Guarantee, Standing};
 use kab_verdict::{CellMeasurements, Nanos};
-use streams::*;
+
+use crate::streams::*;
 
 fn only(guarantee: Guarantee) -> BTreeSet<Guarantee> {
     BTreeSet::from([guarantee])
@@ -46,7 +45,7 @@ fn events_of_a_kind_of_your_own_are_matched_with_their_writes() {
     assert_eq!(run.check().lag.count, 2);
     run.resource = Some("configMap");
     assert_eq!(run.check().lag.count, 0);
-    // Watchers of another kind are not due what was written of one's own.
+    // Watchers of ConfigMaps do not expect writes of the system's own kind.
     run.path = Some("/api/v1/namespaces/a/configmaps");
     run.resource = None;
     assert_eq!(run.check().lag.count, 0);
@@ -72,7 +71,7 @@ fn a_dropped_event_is_a_gap_and_says_which() {
     assert_eq!((result.broken, watch.account.lost), (1, 1));
     let first = &result.first[0];
     assert_eq!((first.rv, first.op, first.watcher, first.stream), (11, Some(op(1)), 0, 1));
-    // Group, asked, opened, described, received, described; then the proof.
+    // Six lines precede the one that proves the gap: group, request, open, event, receipt, event.
     assert_eq!((first.step.as_str(), first.line), ("listen", 7));
     assert_eq!(first.what, "never received, although 12 was");
     let lost = &watch.groups[0].first_lost;
@@ -80,7 +79,7 @@ fn a_dropped_event_is_a_gap_and_says_which() {
 }
 
 #[test]
-fn what_only_the_ledger_knows_is_missed_as_well() {
+fn a_logged_write_on_no_stream_is_lost() {
     // No stream shows change 1, so its name is not known either.
     let mut run = Run::of([10, 11, 12], vec![Ask(5), Event(0), Event(2)]);
     run.watchers.push(run.watchers[0].clone());
@@ -90,7 +89,7 @@ fn what_only_the_ledger_knows_is_missed_as_well() {
 }
 
 #[test]
-fn without_a_ledger_a_stream_cannot_be_called_reliable() {
+fn reliability_needs_the_operation_log() {
     let mut run = Run::of([10, 11], vec![Ask(5), Event(0), Event(1)]);
     run.foreign = vec![0, 1];
     let watch = run.check();
@@ -123,7 +122,7 @@ fn an_event_at_or_below_the_resume_point_is_a_fault() {
 }
 
 #[test]
-fn what_a_watcher_asks_for_again_may_come_again_but_once() {
+fn resuming_from_an_earlier_revision_allows_one_repeat() {
     let again = vec![Ask(5), Event(0), Event(1), End(StreamEnd::Lost), Ask(10), Event(1), Event(2)];
     let watch = Run::of([10, 11, 12], again.clone()).check();
     assert_eq!(broken(&watch), BTreeSet::new());
@@ -144,7 +143,7 @@ fn a_bookmark_below_what_came_before_is_a_fault_and_an_equal_one_is_not() {
 }
 
 #[test]
-fn a_bookmark_vouches_for_what_it_covers() {
+fn a_change_missing_below_a_bookmark_is_lost() {
     let watch = Run::of([10, 11], vec![Ask(5), Event(0), Bookmark(11)]).check();
     assert_eq!(broken(&watch), only(Guarantee::Bookmarkable));
     assert_eq!(watch.account.lost, 1);
@@ -158,7 +157,7 @@ fn a_revision_of_several_objects_must_come_in_one_piece() {
     assert_eq!(standing(&watch, Guarantee::Atomic), Standing::Held);
     let apart = vec![Ask(5), Event(0), Event(2), Event(1)];
     assert_eq!(broken(&Run::of([10, 10, 11], apart).check()), only(Guarantee::Atomic));
-    // All of it too late is out of order, but not in pieces.
+    // A whole revision that arrives late violates the order, but not atomicity.
     let late = vec![Ask(5), Event(2), Event(0), Event(1)];
     assert_eq!(broken(&Run::of([10, 10, 11], late).check()), only(Guarantee::Ordered));
 }
@@ -184,7 +183,7 @@ fn a_relist_accounts_for_what_the_stream_did_not_bring() {
 }
 
 #[test]
-fn what_a_list_brought_must_not_come_as_an_event() {
+fn a_listed_change_must_not_arrive_as_an_event() {
     let items = vec![Ask(5), End(StreamEnd::Failed), List(11, vec![0, 1]), Ask(11), Event(1)];
     let watch = Run::of([10, 11], items).check();
     assert_eq!(broken(&watch), only(Guarantee::Resumable));
@@ -201,7 +200,7 @@ fn a_first_list_is_where_a_watcher_begins() {
 }
 
 #[test]
-fn what_is_beyond_the_end_is_cut_off_or_pending_by_who_ended_it() {
+fn remaining_events_are_cut_off_only_after_an_unexpected_end() {
     let of = |how: Option<StreamEnd>| {
         let items = [Ask(5), Event(0)].into_iter().chain(how.map(End)).collect();
         let account = Run::of([10, 11, 12], items).check().account;
@@ -215,7 +214,7 @@ fn what_is_beyond_the_end_is_cut_off_or_pending_by_who_ended_it() {
 }
 
 #[test]
-fn a_watcher_to_which_nothing_ever_came_is_silent() {
+fn a_watcher_that_received_nothing_is_silent() {
     let of = |items: Vec<Item>| {
         let mut run = Run::of([10, 11, 12], vec![Ask(5), Event(0), Event(1), Event(2)]);
         run.watchers.push(items);
@@ -233,7 +232,7 @@ fn a_watcher_to_which_nothing_ever_came_is_silent() {
 }
 
 #[test]
-fn a_watcher_that_heard_something_or_had_nothing_due_is_not_silent() {
+fn a_watcher_that_received_something_or_expected_nothing_is_not_silent() {
     let of = |items: Vec<Item>| {
         let mut run = Run::of([10, 11, 12], vec![Ask(5), Event(0), Event(1), Event(2)]);
         run.watchers.push(items);
@@ -249,7 +248,7 @@ fn a_watcher_that_heard_something_or_had_nothing_due_is_not_silent() {
 }
 
 #[test]
-fn a_watcher_that_goes_on_further_ahead_has_cut_itself_off() {
+fn changes_skipped_by_resuming_later_are_cut_off() {
     let items = vec![Ask(5), Event(0), End(StreamEnd::Lost), Ask(11), Event(2)];
     let watch = Run::of([10, 11, 12], items).check();
     assert_eq!(broken(&watch), BTreeSet::new());
@@ -261,7 +260,7 @@ fn a_write_without_revision_that_no_stream_shows_is_not_covered() {
     let mut run = Run::of([10, 11, 12], vec![Ask(5), Event(0), Event(2)]);
     run.unknown = vec![0, 1];
     let watch = run.check();
-    // Change 0 is found by its operation; of 1 nothing can be said.
+    // Change 0 is matched by its operation id; change 1 cannot be matched.
     assert_eq!((watch.acknowledged, watch.unplaced, watch.lag.count), (3, 1, 2));
     assert_eq!(watch.coverage(), Some(2.0 / 3.0));
 }
@@ -278,8 +277,8 @@ mod property {
 
     use super::*;
 
-    /// A correct watcher of `revisions` from `after` on: what follows each
-    /// event is drawn from `between`.
+    /// Scripts a correct watcher that starts after revision `after`. `between` selects what follows
+    /// each event: a bookmark, a reconnect, both or nothing.
     fn correct(revisions: &[u64], after: u64, between: &[u8]) -> Vec<Item> {
         let mut items = vec![Ask(after)];
         let mut reached = after;
@@ -292,7 +291,7 @@ mod property {
                 1 if last_of_it => items.push(Bookmark(reached)),
                 2 if last_of_it => items.extend([End(StreamEnd::Closed), Ask(reached)]),
                 3 if last_of_it => {
-                    // Up to just before the next.
+                    // The bookmark is just below the next revision.
                     reached = revisions.get(n + 1).map_or(reached + 1, |next| next - 1);
                     items.extend([Bookmark(reached), End(StreamEnd::Lost), Ask(reached)]);
                 }
@@ -312,14 +311,15 @@ mod property {
         Split,
     }
 
-    /// Where the stream that item `p` is of ends.
+    /// Returns the index at which the stream of item `p` ends.
     fn end_of_stream(items: &[Item], p: usize) -> usize {
         let end = items[p..].iter().position(|item| matches!(item, End(_)));
         end.map_or(items.len(), |n| p + n)
     }
 
-    /// Plants `fault` at or after item `from`; what it must break.
-    fn plant(
+    /// Injects `fault` at the first suitable item from `from` on, and returns the guarantee that it
+    /// must violate.
+    fn inject(
         run: &Run,
         items: &mut Vec<Item>,
         fault: Fault,
@@ -426,12 +426,12 @@ mod property {
             ]),
         ) {
             let mut items = run.watchers[0].clone();
-            let planted = plant(&run, &mut items, fault, from, gap);
-            prop_assume!(planted.is_some());
+            let injected = inject(&run, &mut items, fault, from, gap);
+            prop_assume!(injected.is_some());
             // A second watcher sees everything, and is not blamed.
             run.watchers.insert(0, items);
             let watch = run.check();
-            let guarantee = planted.unwrap();
+            let guarantee = injected.unwrap();
             prop_assert_eq!(broken(&watch), only(guarantee), "{:?}", run.watchers[0]);
             let result = watch.guarantee(guarantee).unwrap();
             prop_assert_eq!(result.broken, 1);
@@ -443,7 +443,7 @@ mod property {
 }
 
 #[test]
-fn writes_of_another_kind_are_due_to_nobody() {
+fn writes_of_another_kind_are_not_expected() {
     let mut run = Run::of([10, 11, 12], vec![Ask(5)]);
     assert_eq!(run.check().account.expected, 3);
     run.resource = Some("configMap");
@@ -452,7 +452,7 @@ fn writes_of_another_kind_are_due_to_nobody() {
 }
 
 #[test]
-fn a_step_has_the_lags_of_its_writes_and_the_breaks_of_its_time() {
+fn latencies_and_outages_are_assigned_to_their_step() {
     let items = vec![Ask(5), Event(0), End(StreamEnd::Closed), Ask(10), Event(1)];
     let watch = Run::of([10, 11], items).check();
     let all = watch.during("write", Mono::from_nanos(0), Mono::from_nanos(u64::MAX));

@@ -1,15 +1,17 @@
-//! The matrix cells that the cost model reads.
+//! Gives the cost model access to the valid matrix cells of its calibration scenarios.
 
 use kab_evidence::record::{CellRecord, RunRecord};
+use kab_evidence::results::{CopyResults, SeedResults};
 use serde::Deserialize;
 
 use super::Shape;
 use crate::CellMeasurements;
-use crate::path::Paths;
+use crate::measure::query::path::Paths;
 
-/// Starts the name of a shape that tests the fit, and is no part of it.
+/// Prefix of the shapes that only test the fit, and are not used for fitting.
 const HELD_OUT: &str = "held out - ";
 
+/// A valid cell with its measurements.
 pub(super) struct Cell<'a> {
     pub record: &'a CellRecord,
     measured: &'a CellMeasurements,
@@ -33,7 +35,7 @@ impl Cell<'_> {
         self.paths.get(path)?.number()
     }
 
-    /// A measurement to divide by.
+    /// Like [`Self::number`], but only if it is positive, and so safe to divide by.
     pub fn positive(&self, path: &str) -> Option<f64> {
         self.number(path).filter(|number| *number > 0.0)
     }
@@ -46,7 +48,10 @@ impl Cell<'_> {
 
     /// The shape of the object that a step copied.
     pub fn shape(&self) -> Option<Shape> {
-        let shape = self.record.steps.iter().find_map(|step| step.results.get("shape"))?;
+        let shape = self.record.steps.iter().find_map(|step| {
+            let seeded = step.results_of::<SeedResults>().and_then(|seed| seed.shape);
+            seeded.or_else(|| step.results_of::<CopyResults>()?.shape)
+        })?;
         Shape::deserialize(shape).ok()
     }
 

@@ -1,10 +1,11 @@
-//! Least squares of the relative errors, so that small objects count as much as large ones.
+//! Fits costs per unit by non-negative least squares. It minimises relative errors, so that small
+//! objects count as much as large ones.
 
 /// Coordinate descent converges slowly where terms are almost proportional, but a round is cheap.
 const ROUNDS: usize = 5_000;
 
-/// The costs per unit, none of them negative, that explain each row's total from its units best.
-/// None if fewer rows have a positive total than there are costs.
+/// Finds the costs for which `units · costs` best matches each row's total. Returns `None` if fewer
+/// than `N` rows have a positive total.
 pub(super) fn fit<const N: usize>(rows: impl Iterator<Item = ([f64; N], f64)>) -> Option<[f64; N]> {
     let rows = rows.filter(|(_, total)| *total > 0.0);
     let rows: Vec<_> = rows.map(|(units, total)| units.map(|unit| unit / total)).collect();
@@ -22,6 +23,7 @@ pub(super) fn fit<const N: usize>(rows: impl Iterator<Item = ([f64; N], f64)>) -
     Some(costs.map(rounded))
 }
 
+/// Returns the dot product of `units` and `costs`.
 pub(super) fn total<const N: usize>(units: [f64; N], costs: [f64; N]) -> f64 {
     units.iter().zip(costs).map(|(unit, cost)| unit * cost).sum()
 }
@@ -31,7 +33,7 @@ pub(super) fn typical(values: impl Iterator<Item = f64>) -> Option<f64> {
     fit(values.map(|value| ([1.0], value))).map(|[constant]| constant)
 }
 
-/// Four significant digits, which JSON keeps exactly.
+/// Rounds to four significant digits, which survive a JSON round trip.
 pub(super) fn rounded(number: f64) -> f64 {
     format!("{number:.3e}").parse().unwrap_or(number)
 }

@@ -1,8 +1,8 @@
-//! What steps used, and the cost model that is fitted to it. `docs/costs.md` explains the model.
+//! The cost model: predicts the storage, memory and CPU use of a workload from fitted measurements.
+//! `docs/costs.md` explains it.
 //!
-//! | module | idea |
+//! | module | purpose |
 //! |---|---|
-//! | `step` | CPU time and written bytes of the whole system in one step |
 //! | `shape` | the properties of an object that decide its costs |
 //! | `cells` | the matrix cells that the model reads |
 //! | `least_squares` | the fit |
@@ -19,13 +19,11 @@ mod objects;
 mod requests;
 mod retention;
 mod shape;
-mod step;
 mod workload;
 
+pub use crate::measure::resources::{Cost, ProcessCost};
 pub use model::{CostModel, Prediction, Ranges, Workload};
 pub use objects::{Footprint, HeapCosts, ObjectCosts, ObjectSample};
 pub use requests::{RequestCosts, RequestSample, UnitCost};
 pub use shape::{Shape, Structure};
-pub use step::{Cost, Share};
-pub(crate) use step::{at_rest, cost};
 pub use workload::WorkloadCheck;

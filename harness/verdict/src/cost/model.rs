@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::retention::{ETCD_SECONDS, cached_versions};
 use super::{ObjectCosts, ObjectSample, RequestCosts, RequestSample, Shape, Structure};
-use crate::results::RunResults;
+use crate::findings::results::RunResults;
 
 /// The costs per unit, and the measurements that they are fitted to and tested with.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -80,7 +80,8 @@ pub struct Prediction {
 }
 
 impl CostModel {
-    /// None unless `runs` has valid runs of `cost-of-objects` and `cost-of-requests`.
+    /// Fits the model. Returns `None` unless `runs` has valid runs of `cost-of-objects` and
+    /// `cost-of-requests`.
     pub fn fit(runs: &[RunResults]) -> Option<Self> {
         let objects = runs.iter().find_map(|run| ObjectCosts::fit(&run.record, &run.cells))?;
         let (requests, machine) = runs.iter().find_map(|run| {
@@ -106,7 +107,7 @@ impl CostModel {
         serde_json::from_str(include_str!("published.json")).unwrap_or_default()
     }
 
-    /// `AMD EPYC, 2 cores`.
+    /// Describes the machine of `run`: `AMD EPYC, 2 cores`.
     pub fn machine_of(run: &RunRecord) -> String {
         let host = &run.conditions.host;
         format!("{}, {} core{}", host.cpu, host.cores, if host.cores == 1 { "" } else { "s" })
@@ -121,7 +122,7 @@ impl CostModel {
         )
     }
 
-    /// The same for a known number of old versions `in_etcd` and `in_cache`.
+    /// Like [`Self::predict`], with known numbers of old versions `in_etcd` and `in_cache`.
     pub(super) fn predict_with(
         &self,
         workload: &Workload,

@@ -88,7 +88,8 @@ pub struct ObjectSample {
 }
 
 impl ObjectCosts {
-    /// None unless `run` is a run of `cost-of-objects` with enough valid cells.
+    /// Fits the costs. Returns `None` unless `run` is a run of `cost-of-objects` with enough valid
+    /// cells.
     pub fn fit(run: &RunRecord, cells: &[CellMeasurements]) -> Option<Self> {
         let cells = cells::valid("cost-of-objects", run, cells);
         Self::of_samples(cells.iter().filter_map(sample).collect())

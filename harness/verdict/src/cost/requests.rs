@@ -72,7 +72,8 @@ impl UnitCost {
 }
 
 impl RequestCosts {
-    /// None unless `run` is a run of `cost-of-requests` with enough valid cells.
+    /// Fits the costs. Returns `None` unless `run` is a run of `cost-of-requests` with enough valid
+    /// cells.
     pub fn fit(run: &RunRecord, cells: &[CellMeasurements]) -> Option<Self> {
         let cells = cells::valid("cost-of-requests", run, cells);
         let samples: Vec<_> = cells.iter().filter_map(sample).collect();

@@ -16,7 +16,8 @@ const CACHE_SECONDS: f64 = 75.0;
 const MIN_CACHED: f64 = 100.0;
 pub(super) const MAX_CACHED: f64 = 102_400.0;
 
-/// The share of etcd's pages for a value of `bytes`. A leaf has at least two entries, and uses whole pages.
+/// Returns the bytes of etcd pages that a value of `bytes` occupies. A leaf has at least two
+/// entries, and uses whole pages.
 pub(super) fn paged(bytes: f64) -> f64 {
     let entry = bytes + ENTRY_OVERHEAD;
     let entries = ((PAGE * PAGE_FILL - PAGE_HEADER) / entry).floor().max(MIN_ENTRIES);

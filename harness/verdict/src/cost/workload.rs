@@ -1,22 +1,22 @@
-//! Predictions beside the measurements of a run of `workload`.
+//! Checks the cost model: pairs its predictions with the measurements of the `workload` scenario.
 
 use kab_evidence::record::{CellRecord, RunRecord};
+use kab_evidence::results::SeedResults;
 
 use super::cells::{self, Cell};
 use super::retention::{ETCD_SECONDS, MAX_CACHED, cached_versions};
 use super::{CostModel, Prediction, Shape, Workload};
 use crate::CellMeasurements;
 
-/// One matrix cell with an API server. Sizes are in bytes.
+/// Predicted and measured use in one matrix cell with an API server. Sizes are in bytes.
 #[derive(Debug, Clone, PartialEq)]
 pub struct WorkloadCheck<'a> {
-    /// The cell.
     pub cell: &'a CellRecord,
     /// The load that the system acknowledged.
     pub workload: Workload,
-    /// With the old versions that this run wrote.
+    /// The prediction for the number of old versions that this run wrote.
     pub predicted: Prediction,
-    /// With the old versions of a lasting load.
+    /// The prediction if the load continued indefinitely.
     pub lasting: Prediction,
     /// Measured pages in use in etcd.
     pub etcd: Option<f64>,
@@ -29,7 +29,7 @@ pub struct WorkloadCheck<'a> {
 }
 
 impl<'a> WorkloadCheck<'a> {
-    /// Empty unless `run` is a run of `workload`.
+    /// Returns one check per valid cell. Empty unless `run` is a run of `workload`.
     pub fn all(model: &CostModel, run: &'a RunRecord, cells: &'a [CellMeasurements]) -> Vec<Self> {
         cells::valid("workload", run, cells)
             .iter()
@@ -44,7 +44,8 @@ impl<'a> WorkloadCheck<'a> {
         let writes =
             cell.number("write.rate.intended")? * written / cell.positive("write.ops.scheduled")?;
         let fill = cell.record.steps.iter().find(|step| step.name == "fill")?;
-        let in_bulk = fill.results.get("objects").and_then(serde_json::Value::as_f64);
+        let in_bulk =
+            fill.results_of::<SeedResults>().and_then(|seed| seed.objects).map(|n| n as f64);
         let workload = Workload {
             objects: in_bulk.unwrap_or_else(|| count("fill.ops.ok")) + created,
             bytes,

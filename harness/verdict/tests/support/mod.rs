@@ -1,7 +1,6 @@
-//! A synthetic run: evidence of a quickstart-like scenario, written to a
-//! temporary folder through the same writers that a real run uses. Tests plant
-//! violations in it before it is saved.
-#![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used)]
+//! Builds the evidence of a synthetic run like the quickstart, and saves it with the writers that
+//! real runs use. Tests inject faults before saving. The report crate shares this module.
+#![allow(dead_code, unreachable_pub, clippy::unwrap_used)]
 
 pub mod record;
 pub mod search;
@@ -13,16 +12,17 @@ use std::path::Path;
 use std::time::Duration;
 
 use kab_evidence::clock::Mono;
-use kab_evidence::event::{Event, Happening};
+use kab_evidence::event::{Event, EventKind};
 use kab_evidence::folder::{CellFolder, RunFolder};
 use kab_evidence::id::OpId;
 use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::ledger::{OpKind, OpRecord, Outcome};
+use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
 use kab_evidence::record::*;
 use kab_evidence::series::Sample;
 use kab_evidence::span::{Change, Span};
 use kab_evidence::store::StoredEntity;
 use kab_scenario::model::{Claim, Expectation, System};
+use kab_verdict::{CellMeasurements, Judged, StepMeasurements, judge_claims};
 use serde::Serialize;
 
 pub const NONCE: u64 = 0x5eed;
@@ -51,7 +51,7 @@ spec:
       expect: { naive: confirmed }
 ";
 
-/// The parts of one write, in microseconds, in the order in which they follow.
+/// Duration of each segment of one write, in microseconds, in order.
 #[derive(Debug, Clone, Copy)]
 pub struct Parts {
     pub queue: u64,
@@ -69,6 +69,7 @@ pub struct Parts {
     pub notify: u64,
 }
 
+/// A typical write, with a response time of 6.4 ms.
 pub const PLAIN: Parts = Parts {
     queue: 100,
     to_gateway: 200,
@@ -84,6 +85,7 @@ pub const PLAIN: Parts = Parts {
     notify: 900,
 };
 
+/// The record and the evidence of a run with one cell, in memory.
 pub struct Synthetic {
     pub record: RunRecord,
     pub ops: Vec<OpRecord>,
@@ -95,6 +97,7 @@ pub struct Synthetic {
     next: u64,
 }
 
+/// Returns the time `nanos` after the start of the run.
 pub fn at(nanos: u64) -> Mono {
     Mono::from_nanos(START + nanos)
 }
@@ -103,6 +106,7 @@ pub fn op(sequence: u64) -> OpId {
     OpId::new(NONCE, sequence)
 }
 
+/// Returns a finished step that lasted 60 s.
 pub fn step(name: &str, verb: &str, results: &[(&str, serde_json::Value)]) -> StepRecord {
     let results = results.iter().map(|(k, v)| ((*k).to_owned(), v.clone()));
     StepRecord {
@@ -110,12 +114,12 @@ pub fn step(name: &str, verb: &str, results: &[(&str, serde_json::Value)]) -> St
         verb: verb.into(),
         started: at(0),
         ended: Some(at(60_000_000_000)),
-        results: results.collect(),
+        results: serde_json::from_value(results.collect()).unwrap(),
     }
 }
 
 impl Synthetic {
-    /// A whole run without any operation in it yet.
+    /// Creates a complete run without operations.
     pub fn new(subscribers: u32) -> Self {
         let mut steps = vec![
             step("listen", "subscribe", &[("subscribers", subscribers.into())]),
@@ -138,7 +142,7 @@ impl Synthetic {
         }
     }
 
-    /// A whole run of `n` flawless writes at 40 a second to one subscriber.
+    /// Creates a run of `n` successful writes at 40/s, all delivered to one subscriber.
     pub fn flawless(n: u64) -> Self {
         let mut run = Self::new(1);
         (0..n).for_each(|_| {
@@ -148,12 +152,12 @@ impl Synthetic {
         run
     }
 
-    /// The same with noise that is always the same: the store and the watch take
-    /// exponentially distributed times on top, and the store `later` microseconds.
-    pub fn noisy(n: u64, later: u64) -> Self {
+    /// Like [`Self::flawless`], with reproducible exponential noise in the store and the watch. The
+    /// store takes another `delay` microseconds.
+    pub fn noisy(n: u64, delay: u64) -> Self {
         let mut run = Self::new(1);
         for i in 0..n {
-            let store = PLAIN.store + noise(2 * i) + later;
+            let store = PLAIN.store + noise(2 * i) + delay;
             let parts = Parts { store, watch: PLAIN.watch + noise(2 * i + 1), ..PLAIN };
             run.write(parts, Outcome::Ok);
         }
@@ -161,7 +165,7 @@ impl Synthetic {
         run
     }
 
-    /// Gives the run a scenario that it can be judged by.
+    /// Adds [`SCENARIO`] as the run's scenario file, which `judge` needs.
     pub fn judgeable(&mut self) {
         self.scenario = SCENARIO.into();
         self.record.scenario.set.clear();
@@ -169,16 +173,17 @@ impl Synthetic {
         self.record.scenario.sha256 = loaded.sha256;
     }
 
-    /// What the load step says it scheduled.
+    /// Records that the load step scheduled `n` operations.
     pub fn schedule(&mut self, n: u64) {
-        self.step_mut("write").results.insert("scheduled".into(), n.into());
+        // Only this key, so that the record has no other default values.
+        self.step_mut("write").results = step("write", "load", &[("scheduled", n.into())]).results;
     }
 
     pub fn step_mut(&mut self, name: &str) -> &mut StepRecord {
         self.record.cells[0].steps.iter_mut().find(|step| step.name == name).unwrap()
     }
 
-    /// The next write added is number `i`.
+    /// Sets the sequence number of the next write.
     pub fn start_at(&mut self, i: u64) {
         self.next = i;
     }
@@ -188,7 +193,7 @@ impl Synthetic {
         self.write_at(self.next * 25_000, parts, outcome)
     }
 
-    /// Adds a write due `micros` after the start.
+    /// Adds a write scheduled `micros` after the start.
     pub fn write_at(&mut self, micros: u64, parts: Parts, outcome: Outcome) -> OpId {
         let i = self.next;
         self.next += 1;
@@ -218,15 +223,15 @@ impl Synthetic {
             Outcome::Indeterminate => ("deadline", 0),
             Outcome::Missed => ("in-flight-limit", 0),
         };
-        let there = outcome != Outcome::Missed;
+        let was_sent = outcome != Outcome::Missed;
         self.ops.push(OpRecord {
             op: id,
             step: "write".into(),
             kind: OpKind::Create,
             key: Some(format!("todo-{i}")),
             intended,
-            sent: there.then_some(sent),
-            done: there.then_some(done),
+            sent: was_sent.then_some(sent),
+            done: was_sent.then_some(done),
             outcome,
             class: class.into(),
             uid: (outcome == Outcome::Ok).then(|| uid.clone()),
@@ -296,8 +301,9 @@ impl Synthetic {
         self.spans.retain(|span| !matches!(span, Span::Delivery { op, .. } if *op == Some(id)));
     }
 
+    /// Records that process `name` crashed `nanos` after the start.
     pub fn died(&mut self, name: &str, nanos: u64) {
-        let what = Happening::ChildDied {
+        let what = EventKind::ChildDied {
             name: name.into(),
             pid: 4242,
             how: "signal 9".into(),
@@ -309,7 +315,7 @@ impl Synthetic {
     /// Writes everything to `dir`, which becomes a run folder.
     pub fn save(&self, dir: &Path) -> RunFolder {
         let folder = RunFolder::create(dir).unwrap();
-        lines(&folder.events_path(), &self.events);
+        write_lines(&folder.events_path(), &self.events);
         if !self.scenario.is_empty() {
             std::fs::write(folder.scenario_path(), &self.scenario).unwrap();
         }
@@ -321,9 +327,9 @@ impl Synthetic {
     }
 
     fn save_cell(&self, cell: &CellFolder) {
-        lines(&cell.ops_path(), &self.ops);
+        write_lines(&cell.ops_path(), &self.ops);
         if !self.series.is_empty() {
-            lines(&cell.series_path(), &self.series);
+            write_lines(&cell.series_path(), &self.series);
         }
         let mut files: BTreeMap<&str, Vec<Span>> = BTreeMap::new();
         for span in &self.spans {
@@ -337,10 +343,10 @@ impl Synthetic {
             files.entry(file).or_default().push(span.clone());
         }
         for (file, spans) in &files {
-            lines(&cell.spans_dir().join(file), spans);
+            write_lines(&cell.spans_dir().join(file), spans);
         }
         if let Some(store) = &self.store {
-            lines(&cell.store_path(), store);
+            write_lines(&cell.store_path(), store);
         }
     }
 }
@@ -355,13 +361,14 @@ fn noise(i: u64) -> u64 {
     (-1_000.0 * (1.0 - share).ln()) as u64
 }
 
-fn lines<T: Serialize + Clone + Send + 'static>(path: &Path, values: &[T]) {
+/// Appends `values` to the JSONL file `path`.
+pub fn write_lines<T: Serialize + Clone + Send + 'static>(path: &Path, values: &[T]) {
     let writer = JsonlWriter::append_to(path).unwrap();
     values.iter().for_each(|value| writer.append(value.clone()));
     writer.finish().unwrap();
 }
 
-/// A claim without needs, that expects nothing.
+/// Returns a claim without preconditions or expected verdicts.
 pub fn claim(confirmed: &str, refuted: &str) -> Claim {
     Claim {
         id: "claim".into(),
@@ -405,4 +412,27 @@ pub fn claims() -> Vec<Claim> {
             ..claim("write.stored.missing == 0", "write.stored.missing > 0")
         },
     ]
+}
+
+/// Saves `run`, and measures its cell.
+pub fn measured(run: &Synthetic) -> CellMeasurements {
+    let dir = tempfile::tempdir().unwrap();
+    let folder = run.save(dir.path());
+    CellMeasurements::read(&folder.cell(CELL), &run.record.cells[0]).unwrap()
+}
+
+/// Returns the measurements of the step `write`.
+pub fn written(run: &Synthetic) -> StepMeasurements {
+    measured(run).step("write").unwrap().clone()
+}
+
+/// Saves `run`, and evaluates `claims` on it.
+pub fn judged(run: &Synthetic, claims: &[Claim]) -> Judged {
+    let dir = tempfile::tempdir().unwrap();
+    judge_claims(&run.save(dir.path()), claims).unwrap()
+}
+
+/// Evaluates one claim with these conditions on `run`.
+pub fn verdict(run: &Synthetic, confirmed: &str, refuted: &str) -> VerdictRecord {
+    judged(run, &[claim(confirmed, refuted)]).record.verdicts.remove(0)
 }

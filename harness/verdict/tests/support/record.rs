@@ -8,6 +8,7 @@ use kab_evidence::record::*;
 
 use super::{CELL, at};
 
+/// Returns the record of a complete run with one cell that ran `steps`.
 pub fn record(steps: Vec<StepRecord>) -> RunRecord {
     let text = |pairs: &[(&str, &str)]| -> BTreeMap<String, String> {
         pairs.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect()

@@ -1,17 +1,19 @@
-//! A made-up search, from its probes.
+//! Builds a synthetic run with a capacity search.
 
 use std::time::Duration;
 
-use kab_evidence::capacity::{CapacityRecord, ProbeRecord, ProbeResult, RESULT};
-use kab_evidence::ledger::Outcome;
+use kab_evidence::capacity::{CapacityRecord, ProbeRecord, ProbeResult};
+use kab_evidence::oplog::Outcome;
+use kab_evidence::results::SearchResults;
 
 use super::{PLAIN, Parts, Synthetic, at};
 
+/// The objective of the search.
 pub const HOLD: &str = "response.p99 < duration('100ms') && ops.failed == 0";
 pub const SLOW: Parts = Parts { store: 300_000, ..PLAIN };
 
-/// A run in which step `creates` searched: each probe with how it was recorded
-/// and what its operations were like. 20 operations of warm-up, 100 that count.
+/// Returns a run with the search step `creates`. Each probe is given as its rate, its recorded
+/// result, and the timing and outcome of its 100 operations. 20 warm-up operations precede these.
 pub fn search(probes: &[(f64, ProbeResult, Parts, Outcome)]) -> Synthetic {
     let mut run = Synthetic::new(0);
     run.step_mut("write").name = "creates".into();
@@ -23,7 +25,7 @@ pub fn search(probes: &[(f64, ProbeResult, Parts, Outcome)]) -> Synthetic {
         let name = format!("creates@{rate}#{number}");
         let first = number * 100_000_000;
         for n in 0..120 {
-            // Whatever the warm-up was like does not count.
+            // The warm-up is slow, and must not affect the result.
             let (parts, ended) = if n < 20 { (SLOW, Outcome::Ok) } else { (parts, ended) };
             run.write_at(first + n * 25_000, parts, ended);
             run.ops.last_mut().unwrap().step = name.clone();
@@ -50,10 +52,11 @@ pub fn search(probes: &[(f64, ProbeResult, Parts, Outcome)]) -> Synthetic {
         complete: true,
         summary: "held at 40/s, broke at 80/s".into(),
     };
-    let found = serde_json::to_value(found).unwrap();
-    run.step_mut("creates").results.insert(RESULT.into(), found);
+    run.step_mut("creates").results = SearchResults { capacity: Some(found) }.into();
     run
 }
 
+/// A probe that passes at 40/s.
 pub const HELD: (f64, ProbeResult, Parts, Outcome) = (40.0, ProbeResult::Held, PLAIN, Outcome::Ok);
+/// A probe that fails at 80/s.
 pub const BROKE: (f64, ProbeResult, Parts, Outcome) = (80.0, ProbeResult::Broke, SLOW, Outcome::Ok);

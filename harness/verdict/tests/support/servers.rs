@@ -1,4 +1,4 @@
-//! What servers would tell of themselves in the synthetic run.
+//! Synthetic metrics of the API server and etcd.
 
 use kab_evidence::clock::Mono;
 use kab_evidence::series::{Buckets, Sample, UP};
@@ -8,15 +8,15 @@ use super::at;
 pub const API: &str = "kube-apiserver";
 pub const ETCD: &str = "etcd";
 
-/// `seconds` after the run's start, or before it.
+/// Returns the time `seconds` after the start of the run; negative values are before it.
 pub fn when(seconds: f64) -> Mono {
     let nanos = std::time::Duration::from_secs_f64(seconds.abs()).as_nanos();
     let nanos = u64::try_from(nanos).unwrap();
     if seconds < 0.0 { Mono::from_nanos(super::START - nanos) } else { at(nanos) }
 }
 
-pub fn sample(seconds: f64, of: &str, metric: &str, value: f64) -> Sample {
-    Sample::new(when(seconds), of, metric, value)
+pub fn sample(seconds: f64, process: &str, metric: &str, value: f64) -> Sample {
+    Sample::new(when(seconds), process, metric, value)
 }
 
 pub fn labelled(mut sample: Sample, labels: &[(&str, &str)]) -> Sample {
@@ -24,29 +24,34 @@ pub fn labelled(mut sample: Sample, labels: &[(&str, &str)]) -> Sample {
     sample
 }
 
-/// A histogram's reading, from the bounds with what is at or below each.
-pub fn histogram(seconds: f64, of: &str, metric: &str, sum: f64, all: &[(f64, u64)]) -> Sample {
+/// Returns a histogram sample. `all` has the upper bound and cumulative count of each bucket.
+pub fn histogram(
+    seconds: f64,
+    process: &str,
+    metric: &str,
+    sum: f64,
+    all: &[(f64, u64)],
+) -> Sample {
     let count = all.last().map_or(0, |(_, count)| *count);
-    let mut sample = sample(seconds, of, metric, f64::from(u32::try_from(count).unwrap()));
+    let mut sample = sample(seconds, process, metric, f64::from(u32::try_from(count).unwrap()));
     sample.histogram = Some(Buckets::new(sum, all.to_vec(), count));
     sample
 }
 
-/// Two servers that are read every 2 s from just before the run until 62 s
-/// into it, and that do more as time goes by.
+/// Returns samples of both servers every 2 s throughout the run, with steadily rising counters.
 pub fn healthy() -> Vec<Sample> {
     let mut all = Vec::new();
     for i in 0..=32u32 {
         let seconds = f64::from(i) * 2.0 - 1.0;
         let n = f64::from(i);
-        for of in [API, ETCD] {
+        for process in [API, ETCD] {
             all.extend([
-                sample(seconds, of, UP, 1.0),
-                sample(seconds, of, "process_start_time_seconds", 1e9),
-                sample(seconds, of, "cpu_seconds_total", n * 0.5),
-                sample(seconds, of, "resident_bytes", 2e8 + n * 1e6),
-                sample(seconds, of, "open_files", 50.0),
-                sample(seconds, of, "written_bytes_total", n * 4096.0),
+                sample(seconds, process, UP, 1.0),
+                sample(seconds, process, "process_start_time_seconds", 1e9),
+                sample(seconds, process, "cpu_seconds_total", n * 0.5),
+                sample(seconds, process, "resident_bytes", 2e8 + n * 1e6),
+                sample(seconds, process, "open_files", 50.0),
+                sample(seconds, process, "written_bytes_total", n * 4096.0),
             ]);
         }
         let level = |level| [("priority_level", level)];
@@ -77,14 +82,14 @@ pub fn healthy() -> Vec<Sample> {
     all
 }
 
-/// The same, but `of` gives no answer from `seconds` on.
-pub fn silent_from(of: &str, seconds: f64) -> Vec<Sample> {
+/// Like [`healthy`], but scrapes of `process` fail from `seconds` on.
+pub fn silent_from(process: &str, seconds: f64) -> Vec<Sample> {
     let mut all = healthy();
-    all.retain(|sample| sample.of != of || sample.at < when(seconds));
-    let mut asked = seconds;
-    while asked < 62.0 {
-        all.push(sample(asked, of, UP, 0.0));
-        asked += 2.0;
+    all.retain(|sample| sample.of != process || sample.at < when(seconds));
+    let mut scrape_time = seconds;
+    while scrape_time < 62.0 {
+        all.push(sample(scrape_time, process, UP, 0.0));
+        scrape_time += 2.0;
     }
     all
 }

@@ -8,20 +8,22 @@ use kab_evidence::folder::RunFolder;
 use kab_evidence::id::OpId;
 use kab_evidence::join::Joined;
 use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::ledger::{OpKind, OpRecord, Outcome};
+use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
 use kab_evidence::record::StepRecord;
+use kab_evidence::results::LoadResults;
 use kab_evidence::span::Span;
 use kab_evidence::watch::{StreamEnd, WatchClient, WatchGroup, WatchKind, WatchLine, WatchLog};
 use kab_verdict::watch::{self, Guarantee, Standing, Watch};
 
-/// One change: the write that made it is in the ledger under its index.
+/// One change of an object. Its index in the history is the sequence number of its write.
 #[derive(Debug, Clone)]
 pub struct Change {
     pub rv: u64,
     pub uid: String,
 }
 
-/// What happens to a watcher.
+/// One item in a watcher's script. `Ask` opens a stream after a revision; `Event` delivers the
+/// change with that index.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Item {
     Ask(u64),
@@ -34,18 +36,18 @@ pub enum Item {
 
 pub use Item::{Ask, Bookmark, End, Event, List};
 
-/// A history, and what each watcher made of it.
+/// A history of changes, and the script of each watcher.
 #[derive(Debug, Clone, Default)]
 pub struct Run {
     pub history: Vec<Change>,
     pub watchers: Vec<Vec<Item>>,
-    /// Changes whose revision the ledger does not know, by index.
+    /// Changes whose revision the operation log does not know, by index.
     pub unknown: Vec<usize>,
-    /// Changes that no write of the ledger made, by index.
+    /// Changes that no write of the operation log made, by index.
     pub foreign: Vec<usize>,
     /// What the step wrote, if not the system's own objects.
     pub resource: Option<&'static str>,
-    /// The collection of these, if not that of Todos.
+    /// The watched path, if not that of Todos.
     pub path: Option<&'static str>,
     /// Whether each write is acknowledged before the next is sent; otherwise all overlap.
     pub sequential: bool,
@@ -53,22 +55,23 @@ pub struct Run {
     pub client: Option<WatchClient>,
 }
 
-/// Short enough for the histogram to tell it apart exactly.
-pub const AFTER: u64 = 2_000;
+/// Delivery latency of every event, in nanoseconds. Small enough for the histogram to store
+/// exactly.
+pub const LATENCY: u64 = 2_000;
 
 impl Run {
-    /// Changes of objects of their own, at these revisions.
+    /// Creates a run with one watcher, and one new object at each of `revisions`.
     pub fn of(revisions: impl IntoIterator<Item = u64>, watcher: Vec<Item>) -> Self {
         let change = |(n, rv)| Change { rv, uid: format!("uid-{n}") };
         let history = revisions.into_iter().enumerate().map(change).collect();
         Self { history, watchers: vec![watcher], ..Self::default() }
     }
 
-    /// Writes the evidence, reads it again and holds it against the guarantees.
+    /// Writes the evidence, and runs the watch check on it.
     pub fn check(&self) -> Watch {
         let dir = tempfile::tempdir().unwrap();
         let cell = RunFolder::create(dir.path()).unwrap().cell("naive");
-        self.save_ledger(&cell);
+        self.save_operations(&cell);
         let group = WatchGroup {
             step: "listen".into(),
             client: self.client.unwrap_or(WatchClient::Raw),
@@ -81,25 +84,29 @@ impl Run {
             items.iter().enumerate().for_each(|(n, item)| self.write(&mut log, w, n, item));
         }
         log.finish().unwrap();
-        let resource = self.resource.map(|kind| ("resource".to_owned(), kind.into()));
+
         let step = StepRecord {
             name: "write".into(),
             verb: "load".into(),
-            started: due(0),
+            started: scheduled_at(0),
             ended: None,
-            results: resource.into_iter().collect(),
+            results: LoadResults {
+                resource: self.resource.map(str::to_owned),
+                ..Default::default()
+            }
+            .into(),
         };
         watch::read(&cell, &Joined::read(&cell).unwrap(), &[step]).unwrap().unwrap()
     }
 
-    fn save_ledger(&self, cell: &kab_evidence::folder::CellFolder) {
+    fn save_operations(&self, cell: &kab_evidence::folder::CellFolder) {
         let ops = JsonlWriter::append_to(&cell.ops_path()).unwrap();
         let spans = JsonlWriter::append_to(&cell.spans_dir().join("gateway.jsonl")).unwrap();
         for (n, change) in self.history.iter().enumerate() {
             if self.foreign.contains(&n) {
                 continue;
             }
-            let (op, at) = (op(n), due(n));
+            let (op, at) = (op(n), scheduled_at(n));
             let exists = self.history[..n].iter().any(|earlier| earlier.uid == change.uid);
             ops.append(OpRecord {
                 op,
@@ -108,7 +115,7 @@ impl Run {
                 key: None,
                 intended: at,
                 sent: Some(at),
-                done: Some(if self.sequential { at } else { due(self.history.len()) }),
+                done: Some(if self.sequential { at } else { scheduled_at(self.history.len()) }),
                 outcome: Outcome::Ok,
                 class: "http-201".into(),
                 uid: Some(change.uid.clone()),
@@ -147,7 +154,7 @@ impl Run {
             }
             Event(i) => {
                 let e = describe(log, *i, WatchKind::Added);
-                log.got(w, due(*i).plus(std::time::Duration::from_nanos(AFTER)), e);
+                log.got(w, scheduled_at(*i).plus(std::time::Duration::from_nanos(LATENCY)), e);
             }
             Bookmark(rv) => log.line(WatchLine::Bookmark { w, at, rv: *rv }),
             End(how) => {
@@ -166,7 +173,7 @@ pub fn op(n: usize) -> OpId {
     OpId::new(9, n as u64)
 }
 
-fn due(n: usize) -> Mono {
+fn scheduled_at(n: usize) -> Mono {
     Mono::from_nanos(1_000_000 + n as u64 * 1_000)
 }
 

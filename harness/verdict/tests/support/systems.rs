@@ -1,4 +1,4 @@
-//! A run of several systems, each in a cell of its own.
+//! Builds synthetic runs with several systems, and their resource use.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use kab_evidence::span::Span;
 use super::Synthetic;
 use super::servers::{sample, when};
 
-/// What a process uses in a second: CPU seconds, and bytes written.
+/// A process name, with the CPU seconds and written bytes that it uses per second.
 pub type Process = (&'static str, f64, f64);
 
 /// Readings of `processes` every half second, from before the first step to
@@ -29,7 +29,7 @@ pub fn series(processes: &[Process]) -> Vec<Sample> {
 }
 
 impl Synthetic {
-    /// The same run of another system.
+    /// Renames the cell and its system.
     pub fn of_system(mut self, system: &str) -> Self {
         let cell = &mut self.record.cells[0];
         cell.id = system.into();
@@ -37,13 +37,13 @@ impl Synthetic {
         self
     }
 
-    /// The same without a webhook on the way.
-    pub fn unhooked(mut self) -> Self {
+    /// Removes all webhook and validation spans.
+    pub fn without_webhook(mut self) -> Self {
         self.spans.retain(|s| !matches!(s, Span::Webhook { .. } | Span::Validate { .. }));
         self
     }
 
-    /// Adds a step in which nothing was asked, from `from` to `to` seconds.
+    /// Adds an idle step from `from` to `to` seconds.
     pub fn rest(&mut self, from: f64, to: f64) {
         let mut step = super::step("linger", "wait", &[("until", "elapsed".into())]);
         step.started = when(from);
@@ -64,8 +64,8 @@ pub fn save(runs: &[Synthetic], dir: &Path) -> RunFolder {
     folder
 }
 
-/// One run of three systems, as different as they should be: one of the writes
-/// of the first is lost, and the third is 20 ms slower.
+/// Returns cells of three systems: `naive` loses one notification, and `conventional` is 20 ms
+/// slower.
 pub fn three() -> Vec<Synthetic> {
     let kubernetes: [Process; 6] = [
         ("etcd", 0.02, 8_192.0),
@@ -80,7 +80,8 @@ pub fn three() -> Vec<Synthetic> {
     naive.series = series(&kubernetes);
     let mut hardened = Synthetic::noisy(2_000, 0).of_system("hardened");
     hardened.series = series(&kubernetes);
-    let mut conventional = Synthetic::noisy(2_000, 20_000).of_system("conventional").unhooked();
+    let mut conventional =
+        Synthetic::noisy(2_000, 20_000).of_system("conventional").without_webhook();
     conventional.series = series(&[
         ("postgres", 0.04, 4_096.0),
         ("nats", 0.01, 4_096.0),

@@ -1,0 +1,53 @@
+//! Notes that reports show before the numbers, regardless of the claims: broken watch guarantees,
+//! closed loops, and waits for a connection.
+
+use kab_evidence::record::RunRecord;
+use kab_evidence::results::LoadResults;
+
+use crate::measure::measurements::CellMeasurements;
+use crate::measure::step_setup::is_closed_loop;
+use crate::values::value::grouped;
+
+/// Returns the notes for all cells. `cells` are in the order of `record.cells`.
+pub(crate) fn caveats(record: &RunRecord, cells: &[CellMeasurements]) -> Vec<String> {
+    let mut caveats = Vec::new();
+    for (cell, measured) in record.cells.iter().zip(cells) {
+        if let Some(rollback) = measured.watch.as_ref().and_then(|watch| watch.rollback.as_ref()) {
+            caveats.push(format!(
+                "The watch guarantees cannot be checked in {}: {rollback}.",
+                cell.id
+            ));
+        }
+        for result in measured.watch.iter().flat_map(|watch| &watch.guarantees) {
+            if result.broken > 0 {
+                caveats.push(format!(
+                    "Watch guarantee {} was broken {} times in {}: the watch streams do not match \
+                     the writes.",
+                    result.guarantee.name(),
+                    grouped(result.broken),
+                    cell.id
+                ));
+            }
+        }
+        for step in &cell.steps {
+            if is_closed_loop(step) {
+                caveats.push(format!(
+                    "Step {} of {} used a closed loop, so a slow server received fewer requests. \
+                     Its rate is a result. Its percentiles omit the requests that were not sent \
+                     because of that (coordinated omission).",
+                    step.name, cell.id
+                ));
+            }
+            if let Some(waited) =
+                step.results_of::<LoadResults>().and_then(|load| load.waited_for_connection)
+            {
+                caveats.push(format!(
+                    "In step {} of {}, operations waited for a free connection of kab ({waited:?}), \
+                     which adds to their service time. Increase `connections` of the load.",
+                    step.name, cell.id
+                ));
+            }
+        }
+    }
+    caveats
+}

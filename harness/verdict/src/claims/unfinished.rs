@@ -1,0 +1,50 @@
+//! Finds the finished cells of a run that stopped early. These keep their verdicts; only the others
+//! are inconclusive.
+
+use kab_evidence::record::{CellRecord, RunRecord, RunState};
+use kab_scenario::Plan;
+use kab_scenario::plan;
+
+/// Explains why the run is incomplete. Returns `None` for a complete run.
+pub(crate) fn why(record: &RunRecord) -> Option<String> {
+    match &record.state {
+        RunState::Complete => None,
+        RunState::Running => {
+            Some("The run is incomplete: kab was killed, or is still running.".into())
+        }
+        RunState::Interrupted => Some("The run was interrupted.".into()),
+        RunState::Failed { reason } => {
+            Some(format!("The run failed: {}.", reason.trim_end_matches('.')))
+        }
+    }
+}
+
+/// Returns true if every `planned` step ended in `cell`, and its evidence files were counted.
+pub fn is_finished(cell: &CellRecord, planned: &plan::Cell) -> bool {
+    let steps = cell.steps.iter().filter(|step| step.ended.is_some());
+    let planned = planned.spec.steps.iter().map(|step| step.name.as_str());
+    cell.evidence.is_some() && steps.map(|step| step.name.as_str()).eq(planned)
+}
+
+/// Returns for each cell whether it finished. Without a `plan`, assumes that only the last cell of
+/// a stopped run did not.
+pub(crate) fn finished(record: &RunRecord, plan: Option<&Plan>) -> Vec<bool> {
+    let cells = record.cells.iter().enumerate();
+    let has_finished = |(index, cell): (usize, &CellRecord)| match plan {
+        _ if record.state == RunState::Complete => true,
+        Some(plan) => {
+            let planned = plan.planned(&cell.id, &cell.system, &cell.axes);
+            cell.limit.is_some() || planned.is_some_and(|planned| is_finished(cell, planned))
+        }
+        None => index + 1 < record.cells.len(),
+    };
+    cells.map(has_finished).collect()
+}
+
+/// Returns a note on how many cells of a stopped run are complete.
+pub(crate) fn note(record: &RunRecord, finished: &[bool], plan: Option<&Plan>) -> Option<String> {
+    let done = finished.iter().filter(|finished| **finished).count();
+    let all = plan.map_or(finished.len(), |plan| plan.cells.len()).max(finished.len());
+    let rest = if done < all { "; `kab resume` runs the rest" } else { "" };
+    Some(format!("{} {done} of {all} cells are complete and evaluated{rest}.", why(record)?))
+}

@@ -1,0 +1,294 @@
+//! Selects the numbers to compare between two runs: the headline number, and each load's latencies,
+//! losses and cost per request.
+
+use super::machine::{RunCell, Slowdown, cpu_slowdown, explanation, slowdowns};
+use super::noise::{NumberKind, RUN_VARIATION, Share, changed, differ_by_factor};
+use super::{NumberChange, Trend};
+use crate::findings::results::RunResults;
+use crate::measure::measurements::{CellMeasurements, StepMeasurements};
+use crate::measure::query::number::{Number, Unit, total_paths};
+use crate::measure::query::path::Paths;
+use crate::values::value::{Nanos, Value, significant};
+
+const LATENCIES: [(&str, &str); 2] =
+    [("response", "response time"), ("delivery.lag", "delivery latency")];
+const STATISTICS: [(&str, &str); 3] = [("p50", "median"), ("mean", "mean"), ("p99", "p99")];
+const LOSSES: [(&str, &str); 6] = [
+    ("ops.failed", "failed requests"),
+    ("ops.indeterminate", "requests with unknown outcome"),
+    ("ops.missed", "dropped requests"),
+    ("delivery.lost", "lost notifications"),
+    ("delivery.duplicated", "duplicate notifications"),
+    ("stored.missing", "missing objects"),
+];
+/// Counts that are compared for each acknowledged request: they hardly depend on the machine.
+const REQUESTS: [(&str, &str); 2] = [
+    ("server.etcdRequests.count", "requests to etcd per request"),
+    ("server.requests.total", "API server requests per request"),
+];
+
+/// Costs per request need at least this many acknowledged requests.
+const MIN_REQUESTS: u64 = 50;
+/// CPU time per request needs this total, because the kernel counts in steps of 10 ms.
+const MIN_CPU: Nanos = Nanos(1_000_000_000);
+
+/// Verbs whose results do not depend on time.
+const EXACT_VERBS: [&str; 2] = ["boundary", "access"];
+
+/// Last path segments of the measurements where more is better.
+const MORE_IS_BETTER: [&str; 7] =
+    ["ok", "delivered", "announced", "present", "passed", "held", "achieved"];
+/// Last path segments of the measurements where neither direction is better.
+const NO_DIRECTION: [&str; 3] = ["status", "value", "count"];
+
+/// A number that both runs have.
+pub(super) struct Candidate<'a> {
+    run: &'a str,
+    of: &'a CellMeasurements,
+    path: String,
+    what: String,
+    headline: bool,
+    a: Number,
+    b: Number,
+    kind: NumberKind,
+    slowdowns: Vec<Slowdown>,
+}
+
+impl Candidate<'_> {
+    pub fn run_and_system(&self) -> (&str, &str) {
+        (self.run, &self.of.system)
+    }
+
+    /// Returns the change if it exceeds noise. `all` is the total number of comparisons.
+    pub fn change(self, all: usize) -> Option<NumberChange> {
+        if !changed(self.kind, &self.a, &self.b, all) {
+            return None;
+        }
+        let (a, b) = (self.a.value?, self.b.value?);
+        // Ignore a change that matches the difference in CPU speed.
+        if self.b.unit == Unit::Seconds
+            && let Some(longer) = cpu_slowdown(&self.slowdowns)
+            && !differ_by_factor(a * longer, b, RUN_VARIATION)
+        {
+            return None;
+        }
+        let trend = trend(&self.path, a, b);
+        Some(NumberChange {
+            run: self.run.to_owned(),
+            system: self.of.system.clone(),
+            cell: self.of.cell.clone(),
+            what: self.what,
+            measurement: self.path,
+            headline: self.headline,
+            a: self.a,
+            b: self.b,
+            ratio: (a > 0.0).then(|| b / a),
+            trend,
+            machine: match self.kind {
+                NumberKind::Exact => None,
+                _ => explanation(&self.slowdowns, trend),
+            },
+        })
+    }
+}
+
+/// Classifies the change from `a` to `b`. Less is better by default.
+fn trend(path: &str, a: f64, b: f64) -> Trend {
+    let (group, last) = path.rsplit_once('.').unwrap_or_default();
+    let more_is_better = MORE_IS_BETTER.contains(&last) || group.ends_with(".accepted");
+    match NO_DIRECTION.contains(&last) {
+        true => Trend::Changed,
+        false if more_is_better == (b > a) => Trend::Better,
+        false => Trend::Worse,
+    }
+}
+
+/// Returns the numbers to compare, from the cells that are valid in both runs.
+pub(super) fn candidates<'a>(a: &'a RunResults, b: &'a RunResults) -> Vec<Candidate<'a>> {
+    let mut all = Vec::new();
+    for of_b in b.cells.iter().filter(|cell| b.is_valid(&cell.cell)) {
+        let same = a.cells.iter().find(|cell| cell.cell == of_b.cell);
+        if let Some(of_a) = same.filter(|cell| a.is_valid(&cell.cell)) {
+            all.extend(CellPair::new(b, (&a.record, of_a), (&b.record, of_b)).candidates());
+        }
+    }
+    all
+}
+
+/// The same cell in both runs.
+struct CellPair<'a> {
+    run: &'a RunResults,
+    a: Side<'a>,
+    b: Side<'a>,
+    slowdowns: Vec<Slowdown>,
+}
+
+struct Side<'a> {
+    cell: &'a CellMeasurements,
+    paths: Paths,
+}
+
+impl<'a> Side<'a> {
+    fn new(cell: &'a CellMeasurements) -> Self {
+        Self { cell, paths: Paths::of(cell) }
+    }
+
+    fn count(&self, path: &str) -> Option<u64> {
+        match self.paths.get(path)? {
+            Value::Count(count) => Some(count),
+            _ => None,
+        }
+    }
+
+    /// Returns the count at `path` with its total, if it has one.
+    fn share(&self, path: &str) -> Option<Share> {
+        let count = self.count(path)?;
+        let of = total_paths(path).iter().find_map(|path| self.count(path));
+        let of = of.filter(|of| *of >= count && *of > 0)?;
+        let step = self.cell.steps.iter().find(|step| belongs_to_step(path, &step.name));
+        Some(Share {
+            count: count as f64,
+            of: of as f64,
+            independent: step.map_or(1.0, independent),
+        })
+    }
+}
+
+/// Whether the measurement at `path` is of the step `name`.
+fn belongs_to_step(path: &str, name: &str) -> bool {
+    path.strip_prefix(name).is_some_and(|rest| rest.starts_with('.'))
+}
+
+/// Returns the effective sample size as a share of the step's requests; 0.1 if unknown.
+fn independent(step: &StepMeasurements) -> f64 {
+    let of = &step.response.all;
+    of.effective_samples
+        .filter(|_| of.count > 0)
+        .map_or(0.1, |effective| (effective as f64 / of.count as f64).clamp(0.001, 1.0))
+}
+
+impl<'a> CellPair<'a> {
+    fn new(run: &'a RunResults, a: RunCell<'a>, b: RunCell<'a>) -> Self {
+        let slowdowns = slowdowns(a, b);
+        Self { run, a: Side::new(a.1), b: Side::new(b.1), slowdowns }
+    }
+
+    fn candidates(&self) -> Vec<Candidate<'a>> {
+        let mut all = Vec::new();
+        let record = self.run.record.cells.iter().find(|cell| cell.id == self.b.cell.cell);
+        let remedy = record.and_then(|cell| kab_scenario::model::remedy_of(&cell.axes));
+        let headline =
+            self.run.headline.as_ref().map(|of| of.value_for(&self.b.cell.system, remedy));
+        if let Some((path, of)) = headline.zip(self.run.headline.as_ref()) {
+            all.extend(self.at(path, of.what.clone(), true));
+        }
+        let both = |step: &&StepMeasurements| self.a.cell.step(&step.name).is_some();
+        for step in self.b.cell.steps.iter().filter(both) {
+            let mut put = |name: &str, what: &str, needs_interval: bool| {
+                let path = format!("{}.{name}", step.name);
+                if headline == Some(path.as_str()) {
+                    return;
+                }
+                let found = self.at(&path, format!("{what} of step `{}`", step.name), false);
+                all.extend(found.filter(|one| !needs_interval || one.kind == NumberKind::Sampled));
+            };
+            match step.verb.as_str() {
+                "search" => put("capacity.held", "highest rate that passed", false),
+                "load" => {
+                    for (latency, what) in LATENCIES {
+                        for (statistic, label) in STATISTICS {
+                            put(
+                                &format!("{latency}.{statistic}"),
+                                &format!("{what}, {label},"),
+                                true,
+                            );
+                        }
+                    }
+                    LOSSES.iter().for_each(|(name, what)| put(name, what, false));
+                    all.extend(self.costs(&step.name));
+                }
+                _ => {}
+            }
+        }
+        all
+    }
+
+    /// Pairs the values at `path`. Returns `None` unless both runs have a numeric value.
+    fn at(&self, path: &str, what: String, headline: bool) -> Option<Candidate<'a>> {
+        let [a, b] = [&self.a, &self.b].map(|of| Number::in_paths(&of.paths, path, of.cell));
+        let (a, b) = (a?, b?);
+        let _ = a.value.zip(b.value)?;
+        let is_exact = |step: &crate::measure::step_results::RecordedResults| {
+            EXACT_VERBS.contains(&step.verb.as_str()) && belongs_to_step(path, &step.step)
+        };
+        let counts = self.a.count(path).zip(self.b.count(path));
+        let kind = if self.b.cell.found.iter().any(is_exact) {
+            NumberKind::Exact
+        } else if a.ends.is_some() && b.ends.is_some() {
+            NumberKind::Sampled
+        } else if let Some((a, b)) = self.a.share(path).zip(self.b.share(path)) {
+            NumberKind::Share([a, b])
+        } else {
+            NumberKind::Reading(counts.map(|(a, b)| [a as f64, b as f64]))
+        };
+        Some(self.candidate(path.to_owned(), what, headline, (a, b), kind))
+    }
+
+    fn candidate(
+        &self,
+        path: String,
+        what: String,
+        headline: bool,
+        (a, b): (Number, Number),
+        kind: NumberKind,
+    ) -> Candidate<'a> {
+        let (run, slowdowns) = (&self.run.name, self.slowdowns.clone());
+        Candidate { run, of: self.b.cell, path, what, headline, a, b, kind, slowdowns }
+    }
+
+    /// Pairs the costs per acknowledged request of `step`.
+    fn costs(&self, step: &str) -> Vec<Candidate<'a>> {
+        let ok =
+            |of: &Side<'_>| of.count(&format!("{step}.ops.ok")).filter(|ok| *ok >= MIN_REQUESTS);
+        let Some((ok_a, ok_b)) = ok(&self.a).zip(ok(&self.b)) else { return Vec::new() };
+        let mut all = Vec::new();
+        for (name, what) in REQUESTS {
+            let path = format!("{step}.{name}");
+            let Some((a, b)) = self.a.count(&path).zip(self.b.count(&path)) else { continue };
+            let counts = [a as f64, b as f64];
+            let each = |count: f64, ok: u64| {
+                let value = count / ok as f64;
+                Number { text: significant(value), value: Some(value), ..Number::default() }
+            };
+            let numbers = (each(counts[0], ok_a), each(counts[1], ok_b));
+            let (kind, what) =
+                (NumberKind::Reading(Some(counts)), format!("{what} of step `{step}`"));
+            // Request counts do not depend on the machine.
+            let slowdowns = Vec::new();
+            all.push(Candidate { slowdowns, ..self.candidate(path, what, false, numbers, kind) });
+        }
+        let cpu = |of: &Side<'_>| match of.paths.get(&format!("{step}.cost.cpu")) {
+            Some(Value::Duration(cpu)) => cpu >= MIN_CPU,
+            _ => false,
+        };
+        if cpu(&self.a) && cpu(&self.b) {
+            let what = format!("CPU time per request of step `{step}`");
+            all.extend(self.at(&format!("{step}.cost.cpuPerOp"), what, false));
+        }
+        all
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn less_is_better_except_for_successes_and_capacities() {
+        assert_eq!(trend("write.response.p99", 1.0, 2.0), Trend::Worse);
+        assert_eq!(trend("killed.broken", 2.0, 1.0), Trend::Better);
+        assert_eq!(trend("message.accepted.filler", 2.0, 1.0), Trend::Worse);
+        assert_eq!(trend("creates.capacity.held", 1.0, 2.0), Trend::Better);
+        assert_eq!(trend("orphaned.status", 200.0, 404.0), Trend::Changed);
+    }
+}

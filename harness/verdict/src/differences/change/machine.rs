@@ -1,0 +1,192 @@
+//! Detects whether the machine slowed one of two runs: background load, steal time, disk or CPU
+//! speed. A change that this explains is not a regression of the software.
+
+use std::collections::BTreeMap;
+
+use kab_evidence::record::{CellRecord, Pressure, RunRecord};
+
+use super::Trend;
+use crate::measure::measurements::CellMeasurements;
+use crate::values::value::{Nanos, percent, significant};
+
+/// This much more background CPU use, in cores, can slow a run. Latency claims allow the same
+/// amount.
+const MIN_EXTRA_CORES: f64 = 0.3;
+/// This much more steal time, as a share, can slow a run.
+const MIN_EXTRA_STEAL: f64 = 0.1;
+/// A disk is slower if etcd's fsync takes this many times as long, and at least [`MIN_EXTRA_FSYNC_SECONDS`] longer.
+const SLOW_DISK_FACTOR: f64 = 1.5;
+const MIN_EXTRA_FSYNC_SECONDS: f64 = 0.001;
+
+/// The CPU is slower if every process used this many times the CPU time per request. A software
+/// change rarely affects all processes alike.
+const SLOW_CPU_FACTOR: f64 = 1.2;
+/// That test needs this many processes with [`MIN_CPU_SECONDS`] each, because the kernel counts in steps
+/// of 10 ms.
+const MIN_PROCESSES: usize = 3;
+const MIN_CPU_SECONDS: f64 = 0.1;
+
+/// A reason why one run was slower.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct Slowdown {
+    /// A quantity that is higher in the slower run, in A and B. `None` for different machines,
+    /// where either may be slower.
+    amounts: Option<[f64; 2]>,
+    /// The explanation for the report.
+    why: String,
+    /// The factor by which everything takes longer in B, if known.
+    times: Option<f64>,
+}
+
+impl Slowdown {
+    /// Returns true if this can explain a change in the direction of `trend`.
+    fn explains(&self, trend: Trend) -> bool {
+        self.amounts.is_none_or(|[a, b]| match trend {
+            Trend::Worse => b > a,
+            Trend::Better => a > b,
+            Trend::Changed => true,
+        })
+    }
+}
+
+/// Returns the factor by which everything takes longer in B because of CPU speed, if that differs.
+pub(super) fn cpu_slowdown(slowdowns: &[Slowdown]) -> Option<f64> {
+    slowdowns.iter().find_map(|slowdown| slowdown.times)
+}
+
+/// Lists the `slowdowns` that can explain a change in the direction of `trend`.
+pub(super) fn explanation(slowdowns: &[Slowdown], trend: Trend) -> Option<String> {
+    let found = slowdowns.iter().filter(|slowdown| slowdown.explains(trend));
+    let found: Vec<&str> = found.map(|slowdown| slowdown.why.as_str()).collect();
+    (!found.is_empty()).then(|| found.join("; "))
+}
+
+/// The measurements of a cell, with the record of its run.
+pub(super) type RunCell<'a> = (&'a RunRecord, &'a CellMeasurements);
+
+/// Finds the reasons why the same cell was slower in one of two runs.
+pub(super) fn slowdowns(a: RunCell<'_>, b: RunCell<'_>) -> Vec<Slowdown> {
+    let (record_a, record_b) = (a.0, b.0);
+    let hosts = [record_a, record_b].map(|record| &record.conditions.host);
+    let mut found = Vec::new();
+    // Another kernel release is the same machine.
+    let identity = |host: &kab_evidence::host::HostRecord| {
+        (host.cores, host.cpu.clone(), host.memory_bytes >> 28, host.file_system.clone())
+    };
+    if identity(hosts[0]) != identity(hosts[1]) {
+        found.push(Slowdown { amounts: None, why: "another machine".to_owned(), times: None });
+    }
+    if let Some((a, b)) = pressure(a).zip(pressure(b)) {
+        let mut compare = |a: f64, b: f64, least: f64, why: String| {
+            if (a - b).abs() >= least {
+                found.push(Slowdown { amounts: Some([a, b]), why, times: None });
+            }
+        };
+        let cores = [a, b].map(Pressure::background_cores);
+        let [of_a, of_b] = cores.map(significant);
+        let why = format!("other programs used {of_a} CPU cores in A, {of_b} in B");
+        compare(cores[0], cores[1], MIN_EXTRA_CORES, why);
+        let [of_a, of_b] = [a, b].map(|of| percent(of.steal));
+        let why = format!("the hypervisor took {of_a} of the CPU time in A, {of_b} in B");
+        compare(a.steal, b.steal, MIN_EXTRA_STEAL, why);
+    }
+    // If only one run used fsync, the difference comes from that setting and not from the disk.
+    if record_a.conditions.fsync == record_b.conditions.fsync {
+        found.extend(mean_fsync(a.1).zip(mean_fsync(b.1)).and_then(|(a, b)| slower_disk([a, b])));
+    }
+    found.extend(slower_processors([a.1, b.1].map(cpu_time)));
+    found
+}
+
+/// CPU time of each process during the loads, in seconds, and how many requests were acknowledged.
+fn cpu_time(cell: &CellMeasurements) -> (BTreeMap<&str, f64>, f64) {
+    let (mut times, mut requests) = (BTreeMap::new(), 0.0);
+    for step in cell.steps.iter().filter(|step| step.verb == "load") {
+        let Some((cost, ops)) = step.cost.as_ref().zip(step.ops.as_ref()) else { continue };
+        requests += ops.ok as f64;
+        for process in &cost.processes {
+            *times.entry(process.name.as_str()).or_insert(0.0) += process.cpu.seconds();
+        }
+    }
+    (times, requests)
+}
+
+fn slower_processors([a, b]: [(BTreeMap<&str, f64>, f64); 2]) -> Option<Slowdown> {
+    let known = a.0.iter().filter_map(|(name, of_a)| Some((*of_a, *b.0.get(name)?)));
+    let known = known.filter(|(of_a, of_b)| of_a.min(*of_b) >= MIN_CPU_SECONDS);
+    let ratios: Vec<f64> = known.map(|(of_a, of_b)| (of_b / b.1) / (of_a / a.1)).collect();
+    if ratios.len() < MIN_PROCESSES || a.1.min(b.1) < 1.0 {
+        return None;
+    }
+    let least = |ratios: &mut dyn Iterator<Item = f64>| ratios.fold(f64::INFINITY, f64::min);
+    let in_b = least(&mut ratios.iter().copied());
+    let in_a = least(&mut ratios.iter().map(|ratio| 1.0 / ratio));
+    let (times, amounts, [slow, fast]) = match in_b > in_a {
+        true => (in_b, [1.0, in_b], ["B", "A"]),
+        false => (in_a, [in_a, 1.0], ["A", "B"]),
+    };
+    let why = format!(
+        "every process needed at least {} times the CPU time per request in {slow}, compared with {fast}",
+        significant(times)
+    );
+    let in_b = Some(amounts[1] / amounts[0]);
+    (times > SLOW_CPU_FACTOR).then_some(Slowdown { amounts: Some(amounts), why, times: in_b })
+}
+
+fn pressure<'a>((record, cell): RunCell<'a>) -> Option<&'a Pressure> {
+    let is_same_cell = |known: &&CellRecord| known.id == cell.cell;
+    record.cells.iter().find(is_same_cell)?.pressure.as_ref()
+}
+
+/// How long etcd waited for the disk, on average.
+fn mean_fsync(cell: &CellMeasurements) -> Option<Nanos> {
+    cell.servers.as_ref()?.wal_fsync.as_ref()?.mean
+}
+
+fn slower_disk(means: [Nanos; 2]) -> Option<Slowdown> {
+    let [a, b] = means.map(Nanos::seconds);
+    let (less, more) = (a.min(b), a.max(b));
+    let is_slower = more > less * SLOW_DISK_FACTOR && more - less >= MIN_EXTRA_FSYNC_SECONDS;
+    let why = format!("a sync to disk took {} in A, {} in B", means[0], means[1]);
+    is_slower.then_some(Slowdown { amounts: Some([a, b]), why, times: None })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_slower_disk_accounts_for_slower_writes_and_not_for_faster_ones() {
+        let means = |a: i64, b: i64| [Nanos(a * 1_000_000), Nanos(b * 1_000_000)];
+        let found = slower_disk(means(2, 8)).unwrap();
+        assert!(found.explains(Trend::Worse) && !found.explains(Trend::Better));
+        assert_eq!(
+            explanation(&[found], Trend::Worse).unwrap(),
+            "a sync to disk took 2.00 ms in A, 8.00 ms in B"
+        );
+        assert_eq!(slower_disk(means(8, 9)), None);
+        assert_eq!(explanation(&[], Trend::Worse), None);
+    }
+
+    #[test]
+    fn processors_are_slower_if_all_processes_are_and_not_if_one_is() {
+        let run = |times: [f64; 3], requests| {
+            (
+                BTreeMap::from_iter(["etcd", "gateway", "kube-apiserver"].into_iter().zip(times)),
+                requests,
+            )
+        };
+        let usual = || run([0.7, 0.2, 2.0], 300.0);
+        let found = slower_processors([usual(), run([1.0, 0.3, 2.6], 300.0)]).unwrap();
+        assert!(found.explains(Trend::Worse) && !found.explains(Trend::Better));
+        assert!(found.why.contains("at least 1.30 times"), "{}", found.why);
+        let longer = cpu_slowdown(std::slice::from_ref(&found)).unwrap();
+        assert!((1.3 / longer - 1.0).abs() < 0.01 && 2.6 / longer > 1.9);
+        // Twice as many requests take twice as long.
+        assert_eq!(slower_processors([usual(), run([1.4, 0.4, 4.0], 600.0)]), None);
+        // If only the gateway is slower, the software is the cause.
+        assert_eq!(slower_processors([usual(), run([0.7, 0.6, 2.0], 300.0)]), None);
+        let faster = slower_processors([run([1.0, 0.3, 2.6], 300.0), usual()]).unwrap();
+        assert!(faster.explains(Trend::Better) && !faster.explains(Trend::Worse));
+    }
+}

@@ -1,0 +1,297 @@
+//! Finds regressions between two suites or runs: changed verdicts, and numbers that changed by more
+//! than noise. Different conditions are listed separately.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `candidates` | which numbers are compared |
+//! | `limit` | results of limit searches |
+//! | [`noise`] | when a number has changed |
+//! | `machine` | whether the machine explains a change |
+
+mod candidates;
+mod limit;
+mod machine;
+pub mod noise;
+
+use std::collections::BTreeSet;
+
+use kab_evidence::record::{Verdict, VerdictRecord};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+pub use self::limit::Limit;
+use self::limit::limits;
+use crate::differences::conditions::{Cause, differing};
+use crate::findings::results::RunResults;
+use crate::findings::tone::Tone;
+use crate::measure::query::number::Number;
+
+/// B compared with A.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Changes {
+    /// Whether a verdict went from good to bad, or a number became worse by more than noise and the
+    /// machine explain.
+    pub regression: bool,
+    /// Conditions in which the runs differ.
+    pub conditions: Vec<Condition>,
+    /// Verdicts that are not the same, the worst change first.
+    pub verdicts: Vec<VerdictChange>,
+    /// Numbers that changed beyond noise, the worst change first.
+    pub numbers: Vec<NumberChange>,
+    /// Results of the limit searches that both have.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub limits: Vec<Limit>,
+    /// What was compared.
+    pub compared: Vec<Compared>,
+    /// Notes on runs and cells that only one side has, or that are invalid.
+    pub unmatched: Vec<String>,
+}
+
+/// How much of one system in one run was compared.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Compared {
+    /// The run.
+    pub run: String,
+    /// The system under test.
+    pub system: String,
+    /// Verdicts that both have.
+    pub verdicts: u64,
+    /// Numbers that both have.
+    pub numbers: u64,
+}
+
+/// A condition that differs between A and B.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Condition {
+    /// Which condition.
+    pub what: String,
+    /// In A.
+    pub a: String,
+    /// In B.
+    pub b: String,
+    /// Where it comes from.
+    pub cause: Cause,
+    /// The runs in which it differs.
+    pub runs: Vec<String>,
+}
+
+/// The direction of a change.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "camelCase")]
+pub enum Trend {
+    /// B is worse.
+    Worse,
+    /// Neither or unknown, as when one verdict is inconclusive.
+    Changed,
+    /// B is better.
+    Better,
+}
+
+/// A verdict that changed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct VerdictChange {
+    /// The run.
+    pub run: String,
+    /// The system under test.
+    pub system: String,
+    /// The matrix cell.
+    pub cell: String,
+    /// The claim.
+    pub claim: String,
+    /// The claim itself.
+    pub statement: String,
+    /// In A.
+    pub a: Verdict,
+    /// In B.
+    pub b: Verdict,
+    /// For the worse if A is good news and B is bad news.
+    pub trend: Trend,
+    /// The reason of the verdict in B.
+    pub reason: String,
+}
+
+/// A number that changed beyond noise.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct NumberChange {
+    /// The run.
+    pub run: String,
+    /// The system under test.
+    pub system: String,
+    /// The matrix cell.
+    pub cell: String,
+    /// Description of the number.
+    pub what: String,
+    /// Its measurement path, as in claims.
+    pub measurement: String,
+    /// Whether it is the most important number of its scenario.
+    pub headline: bool,
+    /// In A.
+    pub a: Number,
+    /// In B.
+    pub b: Number,
+    /// B divided by A; none if A is 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ratio: Option<f64>,
+    /// Whether the change is for the worse.
+    pub trend: Trend,
+    /// A difference of the machines that can explain the change, which then is not a regression.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub machine: Option<String>,
+}
+
+/// Compares `b` with `a`; none if they have no run with a matrix cell in common.
+pub fn changes(a: &[RunResults], b: &[RunResults]) -> Option<Changes> {
+    let pairs: Vec<(&RunResults, &RunResults)> = a
+        .iter()
+        .filter_map(|run| Some((run, b.iter().find(|other| other.name == run.name)?)))
+        .collect();
+    let common = |(a, b): &(&RunResults, &RunResults)| {
+        !limits(a, b).is_empty()
+            || a.cells.iter().any(|cell| b.cells.iter().any(|other| other.cell == cell.cell))
+    };
+    if !pairs.iter().any(common) {
+        return None;
+    }
+    let mut verdicts = Vec::new();
+    let mut compared = Vec::new();
+    let mut candidates = Vec::new();
+    let (mut scales, mut numbers) = (Vec::new(), Vec::new());
+    for (a, b) in &pairs {
+        for limit in limits(a, b) {
+            counters(&mut compared, &limit.run, &limit.system).numbers += 1;
+            numbers.extend(limit.change(a, b));
+            scales.push(limit);
+        }
+        for verdict in a.record.verdicts.iter().filter(|verdict| !a.is_searched(verdict)) {
+            let same = |other: &&VerdictRecord| {
+                (&other.claim, &other.cell) == (&verdict.claim, &verdict.cell)
+            };
+            if let Some(other) = b.record.verdicts.iter().find(same) {
+                counters(&mut compared, &b.name, &other.system).verdicts += 1;
+                verdicts.extend(verdict_change(b, verdict, other));
+            }
+        }
+        candidates.extend(candidates::candidates(a, b));
+    }
+    verdicts.sort_by_key(|change| change.trend);
+    // The noise threshold rises with the number of comparisons.
+    let all = candidates.len();
+    for (run, system) in candidates.iter().map(candidates::Candidate::run_and_system) {
+        counters(&mut compared, run, system).numbers += 1;
+    }
+    numbers.extend(candidates.into_iter().filter_map(|one| one.change(all)));
+    numbers.sort_by_key(|change| (change.trend, change.machine.is_some(), !change.headline));
+    let regression = verdicts.iter().any(|change| change.trend == Trend::Worse)
+        || numbers.iter().any(NumberChange::is_regression);
+    Some(Changes {
+        regression,
+        conditions: conditions(&pairs),
+        verdicts,
+        numbers,
+        limits: scales,
+        compared,
+        unmatched: unmatched(a, b, &pairs),
+    })
+}
+
+/// Returns the counters of `system` in `run`, and creates them if needed.
+fn counters<'a>(all: &'a mut Vec<Compared>, run: &str, system: &str) -> &'a mut Compared {
+    let at = all.iter().position(|one| one.run == run && one.system == system);
+    let at = at.unwrap_or_else(|| {
+        let (run, system) = (run.to_owned(), system.to_owned());
+        all.push(Compared { run, system, verdicts: 0, numbers: 0 });
+        all.len() - 1
+    });
+    &mut all[at]
+}
+
+impl NumberChange {
+    /// Whether it became worse, and no slower machine accounts for that.
+    pub fn is_regression(&self) -> bool {
+        self.trend == Trend::Worse && self.machine.is_none()
+    }
+}
+
+/// Describes the change from `a` to `b`, if any. Control checks test the scenario, so they are
+/// never better or worse.
+fn verdict_change(run: &RunResults, a: &VerdictRecord, b: &VerdictRecord) -> Option<VerdictChange> {
+    if a.verdict == b.verdict {
+        return None;
+    }
+    let claim = run.claims.iter().find(|claim| claim.id == b.claim);
+    let tone = |verdict| claim.map_or(Tone::Neutral, |claim| Tone::as_assertion(claim, verdict));
+    Some(VerdictChange {
+        run: run.name.clone(),
+        system: b.system.clone(),
+        cell: b.cell.clone(),
+        claim: b.claim.clone(),
+        statement: b.statement.clone(),
+        a: a.verdict,
+        b: b.verdict,
+        trend: match (tone(a.verdict), tone(b.verdict)) {
+            (Tone::Good, Tone::Bad) => Trend::Worse,
+            (Tone::Bad, Tone::Good) => Trend::Better,
+            _ => Trend::Changed,
+        },
+        reason: b.reason.clone(),
+    })
+}
+
+/// Collects the differing conditions of all `pairs`, without duplicates.
+fn conditions(pairs: &[(&RunResults, &RunResults)]) -> Vec<Condition> {
+    let mut all: Vec<Condition> = Vec::new();
+    for (a, b) in pairs {
+        for found in differing(&a.record, &b.record) {
+            let same = |known: &&mut Condition| {
+                (&known.what, &known.a, &known.b) == (&found.what, &found.a, &found.b)
+            };
+            match all.iter_mut().find(same) {
+                Some(known) => known.runs.push(a.name.clone()),
+                None => all.push(Condition {
+                    cause: found.cause(),
+                    runs: vec![a.name.clone()],
+                    what: found.what,
+                    a: found.a,
+                    b: found.b,
+                }),
+            }
+        }
+    }
+    all.sort_by_key(|condition| condition.cause);
+    all
+}
+
+/// Lists runs and cells that only one side has, and invalid cells.
+fn unmatched(
+    a: &[RunResults],
+    b: &[RunResults],
+    pairs: &[(&RunResults, &RunResults)],
+) -> Vec<String> {
+    let only = |name: &'static str, here: &[RunResults], there: &[RunResults]| -> Vec<String> {
+        let names: BTreeSet<&String> = there.iter().map(|run| &run.name).collect();
+        let alone = here.iter().filter(|run| !names.contains(&run.name));
+        alone.map(|run| format!("Only {name} has results of {}.", run.name)).collect()
+    };
+    let mut notes = [only("A", a, b), only("B", b, a)].concat();
+    for (a, b) in pairs {
+        for (name, here, there) in [("A", a, b), ("B", b, a)] {
+            // A limit search has different cells in each run.
+            for cell in here.cells.iter().filter(|_| here.thresholds.is_empty()) {
+                let of = format!("{} / {}", here.name, cell.cell);
+                if !there.cells.iter().any(|other| other.cell == cell.cell) {
+                    notes.push(format!("Only {name} has {of}."));
+                } else if !here.is_valid(&cell.cell) {
+                    notes.push(format!("The numbers of {of} in {name} are not valid."));
+                }
+            }
+        }
+    }
+    notes
+}

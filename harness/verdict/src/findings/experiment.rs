@@ -1,0 +1,313 @@
+//! A finding as an experiment with three arms: the problem, the same steps with each remedy, and PostgreSQL
+//! and NATS as the baseline. The class of the finding follows from their verdicts.
+//!
+//! Arms are compared only at equal values of the matrix, and only where the problem occurred: a remedy
+//! that ran where there was no problem has shown nothing.
+
+use kab_evidence::record::Verdict;
+use kab_scenario::axis::REMEDY;
+use kab_scenario::model::{Headline, Remedy, Source, Spec, System, remedy_of};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::findings::tone::Tone;
+use crate::measure::measurements::CellMeasurements;
+use crate::measure::query::number::Number;
+use crate::values::axes::Axes;
+
+/// The systems that run on Kubernetes, the most realistic first.
+pub const KUBERNETES: [&str; 4] = ["hardened", "hardenedPolicy", "naive", "bare"];
+
+/// The arms of a finding.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Experiment {
+    /// None if no problem was found, or nothing was decided.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub class: Option<Class>,
+    /// Kubernetes without a remedy.
+    pub problem: Arm,
+    /// One for each remedy of the scenario.
+    pub remedies: Vec<RemedyArm>,
+    /// PostgreSQL and NATS.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub baseline: Option<Arm>,
+    /// Why only another system helps.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub no_remedy: Option<String>,
+    /// Why there is no baseline.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub no_baseline: Option<String>,
+    /// Where Kubernetes documents the behaviour.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub documented: Option<Source>,
+}
+
+/// What can be done about a finding, the worst first.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "camelCase")]
+pub enum Class {
+    /// No remedy within Kubernetes worked, or the only remedy is another system.
+    Inherent,
+    /// No remedy worked, but not all were measured.
+    RemedyNotTested,
+    /// A measured remedy removes it, or reduces it by the stated amount.
+    Avoidable,
+    /// PostgreSQL and NATS have it, too.
+    Shared,
+    /// Documented behaviour without a measured harm.
+    ByDesign,
+}
+
+/// The matrix cell that stands for an arm.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Arm {
+    /// The system under test.
+    pub system: String,
+    /// The value of each axis of the scenario.
+    pub axes: Axes,
+    /// The verdict on the finding's claim.
+    pub verdict: Verdict,
+    /// Whether that is good or bad news.
+    pub tone: Tone,
+    /// The headline number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub number: Option<Number>,
+}
+
+/// A remedy and its result.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RemedyArm {
+    /// Its name in the scenario.
+    pub name: String,
+    /// What to do.
+    pub what: String,
+    /// What it costs, or does not cover.
+    pub cost: String,
+    /// Whether it is available on a managed cluster.
+    pub managed: bool,
+    /// Its worst effect in any cell that has the problem.
+    pub effect: Effect,
+    /// The cell with this effect; none if the remedy did not run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub result: Option<Arm>,
+    /// The share by which the headline number is lower there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reduction: Option<f64>,
+    /// Its measured cost.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub overhead: Option<Overhead>,
+}
+
+/// What a remedy does to the problem, the worst first.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "camelCase")]
+pub enum Effect {
+    /// The problem stays.
+    Fails,
+    /// It did not run where the problem occurred, or its verdict is inconclusive.
+    Unknown,
+    /// The problem stays, but its number is lower by at least `reducesBy`.
+    Reduces,
+    /// The problem does not occur.
+    Removes,
+}
+
+impl Effect {
+    /// Returns true if it makes a finding avoidable.
+    pub const fn helps(self) -> bool {
+        matches!(self, Self::Reduces | Self::Removes)
+    }
+}
+
+/// One measurement in two arms.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Overhead {
+    /// The metric and its statistic.
+    pub what: String,
+    /// Its value without the remedy.
+    pub without: Number,
+    /// Its value with the remedy.
+    pub with: Number,
+}
+
+/// The verdict on the finding's claim in one cell: the input of [`experiment`].
+pub(crate) struct Observation<'a> {
+    pub axes: &'a Axes,
+    pub measured: &'a CellMeasurements,
+    pub verdict: Verdict,
+    pub tone: Tone,
+}
+
+impl Observation<'_> {
+    fn is_in(&self, system: &str, remedy: Option<&str>) -> bool {
+        self.measured.system == system && remedy_of(self.axes) == remedy
+    }
+
+    fn matrix_values(&self) -> Axes {
+        let mut axes = self.axes.clone();
+        axes.remove(REMEDY);
+        axes
+    }
+
+    fn number(&self, headline: Option<&Headline>) -> Option<Number> {
+        Number::headline(headline?, self.axes, self.measured)
+    }
+
+    fn arm(&self, headline: Option<&Headline>) -> Arm {
+        Arm {
+            system: self.measured.system.clone(),
+            axes: self.matrix_values(),
+            verdict: self.verdict,
+            tone: self.tone,
+            number: self.number(headline),
+        }
+    }
+}
+
+/// Groups `cells` into arms. Returns `None` if the scenario has neither a risk nor a remedy, or no
+/// Kubernetes system ran.
+pub(crate) fn experiment(
+    spec: &Spec,
+    headline: Option<&Headline>,
+    cells: &[Observation<'_>],
+) -> Option<Experiment> {
+    if spec.risk.is_none() && spec.remedies.is_empty() {
+        return None;
+    }
+    let run = Arms { spec, headline, cells };
+    let problems = run.problem_cells()?;
+    let problem = *problems.first()?;
+    let baseline = run.counterpart(problem, System::Conventional.name(), None).or_else(|| {
+        let others = cells.iter().filter(|cell| cell.is_in(System::Conventional.name(), None));
+        others.min_by_key(|cell| cell.tone)
+    });
+    let mut experiment = Experiment {
+        class: None,
+        problem: problem.arm(headline),
+        remedies: spec.remedies.iter().map(|remedy| run.remedy(remedy, &problems)).collect(),
+        baseline: baseline.map(|cell| {
+            let mut arm = cell.arm(headline);
+            // API server settings, such as encryption, do not apply to PostgreSQL.
+            arm.axes.retain(|name, _| {
+                spec.matrix.get(name).is_none_or(|axis| !axis.path.starts_with("cluster.apiserver"))
+            });
+            arm
+        }),
+        no_remedy: spec.no_remedy.clone(),
+        no_baseline: spec.no_baseline.clone(),
+        documented: spec.documented.clone(),
+    };
+    experiment.class = classify(&experiment);
+    Some(experiment)
+}
+
+/// The first class that applies.
+fn classify(of: &Experiment) -> Option<Class> {
+    if of.problem.tone != Tone::Bad {
+        let is_note = of.documented.is_some() && of.problem.verdict == Verdict::Confirmed;
+        return is_note.then_some(Class::ByDesign);
+    }
+    let effects = || of.remedies.iter().map(|remedy| remedy.effect);
+    let none_named = of.remedies.is_empty() && of.no_remedy.is_none();
+    Some(if effects().any(Effect::helps) {
+        Class::Avoidable
+    } else if of.baseline.as_ref().is_some_and(|arm| arm.tone == Tone::Bad) {
+        Class::Shared
+    } else if none_named || effects().any(|effect| effect == Effect::Unknown) {
+        Class::RemedyNotTested
+    } else {
+        Class::Inherent
+    })
+}
+
+struct Arms<'a> {
+    spec: &'a Spec,
+    headline: Option<&'a Headline>,
+    cells: &'a [Observation<'a>],
+}
+
+impl<'a> Arms<'a> {
+    /// Picks the system that the finding is about, and returns its cells with the worst result. The
+    /// cell to show comes first.
+    fn problem_cells(&self) -> Option<Vec<&'a Observation<'a>>> {
+        let spec = self.spec;
+        let of = |system| self.cells.iter().filter(move |cell| cell.is_in(system, None));
+        let is_remedy = |system| {
+            let mut systems = spec.remedies.iter().filter(|remedy| !remedy.has_own_cells(spec));
+            systems.any(|remedy| remedy.system == System::from_name(system))
+        };
+        let tested = KUBERNETES.into_iter().filter(|system| of(system).next().is_some());
+        let system = tested.min_by_key(|system| {
+            (of(system).all(|cell| cell.tone != Tone::Bad), is_remedy(system))
+        })?;
+        let rank = |cell: &Observation<'_>| cell.tone.rank(cell.verdict);
+        let worst = of(system).map(rank).min()?;
+        // The last cell of a matrix is the hardest.
+        let mut cells: Vec<_> = of(system).rev().filter(|cell| rank(cell) == worst).collect();
+        cells.sort_by_key(|cell| {
+            spec.remedies.iter().filter(|remedy| !remedy.covers(cell.axes)).count()
+        });
+        Some(cells)
+    }
+
+    /// The cell of another arm with the same matrix values as `cell`.
+    fn counterpart(
+        &self,
+        cell: &Observation<'_>,
+        system: &str,
+        remedy: Option<&str>,
+    ) -> Option<&'a Observation<'a>> {
+        self.cells
+            .iter()
+            .find(|other| other.is_in(system, remedy) && other.matrix_values() == *cell.axes)
+    }
+
+    fn remedy(&self, remedy: &Remedy, problems: &[&Observation<'_>]) -> RemedyArm {
+        let name = remedy.has_own_cells(self.spec).then_some(remedy.name.as_str());
+        let pairs =
+            problems.iter().filter(|cell| remedy.covers(cell.axes)).filter_map(|&without| {
+                let with = self.counterpart(without, remedy.system_in(self.spec)?.name(), name)?;
+                Some((self.effect(remedy, without, with), without, with))
+            });
+        let worst = pairs.min_by_key(|(effect, ..)| *effect);
+        RemedyArm {
+            name: remedy.name.clone(),
+            what: remedy.what.clone(),
+            cost: remedy.cost.clone(),
+            managed: remedy.managed,
+            effect: worst.map_or(Effect::Unknown, |(effect, ..)| effect),
+            result: worst.map(|(.., with)| with.arm(self.headline)),
+            reduction: worst.and_then(|(_, without, with)| self.reduction(without, with)),
+            overhead: worst.and_then(|(_, without, with)| {
+                let metric = remedy.overhead.as_ref();
+                let (without, with) = (without.number(metric)?, with.number(metric)?);
+                Some(Overhead { what: metric?.what.clone(), without, with })
+            }),
+        }
+    }
+
+    fn effect(&self, remedy: &Remedy, without: &Observation<'_>, with: &Observation<'_>) -> Effect {
+        let reduction = self.reduction(without, with).zip(remedy.reduces_by);
+        match (without.tone, with.tone) {
+            (Tone::Bad, Tone::Good) => Effect::Removes,
+            (Tone::Bad, Tone::Bad) if reduction.is_some_and(|(is, needed)| is >= needed) => {
+                Effect::Reduces
+            }
+            (Tone::Bad, Tone::Bad) => Effect::Fails,
+            _ => Effect::Unknown,
+        }
+    }
+
+    fn reduction(&self, without: &Observation<'_>, with: &Observation<'_>) -> Option<f64> {
+        let before = without.number(self.headline)?.value.filter(|value| *value > 0.0)?;
+        Some(1.0 - with.number(self.headline)?.value? / before)
+    }
+}

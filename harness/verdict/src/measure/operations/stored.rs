@@ -1,0 +1,54 @@
+//! Compares a step's creates with the final contents of the store, to find lost writes and rejected
+//! writes that were stored anyway.
+
+use kab_evidence::join::{OpIndex, Trace};
+use kab_evidence::oplog::{OpKind, Outcome};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::measure::loss::Loss;
+
+/// A step's creates, by whether the store contains them.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Stored {
+    /// Acknowledged writes, which should all be stored.
+    pub expected: u64,
+    /// Of these, found in the store.
+    pub present: u64,
+    /// Of these, missing from the store.
+    pub missing: u64,
+    /// The first of these.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_missing: Vec<Loss>,
+    /// Writes with an unknown outcome that are in the store.
+    pub indeterminate_present: u64,
+    /// Failed writes that are in the store, although they were rejected.
+    pub failed_present: u64,
+}
+
+/// Looks up each create of `traces` in `store`. Returns `None` without creates.
+pub(crate) fn compare<'a>(
+    traces: impl Iterator<Item = &'a Trace>,
+    store: &OpIndex,
+) -> Option<Stored> {
+    let mut stored = Stored::default();
+    let mut writes = 0u64;
+    for trace in traces.filter(|trace| trace.kind == OpKind::Create) {
+        writes += 1;
+        let is_stored = store.contains(trace.op);
+        match trace.outcome {
+            Outcome::Ok => {
+                stored.expected += 1;
+                stored.present += u64::from(is_stored);
+                if !is_stored {
+                    Loss::note(&mut stored.first_missing, trace.op);
+                }
+            }
+            Outcome::Indeterminate => stored.indeterminate_present += u64::from(is_stored),
+            Outcome::Failed | Outcome::Missed => stored.failed_present += u64::from(is_stored),
+        }
+    }
+    stored.missing = stored.expected - stored.present;
+    (writes > 0).then_some(stored)
+}

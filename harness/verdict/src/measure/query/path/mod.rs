@@ -1,0 +1,217 @@
+//! Looks up measurements by the dotted paths that claims use: `write.delivery.lag.p99`.
+//!
+//! [`kab_scenario::measure`] defines the names and units. An unknown name is an error in the claim;
+//! a known name without a value is `no data`. Values come from the JSON form of the measurements.
+
+mod json;
+mod tree;
+
+use std::collections::BTreeMap;
+
+use kab_evidence::watch::WatchClient;
+use kab_scenario::measure::{self, Kind, ROOTS, STEP};
+use kab_scenario::measured;
+use kab_scenario::model::System;
+use serde_json::{Value as Json, json};
+
+use crate::measure::measurements::{CellMeasurements, PROBE, StepMeasurements};
+use crate::measure::query::interval_end::IntervalEnd;
+use crate::measure::step_results::RecordedResults;
+use crate::values::value::{Nanos, Value};
+use tree::Tree;
+
+/// Measurements by path. A path without a value was not measured.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Paths(BTreeMap<String, Option<Value>>);
+
+impl Paths {
+    /// Every measurement of `cell`.
+    pub fn of(cell: &CellMeasurements) -> Self {
+        let mut paths = Self::default();
+        let webhook = System::from_name(&cell.system).map(System::has_webhook);
+        let host = cell.pressure.as_ref();
+        let roots = json!({
+            "run": { "valid": true },
+            "system": { "webhook": webhook },
+            "host": host.map(|host| json!({ "backgroundCores": host.background_cores(), "steal": host.steal })),
+            "server": cell.servers,
+            "watch": cell.watch.as_ref().map(json::watch),
+            "died": cell.died,
+            "notifications": cell.notifications,
+        });
+        for (root, kind) in ROOTS {
+            paths.put(root, kind, roots.get(root));
+        }
+        let groups = cell.watch.iter().flat_map(|all| all.groups.iter().map(move |one| (all, one)));
+        // Informers belong to the system, and not to a step.
+        for (all, group) in groups.filter(|(_, group)| group.client != WatchClient::Informer) {
+            paths.put(&group.step, measure::WATCHERS, Some(&json::watchers(all, group)));
+        }
+        // Probes are measured by their search; claims cannot name them.
+        for step in cell.steps.iter().filter(|step| step.verb != PROBE) {
+            paths.step(step);
+        }
+        let metered =
+            |step: &str| cell.metered.iter().find(|of| of.step == step).map(json::metered);
+        for of in &cell.attempts {
+            let all = json::merged([json::attempt(of)].into_iter().chain(metered(&of.step)));
+            paths.put(&of.step, measure::SINGLE_REQUEST, Some(&all));
+        }
+        for of in &cell.found {
+            let all = json::merged([json!(of.results)].into_iter().chain(metered(&of.step)));
+            paths.verb(&of.step, &of.verb, &all);
+        }
+        paths
+    }
+
+    /// Collects the measurements of `step` without the step's name as a prefix, as search
+    /// objectives read them.
+    pub fn unprefixed(step: &StepMeasurements) -> Self {
+        let mut named = Self::default();
+        named.step(step);
+        let prefix = format!("{}.", step.name);
+        let bare = named.0.into_iter();
+        Self(
+            bare.filter_map(|(path, value)| Some((path.strip_prefix(&prefix)?.to_owned(), value)))
+                .collect(),
+        )
+    }
+
+    /// Adds the measurements of a step that sends operations.
+    fn step(&mut self, step: &StepMeasurements) {
+        let kind = measured(&step.verb).unwrap_or(STEP);
+        self.put(&step.name, kind, Some(&json::step(step)));
+        if step.capacity.as_ref().is_some_and(json::never_failed) {
+            let limit = Value::PerSecond(f64::INFINITY);
+            for name in ["failed", "broke"] {
+                self.0.insert(format!("{}.capacity.{name}", step.name), Some(limit.clone()));
+            }
+        }
+    }
+
+    /// Adds the measurements that `verb` defines.
+    fn verb(&mut self, step: &str, verb: &str, json: &Json) {
+        if let Some(kind) = measured(verb) {
+            self.put(step, kind, Some(json));
+        }
+    }
+
+    /// Adds every path that `kind` defines below `path`, with its value from `json`.
+    fn put(&mut self, path: &str, kind: Kind, json: Option<&Json>) {
+        let below = |name: &str| format!("{path}.{name}");
+        let entries = || json.and_then(Json::as_object).into_iter().flatten();
+        match kind {
+            Kind::Group(fields) => fields.iter().for_each(|(name, field)| {
+                let now = if let Kind::Old(now) = field { now } else { name };
+                let field = kind.get(now).unwrap_or(*field);
+                self.put(&below(name), field, json.and_then(|json| json.get(now)));
+            }),
+            Kind::Each(fields) => entries().for_each(|(name, json)| {
+                self.put(&below(name), Kind::Group(fields), Some(json));
+            }),
+            Kind::Open => entries().for_each(|(name, json)| {
+                let kind = match json {
+                    Json::Object(_) => Kind::Open,
+                    Json::Bool(_) => Kind::Bool,
+                    Json::Number(n) if n.is_u64() => Kind::Int,
+                    Json::Number(_) => Kind::Double,
+                    _ => Kind::Text,
+                };
+                self.put(&below(name), kind, Some(json));
+            }),
+            _ => drop(self.0.insert(path.to_owned(), json.and_then(|json| value(kind, json)))),
+        }
+    }
+
+    /// The value at `path`; none if nothing was measured there.
+    pub fn get(&self, path: &str) -> Option<Value> {
+        match self.0.get(path) {
+            Some(value) => value.clone(),
+            // If operations were counted, an absent class has the count 0.
+            None => {
+                let (step, class) = path.split_once(".classes.")?;
+                let counted = self.get(&format!("{step}.ops.sent")).is_some();
+                (!class.is_empty() && counted).then_some(Value::Count(0))
+            }
+        }
+    }
+
+    /// Predicts a run `times` as long: the same percentiles, with narrower intervals and bounds.
+    pub(crate) fn as_if_longer(&self, times: f64) -> Self {
+        let mut longer = self.clone();
+        for (path, value) in &mut longer.0 {
+            let Some(end) = IntervalEnd::parse(path) else { continue };
+            let middle = self.get(&format!("{}.{}", end.group, end.statistic));
+            let (Some(Value::Duration(end)), Some(Value::Duration(middle))) = (value, middle)
+            else {
+                continue;
+            };
+            let distance = (end.seconds() - middle.seconds()) / times.sqrt();
+            *end = Nanos::from_seconds(middle.seconds() + distance);
+        }
+        longer
+    }
+
+    /// Whether `path` names a measurement, with or without a value.
+    pub fn is_measurement(&self, path: &str) -> bool {
+        self.0.contains_key(path) || path.contains(".classes.")
+    }
+
+    /// Whether `path` names a group of measurements.
+    pub fn is_group(&self, path: &str) -> bool {
+        let below = format!("{path}.");
+        self.0.keys().any(|name| name.starts_with(&below))
+    }
+
+    /// All paths, with or without a value.
+    pub fn iter(&self) -> impl Iterator<Item = (&str, Option<Value>)> {
+        self.0.iter().map(|(path, value)| (path.as_str(), value.clone()))
+    }
+
+    /// Converts the measurements to CEL variables, one nested map per first path segment. `also`
+    /// adds paths that only [`Self::get`] resolves, such as classes with the count 0.
+    pub fn to_cel<'a>(
+        &self,
+        also: impl IntoIterator<Item = &'a String>,
+    ) -> Vec<(String, cel::Value)> {
+        let mut root = Tree::default();
+        let extra = also.into_iter().filter_map(|path| Some((path.as_str(), self.get(path)?)));
+        for (path, value) in self.iter().filter_map(|(path, v)| Some((path, v?))).chain(extra) {
+            root.insert(path, value);
+        }
+        root.branches()
+    }
+}
+
+impl RecordedResults {
+    /// Returns the name of each result, and its value formatted with its unit.
+    pub fn formatted(&self) -> Vec<(String, String)> {
+        let prefix = format!("{}.", self.step);
+        let mut paths = Paths::default();
+        paths.verb(&self.step, &self.verb, &json!(self.results));
+        let formatted = paths.iter().filter_map(|(path, value)| {
+            Some((path.strip_prefix(&prefix)?.to_owned(), value?.exact()))
+        });
+        formatted.collect()
+    }
+}
+
+/// Converts `json` to a value of `kind`. Durations are in nanoseconds.
+fn value(kind: Kind, json: &Json) -> Option<Value> {
+    Some(match kind {
+        Kind::Int => Value::Count(json.as_u64()?),
+        Kind::Samples => Value::Count(json.as_u64().filter(|samples| *samples > 0)?),
+        Kind::Bytes => Value::Bytes(json.as_i64()?),
+        Kind::Double => Value::Number(json.as_f64()?),
+        Kind::Share => Value::Ratio(json.as_f64()?),
+        Kind::Rate => Value::PerSecond(json.as_f64()?),
+        Kind::Cores => Value::Cores(json.as_f64()?),
+        Kind::Duration => Value::Duration(Nanos(json.as_i64()?)),
+        Kind::Bool => Value::Flag(json.as_bool()?),
+        Kind::Text => Value::Text(json.as_str()?.to_owned()),
+        Kind::Group(_) | Kind::Each(_) | Kind::Open | Kind::Old(_) => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests;

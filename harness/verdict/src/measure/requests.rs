@@ -1,0 +1,217 @@
+//! Measures `request` steps, which record each request in `attempts.jsonl` instead of the operation
+//! log. Run records call the verb `attempt`.
+
+use std::collections::{BTreeMap, HashMap};
+use std::path::Path;
+
+use kab_evidence::attempt::{AttemptRecord, Class, Selected};
+use kab_evidence::clock::Mono;
+use kab_evidence::jsonl::{self, JsonlError};
+use kab_evidence::record::CellRecord;
+use kab_evidence::results::RequestResults;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::values::distribution::{Summary, summarise};
+use crate::values::value::Nanos;
+
+/// Result of one `request` step. Fields describe its last request, unless stated otherwise.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(rename = "Attempted")]
+pub struct RequestSummary {
+    /// The step.
+    pub step: String,
+    /// Client and server of the request: `load at the apiserver`.
+    pub who: String,
+    /// The method.
+    pub method: String,
+    /// Path and query.
+    pub path: String,
+    /// The status; none without a response.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub status: Option<u16>,
+    /// The outcome that the status stands for.
+    pub class: Class,
+    /// From sending until the response was read, or the deadline passed.
+    pub took: Nanos,
+    /// The same for all requests, with or without a response; from the scheduled start,
+    /// if there was a schedule.
+    #[serde(default)]
+    pub response: Summary,
+    /// Size of the response body, in bytes.
+    pub bytes: u64,
+    /// The value selected from the response.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub selected: Option<Selected>,
+    /// The lowest number selected from any response.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lowest: Option<f64>,
+    /// The start of the response.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub excerpt: String,
+    /// How many requests there were.
+    pub attempts: u64,
+    /// Number of requests with a response.
+    pub answered: u64,
+    /// Number of requests by outcome.
+    pub outcomes: BTreeMap<String, u64>,
+}
+
+/// Summarises the requests in the file `path` by step. The flag is true if the last line is
+/// incomplete. A missing file counts as empty.
+///
+/// # Errors
+/// If the file cannot be read, or is malformed.
+pub(crate) fn read(path: &Path) -> Result<(Vec<RequestSummary>, bool), JsonlError> {
+    if !path.is_file() {
+        return Ok((Vec::new(), false));
+    }
+    let lines = jsonl::read::<AttemptRecord>(path)?;
+    let mut summaries: Vec<RequestSummary> = Vec::new();
+    let mut times: HashMap<String, Vec<(Mono, i64)>> = HashMap::new();
+    for line in lines.values {
+        let due = line.intended.unwrap_or(line.sent);
+        let took = (due, line.done.signed_since(due));
+        times.entry(line.step.clone()).or_default().push(took);
+        let before = summaries.iter().rposition(|known| known.step == line.step);
+        let before = before.map(|place| summaries.remove(place));
+        summaries.push(accumulate(line, before));
+    }
+    for attempted in &mut summaries {
+        attempted.response = response(times.remove(&attempted.step).unwrap_or_default());
+    }
+    Ok((summaries, lines.truncated))
+}
+
+/// Summarises response times, each paired with its scheduled start.
+fn response(mut times: Vec<(Mono, i64)>) -> Summary {
+    // Concurrent requests are logged in the order in which they end.
+    times.sort_by_key(|(began, _)| *began);
+    let ordered: Vec<_> = times.into_iter().map(|(_, took)| took).collect();
+    summarise(&ordered).0
+}
+
+/// Adds the request `line` to the summary of the requests `before` it in the same step.
+fn accumulate(line: AttemptRecord, before: Option<RequestSummary>) -> RequestSummary {
+    let number =
+        if let Some(Selected::Number(number)) = line.selected { Some(number) } else { None };
+    let lowest = before.iter().filter_map(|a| a.lowest).chain(number).reduce(f64::min);
+    let (attempts, answered, mut outcomes) =
+        before.map_or_else(Default::default, |a| (a.attempts, a.answered, a.outcomes));
+    *outcomes.entry(line.class.name().to_owned()).or_default() += 1;
+    RequestSummary {
+        who: match line.via.as_str() {
+            "gateway" => "any client at the gateway".to_owned(),
+            via => format!("{} at the {via}", line.identity),
+        },
+        step: line.step,
+        method: line.method,
+        path: line.path,
+        status: line.status,
+        class: line.class,
+        took: Nanos(line.done.signed_since(line.sent)),
+        response: Summary::default(),
+        bytes: line.bytes_in,
+        selected: line.selected,
+        lowest,
+        excerpt: line.excerpt,
+        attempts: attempts + 1,
+        answered: answered + u64::from(line.status.is_some()),
+        outcomes,
+    }
+}
+
+/// Reports each step of `cell` that sent a different number of requests than the file contains.
+pub(crate) fn validity_problems(cell: &CellRecord, summaries: &[RequestSummary]) -> Vec<String> {
+    let finished = cell.steps.iter().filter(|step| step.ended.is_some());
+    finished
+        .filter_map(|step| {
+            let sent = step.results_of::<RequestResults>()?.attempts;
+            let logged = summaries.iter().find(|a| a.step == step.name).map_or(0, |a| a.attempts);
+            (sent != Some(logged)).then(|| match sent {
+                Some(sent) => {
+                    format!(
+                        "Step {} sent {sent} requests, but the run folder has records of {logged}.",
+                        step.name
+                    )
+                }
+                None => format!("Step {} did not record how many requests it sent.", step.name),
+            })
+        })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use kab_evidence::jsonl::JsonlWriter;
+    use kab_evidence::record::StepRecord;
+
+    use super::*;
+
+    fn line(step: &str, status: Option<u16>, selected: Option<Selected>) -> AttemptRecord {
+        AttemptRecord {
+            step: step.into(),
+            via: "apiserver".into(),
+            identity: "load".into(),
+            method: "GET".into(),
+            path: "/x".into(),
+            intended: None,
+            sent: Mono::from_nanos(10),
+            done: Mono::from_nanos(30),
+            status,
+            class: status.map_or(Class::Indeterminate, Class::of_status),
+            bytes_out: 0,
+            bytes_in: 7,
+            selected,
+            excerpt: String::new(),
+        }
+    }
+
+    fn round_trip(lines: Vec<AttemptRecord>) -> Vec<RequestSummary> {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("attempts.jsonl");
+        let file = JsonlWriter::append_to(&path).unwrap();
+        lines.into_iter().for_each(|line| file.append(line));
+        file.finish().unwrap();
+        read(&path).unwrap().0
+    }
+
+    #[test]
+    fn summary_has_the_last_request_and_counts_all() {
+        let summaries = round_trip(vec![
+            line("a", Some(409), None),
+            line("b", None, None),
+            line("a", Some(200), Some(Selected::Entries(3))),
+        ]);
+        assert_eq!(summaries.iter().map(|a| a.step.as_str()).collect::<Vec<_>>(), ["b", "a"]);
+        let a = &summaries[1];
+        assert_eq!((a.status, a.attempts, a.answered), (Some(200), 2, 2));
+        assert_eq!(a.outcomes, BTreeMap::from([("conflict".into(), 1), ("applied".into(), 1)]));
+        assert_eq!((a.took, &a.selected), (Nanos(20), &Some(Selected::Entries(3))));
+        assert_eq!((summaries[0].status, summaries[0].answered), (None, 0));
+    }
+
+    #[test]
+    fn the_lowest_number_is_kept() {
+        let numbers = [Some(5.0), Some(3.0), None, Some(4.0)];
+        let lines = numbers.map(|number| line("a", Some(200), number.map(Selected::Number)));
+        assert_eq!(round_trip(lines.into())[0].lowest, Some(3.0));
+    }
+
+    #[test]
+    fn an_unlogged_request_invalidates_the_cell() {
+        let step = |sent: u64| StepRecord {
+            name: "a".into(),
+            verb: "attempt".into(),
+            started: Mono::from_nanos(1),
+            ended: Some(Mono::from_nanos(2)),
+            results: RequestResults { attempts: Some(sent), ..Default::default() }.into(),
+        };
+        let cell = |sent| CellRecord { steps: vec![step(sent)], ..CellRecord::default() };
+        let summaries = round_trip(vec![line("a", Some(200), None)]);
+        assert_eq!(validity_problems(&cell(1), &summaries), Vec::<String>::new());
+        assert_eq!(validity_problems(&cell(2), &summaries).len(), 1);
+        assert_eq!(validity_problems(&cell(1), &[]).len(), 1);
+    }
+}

@@ -1,0 +1,6 @@
+//! Measurements that need details which traces omit to save memory. Each reads the evidence files
+//! again, but only in the cells that need it.
+
+mod deletes;
+mod loss_details;
+mod reviews;

@@ -1,0 +1,218 @@
+//! Checks watch streams against the guarantees of etcd and Kubernetes, and accounts for every
+//! expected event.
+//!
+//! The *history* of a collection has every known change: the acknowledged writes in the operation
+//! log, and the events on any stream. Each watcher is replayed against it from its starting
+//! revision. Each change gets exactly one outcome: delivered, relisted, coalesced, cut off,
+//! pending, silent or lost. This needs increasing revisions, so nothing is counted after a
+//! [`Rollback`].
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use kab_evidence::clock::Mono;
+use kab_evidence::folder::CellFolder;
+use kab_evidence::join::Joined;
+use kab_evidence::jsonl::JsonlError;
+use kab_evidence::record::StepRecord;
+use kab_evidence::watch::WatchClient;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+mod bit_set;
+mod check;
+mod counts;
+mod cross_kind;
+mod files;
+mod guarantee;
+mod history;
+mod location;
+mod outages;
+mod rollback;
+mod state;
+
+pub use counts::{EventCounts, Streams};
+pub use cross_kind::CrossKindOrder;
+pub use guarantee::{Guarantee, GuaranteeResult, Standing, Violation};
+pub use outages::Outage;
+pub use rollback::Rollback;
+
+use crate::measure::loss::Loss;
+use crate::measure::step_setup::Sending;
+use crate::values::distribution::Summary;
+
+/// Results for all watch streams of a cell.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Watch {
+    /// By group of watchers, in the order of their files.
+    pub groups: Vec<WatchedGroup>,
+    /// Expected events by outcome, over all groups.
+    pub account: EventCounts,
+    /// Stream counts, over all groups.
+    pub streams: Streams,
+    /// One for each guarantee.
+    pub guarantees: Vec<GuaranteeResult>,
+    /// Set if revisions went back. Then no guarantee can be checked, and all accounts are empty.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rollback: Option<Rollback>,
+    /// Acknowledged writes in the operation log, without deletes: the response to a
+    /// delete does not identify its event. Each watcher must receive a delete as soon as
+    /// one stream shows it.
+    pub acknowledged: u64,
+    /// Of these, without a known resourceVersion and on no stream: their delivery is
+    /// unknown.
+    pub unplaced: u64,
+    /// From a write's scheduled start until a watcher received its event, over
+    /// all watchers; to a thousandth of each value.
+    pub lag: Summary,
+    /// Time disconnected: from the unexpected end of a stream until the next one.
+    #[serde(default)]
+    pub away: Summary,
+    /// Order of events across kinds; none if one kind was watched.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub across: Option<CrossKindOrder>,
+    /// Delivery latencies by the step that wrote.
+    #[serde(skip)]
+    lag_by_step: BTreeMap<String, Summary>,
+    #[serde(skip)]
+    outages: Vec<Outage>,
+    /// Receipts before the write's scheduled start: clocks that contradict each
+    /// other, or another write's event. They are in no percentile.
+    pub negative_lags: u64,
+    /// Lines that refer to an unknown watcher, event or list.
+    pub foreign: u64,
+    /// Watch files with an incomplete last line.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub truncated: Vec<String>,
+}
+
+/// One group of watchers.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct WatchedGroup {
+    /// The step that started them.
+    pub step: String,
+    /// Their type of client.
+    pub client: WatchClient,
+    /// The path of the watched collection.
+    pub path: String,
+    /// Their expected events by outcome.
+    pub account: EventCounts,
+    /// The first changes that one of them lost.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_lost: Vec<Loss>,
+    /// The first changes that a list skipped.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_coalesced: Vec<Loss>,
+    /// What happened to their streams.
+    pub streams: Streams,
+    /// From a write's scheduled start until one of them received its event.
+    #[serde(default)]
+    pub lag: Summary,
+    /// From the end of a stream until its watcher had another.
+    #[serde(default)]
+    pub away: Summary,
+}
+
+/// Latencies and disconnections of watchers during one load step.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Watched {
+    /// From a write's scheduled start until a watcher received its event, over
+    /// all watchers.
+    pub lag: Summary,
+    /// Streams that ended unexpectedly during the step.
+    pub ended: u64,
+    /// Of these, how many needed a LIST before the next stream.
+    pub relisted: u64,
+    /// Time until the next stream.
+    pub away: Summary,
+}
+
+impl Watch {
+    /// Returns the share of acknowledged writes whose delivery can be checked. `None` without such
+    /// writes, or after a rollback.
+    pub fn coverage(&self) -> Option<f64> {
+        let checkable = self.acknowledged.saturating_sub(self.unplaced);
+        (self.acknowledged > 0 && self.rollback.is_none())
+            .then(|| checkable as f64 / self.acknowledged as f64)
+    }
+
+    /// Returns the latencies of the writes of step `name`, and the outages that started between
+    /// `from` and `to`.
+    pub fn during(&self, name: &str, from: Mono, to: Mono) -> Watched {
+        let outages: Vec<&Outage> =
+            self.outages.iter().filter(|outage| (from..=to).contains(&outage.from)).collect();
+        Watched {
+            lag: self.lag_by_step.get(name).cloned().unwrap_or_default(),
+            ended: outages.len() as u64,
+            relisted: outages.iter().filter(|outage| outage.relisted).count() as u64,
+            away: check::summary(&outages::durations(outages)),
+        }
+    }
+
+    /// Drops what only [`Self::during`] reads, once each step has its part. What remains is
+    /// serialised completely.
+    pub(crate) fn drop_step_data(&mut self) {
+        self.lag_by_step = BTreeMap::new();
+        self.outages = Vec::new();
+    }
+
+    /// Returns the result for `guarantee`.
+    pub fn guarantee(&self, guarantee: Guarantee) -> Option<&GuaranteeResult> {
+        self.guarantees.iter().find(|result| result.guarantee == guarantee)
+    }
+
+    /// The guarantees that were broken.
+    pub fn broken(&self) -> impl Iterator<Item = &GuaranteeResult> {
+        self.guarantees.iter().filter(|result| result.standing == Standing::Broken)
+    }
+}
+
+/// Checks the watch files of `folder`. `steps` give the kind of object that each load wrote.
+/// Returns `None` without watch files, as in runs without watchers or of older versions.
+///
+/// # Errors
+/// If a file cannot be read, or is malformed.
+pub fn read(
+    folder: &CellFolder,
+    joined: &Joined,
+    steps: &[StepRecord],
+) -> Result<Option<Watch>, JsonlError> {
+    let files = files::read(&folder.watch_dir())?;
+    if files.is_empty() {
+        return Ok(None);
+    }
+    // If only other kinds were watched, no path ends like this.
+    let own = files.iter().find_map(|file| own_collection(&file.group.path)).unwrap_or("/todos");
+    let plurals: Vec<&str> =
+        joined.steps.iter().map(|name| written_collection(steps, name, own)).collect();
+    let wrote = |step: u16, path: &str| {
+        let plural = plurals.get(usize::from(step)).copied();
+        plural.is_none_or(|plural| plural.is_empty() || path.ends_with(plural))
+    };
+    let mut watch = check::check(folder, &files, joined, wrote)?;
+    let relative =
+        |path: &Path| path.strip_prefix(folder.path()).unwrap_or(path).display().to_string();
+    watch.truncated = files.iter().filter(|f| f.truncated).map(|f| relative(&f.path)).collect();
+    Ok(Some(watch))
+}
+
+/// The end of `path` if it is the collection of the system's own objects, and not of a built-in kind.
+fn own_collection(path: &str) -> Option<&str> {
+    let end = &path[path.rfind('/')?..];
+    (!["/configmaps", "/leases"].contains(&end)).then_some(end)
+}
+
+/// Returns the path suffix of the collection that step `name` wrote to, or "" if unknown. `own` is
+/// the suffix for the system's own objects.
+fn written_collection<'a>(steps: &[StepRecord], name: &str, own: &'a str) -> &'a str {
+    let Some(step) = steps.iter().find(|step| step.name == name) else { return "" };
+    match Sending::of(step).resource.as_deref() {
+        None => own,
+        Some("configMap") => "/configmaps",
+        Some("lease") => "/leases",
+        Some(_) => "",
+    }
+}

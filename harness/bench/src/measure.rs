@@ -1,4 +1,5 @@
-//! One tool doing one task, seen from outside.
+//! Runs one load tool as a child process, and measures it from outside so that all tools are
+//! treated alike.
 
 use std::time::Duration;
 
@@ -7,49 +8,47 @@ use kab_lab::process::{ChildSpec, ProcessError, Supervisor};
 use procfs::{CurrentSI, KernelStats};
 use serde::Serialize;
 
-use crate::contender::{Round, Start};
-use crate::stage::Site;
+use crate::server::Endpoint;
 use crate::task::TIMEOUT;
+use crate::tool::{Command, Round};
 
-/// What was seen.
+/// The result of one run of a tool.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Seen {
+pub struct Measurement {
     /// From start to end of the process.
     pub wall_seconds: f64,
-    /// CPU of the tool.
     pub tool_cpu_seconds: f64,
-    /// CPU of etcd and the apiserver meanwhile.
+    /// CPU time of the server's processes during the run.
     pub server_cpu_seconds: f64,
-    /// CPU that anything else on the machine used meanwhile.
+    /// CPU time of all other processes during the run.
     pub other_cpu_seconds: f64,
-    /// Entities more than before, by the server's count.
+    /// Increase in the server's object count.
     pub created: u64,
-    /// Operations done by the tool's own word, where it runs by time.
+    /// Operations that the tool reported, if it runs for a fixed time (wrk).
     pub done: Option<u64>,
-    /// What the tool itself printed last.
-    pub said: Vec<String>,
-    /// How it ended, if not with status 0.
+    /// The last lines that the tool printed.
+    #[serde(rename = "said")]
+    pub output: Vec<String>,
+    /// The exit status, unless it was 0.
     pub failed: Option<String>,
 }
 
-/// Runs `start`, alone.
-///
-/// # Errors
-/// If it cannot be started.
+/// Runs and measures a command, and kills it after [`TIMEOUT`]. Fails only if it cannot start.
 pub async fn run(
-    start: &Start,
-    site: &Site,
+    command: &Command,
+    endpoint: &Endpoint,
     round: &Round,
     supervisor: &Supervisor,
-) -> Result<Seen, ProcessError> {
-    let entities = site.entities().await.unwrap_or(0);
+) -> Result<Measurement, ProcessError> {
+    let entities = endpoint.entities().await.unwrap_or(0);
     let log = round.dir.join("said.log");
-    let mut spec = ChildSpec::new("contender", &start.program, log).args(&start.args).unannounced();
-    for (name, value) in &start.env {
+    let mut spec =
+        ChildSpec::new("contender", &command.program, log).args(&command.args).unannounced();
+    for (name, value) in &command.env {
         spec = spec.env(name, value);
     }
-    let (server, machine, own) = (server_cpu(site), machine_cpu(), own_cpu());
+    let (server, machine, own) = (server_cpu(endpoint), machine_cpu(), own_cpu());
     let began = Mono::now();
     let child = supervisor.spawn(spec)?;
     let ended = match tokio::time::timeout(TIMEOUT, child.ended()).await {
@@ -58,22 +57,22 @@ pub async fn run(
     };
     let wall = Mono::now().since(began);
     let tool = ended.cpu.unwrap_or_default().as_secs_f64();
-    let server = server_cpu(site) - server;
+    let server = server_cpu(endpoint) - server;
     let other = machine_cpu() - machine - server - tool - (own_cpu() - own);
-    Ok(Seen {
+    Ok(Measurement {
         wall_seconds: wall.as_secs_f64(),
         tool_cpu_seconds: tool,
         server_cpu_seconds: server,
         other_cpu_seconds: other.max(0.0),
-        created: site.entities().await.unwrap_or(0).saturating_sub(entities),
+        created: endpoint.entities().await.unwrap_or(0).saturating_sub(entities),
         done: ended.log_tail.iter().find_map(|line| wrk_requests(line)),
         failed: (!ended.success()).then(|| ended.to_string()),
-        said: ended.log_tail,
+        output: ended.log_tail,
     })
 }
 
-fn server_cpu(site: &Site) -> f64 {
-    site.pids.iter().copied().map(process_cpu).sum()
+fn server_cpu(endpoint: &Endpoint) -> f64 {
+    endpoint.pids.iter().copied().map(process_cpu).sum()
 }
 
 fn process_cpu(pid: u32) -> f64 {
@@ -93,13 +92,13 @@ fn machine_cpu() -> f64 {
     })
 }
 
-/// Clock ticks as seconds; far below 2^53, where this is exact.
+/// Converts clock ticks to seconds. Tick counts are far below 2^53, so the cast is exact.
 #[allow(clippy::cast_precision_loss)]
 fn seconds(ticks: u64) -> f64 {
     ticks as f64 / procfs::ticks_per_second() as f64
 }
 
-/// wrk's `  12345 requests in 8.00s, 1.2MB read`: it can only be told how long.
+/// Parses wrk's `  12345 requests in 8.00s, 1.2MB read`. wrk has no option for a fixed count.
 fn wrk_requests(line: &str) -> Option<u64> {
     let (count, rest) = line.trim().split_once(' ')?;
     rest.starts_with("requests in ").then(|| count.parse().ok()).flatten()
@@ -110,7 +109,7 @@ mod tests {
     use super::wrk_requests;
 
     #[test]
-    fn what_wrk_says_it_did() {
+    fn parses_the_request_count_of_wrk() {
         assert_eq!(wrk_requests("  20416 requests in 8.01s, 40.5MB read"), Some(20416));
         assert_eq!(wrk_requests("Requests/sec:   2548.9"), None);
     }

@@ -1,73 +1,71 @@
-//! The comparison as text: medians with their range, and ratios to kab.
+//! Renders the results as Markdown: medians with their range, and CPU cost relative to kab.
 
 use std::fmt::Write;
 
 use serde::Serialize;
 
-use crate::contender::Tool;
-use crate::measure::Seen;
+use crate::measure::Measurement;
 use crate::task::Task;
+use crate::tool::Tool;
 
 /// All runs of one tool at one task.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Row {
-    /// The tool.
     pub tool: String,
-    /// The task.
     pub task: String,
-    /// Its runs, in order.
-    pub runs: Vec<Seen>,
-    /// Operations that the task consists of.
+    pub runs: Vec<Measurement>,
+    /// Number of operations in the task.
     pub operations: u64,
     #[serde(skip)]
-    which: Tool,
+    kind: Tool,
     #[serde(skip)]
-    counted: bool,
+    server_counts: bool,
 }
 
 /// Median, lowest and highest.
 struct Range(f64, f64, f64);
 
 impl Row {
-    /// No runs yet.
+    /// Creates a row without runs.
     pub fn new(tool: Tool, task: Task) -> Self {
         let (name, title) = (tool.name().to_owned(), task.title());
-        let (operations, counted) = (task.operations(), task.creates());
-        Self { tool: name, task: title, runs: Vec::new(), operations, which: tool, counted }
+        let (operations, server_counts) = (task.operations(), task.creates());
+        Self { tool: name, task: title, runs: Vec::new(), operations, kind: tool, server_counts }
     }
 
-    fn range(&self, of: impl Fn(&Seen) -> f64) -> Option<Range> {
-        let mut all: Vec<f64> = self.runs.iter().map(of).filter(|x| x.is_finite()).collect();
-        all.sort_by(f64::total_cmp);
-        Some(Range(all.get(all.len() / 2).copied()?, *all.first()?, *all.last()?))
+    fn range(&self, metric: impl Fn(&Measurement) -> f64) -> Option<Range> {
+        let mut values: Vec<f64> = self.runs.iter().map(metric).filter(|x| x.is_finite()).collect();
+        values.sort_by(f64::total_cmp);
+        Some(Range(values.get(values.len() / 2).copied()?, *values.first()?, *values.last()?))
     }
 
-    /// Operations that a run completed: counted by the server where it can.
-    fn done(&self, seen: &Seen) -> f64 {
-        let done = if self.counted { seen.created } else { seen.done.unwrap_or(self.operations) };
-        // Counts of a bench are far below 2^53.
+    /// Returns the completed operations of a run, preferably as the server counted them.
+    fn done(&self, run: &Measurement) -> f64 {
+        let done =
+            if self.server_counts { run.created } else { run.done.unwrap_or(self.operations) };
+        // The counts are far below 2^53.
         #[allow(clippy::cast_precision_loss)]
         let done = done as f64;
         done
     }
 
-    fn rate(&self, seen: &Seen) -> f64 {
-        self.done(seen) / seen.wall_seconds
+    fn rate(&self, run: &Measurement) -> f64 {
+        self.done(run) / run.wall_seconds
     }
 
-    /// CPU of the tool for each operation, in microseconds.
-    fn cost(&self, seen: &Seen) -> f64 {
-        seen.tool_cpu_seconds / self.done(seen) * 1e6
+    /// Returns the tool's CPU time per operation, in microseconds.
+    fn cost(&self, run: &Measurement) -> f64 {
+        run.tool_cpu_seconds / self.done(run) * 1e6
     }
 }
 
-/// The rows of one task as a table in Markdown.
+/// Renders the rows of one task as a Markdown table.
 pub fn render(rows: &[Row]) -> String {
     let mut text = String::new();
     let Some(first) = rows.first() else { return text };
-    let kab = rows.iter().filter(|row| matches!(row.which, Tool::Kab | Tool::KabHttp1));
-    let costs = kab.filter_map(|row| row.range(|seen| row.cost(seen))).map(|range| range.0);
+    let kab = rows.iter().filter(|row| matches!(row.kind, Tool::Kab | Tool::KabHttp1));
+    let costs = kab.filter_map(|row| row.range(|run| row.cost(run))).map(|range| range.0);
     let best = costs.fold(f64::INFINITY, f64::min);
     let _ = writeln!(text, "\n### {}\n", first.task);
     let _ = writeln!(
@@ -81,7 +79,7 @@ pub fn render(rows: &[Row]) -> String {
                 format!("{mid:.digits$} [{low:.digits$}..{high:.digits$}]")
             })
         };
-        let cost = row.range(|seen| row.cost(seen));
+        let cost = row.range(|run| row.cost(run));
         let ratio = cost.as_ref().map_or("-".to_owned(), |cost| format!("{:.2}", cost.0 / best));
         let failed = row.runs.iter().filter(|run| run.failed.is_some()).count();
         let _ = writeln!(
@@ -89,10 +87,10 @@ pub fn render(rows: &[Row]) -> String {
             "| {} | {} | {} | {} | {ratio} | {} | {} | {failed} |",
             row.tool,
             row.runs.len(),
-            show(row.range(|seen| row.rate(seen)), 0),
+            show(row.range(|run| row.rate(run)), 0),
             show(cost, 0),
-            show(row.range(|seen| seen.server_cpu_seconds), 1),
-            show(row.range(|seen| seen.other_cpu_seconds), 1),
+            show(row.range(|run| run.server_cpu_seconds), 1),
+            show(row.range(|run| run.other_cpu_seconds), 1),
         );
     }
     text

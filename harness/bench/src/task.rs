@@ -1,52 +1,31 @@
-//! What every tool is asked to do.
+//! The workloads that every tool in the comparison runs.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// A workload on the Todo resource: entities with 1 KiB of message.
+/// A workload on Todos with a message of [`MESSAGE_BYTES`] bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Task {
-    /// Create so many, as fast as `in_flight` allows.
-    Create {
-        /// How many.
-        count: u64,
-        /// At a time.
-        in_flight: u32,
-    },
-    /// Create at a rate, whatever becomes of those before.
-    Rate {
-        /// A second.
-        per_second: f64,
-        /// For so long.
-        seconds: u64,
-    },
-    /// The same reads, of the null server: it does next to nothing, so that the
-    /// tool's own cost shows.
-    NullGet {
-        /// How often.
-        count: u64,
-        /// At a time.
-        in_flight: u32,
-    },
-    /// Read one small object again and again, as fast as `in_flight` allows.
-    Get {
-        /// How often.
-        count: u64,
-        /// At a time.
-        in_flight: u32,
-    },
+    /// Creates `count` objects in a closed loop, with `in_flight` concurrent requests.
+    Create { count: u64, in_flight: u32 },
+    /// Creates objects in an open loop, at a constant rate.
+    Rate { per_second: f64, seconds: u64 },
+    /// Like `Get`, but against the null server, so that the tool's own cost dominates.
+    NullGet { count: u64, in_flight: u32 },
+    /// Reads one object `count` times in a closed loop.
+    Get { count: u64, in_flight: u32 },
 }
 
-/// Bytes of message in each entity.
-pub const SIZE: usize = 1024;
+/// Size of each Todo's message.
+pub const MESSAGE_BYTES: usize = 1024;
 
-/// Longest time a task may take.
+/// A tool is killed if it runs longer than this.
 pub const TIMEOUT: Duration = Duration::from_secs(300);
 
 impl Task {
-    /// Its name in tables.
+    /// Returns the heading of the result table.
     pub fn title(self) -> String {
         match self {
             Self::Create { count, in_flight } => format!("create {count}, {in_flight} in flight"),
@@ -60,7 +39,7 @@ impl Task {
         }
     }
 
-    /// Operations it consists of.
+    /// Returns the total number of requests.
     pub fn operations(self) -> u64 {
         match self {
             Self::Create { count, .. } | Self::Get { count, .. } | Self::NullGet { count, .. } => {
@@ -72,7 +51,7 @@ impl Task {
         }
     }
 
-    /// Whether it makes entities.
+    /// Returns true if the task creates objects.
     pub const fn creates(self) -> bool {
         matches!(self, Self::Create { .. } | Self::Rate { .. })
     }

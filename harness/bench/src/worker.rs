@@ -1,5 +1,5 @@
-//! kab's own part in the comparison: a process that does one task with the
-//! engine, ledger and all, and prints what the engine says of it.
+//! `kab bench-worker`: runs one task with kab's load generator, including its operation log. It is
+//! a separate process, so that it can be measured like the other tools.
 
 use std::net::SocketAddr;
 use std::num::{NonZeroU32, NonZeroU64};
@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_backend::peer::{PeerError, peer};
+use kab_calibrate::engine::tls_peer;
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::{JsonlError, JsonlWriter};
 use kab_load::dialect::CustomResource;
@@ -19,48 +20,37 @@ use kab_load::{
     Popularity, Schedule, ThinkTime, Todos, Until, Waiting, Work, run_load,
 };
 use kab_wire::{Peer, Protocol};
-use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject;
 use serde::{Deserialize, Serialize};
 
-use crate::task::{SIZE, Task};
+use crate::task::{MESSAGE_BYTES, Task};
 
-/// What a worker is to do.
+/// Configuration file of the worker.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct WorkerConfig {
-    /// Whom to ask.
     pub target: Target,
-    /// What to do.
     pub task: Task,
-    /// HTTP/2, or HTTP/1.1.
+    /// False for HTTP/1.1.
     pub http2: bool,
-    /// Connections.
     pub connections: u32,
-    /// Begins the names of entities; for gets, of those that are there.
+    /// Determines the names of the objects to create or read.
     pub seed: u64,
-    /// The ledger.
-    pub ledger: PathBuf,
+    /// Path of the operation log.
+    #[serde(rename = "ledger")]
+    pub oplog: PathBuf,
 }
 
-/// Whom to ask.
+/// The server that receives the load.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum Target {
-    /// A cluster, as an account of it.
-    Cluster {
-        /// The account's kubeconfig.
-        kubeconfig: PathBuf,
-        /// Where the entities go.
-        namespace: String,
-    },
+    /// An API server, with the credentials in `kubeconfig`.
+    Cluster { kubeconfig: PathBuf, namespace: String },
     /// The null server, over TLS.
     Null {
-        /// Where it listens.
         address: SocketAddr,
-        /// The certificate of its authority, as PEM.
+        /// CA certificate (PEM).
         ca: String,
-        /// Where the entities would go.
         namespace: String,
     },
 }
@@ -69,21 +59,7 @@ impl Target {
     async fn peer(&self, protocol: Protocol) -> Result<Peer, WorkerError> {
         match self {
             Self::Cluster { kubeconfig, .. } => Ok(peer(kubeconfig, protocol).await?),
-            Self::Null { address, ca, .. } => {
-                let bad = |why: &dyn std::fmt::Display| WorkerError::Task(why.to_string());
-                let mut roots = rustls::RootCertStore::empty();
-                for certificate in CertificateDer::pem_slice_iter(ca.as_bytes()) {
-                    let certificate = certificate.map_err(|e| bad(&e))?;
-                    roots.add(certificate).map_err(|e| bad(&e))?;
-                }
-                let provider = Arc::new(rustls::crypto::ring::default_provider());
-                let tls = rustls::ClientConfig::builder_with_provider(provider)
-                    .with_safe_default_protocol_versions()
-                    .map_err(|e| bad(&e))?
-                    .with_root_certificates(roots)
-                    .with_no_client_auth();
-                Ok(Peer::plain(*address, protocol).with_tls(Arc::new(tls)))
-            }
+            Self::Null { address, ca, .. } => tls_peer(*address, protocol, ca).map_err(invalid),
         }
     }
 
@@ -94,52 +70,45 @@ impl Target {
     }
 }
 
-/// What the engine says.
+/// The load generator's own summary, which the worker prints.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct WorkerReport {
-    /// Acknowledged.
+    /// Acknowledged operations.
     pub ok: u64,
-    /// Everything else.
+    /// Operations with any other outcome.
     pub not_ok: u64,
-    /// From the first intended start to the last acknowledgement.
+    /// From the first scheduled start to the last response.
     pub seconds: f64,
     /// CPU of the whole process during the task.
     pub cpu_seconds: f64,
     /// CPU of the generator's thread.
     pub generator_cpu_seconds: f64,
-    /// How late it sent, 99th percentile.
+    /// 99th percentile of the send delay.
     pub lateness_p99_ms: f64,
 }
 
-/// A task could not be done.
+/// The worker could not run its task.
 #[derive(Debug, thiserror::Error)]
 pub enum WorkerError {
-    /// The cluster cannot be reached.
     #[error(transparent)]
     Peer(#[from] PeerError),
-    /// The load could not be run.
     #[error(transparent)]
     Load(#[from] LoadError),
-    /// The ledger could not be written.
     #[error(transparent)]
-    Ledger(#[from] JsonlError),
-    /// The task makes no sense.
+    OpLog(#[from] JsonlError),
+    /// The task or its target is invalid.
     #[error("the task failed: {0}")]
     Task(String),
 }
 
-/// Does the task of `config`.
-///
-/// # Errors
-/// If it could not be begun, or its ledger not be kept.
+/// Runs the task of `config`. Failed requests are counted in the report, and are not an error.
 pub async fn work(config: &WorkerConfig) -> Result<WorkerReport, WorkerError> {
     let protocol = if config.http2 { Protocol::Http2 } else { Protocol::Http1 };
-    let bad = |why: &dyn std::fmt::Display| WorkerError::Task(why.to_string());
-    let todos = Todos::new("bench", config.seed, SIZE).map_err(|e| bad(&e))?;
+    let todos = Todos::new("bench", config.seed, MESSAGE_BYTES).map_err(invalid)?;
     let api_version = format!("{GROUP}/{VERSION}");
     let dialect = CustomResource::namespaced(&api_version, KIND, config.target.namespace(), PLURAL);
-    let (arrivals, mix) = arrivals(config.task, &bad)?;
+    let (arrivals, mix) = arrivals(config.task)?;
     let spec = LoadSpec {
         work: Work {
             step: "bench".to_owned(),
@@ -160,20 +129,21 @@ pub async fn work(config: &WorkerConfig) -> Result<WorkerReport, WorkerError> {
         waiting: Waiting::Timer,
         must_succeed: false,
     };
-    let ledger = Arc::new(JsonlWriter::append_to(&config.ledger)?);
+    let oplog = Arc::new(JsonlWriter::append_to(&config.oplog)?);
     let start = spec.start;
-    let summary = run_load(&spec, &ledger, std::future::pending()).await?;
-    let took = Mono::now().since(start);
-    if let Some(ledger) = Arc::into_inner(ledger) {
-        ledger.finish()?;
+    let summary = run_load(&spec, &oplog, std::future::pending()).await?;
+    let elapsed = Mono::now().since(start);
+    if let Some(oplog) = Arc::into_inner(oplog) {
+        oplog.finish()?;
     }
-    Ok(report(&summary, took))
+    Ok(report(&summary, elapsed))
 }
 
-fn arrivals(
-    task: Task,
-    bad: &dyn Fn(&dyn std::fmt::Display) -> WorkerError,
-) -> Result<(Arrivals, Mix), WorkerError> {
+fn invalid(error: impl std::fmt::Display) -> WorkerError {
+    WorkerError::Task(error.to_string())
+}
+
+fn arrivals(task: Task) -> Result<(Arrivals, Mix), WorkerError> {
     let closed = |count: u64, in_flight: u32| {
         Arrivals::closed(Closed {
             clients: NonZeroU32::new(in_flight).unwrap_or(NonZeroU32::MIN),
@@ -186,7 +156,7 @@ fn arrivals(
         Task::Create { count, in_flight } => (closed(count, in_flight), Mix::creates()),
         Task::Rate { per_second, seconds } => {
             let duration = Duration::from_secs(seconds);
-            let schedule = Schedule::constant(per_second, duration).map_err(|e| bad(&e))?;
+            let schedule = Schedule::constant(per_second, duration).map_err(invalid)?;
             (Arrivals::Open(schedule), Mix::creates())
         }
         Task::Get { count, in_flight } | Task::NullGet { count, in_flight } => {
@@ -194,19 +164,19 @@ fn arrivals(
             let keys = Keys::new(NonZeroU64::MIN, Popularity::Uniform, draws);
             let draws = Draws::new(0, "bench/mix");
             let gets = [(Existing::Get, 1)];
-            let mix = Mix::over(keys.map_err(|e| bad(&e))?, [], gets, draws);
-            (closed(count, in_flight), mix.map_err(|e| bad(&e))?)
+            let mix = Mix::over(keys.map_err(invalid)?, [], gets, draws);
+            (closed(count, in_flight), mix.map_err(invalid)?)
         }
     })
 }
 
-fn report(summary: &LoadSummary, took: Duration) -> WorkerReport {
+fn report(summary: &LoadSummary, elapsed: Duration) -> WorkerReport {
     let outcomes = summary.outcomes;
     let p99 = summary.lateness.quantile(0.99).unwrap_or_default();
     WorkerReport {
         ok: outcomes.ok,
         not_ok: outcomes.total() - outcomes.ok,
-        seconds: took.as_secs_f64(),
+        seconds: elapsed.as_secs_f64(),
         cpu_seconds: summary.cpu.as_secs_f64(),
         generator_cpu_seconds: summary.generator_cpu.as_secs_f64(),
         lateness_p99_ms: p99.as_secs_f64() * 1e3,

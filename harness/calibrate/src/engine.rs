@@ -1,5 +1,7 @@
-//! The engine on trial: kab's own, as every run uses it.
+//! Runs kab's load generator against the null server, through the same code as a scenario's load.
 
+use std::error::Error;
+use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,23 +22,22 @@ use crate::error::CalibrateError;
 use crate::observed::STEP;
 use crate::server::Ready;
 
-/// How long an operation may take: longer than any script holds it up.
+/// Timeout of an operation: longer than any scripted delay.
 const DEADLINE: Duration = Duration::from_secs(30);
 
-/// Size of what is written, in bytes.
-const PAYLOAD: usize = 1024;
+const PAYLOAD_BYTES: usize = 1024;
 
-/// How the server is reached.
+/// The protocol between the generator and the null server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Transport {
     /// HTTP/1.1 without TLS: one operation at a time on a connection.
     Http1,
-    /// HTTP/2 over TLS, as an apiserver is reached.
+    /// HTTP/2 over TLS, as with an API server.
     Http2,
 }
 
 impl Transport {
-    /// In words.
+    /// Returns the name for reports.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Http1 => "HTTP/1.1",
@@ -45,37 +46,35 @@ impl Transport {
     }
 }
 
-/// A load for the engine: creates of a custom resource.
+/// The load of a trial, which consists of create requests.
 #[derive(Debug, Clone)]
 pub struct Load {
-    /// When operations are due.
     pub arrivals: Arrivals,
-    /// Most operations in flight.
+    /// Maximum number of operations in flight.
     pub in_flight: u32,
-    /// How the server is reached.
     pub transport: Transport,
-    /// Most connections; none: as many as the engine thinks right.
+    /// Maximum number of connections; `None` lets the generator choose.
     pub connections: Option<u32>,
 }
 
 impl Load {
-    /// An open loop on `schedule`, with as many in flight as it may take.
+    /// Returns an open loop with practically no limit in flight.
     pub const fn open(schedule: Schedule, transport: Transport) -> Self {
         let arrivals = Arrivals::Open(schedule);
         Self { arrivals, in_flight: 100_000, transport, connections: None }
     }
 
-    /// A closed loop of `clients` that think for `think`, for `lasts`.
+    /// Returns a closed loop whose `clients` pause for `think` between requests.
     pub fn closed(
         clients: NonZeroU32,
         think: Duration,
-        lasts: Duration,
+        duration: Duration,
         transport: Transport,
     ) -> Self {
         let closed = Closed {
             clients,
             think: ThinkTime::Fixed(think),
-            until: Until::Elapsed(lasts),
+            until: Until::Elapsed(duration),
             draws: Draws::new(1, STEP),
         };
         let arrivals = Arrivals::closed(closed);
@@ -83,20 +82,20 @@ impl Load {
     }
 }
 
-/// Sends `load` to the server, from `start` on; the ledger is in `folder`.
+/// Sends `load` to the server from `start` on, and writes the operation log to `folder`.
 pub(crate) async fn drive(
     load: &Load,
     server: &Ready,
     start: Mono,
     folder: &CellFolder,
 ) -> Result<LoadSummary, CalibrateError> {
-    let failed = |error: &dyn std::error::Error| CalibrateError::Load(error.to_string());
-    let ledger = Arc::new(JsonlWriter::append_to(&folder.ops_path())?);
+    let failed = |error: &dyn Error| CalibrateError::Load(error.to_string());
+    let oplog = Arc::new(JsonlWriter::append_to(&folder.ops_path())?);
     let spec = LoadSpec {
         work: Work {
             step: STEP.to_owned(),
             mix: Mix::creates(),
-            todos: Todos::new(STEP, 1, PAYLOAD).map_err(|error| failed(&error))?,
+            todos: Todos::new(STEP, 1, PAYLOAD_BYTES).map_err(|error| failed(&error))?,
             existing: None,
             deadlines: Deadlines::all(DEADLINE),
             identities: Identities::ONE,
@@ -113,14 +112,14 @@ pub(crate) async fn drive(
         must_succeed: false,
     };
     let summary =
-        run_load(&spec, &ledger, std::future::pending()).await.map_err(|error| failed(&error))?;
-    if let Some(ledger) = Arc::into_inner(ledger) {
-        ledger.finish()?;
+        run_load(&spec, &oplog, std::future::pending()).await.map_err(|error| failed(&error))?;
+    if let Some(oplog) = Arc::into_inner(oplog) {
+        oplog.finish()?;
     }
     Ok(summary)
 }
 
-/// The server as the engine reaches it.
+/// Returns the generator's connection settings for the server.
 fn peer(transport: Transport, server: &Ready) -> Result<Peer, CalibrateError> {
     let Some(ca) = &server.ca else {
         let protocol = match transport {
@@ -129,15 +128,18 @@ fn peer(transport: Transport, server: &Ready) -> Result<Peer, CalibrateError> {
         };
         return Ok(Peer::plain(server.address, protocol));
     };
-    let failed = |error: &dyn std::error::Error| CalibrateError::Load(error.to_string());
+    tls_peer(server.address, Protocol::Auto, ca).map_err(|e| CalibrateError::Load(e.to_string()))
+}
+
+/// Returns the connection settings for a null server with TLS, given its CA certificate (PEM).
+pub fn tls_peer(address: SocketAddr, protocol: Protocol, ca: &str) -> Result<Peer, Box<dyn Error>> {
     let mut roots = rustls::RootCertStore::empty();
-    let ca = CertificateDer::from_pem_slice(ca.as_bytes()).map_err(|error| failed(&error))?;
-    roots.add(ca).map_err(|error| failed(&error))?;
+    let ca = CertificateDer::from_pem_slice(ca.as_bytes())?;
+    roots.add(ca)?;
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let config = rustls::ClientConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
-        .map_err(|error| failed(&error))?
+        .with_safe_default_protocol_versions()?
         .with_root_certificates(roots)
         .with_no_client_auth();
-    Ok(Peer::plain(server.address, Protocol::Auto).with_tls(Arc::new(config)))
+    Ok(Peer::plain(address, protocol).with_tls(Arc::new(config)))
 }

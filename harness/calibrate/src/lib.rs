@@ -1,21 +1,13 @@
-//! Calibration: kab compared with a server of its own whose behaviour is
-//! scripted, and against what must then be measured.
+//! `kab calibrate`: checks kab's measurements against a "null server", which does no work and
+//! follows a script, so that the correct results are known.
 //!
-//! ```text
-//! suite ─> trial ─> null server + engine ─> observed ─> check ─> finding
-//! ```
+//! The [`suite`] runs one [`trial`] after another. Each trial:
 //!
-//! | module | idea |
-//! |---|---|
-//! | [`server`] | the null server: cheap, scripted, keeps evidence of its own |
-//! | [`null`] | the same as a child process |
-//! | [`engine`] | the engine on trial, as every run uses it |
-//! | [`trial`] | a server with a script, a load, and what came of it |
-//! | [`observed`] | what came of a load, as both sides wrote it down |
-//! | [`machine`] | whether the machine had a core to give |
-//! | [`check`] | properties: what must have been measured, and whether it was |
-//! | [`suite`] | all properties, one trial after the other |
-//! | [`ceiling`] | the highest rate that is kept |
+//! 1. starts the [`server`] as a child process ([`null`]),
+//! 2. sends load ([`engine`]) while it monitors the [`machine`],
+//! 3. reads the logs of both sides ([`observed`]), which a [`check`] turns into a finding.
+//!
+//! Finally, [`ceiling`] finds the highest rate that kab can generate.
 
 pub mod ceiling;
 pub mod check;
@@ -33,7 +25,7 @@ use kab_evidence::calibration::Calibration;
 use kab_evidence::clock;
 use kab_lab::progress::Progress;
 
-use ceiling::Found;
+use ceiling::SearchResult;
 pub use error::CalibrateError;
 pub use null::{NullServer, Program};
 pub use suite::Suite;
@@ -42,7 +34,7 @@ pub use trial::TrialContext;
 /// Calibrates this kab on this machine, with `program` as the null server.
 ///
 /// # Errors
-/// If it could not be carried out. That properties fail is no error.
+/// If a trial cannot run. Failed checks are part of the result.
 #[boxed]
 pub async fn calibrate(
     program: Program,
@@ -50,10 +42,10 @@ pub async fn calibrate(
     progress: &dyn Progress,
 ) -> Result<Calibration, CalibrateError> {
     let at = clock::wall();
-    let court = TrialContext::new(program)?;
-    let mut findings = suite.findings(&court, progress).await?;
-    let Found { ceiling, finding } =
-        ceiling::search(&court, suite.lasting(ceiling::TRIAL), progress).await?;
+    let context = TrialContext::new(program)?;
+    let mut findings = suite.findings(&context, progress).await?;
+    let SearchResult { ceiling, finding } =
+        ceiling::search(&context, suite.trial_duration(ceiling::TRIAL_DURATION), progress).await?;
     findings.push(finding);
     Ok(Calibration {
         kab_version: env!("CARGO_PKG_VERSION").to_owned(),

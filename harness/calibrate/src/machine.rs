@@ -1,5 +1,5 @@
-//! Whether the machine had a core to give: a generator that had to wait for one
-//! can say nothing about itself.
+//! Measures CPU contention during a trial. If other processes kept kab from running, late requests
+//! make the trial invalid instead of failed.
 
 use std::collections::BTreeMap;
 use std::sync::mpsc;
@@ -12,58 +12,55 @@ use kab_verdict::value::{percent, significant};
 use procfs::process::Process;
 use procfs::{CurrentSI, KernelStats};
 
-/// How often threads are looked at: one that has ended is known up to then.
-const PERIOD: Duration = Duration::from_millis(100);
+/// A thread that exits is only accounted for up to the last sample.
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(100);
 
-/// An operation is late because its thread waited for a processor only if it
-/// came due in that time: so for one of a hundred to be late, the thread must
-/// have waited for a hundredth of the time.
+/// Share of time that a thread must wait for a CPU to explain a bad p99: 1 % of operations can only
+/// be late if the thread waited for 1 % of the time.
 const WAITED_LIMIT: f64 = 0.01;
 
-/// Below this many processors busy with anything else, who waits waits for
-/// kab's own threads.
-const FOREIGN_LIMIT: f64 = 0.1;
+/// If other processes use fewer cores than this, any waiting is due to kab's own threads.
+const BACKGROUND_LIMIT: f64 = 0.1;
 
-/// Share of the time taken by the hypervisor from which on it can be the cause.
+/// Minimum CPU steal that can explain waiting.
 const STEAL_LIMIT: f64 = 0.01;
 
-/// What the machine did during a load.
+/// CPU usage and contention during a trial.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct MachineLoad {
-    /// Processors that kab may use.
+    /// CPU cores available to kab.
     pub cores: u32,
-    /// Mean processors busy with anything but kab and its server.
-    pub foreign_cores: f64,
-    /// Share of the processors' time that the hypervisor took, 0 to 1.
+    /// Mean cores used by processes other than kab and the null server.
+    pub background_cores: f64,
+    /// Share of CPU time that the hypervisor took, from 0 to 1.
     pub steal: f64,
-    /// Share of the time in which the thread of kab or of the server that
-    /// waited longest was ready to run, but had no processor.
+    /// Highest share of time that a thread of kab or the server was runnable but had no CPU.
     pub waited: f64,
     /// CPU time that kab used, without the server.
     pub own_cpu: Duration,
 }
 
 impl MachineLoad {
-    /// Why lateness need not be kab's fault; none if it must be.
-    pub fn excuse(&self) -> Option<String> {
+    /// Returns a description of the contention if it can explain delays.
+    pub fn contention(&self) -> Option<String> {
         if self.cores < 2 {
             return Some("no free CPU core: kab and the server share the only one".to_owned());
         }
-        let others = self.foreign_cores >= FOREIGN_LIMIT || self.steal >= STEAL_LIMIT;
+        let others = self.background_cores >= BACKGROUND_LIMIT || self.steal >= STEAL_LIMIT;
         (others && self.waited >= WAITED_LIMIT).then(|| format!("no free CPU core: {self}"))
     }
 
-    /// A machine that does nothing else.
+    /// An idle machine.
     #[cfg(test)]
     pub(crate) const fn quiet() -> Self {
         let own_cpu = Duration::from_millis(10);
-        Self { cores: 2, foreign_cores: 0.0, steal: 0.0, waited: 0.0, own_cpu }
+        Self { cores: 2, background_cores: 0.0, steal: 0.0, waited: 0.0, own_cpu }
     }
 
-    /// A machine that has no core to give.
+    /// A machine without a free core.
     #[cfg(test)]
     pub(crate) const fn busy() -> Self {
-        Self { foreign_cores: 1.8, waited: 0.2, ..Self::quiet() }
+        Self { background_cores: 1.8, waited: 0.2, ..Self::quiet() }
     }
 }
 
@@ -74,63 +71,59 @@ impl fmt::Display for MachineLoad {
             "kab or its server waited for a CPU core {} of the time; other processes used {} of {} \
              cores, and the hypervisor {}",
             percent(self.waited),
-            significant(self.foreign_cores),
+            significant(self.background_cores),
             self.cores,
             percent(self.steal),
         )
     }
 }
 
-/// Watches the machine, kab and one other process.
+/// A background thread that samples the CPU use of the machine, kab and the null server.
 #[derive(Debug)]
-pub struct MachineWatch {
+pub struct MachineMonitor {
     stop: mpsc::Sender<()>,
     thread: JoinHandle<MachineLoad>,
 }
 
-impl MachineWatch {
-    /// Begins, with the process `server` as the other one.
-    ///
-    /// # Errors
-    /// If the operating system grants no thread.
+impl MachineMonitor {
+    /// Starts sampling. `server` is the pid of the null server.
     pub fn start(server: u32) -> io::Result<Self> {
         let (stop, stopped) = mpsc::channel();
         let pids = [std::process::id(), server].map(|pid| i32::try_from(pid).unwrap_or(-1));
-        // Here, and not when the thread has its first turn: what it watches may
-        // be well under way by then.
-        let first = Reading::take(&pids);
+        // Take the first sample here: the load can start before the new thread first runs.
+        let first = CpuSample::take(&pids);
         let thread = thread::Builder::new()
             .name("machine".into())
             .spawn(move || watch(pids, &first, &stopped))?;
         Ok(Self { stop, thread })
     }
 
-    /// Ends; what the machine did meanwhile.
+    /// Stops sampling, and returns the load since the start.
     pub fn stop(self) -> MachineLoad {
         drop(self.stop);
         self.thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }
 }
 
-fn watch(pids: [i32; 2], first: &Reading, stopped: &mpsc::Receiver<()>) -> MachineLoad {
+fn watch(pids: [i32; 2], first: &CpuSample, stopped: &mpsc::Receiver<()>) -> MachineLoad {
     let mut waited: BTreeMap<i32, (u64, u64)> = BTreeMap::new();
     loop {
-        for (thread, total) in pids.iter().flat_map(|&pid| waits(pid)) {
+        for (thread, total) in pids.iter().flat_map(|&pid| run_delays(pid)) {
             waited.entry(thread).or_insert((total, total)).1 = total;
         }
-        match stopped.recv_timeout(PERIOD) {
+        match stopped.recv_timeout(SAMPLE_INTERVAL) {
             Err(mpsc::RecvTimeoutError::Timeout) => {}
             _ => break,
         }
     }
-    let last = Reading::take(&pids);
+    let last = CpuSample::take(&pids);
     let longest = waited.values().map(|(before, after)| after - before).max().unwrap_or(0);
     last.since(first, longest)
 }
 
-/// How long each thread of `pid` has waited for a processor so far, in
-/// nanoseconds. The one that writes the ledger may wait as it likes.
-fn waits(pid: i32) -> Vec<(i32, u64)> {
+/// Returns the run queue delay in nanoseconds of each thread of `pid`. Skips the log writer and
+/// this sampler, which do not affect timing.
+fn run_delays(pid: i32) -> Vec<(i32, u64)> {
     let Ok(tasks) = Process::new(pid).and_then(|process| process.tasks()) else {
         return Vec::new();
     };
@@ -141,8 +134,8 @@ fn waits(pid: i32) -> Vec<(i32, u64)> {
     tasks.flatten().filter_map(wait).collect()
 }
 
-/// Counters, in clock ticks.
-struct Reading {
+/// Cumulative CPU counters, in clock ticks.
+struct CpuSample {
     at: Mono,
     busy: u64,
     steal: u64,
@@ -151,7 +144,7 @@ struct Reading {
     server: u64,
 }
 
-impl Reading {
+impl CpuSample {
     fn take(pids: &[i32; 2]) -> Self {
         let total = KernelStats::current().map(|stats| stats.total).ok();
         let busy = total.as_ref().map_or(0, |t| {
@@ -168,11 +161,11 @@ impl Reading {
         let used = |now: u64, then: u64| seconds(now.saturating_sub(then));
         let own = used(self.kab, first.kab);
         let busy = used(self.busy, first.busy);
-        let foreign = (busy - own - used(self.server, first.server)).max(0.0) / wall;
+        let background = (busy - own - used(self.server, first.server)).max(0.0) / wall;
         let cores = thread::available_parallelism().map_or(1, usize::from);
         MachineLoad {
             cores: u32::try_from(cores).unwrap_or(u32::MAX),
-            foreign_cores: foreign,
+            background_cores: background,
             steal: used(self.steal, first.steal) / used(self.all, first.all).max(f64::MIN_POSITIVE),
             waited: Duration::from_nanos(longest_wait).as_secs_f64() / wall,
             own_cpu: Duration::from_secs_f64(own),
@@ -186,7 +179,7 @@ fn used(pid: i32) -> u64 {
     stat.map_or(0, |stat| stat.utime + stat.stime)
 }
 
-/// Clock ticks as seconds. Counters stay far below 2^53, where this is exact.
+/// Converts clock ticks to seconds. Tick counts are far below 2^53, so the cast is exact.
 #[allow(clippy::cast_precision_loss)]
 fn seconds(ticks: u64) -> f64 {
     ticks as f64 / procfs::ticks_per_second() as f64
@@ -197,21 +190,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_others_excuse() {
-        assert_eq!(MachineLoad::quiet().excuse(), None);
-        assert!(MachineLoad::busy().excuse().is_some());
+    fn only_other_processes_count_as_contention() {
+        assert_eq!(MachineLoad::quiet().contention(), None);
+        assert!(MachineLoad::busy().contention().is_some());
         let own = MachineLoad { waited: 0.2, ..MachineLoad::quiet() };
-        assert_eq!(own.excuse(), None, "kab's own threads are in each other's way");
-        let unhindered = MachineLoad { foreign_cores: 0.9, ..MachineLoad::quiet() };
-        assert_eq!(unhindered.excuse(), None, "others were busy, but kab never waited");
-        assert!(MachineLoad { cores: 1, ..MachineLoad::quiet() }.excuse().is_some());
+        assert_eq!(own.contention(), None, "kab's own threads are in each other's way");
+        let unhindered = MachineLoad { background_cores: 0.9, ..MachineLoad::quiet() };
+        assert_eq!(unhindered.contention(), None, "others were busy, but kab never waited");
+        assert!(MachineLoad { cores: 1, ..MachineLoad::quiet() }.contention().is_some());
         let stolen = MachineLoad { steal: 0.3, waited: 0.2, ..MachineLoad::quiet() };
-        assert!(stolen.excuse().is_some());
+        assert!(stolen.contention().is_some());
     }
 
     #[test]
     fn own_work_is_counted_as_own() {
-        let watch = MachineWatch::start(0).unwrap();
+        let watch = MachineMonitor::start(0).unwrap();
         let (before, mut sum) = (used(i32::try_from(std::process::id()).unwrap()), 0_u64);
         while used(i32::try_from(std::process::id()).unwrap()) < before + 5 {
             sum = std::hint::black_box(sum + 1);

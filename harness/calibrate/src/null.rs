@@ -1,4 +1,4 @@
-//! The null server as a child process.
+//! Starts and stops the null server ([`crate::server`]) as a child process.
 
 use std::ffi::OsString;
 use std::io;
@@ -12,55 +12,35 @@ use crate::server::{Readiness, Ready, ServerConfig};
 /// How long the server may take to write its evidence.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The program that is a null server, given its configuration last.
+/// The command that runs a null server. The path of the configuration file is appended.
 #[derive(Debug, Clone)]
 pub struct Program {
-    /// The program.
     pub path: PathBuf,
-    /// Its arguments before the configuration's path.
     pub leading_args: Vec<OsString>,
 }
 
 impl Program {
-    /// `kab` itself, at `path`.
+    /// Returns the command `kab app null --config`, for the `kab` binary at `path`.
     pub fn kab(path: PathBuf) -> Self {
         Self { path, leading_args: ["app", "null", "--config"].map(OsString::from).to_vec() }
     }
 }
 
-/// A null server did not start, or did not end well.
+/// The null server failed to start or to stop.
 #[derive(Debug, thiserror::Error)]
 pub enum NullError {
-    /// Its process.
     #[error(transparent)]
     Process(#[from] ProcessError),
-    /// Its configuration could not be written.
     #[error("cannot write the test server's configuration {}: {source}", path.display())]
-    Config {
-        /// The file.
-        path: PathBuf,
-        /// What the operating system said.
-        source: io::Error,
-    },
-    /// It ended before it was ready.
-    #[error("the test server exited before it was ready: {how}; its log: {log}")]
-    NotReady {
-        /// How it ended.
-        how: String,
-        /// The end of its log.
-        log: String,
-    },
-    /// It did not end when it was told to, or could not write its evidence.
-    #[error("the test server failed: {how}; its log: {log}")]
-    EndedBadly {
-        /// How it ended.
-        how: String,
-        /// The end of its log.
-        log: String,
-    },
+    Config { path: PathBuf, source: io::Error },
+    #[error("the test server exited before it was ready: {exit}; its log: {log}")]
+    NotReady { exit: String, log: String },
+    /// The server crashed, ignored SIGTERM, or could not write its log.
+    #[error("the test server failed: {exit}; its log: {log}")]
+    Failed { exit: String, log: String },
 }
 
-/// A null server that is ready. Dropping it leaves it to its supervisor.
+/// A running null server. If dropped without [`Self::stop`], its supervisor ends it.
 #[derive(Debug)]
 pub struct NullServer {
     child: Child,
@@ -68,11 +48,7 @@ pub struct NullServer {
 }
 
 impl NullServer {
-    /// Starts one with `config`, and waits until it is ready. What it needs and
-    /// prints is in `dir`.
-    ///
-    /// # Errors
-    /// If it does not start.
+    /// Starts the server and waits until it is ready. Its configuration and log go to `dir`.
     pub async fn start(
         program: &Program,
         config: &ServerConfig,
@@ -106,31 +82,28 @@ impl NullServer {
             None => {
                 child.kill();
                 let ended = child.ended().await;
-                let (how, log) = (ended.to_string(), ended.log_tail.join("; "));
-                Err(NullError::NotReady { how, log })
+                let (exit, log) = (ended.to_string(), ended.log_tail.join("; "));
+                Err(NullError::NotReady { exit, log })
             }
         }
     }
 
-    /// What it said when it was ready.
+    /// Returns the address and CA certificate that the server reported.
     pub const fn ready(&self) -> &Ready {
         &self.ready
     }
 
-    /// Its process.
     pub fn pid(&self) -> u32 {
         self.child.pid()
     }
 
-    /// Ends it. Its evidence is written when this returns.
-    ///
-    /// # Errors
-    /// If it had ended before, or could not write its evidence.
+    /// Stops the server, and waits until it has written its evidence. Fails unless it exits
+    /// cleanly.
     pub async fn stop(self) -> Result<(), NullError> {
         let ended = self.child.stop(SHUTDOWN_TIMEOUT).await;
         if ended.success() {
             return Ok(());
         }
-        Err(NullError::EndedBadly { how: ended.to_string(), log: ended.log_tail.join("; ") })
+        Err(NullError::Failed { exit: ended.to_string(), log: ended.log_tail.join("; ") })
     }
 }

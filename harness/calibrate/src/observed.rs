@@ -1,44 +1,40 @@
-//! What came of a load: the engine's ledger, what kab's verdicts make of it,
-//! and what the server says.
+//! Loads the results of a trial: the operation log, kab's measurements from it, and the server's
+//! log.
 
 use std::path::Path;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::jsonl::{self, JsonlError};
-use kab_evidence::ledger::OpRecord;
+use kab_evidence::oplog::OpRecord;
 use kab_evidence::record::{CellRecord, StepRecord};
+use kab_evidence::results::LoadResults;
 use kab_verdict::{CellMeasurements, StepMeasurements};
 
 use crate::machine::MachineLoad;
-use crate::server::evidence::{self, Absence, Seen, ServerEvent};
+use crate::server::evidence::{self, Outage, ReceivedRequest, ServerEvent};
 
-/// The name of the one step of every calibration.
+/// Step name under which a trial's operations are logged.
 pub const STEP: &str = "calibrate";
 
-/// What came of a load.
+/// Everything that was recorded during a trial.
 #[derive(Debug)]
 pub struct Observed {
-    /// What the engine wrote down, in its order.
-    pub ledger: Vec<OpRecord>,
-    /// What a report would say of it.
+    /// The generator's operation log, in file order.
+    pub oplog: Vec<OpRecord>,
+    /// The measurements that a report would show.
     pub measured: StepMeasurements,
-    /// Requests that the server saw.
-    pub seen: Vec<Seen>,
-    /// When the server was gone.
-    pub absences: Vec<Absence>,
-    /// When the server's script began; none if there is no evidence of it.
+    /// The requests that the server received.
+    pub requests: Vec<ReceivedRequest>,
+    pub outages: Vec<Outage>,
+    /// When the server's script started, if its log says so.
     pub origin: Option<Mono>,
-    /// What the machine did meanwhile.
     pub machine: MachineLoad,
 }
 
 impl Observed {
-    /// Reads the ledger in `folder` and the server's evidence at `server`;
-    /// `scheduled` operations were to be sent.
-    ///
-    /// # Errors
-    /// If a file cannot be read, or is not what it should be.
+    /// Reads the operation log in `folder` and the server's log at `server`. `scheduled` is the
+    /// number of operations in the load's schedule.
     pub fn read(
         folder: &CellFolder,
         server: &Path,
@@ -47,22 +43,22 @@ impl Observed {
     ) -> Result<Self, JsonlError> {
         let cell = cell(scheduled);
         let measured = CellMeasurements::read(folder, &cell)?;
-        let ledger = jsonl::read(&folder.ops_path())?.values;
-        let (mut seen, mut absences, mut origin) = (Vec::new(), Vec::new(), None);
+        let oplog = jsonl::read(&folder.ops_path())?.values;
+        let (mut requests, mut outages, mut origin) = (Vec::new(), Vec::new(), None);
         for line in evidence::read(server)? {
             match line {
-                ServerEvent::Request(request) => seen.push(request),
-                ServerEvent::Gone(absence) => absences.push(absence),
+                ServerEvent::Request(request) => requests.push(request),
+                ServerEvent::Gone(outage) => outages.push(outage),
                 ServerEvent::Began { origin: at } => origin = Some(at),
                 _ => {}
             }
         }
         let measured = measured.step(STEP).cloned().unwrap_or_default();
-        Ok(Self { ledger, measured, seen, absences, origin, machine })
+        Ok(Self { oplog, measured, requests, outages, origin, machine })
     }
 }
 
-/// The record of a run whose only step was this load.
+/// Builds the record of a run with this load as its only step, as `kab-verdict` needs it.
 fn cell(scheduled: u64) -> CellRecord {
     let now = Mono::now();
     let step = StepRecord {
@@ -70,7 +66,7 @@ fn cell(scheduled: u64) -> CellRecord {
         verb: "load".to_owned(),
         started: now,
         ended: Some(now),
-        results: [("scheduled".to_owned(), scheduled.into())].into(),
+        results: LoadResults { scheduled: Some(scheduled), ..LoadResults::default() }.into(),
     };
     CellRecord {
         id: STEP.to_owned(),

@@ -1,4 +1,4 @@
-//! One trial: a server with a script, a load, and what came of it.
+//! Runs one calibration trial: starts a scripted null server, sends load, and collects the results.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -9,23 +9,22 @@ use kab_lab::process::Supervisor;
 
 use crate::engine::{self, Load, Transport};
 use crate::error::CalibrateError;
-use crate::machine::MachineWatch;
+use crate::machine::MachineMonitor;
 use crate::null::{NullServer, Program};
 use crate::observed::Observed;
 use crate::server::ServerConfig;
 use crate::server::script::Script;
 
-/// How long before the load the server is started. It is started again, with
-/// more, if that was not enough.
+/// Time that the server gets to start before the load begins.
 const START_DELAY: Duration = Duration::from_millis(300);
 
-/// The server must have been ready for so long when the load begins.
-const REST: Duration = Duration::from_millis(50);
+/// The server must be ready this long before the load begins.
+const SETTLE_TIME: Duration = Duration::from_millis(50);
 
-/// How often it is started, with twice the time each.
-const STARTS: u32 = 6;
+/// Attempts to start the server in time. The delay doubles with each one.
+const MAX_START_ATTEMPTS: u32 = 6;
 
-/// Where trials take place.
+/// What all trials share: the server's command, a process supervisor and a temporary folder.
 pub struct TrialContext {
     program: Program,
     supervisor: Supervisor,
@@ -34,10 +33,7 @@ pub struct TrialContext {
 }
 
 impl TrialContext {
-    /// With `program` as the null server.
-    ///
-    /// # Errors
-    /// If there is no place for files, or no thread.
+    /// Creates a context whose trials run `program` as the null server.
     pub fn new(program: Program) -> Result<Self, CalibrateError> {
         let dir =
             tempfile::Builder::new().prefix("kab-calibrate-").tempdir().map_err(|source| {
@@ -47,12 +43,9 @@ impl TrialContext {
         Ok(Self { program, supervisor, dir, trials: Default::default() })
     }
 
-    /// Sends `load` to a server that plays `script`, both from the same instant
-    /// on: that instant, and what came of it.
-    ///
-    /// # Errors
-    /// If it could not be carried out. That operations fail is no error.
-    pub async fn hear(
+    /// Runs `load` against a new server with `script`. Returns their common start time and the
+    /// results. Failed operations are part of the results, not an error.
+    pub async fn run(
         &self,
         script: &Script,
         load: &Load,
@@ -61,15 +54,15 @@ impl TrialContext {
         let evidence = dir.join("seen.jsonl");
         let (server, start) = self.start(script, load.transport, &dir, &evidence).await?;
         let folder = RunFolder::create(&dir.join("run"))?.cell("only");
-        let watch = MachineWatch::start(server.pid())
+        let monitor = MachineMonitor::start(server.pid())
             .map_err(|source| CalibrateError::Io { action: "starting a thread", source })?;
-        let driven = engine::drive(load, server.ready(), start, &folder).await;
-        let machine = watch.stop();
+        let summary = engine::drive(load, server.ready(), start, &folder).await;
+        let machine = monitor.stop();
         server.stop().await?;
-        // Of a closed loop, what came due is what it says.
-        let scheduled = load.arrivals.count().unwrap_or(driven?.scheduled);
+        // A closed loop has no schedule, so use the generator's count.
+        let scheduled = load.arrivals.count().unwrap_or(summary?.scheduled);
         let observed = Observed::read(&folder, &evidence, scheduled, machine)?;
-        // Trials are many, and some are large.
+        // Free the disk space now, because logs at high rates are large.
         let _ = std::fs::remove_dir_all(&dir);
         Ok((start, observed))
     }
@@ -87,9 +80,9 @@ impl TrialContext {
         dir: &Path,
         evidence: &Path,
     ) -> Result<(NullServer, Mono), CalibrateError> {
-        let mut run_up = START_DELAY;
-        for _ in 0..STARTS {
-            let start = Mono::now().plus(run_up);
+        let mut delay = START_DELAY;
+        for _ in 0..MAX_START_ATTEMPTS {
+            let start = Mono::now().plus(delay);
             let config = ServerConfig {
                 evidence: Some(evidence.to_owned()),
                 origin: Some(start),
@@ -98,13 +91,13 @@ impl TrialContext {
                 ..ServerConfig::default()
             };
             let server = NullServer::start(&self.program, &config, dir, &self.supervisor).await?;
-            if Mono::now().plus(REST) < start {
+            if Mono::now().plus(SETTLE_TIME) < start {
                 return Ok((server, start));
             }
             server.stop().await?;
             let _ = std::fs::remove_file(evidence);
-            run_up *= 2;
+            delay *= 2;
         }
-        Err(CalibrateError::Slow(run_up / 2))
+        Err(CalibrateError::StartTimeout(delay / 2))
     }
 }

@@ -1,4 +1,4 @@
-//! Changes, as a stream of JSON lines.
+//! Handler of `GET /api/todochanges`, which streams changes as JSON lines.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -14,14 +14,13 @@ use serde::{Deserialize, Serialize};
 use utoipa::IntoParams;
 
 use super::Gateway;
-use super::messages::{Broke, ChangeView};
-use super::problem::{About, Kind};
-use crate::store::{Change, Notices, Position, Refused, Revision, Store};
+use super::messages::{ChangeView, StreamError};
+use super::problem::{ErrorContext, ProblemKind};
+use crate::store::{Change, NoticeStore, Position, Revision, Store, StoreError};
 
-/// From where changes are wanted.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(super) struct From {
+pub(super) struct ChangesParams {
     /// Start after this revision [default: now].
     after: Option<String>,
 }
@@ -33,7 +32,7 @@ pub(super) struct From {
 /// last line is `{"problem": {...}}`, it contains the reason.
 #[utoipa::path(
     get, path = "/api/todochanges", tag = "changes", operation_id = "followTodos",
-    params(From),
+    params(ChangesParams),
     responses(
         (status = 200, description = "One line for each change", body = ChangeView<'static>, content_type = "application/x-ndjson"),
         (status = 400, description = "`after` is invalid"),
@@ -44,39 +43,43 @@ pub(super) struct From {
         (status = 503, description = "A required component is unavailable"),
     )
 )]
-pub(super) async fn changes<S: Store + Notices>(
+pub(super) async fn changes<S: Store + NoticeStore>(
     State(gateway): State<Arc<Gateway<S>>>,
-    from: Result<Parameters<From>, QueryRejection>,
+    from: Result<Parameters<ChangesParams>, QueryRejection>,
 ) -> Response {
     let position = match from {
-        Ok(Parameters(From { after: Some(revision) })) => Position::After(Revision(revision)),
-        Ok(Parameters(From { after: None })) => Position::Now,
-        Err(e) => return gateway.refuse_at_once(Kind::BadRequest, &e.body_text()),
+        Ok(Parameters(ChangesParams { after: Some(revision) })) => {
+            Position::After(Revision(revision))
+        }
+        Ok(Parameters(ChangesParams { after: None })) => Position::Now,
+        Err(e) => return gateway.reject(ProblemKind::BadRequest, &e.body_text()),
     };
-    let mut done = gateway.store.changes(position).await;
-    match done.answer {
+    let mut timed = gateway.store.changes(position).await;
+    match timed.result {
         Ok(stream) => {
-            let lines = stream.map(|change| Ok::<_, Infallible>(told(&change)));
+            let lines = stream.map(|change| Ok::<_, Infallible>(change_line(&change)));
             let lines = lines.take_until(gateway.stop.clone());
             let media = HeaderValue::from_static("application/x-ndjson");
             ([(header::CONTENT_TYPE, media)], Body::from_stream(lines)).into_response()
         }
-        Err(why) => {
-            done.answer = Err(why.clone());
-            gateway.refuse(&done, &why, About::default())
+        Err(error) => {
+            timed.result = Err(error.clone());
+            gateway.store_error(&timed, &error, ErrorContext::default())
         }
     }
 }
 
-fn told(change: &Result<Change, Refused>) -> Bytes {
+fn change_line(change: &Result<Change, StoreError>) -> Bytes {
     match change {
         Ok(change) => line(&ChangeView::from(change)),
-        Err(why) => line(&Broke { problem: Kind::of(why, false).view(why.why()) }),
+        Err(error) => {
+            line(&StreamError { problem: ProblemKind::of(error, false).view(error.reason()) })
+        }
     }
 }
 
 fn line<T: Serialize>(value: &T) -> Bytes {
-    // Texts and a number: this cannot fail.
+    // Serializing strings and numbers cannot fail.
     let mut line = serde_json::to_vec(value).unwrap_or_default();
     line.push(b'\n');
     line.into()

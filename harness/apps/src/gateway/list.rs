@@ -1,4 +1,4 @@
-//! All Todos, or some.
+//! Handler of `GET /api/todo`, which lists Todos with paging and a filter.
 
 use std::sync::Arc;
 
@@ -11,15 +11,14 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::messages::{PageView, TodoView};
-use super::problem::{About, Kind, json, origin};
-use super::read::op;
-use super::{Gateway, Wrote};
-use crate::store::{Done, Notices, Page, Query, Refused, Store};
+use super::problem::{ErrorContext, ProblemKind, json, naive_error};
+use super::request::op;
+use super::{Effect, Gateway};
+use crate::store::{NoticeStore, Page, Query, Store, StoreError, Timed};
 
-/// Which Todos are wanted.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(super) struct Wanted {
+pub(super) struct ListParams {
     /// Maximum number of Todos: 100 by default, 500 at most.
     #[param(minimum = 1)]
     limit: Option<u32>,
@@ -33,7 +32,7 @@ pub(super) struct Wanted {
 /// List Todos, page by page.
 #[utoipa::path(
     get, path = "/api/todo", tag = "todo", operation_id = "listTodos",
-    params(Wanted),
+    params(ListParams),
     responses(
         (status = 200, description = "A page of Todos", body = PageView<'static>),
         (status = 400, description = "A parameter is invalid"),
@@ -43,31 +42,31 @@ pub(super) struct Wanted {
         (status = 503, description = "A required component is unavailable"),
     )
 )]
-pub(super) async fn list<S: Store + Notices>(
+pub(super) async fn list<S: Store + NoticeStore>(
     State(gateway): State<Arc<Gateway<S>>>,
     headers: HeaderMap,
-    wanted: Result<Parameters<Wanted>, QueryRejection>,
+    params: Result<Parameters<ListParams>, QueryRejection>,
 ) -> Response {
     let start = Mono::now();
     let op = op(&headers);
-    let query = match wanted {
-        // The origin knows no parameters.
+    let query = match params {
+        // `Defect::UnboundedList`: the parameters are ignored.
         _ if gateway.unbounded => Query::default(),
-        Ok(Parameters(Wanted { limit: Some(0), .. })) => {
-            return gateway.refuse_at_once(Kind::BadRequest, "limit must be at least 1");
+        Ok(Parameters(ListParams { limit: Some(0), .. })) => {
+            return gateway.reject(ProblemKind::BadRequest, "limit must be at least 1");
         }
-        Ok(Parameters(Wanted { limit, from, when })) => Query { when, limit, from },
-        Err(e) => return gateway.refuse_at_once(Kind::BadRequest, &e.body_text()),
+        Ok(Parameters(ListParams { limit, from, when })) => Query { when, limit, from },
+        Err(e) => return gateway.reject(ProblemKind::BadRequest, &e.body_text()),
     };
-    let done = gateway.store.list(op, &query).await;
-    let response = match &done.answer {
+    let timed = gateway.store.list(op, &query).await;
+    let response = match &timed.result {
         Ok(page) if gateway.unbounded => {
             json(StatusCode::OK, &page.items.iter().map(TodoView::plain).collect::<Vec<_>>())
         }
         Ok(page) => json(StatusCode::OK, &view(page)),
-        Err(why) => gateway.unlisted(&done, why),
+        Err(error) => gateway.list_error(&timed, error),
     };
-    gateway.record(op, start, &done, response.status(), Wrote::Nothing);
+    gateway.record(op, start, &timed, response.status(), Effect::Nothing);
     response
 }
 
@@ -80,12 +79,12 @@ fn view(page: &Page) -> PageView<'_> {
 }
 
 impl<S> Gateway<S> {
-    fn unlisted(&self, done: &Done<Page>, why: &Refused) -> Response {
-        // One Todo that is not as the gateway expects, and nobody sees any:
-        // nothing keeps such a Todo out (defects 2, 3 and 4).
-        if self.one_status && done.status.is_some_and(|status| status < 300) {
-            return origin(StatusCode::INTERNAL_SERVER_ERROR, why.why(), None);
+    fn list_error(&self, timed: &Timed<Page>, error: &StoreError) -> Response {
+        // The API server responded, but a Todo is malformed, which fails the whole list.
+        // `Defect::NoSchema`, `AlwaysValid` and `FailOpen` let such a Todo in.
+        if self.one_status && timed.status.is_some_and(|status| status < 300) {
+            return naive_error(StatusCode::INTERNAL_SERVER_ERROR, error.reason(), None);
         }
-        self.refuse(done, why, About::default())
+        self.store_error(timed, error, ErrorContext::default())
     }
 }

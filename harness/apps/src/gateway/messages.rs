@@ -1,5 +1,7 @@
-//! What the gateway and its clients say to each other. Texts are borrowed from
-//! the bodies they come in, wherever they can be.
+//! Request and response bodies of the gateway's API.
+//!
+//! Strings borrow from the body where possible. Doc comments of `ToSchema` types appear in the
+//! OpenAPI document.
 
 use std::borrow::Cow;
 
@@ -7,7 +9,7 @@ use kab_evidence::id::OpId;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::rules::Broken;
+use crate::rules::Violation;
 use crate::store::{Change, ChangeKind, Entity, Notice};
 
 /// Body of `POST /api/todo`.
@@ -36,7 +38,7 @@ pub(crate) struct TodoView<'a> {
 }
 
 impl<'a> TodoView<'a> {
-    /// `entity`, as the origin shows it.
+    /// Returns the view without a revision, as the original application sends it.
     pub(super) fn plain(entity: &'a Entity) -> Self {
         Self {
             id: Cow::Borrowed(&entity.id),
@@ -130,9 +132,9 @@ impl<'a> From<&'a Change> for ChangeView<'a> {
     }
 }
 
-/// What a stream of changes ends with if it cannot go on.
+/// Last line of a stream of changes that failed.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Broke<'a> {
+pub(crate) struct StreamError<'a> {
     #[serde(borrow)]
     pub(crate) problem: ProblemView<'a>,
 }
@@ -188,7 +190,8 @@ pub(super) struct Meta<'a> {
 
 /// Notifications that the application received.
 #[derive(Serialize, ToSchema)]
-pub(super) struct Known<'a> {
+#[schema(as = Known)]
+pub(super) struct NotificationList<'a> {
     /// The last notification of each Todo.
     #[schema(value_type = Vec<NoticeSchema>)]
     pub(super) notifications: &'a [Notice],
@@ -207,9 +210,9 @@ pub(super) struct NoticeSchema {
     issued_at: String,
 }
 
-/// Body of every refusal of the origin's gateway.
+/// Body of an error response with `Defect::OneStatus`, as the original application sends it.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Refusal<'a> {
+pub(crate) struct NaiveError<'a> {
     #[serde(borrow)]
     pub(crate) message: Cow<'a, str>,
     pub(crate) code: Option<u16>,
@@ -236,15 +239,15 @@ pub(crate) struct ProblemView<'a> {
     pub(crate) detail: Cow<'a, str>,
     /// The broken rules.
     #[serde(borrow, default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) errors: Vec<BrokenView<'a>>,
+    pub(crate) errors: Vec<ViolationView<'a>>,
 }
 
 /// A broken rule.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = BrokenRule)]
-pub(crate) struct BrokenView<'a> {
+pub(crate) struct ViolationView<'a> {
     /// Name of the rule.
-    pub(crate) rule: Broken,
+    pub(crate) rule: Violation,
     /// Description of the problem.
     #[serde(borrow)]
     pub(crate) detail: Cow<'a, str>,

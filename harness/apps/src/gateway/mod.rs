@@ -1,52 +1,50 @@
-//! The gateway: the API in front of where entities are kept.
+//! The gateway process: serves the REST API for Todos on top of a [`Store`].
 //!
-//! With the origin's defects it answers 400 to every error of what is behind
-//! it (11), lists without a limit (13), finds everything valid (3), and keeps
-//! notifications in its memory (10).
+//! All systems under test share this code, so they differ only in their store and their
+//! [`Defects`]. This module has the configuration and the routes; handlers are in submodules.
 
 use std::collections::BTreeMap;
-use std::future::Future;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
 use axum::Router;
 use axum::routing::{get, post};
 use axum::serve::ListenerExt;
 use futures::FutureExt;
-use futures::future::Shared;
 use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
-use kab_evidence::ledger::Outcome;
+use kab_evidence::oplog::Outcome;
 use kab_evidence::span::Span;
 use serde::{Deserialize, Serialize};
 
-use super::spans::Spans;
-use super::{AppError, GRACE, announce, any_loopback_port, failed, terminated};
 use crate::client::connect;
 use crate::defect::{Defect, Defects};
+use crate::spans::Spans;
 use crate::store::kubernetes::KubernetesStore;
 use crate::store::postgres::PostgresStore;
-use crate::store::{Done, Entity, Notice, Notices, Store};
+use crate::store::{Entity, Notice, NoticeStore, Store, Timed};
+use crate::{
+    AppError, SHUTDOWN_TIMEOUT, Shutdown, announce, any_loopback_port, io_error, terminated,
+};
 
 mod changes;
 mod list;
-pub(crate) mod messages;
+mod messages;
 mod notifications;
 pub mod openapi;
-pub(crate) mod precondition;
-pub(crate) mod problem;
-mod read;
+mod precondition;
+mod problem;
+pub mod remote;
+mod request;
 mod todo;
 mod transactions;
 mod validate;
 
-/// Path of the entities: creates are posted to it, lists read from it, and
-/// each entity is below it.
+/// Path of the collection. Each Todo is at `/api/todo/{code}`.
 pub const TODO_PATH: &str = "/api/todo";
 
-/// Path that a webhook asks for a judgement.
+/// Path that the webhook calls to validate a Todo.
 pub const VALIDATE_PATH: &str = "/api/todo/validate";
 
 /// Path of the stream of changes.
@@ -55,66 +53,60 @@ pub const CHANGES_PATH: &str = "/api/todochanges";
 /// Path that transactions are posted to.
 pub const TRANSACTIONS_PATH: &str = "/api/todotransactions";
 
-/// What a gateway needs to know.
+/// Configuration file of the gateway process.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct GatewayConfig {
-    /// Where the entities are kept.
     pub store: StoreConfig,
-    /// What is wrong with it.
     pub defects: Defects,
-    /// What it calls itself in the answer to `GET /api/todonotifications`.
+    /// Name of this replica in the response to `GET /api/todonotifications`.
     pub pod_name: String,
-    /// Where to listen; a free loopback port unless given.
+    /// Defaults to a free loopback port.
     #[serde(default = "any_loopback_port")]
     pub listen: SocketAddr,
-    /// Whether the validator looks for another Todo with the same message.
+    /// Whether validation rejects a message that another Todo already has.
     #[serde(default)]
     pub unique_messages: bool,
 }
 
-/// Where entities are kept.
+/// Where the gateway stores Todos.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum StoreConfig {
     /// In custom resources.
     Kubernetes {
-        /// How to reach the apiserver, and as whom; left out in a pod.
+        /// Empty in a pod, which uses its service account.
         #[serde(default)]
         kubeconfig: PathBuf,
-        /// Where the entities live.
         namespace: String,
     },
     /// In a table.
     Postgres {
-        /// How to reach the database, and as whom.
+        /// Connection URL, with credentials.
         url: String,
-        /// Whose rows.
+        /// The gateway sees only the rows of this tenant.
         tenant: String,
-        /// How many connections at most.
+        /// Maximum number of connections.
         pool: u32,
     },
 }
 
-/// Resolves when the process is told to end.
-type Stop = Shared<Pin<Box<dyn Future<Output = ()> + Send>>>;
-
-/// A gateway in front of `store`.
+/// State that all handlers share.
 struct Gateway<S> {
     store: S,
     pod_name: String,
     spans: Arc<Spans>,
-    stop: Stop,
-    /// Every refusal is a 400 (defect 11), and a create answers as the
-    /// origin's does.
+    stop: Shutdown,
+    /// [`Defect::OneStatus`]: every error is a 400, and a create returns 200 instead of 201.
     one_status: bool,
-    /// Lists have no limit (defect 13).
+    /// [`Defect::UnboundedList`]: lists have no limit.
     unbounded: bool,
-    /// Everything is valid (defect 3).
+    /// [`Defect::AlwaysValid`]: validation accepts everything.
     always_valid: bool,
-    /// The validator lists the others before it allows one.
+    /// See [`GatewayConfig::unique_messages`].
     unique_messages: bool,
-    /// Last notice of each Todo, where it is gone with the process (defect 10).
+    /// [`Defect::ForgetfulReplicas`]: the last notice of each Todo, kept here instead of in the
+    /// store.
     memory: Option<Mutex<BTreeMap<String, Notice>>>,
 }
 
@@ -132,15 +124,15 @@ pub(super) async fn run(config: GatewayConfig, spans: Arc<Spans>) -> Result<(), 
 }
 
 /// Serves `store` until SIGTERM.
-pub(crate) async fn serve<S: Store + Notices>(
+pub(crate) async fn serve<S: Store + NoticeStore>(
     store: S,
     config: &GatewayConfig,
     spans: Arc<Spans>,
 ) -> Result<(), AppError> {
-    let listener =
-        super::listen(config.listen).map_err(failed(format!("listening on {}", config.listen)))?;
-    let address = listener.local_addr().map_err(failed("reading the listening address"))?;
-    let stop: Stop = terminated()?.boxed().shared();
+    let listener = super::listen(config.listen)
+        .map_err(io_error(format!("listening on {}", config.listen)))?;
+    let address = listener.local_addr().map_err(io_error("reading the listening address"))?;
+    let stop: Shutdown = terminated()?.boxed().shared();
     let mut gateway =
         Gateway::new(store, &config.defects, config.pod_name.clone(), spans, stop.clone());
     gateway.unique_messages = config.unique_messages;
@@ -148,20 +140,21 @@ pub(crate) async fn serve<S: Store + Notices>(
     let server = axum::serve(listener, router(gateway)).with_graceful_shutdown(stop.clone());
     announce(Some(address))?;
     tokio::select! {
-        outcome = server.into_future() => outcome.map_err(failed("serving")),
-        // Requests that still wait for a stalled apiserver are given up.
-        () = async { stop.await; tokio::time::sleep(GRACE).await } => Ok(()),
+        outcome = server.into_future() => outcome.map_err(io_error("serving")),
+        // Abandon requests that still wait for an unresponsive API server.
+        () = async { stop.await; tokio::time::sleep(SHUTDOWN_TIMEOUT).await } => Ok(()),
     }
 }
 
-fn router<S: Store + Notices>(gateway: Gateway<S>) -> Router {
+fn router<S: Store + NoticeStore>(gateway: Gateway<S>) -> Router {
     let one_status = gateway.one_status;
     let entity = "/api/todo/{code}";
-    let one = get(todo::get::<S>).put(todo::update::<S>).delete(todo::delete::<S>);
+    let entity_methods = get(todo::get::<S>).put(todo::update::<S>).delete(todo::delete::<S>);
     let router = Router::new()
         .route(TODO_PATH, post(todo::create::<S>).get(list::list::<S>))
-        .route(entity, one)
-        // Before the entity with that code: POST is no method of an entity.
+        .route(entity, entity_methods)
+        // This route hides the Todo with the code `validate`, so it also serves that Todo's
+        // methods.
         .route(
             VALIDATE_PATH,
             post(validate::validate::<S>)
@@ -187,7 +180,13 @@ fn router<S: Store + Notices>(gateway: Gateway<S>) -> Router {
 }
 
 impl<S> Gateway<S> {
-    fn new(store: S, defects: &Defects, pod_name: String, spans: Arc<Spans>, stop: Stop) -> Self {
+    fn new(
+        store: S,
+        defects: &Defects,
+        pod_name: String,
+        spans: Arc<Spans>,
+        stop: Shutdown,
+    ) -> Self {
         Self {
             store,
             pod_name,
@@ -201,20 +200,19 @@ impl<S> Gateway<S> {
         }
     }
 
-    /// Notes what became of a request, and of which entity: with its revision,
-    /// if the request wrote it.
+    /// Records the span of a request, with the id and revision of the entity that it wrote.
     fn record<T>(
         &self,
         op: Option<OpId>,
         start: Mono,
-        done: &Done<T>,
+        done: &Timed<T>,
         status: http::StatusCode,
-        entity: Wrote<'_>,
+        entity: Effect<'_>,
     ) {
         let (uid, rv) = match entity {
-            Wrote::Nothing => (None, None),
-            Wrote::Removed(entity) => (Some(entity.id.clone()), None),
-            Wrote::State(entity) => (Some(entity.id.clone()), Some(entity.revision.0.clone())),
+            Effect::Nothing => (None, None),
+            Effect::Removed(entity) => (Some(entity.id.clone()), None),
+            Effect::Written(entity) => (Some(entity.id.clone()), Some(entity.revision.0.clone())),
         };
         self.spans.record(Span::Gateway {
             op,
@@ -230,26 +228,23 @@ impl<S> Gateway<S> {
     }
 }
 
-/// What a request has done to an entity.
+/// What a request changed.
 #[derive(Clone, Copy)]
-enum Wrote<'a> {
+enum Effect<'a> {
     Nothing,
-    /// At a revision that nobody says.
+    /// The store does not report the revision of a delete.
     Removed(&'a Entity),
-    State(&'a Entity),
+    Written(&'a Entity),
 }
 
-/// What a client of a gateway can conclude from the status of its answer to a
-/// write.
+/// Returns what a client can conclude about its write from the gateway's HTTP `status`.
 ///
-/// With `one_status`, the gateway answers 400 to every failure, also to those
-/// after which the write may have been stored: a lost connection, a timeout
-/// (defect 11). So 400 leaves everything open. Otherwise only an answer that
-/// says so does.
+/// With `one_status` ([`Defect::OneStatus`]), the gateway also returns 400 after a timeout or a
+/// lost connection. The write may have been stored then, so 400 means an unknown outcome.
 pub const fn classify(one_status: bool, status: u16) -> Outcome {
     match status {
         200..=299 => Outcome::Ok,
-        // The gateway's router, which comes before any write.
+        // The router rejects these before any write.
         404 | 405 | 413 | 414 | 415 | 431 => Outcome::Failed,
         400..=499 | 501 | 503 if !one_status => Outcome::Failed,
         _ => Outcome::Indeterminate,

@@ -1,4 +1,5 @@
-//! Of what the application was told.
+//! Handlers of `/api/todonotifications`, where the gateway acts as a subscriber: it stores the last
+//! notification of each Todo.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard, PoisonError};
@@ -8,9 +9,9 @@ use axum::response::{IntoResponse, Response};
 use http::StatusCode;
 
 use super::Gateway;
-use super::messages::{Known, Meta, Notification};
-use super::problem::{About, Kind, json};
-use crate::store::{Done, Notice, Notices, Refused, Store};
+use super::messages::{Meta, Notification, NotificationList};
+use super::problem::{ErrorContext, ProblemKind, json};
+use crate::store::{Notice, NoticeStore, Store, StoreError, Timed};
 
 /// Notify the application of a change of a Todo.
 #[utoipa::path(
@@ -25,30 +26,24 @@ use crate::store::{Done, Notice, Notices, Refused, Store};
         (status = 504, description = "Unknown outcome: the notification may have been stored"),
     )
 )]
-pub(super) async fn notify<S: Store + Notices>(
+pub(super) async fn notify<S: Store + NoticeStore>(
     State(gateway): State<Arc<Gateway<S>>>,
     request: Request,
-) -> Response {
-    let body = match gateway.body(request.into_body()).await {
-        Ok(body) => body,
-        Err(refusal) => return refusal,
-    };
-    let Notification { todo_id, issued_at, code } = match gateway.parsed(&body) {
-        Ok(notification) => notification,
-        Err(refusal) => return refusal,
-    };
-    // The origin binds the id to a GUID, which no empty text is.
+) -> Result<Response, Response> {
+    let body = gateway.body(request.into_body()).await?;
+    let Notification { todo_id, issued_at, code } = gateway.parse(&body)?;
+    // The original application parses the id as a GUID, so it also rejects an empty one.
     if todo_id.is_empty() {
-        return gateway.refuse_at_once(Kind::BadRequest, "todoId is empty");
+        return Err(gateway.reject(ProblemKind::BadRequest, "todoId is empty"));
     }
     let notice = Notice { todo_id, issued_at };
     if let Some(mut memory) = gateway.memory() {
         memory.insert(notice.todo_id.clone(), notice);
-        return StatusCode::OK.into_response();
+        return Ok(StatusCode::OK.into_response());
     }
-    match gateway.store.keep(&notice, code.as_deref()).await {
-        Ok(()) => StatusCode::OK.into_response(),
-        Err(why) => gateway.unknown(why),
+    match gateway.store.save_notice(&notice, code.as_deref()).await {
+        Ok(()) => Ok(StatusCode::OK.into_response()),
+        Err(error) => Err(gateway.notice_error(error)),
     }
 }
 
@@ -56,37 +51,37 @@ pub(super) async fn notify<S: Store + Notices>(
 #[utoipa::path(
     get, path = "/api/todonotifications", tag = "notifications", operation_id = "notifications",
     responses(
-        (status = 200, description = "The notifications of all replicas", body = Known<'static>),
+        (status = 200, description = "The notifications of all replicas", body = NotificationList<'static>),
         (status = 403, description = "Not allowed"),
         (status = 429, description = "Too many requests; retry after `Retry-After` seconds"),
         (status = 503, description = "A required component is unavailable"),
     )
 )]
-pub(super) async fn notifications<S: Store + Notices>(
+pub(super) async fn notifications<S: Store + NoticeStore>(
     State(gateway): State<Arc<Gateway<S>>>,
 ) -> Response {
     let remembered = gateway.memory().map(|memory| memory.values().cloned().collect());
-    let kept = match remembered {
+    let notices = match remembered {
         Some(remembered) => Ok(remembered),
-        None => gateway.store.kept().await,
+        None => gateway.store.notices().await,
     };
-    match kept {
+    match notices {
         Ok(notices) => {
             let meta = Meta { pod_name: &gateway.pod_name };
-            json(StatusCode::OK, &Known { notifications: &notices, meta })
+            json(StatusCode::OK, &NotificationList { notifications: &notices, meta })
         }
-        Err(why) => gateway.unknown(why),
+        Err(error) => gateway.notice_error(error),
     }
 }
 
 impl<S> Gateway<S> {
-    /// Where notices are gone with the process (defect 10).
+    /// Returns the in-memory notices if the gateway has `Defect::ForgetfulReplicas`.
     fn memory(&self) -> Option<MutexGuard<'_, BTreeMap<String, Notice>>> {
         self.memory.as_ref().map(|memory| memory.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    fn unknown(&self, why: Refused) -> Response {
-        let done = Done::<()>::refused(why.clone());
-        self.refuse(&done, &why, About::default())
+    fn notice_error(&self, error: StoreError) -> Response {
+        let timed = Timed::<()>::unsent(error.clone());
+        self.store_error(&timed, &error, ErrorContext::default())
     }
 }

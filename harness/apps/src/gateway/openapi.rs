@@ -1,4 +1,4 @@
-//! The API's document, made from its handlers.
+//! Generates and serves the OpenAPI document from the annotations of the handlers.
 
 use std::sync::LazyLock;
 
@@ -10,7 +10,7 @@ use utoipa::{Modify, OpenApi};
 use super::messages::ProblemView;
 use super::{changes, list, notifications, todo, transactions, validate};
 
-/// What a gateway without defect 11 offers.
+/// The API of a gateway without `Defect::OneStatus`.
 #[derive(OpenApi)]
 #[openapi(
     info(
@@ -38,7 +38,7 @@ use super::{changes, list, notifications, todo, transactions, validate};
 )]
 struct Api;
 
-/// Every answer that is no success is a problem.
+/// Declares a problem document as the body of every 4xx and 5xx response.
 struct Problems;
 
 impl Modify for Problems {
@@ -65,6 +65,7 @@ impl Modify for Problems {
 pub static DOCUMENT: LazyLock<String> =
     LazyLock::new(|| Api::openapi().to_pretty_json().unwrap_or_default());
 
+/// Handler of `GET /openapi.json`.
 pub(super) async fn document() -> Response {
     let media = HeaderValue::from_static("application/json");
     ([(header::CONTENT_TYPE, media)], DOCUMENT.as_str()).into_response()

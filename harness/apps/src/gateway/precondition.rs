@@ -1,23 +1,22 @@
-//! `ETag`, `If-Match` and `If-None-Match`: requests that depend on a state (RFC 9110, 13.1).
+//! Conditional requests (RFC 9110, 13.1): parses and evaluates `If-Match` and `If-None-Match`. The
+//! ETag of a Todo is its revision.
 
 use http::header::{IF_MATCH, IF_NONE_MATCH};
 use http::{HeaderMap, HeaderName, HeaderValue};
 
 use crate::store::Revision;
 
-/// What a request asks of the state that a Todo is in.
+/// The preconditions of one request.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Conditions {
-    /// `If-Match`: it is in one of these states.
-    one_of: Option<Tags>,
-    /// `If-None-Match`: it is in none of these.
-    none_of: Option<Tags>,
+    if_match: Option<Tags>,
+    if_none_match: Option<Tags>,
 }
 
-/// The states that a header names.
+/// The value of a precondition header.
 #[derive(Debug, PartialEq, Eq)]
 enum Tags {
-    /// `*`: any.
+    /// `*`
     Any,
     Listed(Vec<Tag>),
 }
@@ -25,74 +24,79 @@ enum Tags {
 #[derive(Debug, PartialEq, Eq)]
 struct Tag {
     weak: bool,
-    state: Revision,
+    revision: Revision,
 }
 
-/// What it takes to know whether a write may be done.
+/// How a write must check its preconditions.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Needs<'a> {
-    /// Nothing: that there is a Todo is asked for anyway.
+pub(super) enum Check<'a> {
+    /// No check: the write fails anyway if the Todo does not exist.
     Nothing,
-    /// The store's own comparison with this state.
-    State(&'a Revision),
-    /// No state can fulfil it: weak tags never match.
+    /// Pass this expected revision to the store, which compares it.
+    Revision(&'a Revision),
+    /// Reject the write: it has only weak tags, which never match.
     Impossible,
-    /// A look at the state that it is in.
-    Look,
+    /// Read the Todo first, and compare its revision in the gateway.
+    ReadFirst,
 }
 
-/// The tag of a state.
+/// Formats a revision as an ETag.
 pub(super) fn etag(revision: &Revision) -> Option<HeaderValue> {
     HeaderValue::from_str(&format!("\"{revision}\"")).ok()
 }
 
-/// The state that a tag is of.
+/// Parses a strong ETag.
 pub(crate) fn revision(etag: &HeaderValue) -> Option<Revision> {
     let tag = etag.to_str().ok()?.strip_prefix('"')?.strip_suffix('"')?;
     Some(Revision(tag.to_owned()))
 }
 
 impl Conditions {
-    /// What `headers` ask for; an error if that cannot be told.
+    /// Parses the precondition headers. The error is a message for the client.
     pub(super) fn of(headers: &HeaderMap) -> Result<Self, String> {
-        Ok(Self { one_of: tags(headers, &IF_MATCH)?, none_of: tags(headers, &IF_NONE_MATCH)? })
+        Ok(Self {
+            if_match: tags(headers, &IF_MATCH)?,
+            if_none_match: tags(headers, &IF_NONE_MATCH)?,
+        })
     }
 
-    /// What it takes to decide them for a write.
-    pub(super) fn needs(&self) -> Needs<'_> {
-        match (&self.one_of, &self.none_of) {
-            (None | Some(Tags::Any), None) => Needs::Nothing,
+    /// Returns the cheapest check that enforces these conditions for a write.
+    pub(super) fn check(&self) -> Check<'_> {
+        match (&self.if_match, &self.if_none_match) {
+            (None | Some(Tags::Any), None) => Check::Nothing,
             (Some(Tags::Listed(tags)), None) => match tags.as_slice() {
-                [Tag { weak: false, state }] => Needs::State(state),
-                tags if tags.iter().all(|tag| tag.weak) => Needs::Impossible,
-                _ => Needs::Look,
+                [Tag { weak: false, revision }] => Check::Revision(revision),
+                tags if tags.iter().all(|tag| tag.weak) => Check::Impossible,
+                _ => Check::ReadFirst,
             },
-            (_, Some(_)) => Needs::Look,
+            (_, Some(_)) => Check::ReadFirst,
         }
     }
 
-    /// Whether `now` is one of the states that `If-Match` names, if there is one.
-    pub(super) fn match_one(&self, now: &Revision) -> bool {
-        self.one_of.as_ref().is_none_or(|tags| tags.name(now, false))
+    /// Returns true if `If-Match` is absent or contains `current`.
+    pub(super) fn if_match_holds(&self, current: &Revision) -> bool {
+        self.if_match.as_ref().is_none_or(|tags| tags.contains(current, false))
     }
 
-    /// Whether `now` is none of the states that `If-None-Match` names, if there is one.
-    pub(super) fn match_none(&self, now: &Revision) -> bool {
-        !self.none_of.as_ref().is_some_and(|tags| tags.name(now, true))
+    /// Returns true if `If-None-Match` is absent or does not contain `current`.
+    pub(super) fn if_none_match_holds(&self, current: &Revision) -> bool {
+        !self.if_none_match.as_ref().is_some_and(|tags| tags.contains(current, true))
     }
 }
 
 impl Tags {
-    /// Whether `now` is among them; weak tags count only where that is enough.
-    fn name(&self, now: &Revision, weak: bool) -> bool {
+    /// Weak tags match only if `weak` is true.
+    fn contains(&self, current: &Revision, weak: bool) -> bool {
         match self {
             Self::Any => true,
-            Self::Listed(tags) => tags.iter().any(|tag| tag.state == *now && (weak || !tag.weak)),
+            Self::Listed(tags) => {
+                tags.iter().any(|tag| tag.revision == *current && (weak || !tag.weak))
+            }
         }
     }
 }
 
-/// The tags in all of the headers called `name`, which are one list.
+/// Parses all headers called `name` as one list.
 fn tags(headers: &HeaderMap, name: &HeaderName) -> Result<Option<Tags>, String> {
     let mut found = Vec::new();
     let mut any = false;
@@ -122,13 +126,13 @@ fn tags(headers: &HeaderMap, name: &HeaderName) -> Result<Option<Tags>, String> 
     }
 }
 
-/// The tag at the beginning of `text`, and what follows its comma.
+/// Parses the first tag in `text`. Also returns the text after the next comma.
 fn tag(text: &str) -> Option<(Tag, &str)> {
     let (weak, quoted) = text.strip_prefix("W/").map_or((false, text), |rest| (true, rest));
-    let (state, after) = quoted.strip_prefix('"')?.split_once('"')?;
+    let (revision, after) = quoted.strip_prefix('"')?.split_once('"')?;
     let after = after.trim_start();
     let after = if after.is_empty() { after } else { after.strip_prefix(',')?.trim_start() };
-    Some((Tag { weak, state: Revision(state.to_owned()) }, after))
+    Some((Tag { weak, revision: Revision(revision.to_owned()) }, after))
 }
 
 #[cfg(test)]
@@ -143,20 +147,20 @@ mod tests {
         Conditions::of(&headers)
     }
 
-    fn at(state: &str) -> Revision {
-        Revision(state.to_owned())
+    fn at(revision: &str) -> Revision {
+        Revision(revision.to_owned())
     }
 
     #[test]
-    fn a_single_state_is_left_to_the_store() {
-        let needs =
-            |values: &[&str], is: fn(Needs<'_>) -> bool| is(of(IF_MATCH, values).unwrap().needs());
-        assert!(needs(&[], |needs| needs == Needs::Nothing));
-        assert!(needs(&["*"], |needs| needs == Needs::Nothing));
-        assert!(needs(&[" \"17\" "], |needs| needs == Needs::State(&at("17"))));
-        assert!(needs(&["W/\"17\", W/\"18\""], |needs| needs == Needs::Impossible));
-        assert!(needs(&["\"17\", \"18\""], |needs| needs == Needs::Look));
-        assert_eq!(of(IF_NONE_MATCH, &["*"]).unwrap().needs(), Needs::Look);
+    fn the_store_compares_a_single_etag() {
+        let check =
+            |values: &[&str], is: fn(Check<'_>) -> bool| is(of(IF_MATCH, values).unwrap().check());
+        assert!(check(&[], |check| check == Check::Nothing));
+        assert!(check(&["*"], |check| check == Check::Nothing));
+        assert!(check(&[" \"17\" "], |check| check == Check::Revision(&at("17"))));
+        assert!(check(&["W/\"17\", W/\"18\""], |check| check == Check::Impossible));
+        assert!(check(&["\"17\", \"18\""], |check| check == Check::ReadFirst));
+        assert_eq!(of(IF_NONE_MATCH, &["*"]).unwrap().check(), Check::ReadFirst);
     }
 
     #[test]
@@ -164,17 +168,17 @@ mod tests {
         // A tag may hold a comma, and several headers are one list.
         for values in [&["\"a,b\",W/\"2\" , \"3\""][..], &["\"a,b\"", "W/\"2\", \"3\""]] {
             let one = of(IF_MATCH, values).unwrap();
-            let is = ["a,b", "2", "3", "4"].map(|state| one.match_one(&at(state)));
+            let is = ["a,b", "2", "3", "4"].map(|revision| one.if_match_holds(&at(revision)));
             assert_eq!(is, [true, false, true, false], "weak tags never match here");
             let none = of(IF_NONE_MATCH, values).unwrap();
-            let is = ["a,b", "2", "3", "4"].map(|state| none.match_none(&at(state)));
+            let is = ["a,b", "2", "3", "4"].map(|revision| none.if_none_match_holds(&at(revision)));
             assert_eq!(is, [false, false, false, true], "and here they do");
         }
-        assert!(!of(IF_NONE_MATCH, &["*"]).unwrap().match_none(&at("1")));
+        assert!(!of(IF_NONE_MATCH, &["*"]).unwrap().if_none_match_holds(&at("1")));
     }
 
     #[test]
-    fn what_is_no_list_of_tags_says_so() {
+    fn malformed_lists_are_rejected() {
         for wrong in ["17", "\"17", "17\"", "\"", "W/17", "", "W/", "\"1\" \"2\"", "*, \"1\""] {
             assert!(of(IF_MATCH, &[wrong]).is_err(), "{wrong}");
         }
@@ -183,16 +187,16 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn a_tag_names_its_revision(text in "[0-9a-zA-Z._-]{1,40}") {
-            let wanted = Revision(text);
-            let tag = etag(&wanted).unwrap();
-            proptest::prop_assert_eq!(revision(&tag), Some(wanted.clone()));
+        fn etags_round_trip(text in "[0-9a-zA-Z._-]{1,40}") {
+            let expected = Revision(text);
+            let tag = etag(&expected).unwrap();
+            proptest::prop_assert_eq!(revision(&tag), Some(expected.clone()));
             let conditions = Conditions::of(&HeaderMap::from_iter([(IF_MATCH, tag)])).unwrap();
-            proptest::prop_assert_eq!(conditions.needs(), Needs::State(&wanted));
+            proptest::prop_assert_eq!(conditions.check(), Check::Revision(&expected));
         }
 
         #[test]
-        fn no_condition_is_too_odd_to_read(text in "[ -~]{0,12}") {
+        fn parsing_never_panics(text in "[ -~]{0,12}") {
             if let Ok(value) = HeaderValue::from_str(&text) {
                 let _ = Conditions::of(&HeaderMap::from_iter([(IF_NONE_MATCH, value)]));
             }

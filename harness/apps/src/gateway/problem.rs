@@ -1,5 +1,7 @@
-//! How the gateway says that something was not done: as RFC 9457 has it, or as
-//! the origin does (defect 11).
+//! Builds the gateway's error responses.
+//!
+//! Errors are problem documents (RFC 9457) with a specific status. With `Defect::OneStatus`, every
+//! error is instead a 400 in the format of the original application.
 
 use std::borrow::Cow;
 
@@ -8,19 +10,19 @@ use http::{HeaderName, HeaderValue, StatusCode, header};
 use serde::Serialize;
 
 use super::Gateway;
-use super::messages::{BrokenView, ProblemView, Refusal};
-use crate::rules::{Broken, Content, judge};
-use crate::store::{Done, Draft, Refused};
+use super::messages::{NaiveError, ProblemView, ViolationView};
+use crate::rules::{Content, Violation, violations};
+use crate::store::{Draft, StoreError, Timed};
 
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
 const PROBLEM: HeaderValue = HeaderValue::from_static("application/problem+json");
 
-/// What the types of problems begin with.
-pub(crate) const URN: &str = "urn:kab:problem:";
+/// Prefix of the `type` field of a problem document.
+pub(crate) const TYPE_PREFIX: &str = "urn:kab:problem:";
 
-/// A kind of problem. Clients tell them apart by name.
+/// The kinds of error that clients can distinguish by the `type` field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(crate) enum ProblemKind {
     BadRequest,
     NoRoute,
     NoMethod,
@@ -37,8 +39,7 @@ pub(crate) enum Kind {
     Indeterminate,
 }
 
-impl Kind {
-    /// All of them.
+impl ProblemKind {
     pub(crate) const ALL: [Self; 14] = [
         Self::BadRequest,
         Self::NoRoute,
@@ -106,37 +107,36 @@ impl Kind {
         }
     }
 
-    /// Its name.
+    /// Returns the part of `type` after [`TYPE_PREFIX`].
     pub(crate) const fn name(self) -> &'static str {
         self.parts().0
     }
 
-    /// The status that goes with it.
     pub(crate) const fn status(self) -> StatusCode {
         self.parts().1
     }
 
-    /// The kind of `refused`, of a request that is `conditional` or not.
-    pub(crate) const fn of(refused: &Refused, conditional: bool) -> Self {
-        match refused {
-            Refused::Conflict(_) if conditional => Self::PreconditionFailed,
-            Refused::Conflict(_) => Self::Conflict,
-            Refused::NotFound(_) => Self::NotFound,
-            Refused::Denied(_) => Self::Denied,
-            Refused::Invalid(_) => Self::Invalid,
-            Refused::TooLarge(_) => Self::TooLarge,
-            Refused::Throttled { .. } => Self::Throttled,
-            Refused::Expired(_) => Self::Expired,
-            Refused::Unsupported(_) => Self::Unsupported,
-            Refused::Unavailable(_) => Self::Unavailable,
-            Refused::Indeterminate(_) => Self::Indeterminate,
+    /// Classifies a store error. A conflict in a `conditional` request is a failed precondition.
+    pub(crate) const fn of(error: &StoreError, conditional: bool) -> Self {
+        match error {
+            StoreError::Conflict(_) if conditional => Self::PreconditionFailed,
+            StoreError::Conflict(_) => Self::Conflict,
+            StoreError::NotFound(_) => Self::NotFound,
+            StoreError::Denied(_) => Self::Denied,
+            StoreError::Invalid(_) => Self::Invalid,
+            StoreError::TooLarge(_) => Self::TooLarge,
+            StoreError::Throttled { .. } => Self::Throttled,
+            StoreError::Expired(_) => Self::Expired,
+            StoreError::Unsupported(_) => Self::Unsupported,
+            StoreError::Unavailable(_) => Self::Unavailable,
+            StoreError::Indeterminate(_) => Self::Indeterminate,
         }
     }
 
-    /// What is said of it.
+    /// Builds the problem document.
     pub(crate) fn view(self, detail: &str) -> ProblemView<'_> {
         ProblemView {
-            kind: format!("{URN}{}", self.name()).into(),
+            kind: format!("{TYPE_PREFIX}{}", self.name()).into(),
             title: self.parts().2.into(),
             status: self.status().as_u16(),
             detail: detail.into(),
@@ -145,33 +145,33 @@ impl Kind {
     }
 }
 
-/// What a refused request was about.
+/// Facts about the failed request that refine the error response.
 #[derive(Clone, Copy, Default)]
-pub(super) struct About<'a> {
-    /// What was to be written.
+pub(super) struct ErrorContext<'a> {
+    /// The Todo that the request tried to write.
     pub(super) draft: Option<&'a Draft<'a>>,
-    /// Whether it depended on a state.
+    /// Whether the request had `If-Match` or `If-None-Match`.
     pub(super) conditional: bool,
 }
 
 impl<S> Gateway<S> {
-    /// The answer to what the store refused.
-    pub(super) fn refuse<T>(
+    /// Builds the response for an error of the store.
+    pub(super) fn store_error<T>(
         &self,
-        done: &Done<T>,
-        refused: &Refused,
-        about: About<'_>,
+        timed: &Timed<T>,
+        error: &StoreError,
+        context: ErrorContext<'_>,
     ) -> Response {
         if self.one_status {
-            return origin(StatusCode::BAD_REQUEST, refused.why(), done.status);
+            return naive_error(StatusCode::BAD_REQUEST, error.reason(), timed.status);
         }
-        let mut view = Kind::of(refused, about.conditional).view(refused.why());
-        if matches!(refused, Refused::Invalid(_)) {
-            view.errors = broken(refused.why(), about.draft);
+        let mut view = ProblemKind::of(error, context.conditional).view(error.reason());
+        if matches!(error, StoreError::Invalid(_)) {
+            view.errors = violated_rules(error.reason(), context.draft);
         }
         let mut response = problem(&view);
-        if let Refused::Throttled { after, .. } = refused {
-            // Whole seconds, and none too early.
+        if let StoreError::Throttled { after, .. } = error {
+            // Round up, so that the client does not retry too early.
             let seconds = after.map_or(1, |after| after.as_millis().div_ceil(1000).max(1));
             if let Ok(seconds) = HeaderValue::from_str(&seconds.to_string()) {
                 response.headers_mut().insert(header::RETRY_AFTER, seconds);
@@ -180,33 +180,33 @@ impl<S> Gateway<S> {
         response
     }
 
-    /// The answer to what never reaches the store.
-    pub(super) fn refuse_at_once(&self, kind: Kind, why: &str) -> Response {
+    /// Builds the response for a request that is rejected before it reaches the store.
+    pub(super) fn reject(&self, kind: ProblemKind, reason: &str) -> Response {
         if self.one_status {
-            origin(StatusCode::BAD_REQUEST, why, None)
+            naive_error(StatusCode::BAD_REQUEST, reason, None)
         } else {
-            problem(&kind.view(why))
+            problem(&kind.view(reason))
         }
     }
 }
 
-/// Which rules `draft` breaks, and which ones the system says are broken.
-fn broken(why: &str, draft: Option<&Draft<'_>>) -> Vec<BrokenView<'static>> {
+/// Lists the rules that `draft` violates or that the store's error message names.
+fn violated_rules(reason: &str, draft: Option<&Draft<'_>>) -> Vec<ViolationView<'static>> {
     let found =
-        draft.map(|draft| judge(Content { message: &draft.message, when: &draft.when }, None));
+        draft.map(|draft| violations(Content { message: &draft.message, when: &draft.when }, None));
     let found = found.unwrap_or_default();
-    let view = |rule: Broken| {
+    let view = |rule: Violation| {
         let detail = rule.to_string();
-        let is = found.contains(&rule) || why.contains(&detail);
-        is.then(|| BrokenView { rule, detail: detail.into() })
+        let violated = found.contains(&rule) || reason.contains(&detail);
+        violated.then(|| ViolationView { rule, detail: detail.into() })
     };
-    Broken::ALL.into_iter().filter_map(view).collect()
+    Violation::ALL.into_iter().filter_map(view).collect()
 }
 
-/// A refusal as the origin words it.
-pub(super) fn origin(status: StatusCode, message: &str, code: Option<u16>) -> Response {
-    let refusal = Refusal { message: message.into(), code, status: Cow::Borrowed("Failure") };
-    json(status, &refusal)
+/// Builds an error response in the format of the original application.
+pub(super) fn naive_error(status: StatusCode, message: &str, code: Option<u16>) -> Response {
+    let body = NaiveError { message: message.into(), code, status: Cow::Borrowed("Failure") };
+    json(status, &body)
 }
 
 fn problem(view: &ProblemView<'_>) -> Response {
@@ -214,18 +214,23 @@ fn problem(view: &ProblemView<'_>) -> Response {
     with_type(status, PROBLEM, view)
 }
 
+/// Handler for unknown paths.
 pub(super) async fn no_route(uri: http::Uri) -> Response {
-    problem(&Kind::NoRoute.view(&format!("this API has no path {}; see /openapi.json", uri.path())))
+    problem(
+        &ProblemKind::NoRoute
+            .view(&format!("this API has no path {}; see /openapi.json", uri.path())),
+    )
 }
 
+/// Handler for unsupported methods.
 pub(super) async fn no_method(method: http::Method, uri: http::Uri) -> Response {
     problem(
-        &Kind::NoMethod
+        &ProblemKind::NoMethod
             .view(&format!("{} does not support {method}; see /openapi.json", uri.path())),
     )
 }
 
-/// An answer in JSON.
+/// Builds a JSON response.
 pub(super) fn json<T: Serialize>(status: StatusCode, body: &T) -> Response {
     with_type(status, JSON, body)
 }

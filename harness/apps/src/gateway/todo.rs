@@ -1,4 +1,4 @@
-//! One Todo: made, read, replaced, removed.
+//! Handlers that create, read, replace and delete one Todo, with optional ETag preconditions.
 
 use std::sync::Arc;
 
@@ -10,12 +10,12 @@ use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
 
 use super::messages::{Content, NewTodo, NewTodoSchema, TodoView};
-use super::precondition::{Conditions, Needs, etag};
-use super::problem::{About, Kind, json};
-use super::read::op;
-use super::{Gateway, TODO_PATH, VALIDATE_PATH, Wrote};
-use crate::store::text::escaped;
-use crate::store::{Done, Draft, Entity, Notices, Refused, Revision, Store};
+use super::precondition::{Check, Conditions, etag};
+use super::problem::{ErrorContext, ProblemKind, json};
+use super::request::op;
+use super::{Effect, Gateway, TODO_PATH, VALIDATE_PATH};
+use crate::store::url::escaped;
+use crate::store::{Draft, Entity, NoticeStore, Revision, Store, StoreError, Timed};
 
 type Code = Result<Path<String>, PathRejection>;
 
@@ -39,40 +39,38 @@ type Code = Result<Path<String>, PathRejection>;
         (status = 504, description = "Unknown outcome: the Todo may have been created"),
     )
 )]
-pub(super) async fn create<S: Store + Notices>(
+pub(super) async fn create<S: Store + NoticeStore>(
     State(gateway): State<Arc<Gateway<S>>>,
     request: Request,
-) -> Response {
+) -> Result<Response, Response> {
     let start = Mono::now();
     let (head, body) = request.into_parts();
     let op = op(&head.headers);
-    let body = match gateway.body(body).await {
-        Ok(body) => body,
-        Err(refusal) => return refusal,
-    };
-    let draft: NewTodo<'_> = match gateway.parsed(&body) {
-        Ok(draft) => draft,
-        Err(refusal) => return refusal,
-    };
+    let body = gateway.body(body).await?;
+    let draft: NewTodo<'_> = gateway.parse(&body)?;
     let done = gateway.store.create(op, &draft).await;
-    let response = match &done.answer {
-        // As the origin answers.
+    let response = match &done.result {
+        // The original application returns 200, without a location or revision.
         Ok(entity) if gateway.one_status => {
-            tagged(json(StatusCode::OK, &TodoView::plain(entity)), &entity.revision)
+            with_etag(json(StatusCode::OK, &TodoView::plain(entity)), &entity.revision)
         }
         Ok(entity) => {
-            let mut made = json(StatusCode::CREATED, &TodoView::from(entity));
-            let place = format!("{TODO_PATH}/{}", escaped(&entity.code));
-            if let Ok(place) = HeaderValue::from_str(&place) {
-                made.headers_mut().insert(header::LOCATION, place);
+            let mut created = json(StatusCode::CREATED, &TodoView::from(entity));
+            let location = format!("{TODO_PATH}/{}", escaped(&entity.code));
+            if let Ok(location) = HeaderValue::from_str(&location) {
+                created.headers_mut().insert(header::LOCATION, location);
             }
-            tagged(made, &entity.revision)
+            with_etag(created, &entity.revision)
         }
-        Err(why) => gateway.refuse(&done, why, About { draft: Some(&draft), conditional: false }),
+        Err(error) => gateway.store_error(
+            &done,
+            error,
+            ErrorContext { draft: Some(&draft), conditional: false },
+        ),
     };
-    let wrote = done.answer.as_ref().map_or(Wrote::Nothing, Wrote::State);
-    gateway.record(op, start, &done, response.status(), wrote);
-    response
+    let effect = done.result.as_ref().map_or(Effect::Nothing, Effect::Written);
+    gateway.record(op, start, &done, response.status(), effect);
+    Ok(response)
 }
 
 /// Read a Todo.
@@ -92,33 +90,30 @@ pub(super) async fn create<S: Store + Notices>(
         (status = 503, description = "A required component is unavailable"),
     )
 )]
-pub(super) async fn get<S: Store + Notices>(
+pub(super) async fn get<S: Store + NoticeStore>(
     State(gateway): State<Arc<Gateway<S>>>,
     code: Code,
     request: Request,
-) -> Response {
+) -> Result<Response, Response> {
     let start = Mono::now();
     let op = op(request.headers());
-    let code = match gateway.code(code, &request) {
-        Ok(code) => code,
-        Err(refusal) => return refusal,
-    };
-    // The origin knows of no conditions, and who only reads loses nothing by a wrong one.
+    let code = gateway.code(code, &request)?;
+    // The original application ignores preconditions. A malformed one is harmless in a read.
     let conditions = if gateway.one_status { None } else { Conditions::of(request.headers()).ok() };
     let conditions = conditions.unwrap_or_default();
     let done = gateway.store.get(op, &code).await;
-    let response = match &done.answer {
-        Ok(Entity { revision, .. }) if !conditions.match_one(revision) => {
-            gateway.refuse(&done, &other_state(revision), CONDITIONAL)
+    let response = match &done.result {
+        Ok(Entity { revision, .. }) if !conditions.if_match_holds(revision) => {
+            gateway.store_error(&done, &revision_mismatch(revision), CONDITIONAL)
         }
-        Ok(Entity { revision, .. }) if !conditions.match_none(revision) => {
-            tagged(StatusCode::NOT_MODIFIED.into_response(), revision)
+        Ok(Entity { revision, .. }) if !conditions.if_none_match_holds(revision) => {
+            with_etag(StatusCode::NOT_MODIFIED.into_response(), revision)
         }
-        Ok(entity) => tagged(json(StatusCode::OK, &TodoView::from(entity)), &entity.revision),
-        Err(why) => gateway.refuse(&done, why, About::default()),
+        Ok(entity) => with_etag(json(StatusCode::OK, &TodoView::from(entity)), &entity.revision),
+        Err(error) => gateway.store_error(&done, error, ErrorContext::default()),
     };
-    gateway.record(op, start, &done, response.status(), Wrote::Nothing);
-    response
+    gateway.record(op, start, &done, response.status(), Effect::Nothing);
+    Ok(response)
 }
 
 /// Replace the content of a Todo.
@@ -148,44 +143,36 @@ pub(super) async fn get<S: Store + Notices>(
         (status = 504, description = "Unknown outcome: the Todo may have been changed"),
     )
 )]
-pub(super) async fn update<S: Store + Notices>(
+pub(super) async fn update<S: Store + NoticeStore>(
     State(gateway): State<Arc<Gateway<S>>>,
     code: Code,
     request: Request,
-) -> Response {
+) -> Result<Response, Response> {
     let start = Mono::now();
-    let code = match gateway.code(code, &request) {
-        Ok(code) => code,
-        Err(refusal) => return refusal,
-    };
+    let code = gateway.code(code, &request)?;
     let (head, body) = request.into_parts();
     let op = op(&head.headers);
-    let body = match gateway.body(body).await {
-        Ok(body) => body,
-        Err(refusal) => return refusal,
-    };
-    let (conditions, content) = match gateway.asked::<Content<'_>>(&head.headers, &body) {
-        Ok(asked) => asked,
-        Err(refusal) => return refusal,
-    };
-    if content.code.as_ref().is_some_and(|said| *said != *code) {
-        let why = format!(
+    let body = gateway.body(body).await?;
+    let conditions = gateway.conditions(&head.headers)?;
+    let content: Content<'_> = gateway.parse(&body)?;
+    if content.code.as_ref().is_some_and(|in_body| *in_body != *code) {
+        let reason = format!(
             "the code in the body differs from the code in the path, {code:?}; a code cannot \
              change"
         );
-        return gateway.refuse_at_once(Kind::BadRequest, &why);
+        return Err(gateway.reject(ProblemKind::BadRequest, &reason));
     }
     let draft = Draft { code: code.into(), message: content.message, when: content.when };
     let done = write(&gateway.store, op, Change::Replace(&draft), &conditions).await;
-    let conditional = conditions.needs() != Needs::Nothing;
-    let about = About { draft: Some(&draft), conditional };
-    let response = match &done.answer {
-        Ok(entity) => tagged(json(StatusCode::OK, &TodoView::from(entity)), &entity.revision),
-        Err(why) => gateway.refuse(&done, why, about),
+    let conditional = conditions.check() != Check::Nothing;
+    let context = ErrorContext { draft: Some(&draft), conditional };
+    let response = match &done.result {
+        Ok(entity) => with_etag(json(StatusCode::OK, &TodoView::from(entity)), &entity.revision),
+        Err(error) => gateway.store_error(&done, error, context),
     };
-    let wrote = done.answer.as_ref().map_or(Wrote::Nothing, Wrote::State);
-    gateway.record(op, start, &done, response.status(), wrote);
-    response
+    let effect = done.result.as_ref().map_or(Effect::Nothing, Effect::Written);
+    gateway.record(op, start, &done, response.status(), effect);
+    Ok(response)
 }
 
 /// Delete a Todo.
@@ -211,82 +198,76 @@ pub(super) async fn update<S: Store + Notices>(
         (status = 504, description = "Unknown outcome: the Todo may have been deleted"),
     )
 )]
-pub(super) async fn delete<S: Store + Notices>(
+pub(super) async fn delete<S: Store + NoticeStore>(
     State(gateway): State<Arc<Gateway<S>>>,
     code: Code,
     request: Request,
-) -> Response {
+) -> Result<Response, Response> {
     let start = Mono::now();
     let headers = request.headers();
     let op = op(headers);
-    let code = match gateway.code(code, &request) {
-        Ok(code) => code,
-        Err(refusal) => return refusal,
-    };
-    let conditions = match gateway.conditions(headers) {
-        Ok(conditions) => conditions,
-        Err(refusal) => return refusal,
-    };
+    let code = gateway.code(code, &request)?;
+    let conditions = gateway.conditions(headers)?;
     let done = write(&gateway.store, op, Change::Remove(&code), &conditions).await;
-    let about = About { draft: None, conditional: conditions.needs() != Needs::Nothing };
-    let response = match &done.answer {
+    let context = ErrorContext { draft: None, conditional: conditions.check() != Check::Nothing };
+    let response = match &done.result {
         Ok(entity) => json(StatusCode::OK, &TodoView::from(entity)),
-        Err(why) => gateway.refuse(&done, why, about),
+        Err(error) => gateway.store_error(&done, error, context),
     };
-    let wrote = done.answer.as_ref().map_or(Wrote::Nothing, Wrote::Removed);
-    gateway.record(op, start, &done, response.status(), wrote);
-    response
+    let effect = done.result.as_ref().map_or(Effect::Nothing, Effect::Removed);
+    gateway.record(op, start, &done, response.status(), effect);
+    Ok(response)
 }
 
-/// What is said of a condition that does not hold.
-const CONDITIONAL: About<'static> = About { draft: None, conditional: true };
+/// Turns a conflict into 412 Precondition Failed.
+const CONDITIONAL: ErrorContext<'static> = ErrorContext { draft: None, conditional: true };
 
-/// How often a state is looked at that others change before the write.
-const LOOKS: u32 = 3;
+/// Attempts of a read followed by a write, if other clients change the Todo in between.
+const MAX_ATTEMPTS: u32 = 3;
 
-/// What is to become of a Todo.
+/// A write that can have preconditions.
 #[derive(Clone, Copy)]
 enum Change<'a> {
     Replace(&'a Draft<'a>),
     Remove(&'a str),
 }
 
-/// Replaces or removes a Todo if `conditions` hold then.
+/// Replaces or deletes a Todo, if `conditions` hold at the time of the write.
 async fn write<S: Store>(
     store: &S,
     op: Option<OpId>,
     change: Change<'_>,
     conditions: &Conditions,
-) -> Done<Entity> {
-    match conditions.needs() {
-        Needs::Nothing => return write_at(store, op, change, None).await,
-        Needs::State(state) => return write_at(store, op, change, Some(state)).await,
-        Needs::Impossible => {
-            let why = "If-Match has only weak ETags, which never match; send a strong one";
-            return Done::refused(Refused::Conflict(why.to_owned()));
+) -> Timed<Entity> {
+    match conditions.check() {
+        Check::Nothing => return write_at(store, op, change, None).await,
+        Check::Revision(expected) => return write_at(store, op, change, Some(expected)).await,
+        Check::Impossible => {
+            let reason = "If-Match has only weak ETags, which never match; send a strong one";
+            return Timed::unsent(StoreError::Conflict(reason.to_owned()));
         }
-        Needs::Look => {}
+        Check::ReadFirst => {}
     }
     let code = match change {
         Change::Replace(draft) => &*draft.code,
         Change::Remove(code) => code,
     };
-    let (mut began, mut looks) = (None, LOOKS);
+    let (mut first_sent, mut attempts_left) = (None, MAX_ATTEMPTS);
     loop {
-        let Done { answer, sent, done, status } = store.get(op, code).await;
-        let sent = *began.get_or_insert(sent);
-        let now = match answer {
+        let Timed { result, sent, done, status } = store.get(op, code).await;
+        let sent = *first_sent.get_or_insert(sent);
+        let current = match result {
             Ok(entity) => entity.revision,
-            Err(why) => return Done { answer: Err(why), sent, done, status },
+            Err(reason) => return Timed { result: Err(reason), sent, done, status },
         };
-        if !conditions.match_one(&now) || !conditions.match_none(&now) {
-            return Done { answer: Err(other_state(&now)), sent, done, status };
+        if !conditions.if_match_holds(&current) || !conditions.if_none_match_holds(&current) {
+            return Timed { result: Err(revision_mismatch(&current)), sent, done, status };
         }
-        // Only in the state that was looked at.
-        let done = write_at(store, op, change, Some(&now)).await;
-        looks -= 1;
-        if looks == 0 || !matches!(done.answer, Err(Refused::Conflict(_))) {
-            return Done { sent, ..done };
+        // Write only if the Todo still has the revision that was checked.
+        let done = write_at(store, op, change, Some(&current)).await;
+        attempts_left -= 1;
+        if attempts_left == 0 || !matches!(done.result, Err(StoreError::Conflict(_))) {
+            return Timed { sent, ..done };
         }
     }
 }
@@ -295,19 +276,19 @@ async fn write_at<S: Store>(
     store: &S,
     op: Option<OpId>,
     change: Change<'_>,
-    state: Option<&Revision>,
-) -> Done<Entity> {
+    expected: Option<&Revision>,
+) -> Timed<Entity> {
     match change {
-        Change::Replace(draft) => store.update(op, draft, state).await,
-        Change::Remove(code) => store.delete(op, code, state).await,
+        Change::Replace(draft) => store.update(op, draft, expected).await,
+        Change::Remove(code) => store.delete(op, code, expected).await,
     }
 }
 
-fn other_state(now: &Revision) -> Refused {
-    Refused::Conflict(format!("the Todo has version \"{now}\", which the request excludes"))
+fn revision_mismatch(current: &Revision) -> StoreError {
+    StoreError::Conflict(format!("the Todo has version \"{current}\", which the request excludes"))
 }
 
-fn tagged(mut response: Response, revision: &Revision) -> Response {
+fn with_etag(mut response: Response, revision: &Revision) -> Response {
     if let Some(tag) = etag(revision) {
         response.headers_mut().insert(header::ETAG, tag);
     }
@@ -315,24 +296,16 @@ fn tagged(mut response: Response, revision: &Revision) -> Response {
 }
 
 impl<S> Gateway<S> {
-    /// The code in a path; `validate` is a path of its own.
+    /// Extracts the code from the path. The route for `validate` has no path parameter.
     fn code(&self, code: Code, request: &Request) -> Result<String, Response> {
         match code {
             Ok(Path(code)) => Ok(code),
             Err(_) if request.uri().path() == VALIDATE_PATH => Ok("validate".to_owned()),
-            Err(e) => Err(self.refuse_at_once(Kind::BadRequest, &e.body_text())),
+            Err(e) => Err(self.reject(ProblemKind::BadRequest, &e.body_text())),
         }
     }
 
     fn conditions(&self, headers: &HeaderMap) -> Result<Conditions, Response> {
-        Conditions::of(headers).map_err(|why| self.refuse_at_once(Kind::BadRequest, &why))
-    }
-
-    fn asked<'a, T: serde::Deserialize<'a>>(
-        &self,
-        headers: &HeaderMap,
-        body: &'a [u8],
-    ) -> Result<(Conditions, T), Response> {
-        Ok((self.conditions(headers)?, self.parsed(body)?))
+        Conditions::of(headers).map_err(|reason| self.reject(ProblemKind::BadRequest, &reason))
     }
 }

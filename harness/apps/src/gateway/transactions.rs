@@ -1,4 +1,4 @@
-//! Several writes as one.
+//! Handler of `POST /api/todotransactions`, which applies several writes atomically.
 
 use std::sync::Arc;
 
@@ -10,10 +10,10 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::messages::{NewTodoSchema, TodoView, WrittenView};
-use super::problem::{About, json};
-use super::read::op;
-use super::{Gateway, Wrote};
-use crate::store::{Notices, Store, Write};
+use super::problem::{ErrorContext, json};
+use super::request::op;
+use super::{Effect, Gateway};
+use crate::store::{NoticeStore, Store, Write};
 
 #[derive(Deserialize)]
 struct Transaction<'a> {
@@ -63,29 +63,23 @@ pub(super) enum WriteSchema {
         (status = 504, description = "Unknown outcome: the writes may have been applied"),
     )
 )]
-pub(super) async fn transact<S: Store + Notices>(
+pub(super) async fn transact<S: Store + NoticeStore>(
     State(gateway): State<Arc<Gateway<S>>>,
     request: Request,
-) -> Response {
+) -> Result<Response, Response> {
     let start = Mono::now();
     let (head, body) = request.into_parts();
     let op = op(&head.headers);
-    let body = match gateway.body(body).await {
-        Ok(body) => body,
-        Err(refusal) => return refusal,
-    };
-    let Transaction { writes } = match gateway.parsed(&body) {
-        Ok(transaction) => transaction,
-        Err(refusal) => return refusal,
-    };
-    let done = gateway.store.transact(op, &writes).await;
-    let response = match &done.answer {
+    let body = gateway.body(body).await?;
+    let Transaction { writes } = gateway.parse(&body)?;
+    let timed = gateway.store.transact(op, &writes).await;
+    let response = match &timed.result {
         Ok(written) => {
             let entities = written.iter().map(TodoView::from).collect();
             json(StatusCode::OK, &WrittenView { entities })
         }
-        Err(why) => gateway.refuse(&done, why, About::default()),
+        Err(error) => gateway.store_error(&timed, error, ErrorContext::default()),
     };
-    gateway.record(op, start, &done, response.status(), Wrote::Nothing);
-    response
+    gateway.record(op, start, &timed, response.status(), Effect::Nothing);
+    Ok(response)
 }

@@ -1,4 +1,5 @@
-//! The business's rules, for the webhook to ask for.
+//! Handler of `POST /api/todo/validate`. The admission webhook calls it to check a Todo against the
+//! business rules.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -13,10 +14,10 @@ use serde::Deserialize;
 use super::Gateway;
 use super::messages::{ValidateRequest, ValidateResponse};
 use super::problem::json;
-use super::read::op;
+use super::request::op;
 use crate::entity::{code_of, name_of};
-use crate::rules::{Content, MESSAGE_TAKEN, judge};
-use crate::store::{Notices, Query, Store};
+use crate::rules::{Content, MESSAGE_TAKEN, violations};
+use crate::store::{NoticeStore, Query, Store};
 
 /// Validate a Todo before it is stored.
 #[utoipa::path(
@@ -28,29 +29,22 @@ use crate::store::{Notices, Query, Store};
         (status = 413, description = "The body is too large"),
     )
 )]
-pub(super) async fn validate<S: Store + Notices>(
+pub(super) async fn validate<S: Store + NoticeStore>(
     State(gateway): State<Arc<Gateway<S>>>,
     request: Request,
-) -> Response {
+) -> Result<Response, Response> {
     let start = Mono::now();
     let (head, body) = request.into_parts();
-    let body = match gateway.body(body).await {
-        Ok(body) => body,
-        Err(refusal) => return refusal,
-    };
-    let ValidateRequest { raw, raw_old } = match gateway.parsed(&body) {
-        Ok(question) => question,
-        Err(refusal) => return refusal,
-    };
+    let body = gateway.body(body).await?;
+    let ValidateRequest { raw, raw_old } = gateway.parse(&body)?;
     tracing::debug!(bytes = raw.len(), "validating a Todo");
     let message = match gateway.always_valid {
-        // Whatever it is (defect 3).
         true => None,
-        false => objection(&raw, raw_old.as_deref()),
+        false => validation_error(&raw, raw_old.as_deref()),
     };
     let message = match message {
         None if gateway.unique_messages && !gateway.always_valid => {
-            taken(&gateway.store, &raw).await
+            uniqueness_error(&gateway.store, &raw).await
         }
         message => message,
     };
@@ -58,22 +52,25 @@ pub(super) async fn validate<S: Store + Notices>(
     let response = json(StatusCode::OK, &ValidateResponse { valid, message });
     let op = op(&head.headers);
     gateway.spans.record(Span::Validate { op, start, end: Mono::now(), valid });
-    response
+    Ok(response)
 }
 
-/// What there is to object to the message of the Todo `raw`: that another one has
-/// it. It lists all of them and then allows it, as admission webhooks do that keep
-/// something unique; what others are about to write meanwhile, it cannot see.
-async fn taken<S: Store>(store: &S, raw: &str) -> Option<String> {
-    // It has been read before.
-    let new: Raw<'_> = serde_json::from_str(raw).ok()?;
+/// Returns an error message if another Todo has the same message as `raw`.
+///
+/// Like real admission webhooks that enforce uniqueness, it lists all Todos and so misses
+/// concurrent writes.
+async fn uniqueness_error<S: Store>(store: &S, raw: &str) -> Option<String> {
+    // `validation_error` has already parsed it successfully.
+    let new: RawTodo<'_> = serde_json::from_str(raw).ok()?;
     let code = code_of(&new.metadata.name, new.spec.code.as_deref());
     let mut query = Query::default();
     loop {
-        let page = match store.list(None, &query).await.answer {
+        let page = match store.list(None, &query).await.result {
             Ok(page) => page,
-            // Whoever cannot look must not allow it.
-            Err(why) => return Some(format!("cannot search other Todos with this message: {why}")),
+            // Fail closed.
+            Err(reason) => {
+                return Some(format!("cannot search other Todos with this message: {reason}"));
+            }
         };
         if page.items.iter().any(|other| other.message == *new.spec.message && other.code != code) {
             return Some(MESSAGE_TAKEN.to_owned());
@@ -82,17 +79,17 @@ async fn taken<S: Store>(store: &S, raw: &str) -> Option<String> {
     }
 }
 
-/// Of a Todo, what there are rules about.
+/// The fields of a Todo that the rules apply to.
 #[derive(Deserialize)]
-struct Raw<'a> {
+struct RawTodo<'a> {
     #[serde(borrow)]
-    metadata: RawHead<'a>,
+    metadata: RawMetadata<'a>,
     #[serde(borrow)]
     spec: RawSpec<'a>,
 }
 
 #[derive(Deserialize)]
-struct RawHead<'a> {
+struct RawMetadata<'a> {
     #[serde(borrow)]
     name: Cow<'a, str>,
 }
@@ -113,22 +110,22 @@ impl RawSpec<'_> {
     }
 }
 
-/// What there is to object to the Todo `raw`, in place of `old`.
-fn objection(raw: &str, old: Option<&str>) -> Option<String> {
-    let new: Raw<'_> = match serde_json::from_str(raw) {
+/// Returns why the Todo `raw` is invalid, if it is. For an update, `old` is the stored version.
+fn validation_error(raw: &str, old: Option<&str>) -> Option<String> {
+    let new: RawTodo<'_> = match serde_json::from_str(raw) {
         Ok(new) => new,
         Err(e) => return Some(format!("this is not a valid Todo: {e}")),
     };
-    // What was let in before there were rules can be put right.
-    let old = old.and_then(|old| serde_json::from_str::<Raw<'_>>(old).ok());
-    let broken = judge(new.spec.content(), old.as_ref().map(|old| old.spec.content()));
-    let mut objections: Vec<_> = broken.iter().map(ToString::to_string).collect();
+    // Ignore a malformed old version, so that an update can repair it.
+    let old = old.and_then(|old| serde_json::from_str::<RawTodo<'_>>(old).ok());
+    let broken = violations(new.spec.content(), old.as_ref().map(|old| old.spec.content()));
+    let mut errors: Vec<_> = broken.iter().map(ToString::to_string).collect();
     let name = &*new.metadata.name;
     if name_of(code_of(name, new.spec.code.as_deref())) != name {
-        // Or one code could have two Todos.
-        objections.push("metadata.name: must be the code, or derived from spec.code".to_owned());
+        // Otherwise two Todos could have the same code.
+        errors.push("metadata.name: must be the code, or derived from spec.code".to_owned());
     }
-    (!objections.is_empty()).then(|| objections.join("; "))
+    (!errors.is_empty()).then(|| errors.join("; "))
 }
 
 #[cfg(test)]
@@ -142,24 +139,25 @@ mod tests {
     }
 
     #[test]
-    fn what_keeps_the_rules_meets_no_objection() {
+    fn valid_todos_pass() {
         let spec = |when: &str| json!({ "message": "m", "when": when });
         let good = todo("milk", spec("2030-01-01T00:00:00Z"));
-        assert_eq!(objection(&good, None), None);
-        assert_eq!(objection(&good, Some(&good)), None);
-        assert_eq!(objection(&good, Some("null")), None);
+        assert_eq!(validation_error(&good, None), None);
+        assert_eq!(validation_error(&good, Some(&good)), None);
+        assert_eq!(validation_error(&good, Some("null")), None);
         let mut named = spec("2030-01-01T00:00:00Z");
         named["code"] = "Milk".into();
-        assert_eq!(objection(&todo(&name_of("Milk"), named), None), None);
+        assert_eq!(validation_error(&todo(&name_of("Milk"), named), None), None);
         let sooner = todo("milk", spec("2010-01-01T00:00:00Z"));
-        let why = objection(&good, Some(&sooner)).unwrap();
-        assert_eq!(why, crate::rules::Broken::PutOffTooFar.to_string());
+        let reason = validation_error(&good, Some(&sooner)).unwrap();
+        assert_eq!(reason, crate::rules::Violation::PutOffTooFar.to_string());
     }
 
     #[test]
-    fn what_breaks_one_does() {
-        let why = objection(&todo("a", json!({ "message": " ", "when": "x" })), None).unwrap();
-        assert_eq!(why.split("; ").count(), 2, "{why}");
+    fn invalid_todos_fail() {
+        let reason =
+            validation_error(&todo("a", json!({ "message": " ", "when": "x" })), None).unwrap();
+        assert_eq!(reason.split("; ").count(), 2, "{reason}");
         for raw in [
             "".to_owned(),
             "null".to_owned(),
@@ -168,21 +166,21 @@ mod tests {
             todo("a", json!({ "message": 1, "when": "2030-01-01T00:00:00Z" })),
         ] {
             assert!(
-                objection(&raw, None).unwrap().starts_with("this is not a valid Todo"),
+                validation_error(&raw, None).unwrap().starts_with("this is not a valid Todo"),
                 "{raw}"
             );
         }
     }
 
-    /// Two Todos with one code, or one that nobody finds by its code.
+    /// A mismatch would allow duplicate codes, or Todos that cannot be found by their code.
     #[test]
-    fn a_name_says_which_code_it_is_of() {
+    fn the_name_must_match_the_code() {
         let spec =
             |code: Value| json!({ "code": code, "message": "m", "when": "2030-01-01T00:00:00Z" });
         let wrong = [("milk", json!("Milk")), ("x-made-up", Value::Null), ("b", json!("a"))];
         for (name, code) in wrong {
-            assert!(objection(&todo(name, spec(code)), None).is_some(), "{name}");
+            assert!(validation_error(&todo(name, spec(code)), None).is_some(), "{name}");
         }
-        assert_eq!(objection(&todo("a", spec(json!("a"))), None), None);
+        assert_eq!(validation_error(&todo("a", spec(json!("a"))), None), None);
     }
 }

@@ -1,34 +1,36 @@
-//! The origin's way to handle changes: one after the other, in the callback.
-//! Each is recorded as a Kubernetes Event and told to the subscriber; what
-//! fails is lost (defect 6), or ends the process (8).
+//! Delivery without retries (`Defect::NoRetry`), as in the original application's informer
+//! callback.
+//!
+//! Changes are handled one at a time: each is recorded as a Kubernetes Event and posted to the
+//! subscriber. A failed notification is lost, or ends the process with `Defect::CrashOnSilence`.
 
 use k8s_openapi::api::core::v1::Event;
 use tokio::sync::mpsc;
 
-use super::Stop;
+use super::Shutdown;
 use super::notify::Notifier;
 use super::progress::Progress;
 use super::recorder::changed;
+use super::reflector::{ReceivedChange, Update};
 use crate::AppError;
-use crate::reflector::{Seen, Told};
 
-/// Handles changes until told to stop, or until there is no going on.
+/// Delivers the changes from `queue` until shutdown or a fatal error.
 pub(super) async fn run(
     notifier: &Notifier,
     recorder: &mpsc::UnboundedSender<Event>,
-    mut queue: mpsc::UnboundedReceiver<Told>,
+    mut queue: mpsc::UnboundedReceiver<Update>,
     progress: &Progress,
-    stop: Stop,
+    stop: Shutdown,
 ) -> Result<(), AppError> {
     let handling = async {
-        while let Some(told) = queue.recv().await {
-            match told {
-                Told::Change(seen) => {
+        while let Some(update) = queue.recv().await {
+            match update {
+                Update::Change(seen) => {
                     let ticket = progress.begin();
                     on_change(notifier, recorder, &seen).await?;
                     progress.done(&ticket);
                 }
-                Told::Reached(revision) => progress.reached(revision),
+                Update::Reached(revision) => progress.reached(revision),
             }
         }
         Ok(())
@@ -42,18 +44,18 @@ pub(super) async fn run(
 async fn on_change(
     notifier: &Notifier,
     recorder: &mpsc::UnboundedSender<Event>,
-    seen: &Seen,
+    seen: &ReceivedChange,
 ) -> Result<(), AppError> {
     let subject = notifier.subject(seen).await;
-    if let Some(found) = &subject {
+    if let Some(todo) = &subject {
         // The recorder lives as long as the process.
-        let _ = recorder.send(changed(found, seen.news.change));
+        let _ = recorder.send(changed(todo, seen.delta.change));
     }
-    let tried = notifier.tell(seen, subject.as_ref()).await;
-    notifier.record(seen, &tried);
-    notifier.survives(&tried)?;
-    let name = seen.news.todo.name();
-    match &tried.answer {
+    let outcome = notifier.post(seen, subject.as_ref()).await;
+    notifier.record(seen, &outcome);
+    notifier.crash_if_unreachable(&outcome)?;
+    let name = seen.delta.todo.name();
+    match &outcome.result {
         Ok(status) => tracing::debug!(%status, name, "notified"),
         Err(cause) => tracing::warn!(cause, name, "the notification is lost"),
     }

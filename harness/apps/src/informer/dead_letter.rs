@@ -1,5 +1,4 @@
-//! What becomes of a change that the subscriber cannot be told: it is written
-//! in the entity's own status, where whoever looks after it finds it.
+//! Records changes that could not be delivered in the Todo's status, where `kubectl` shows them.
 
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,35 +11,35 @@ use tokio::sync::mpsc;
 
 use super::notify::Notifier;
 use super::recorder::undelivered;
+use super::reflector::ReceivedChange;
 use crate::entity::{API_VERSION, KIND, Todo};
 use crate::outbound::root_cause;
-use crate::reflector::Seen;
 use crate::store::ChangeKind;
 
-/// Longest cause kept, in characters.
-const LONGEST_CAUSE: usize = 1024;
+const MAX_CAUSE_CHARS: usize = 1024;
 
+/// Writes and clears the dead letters of one subscriber.
 pub(super) struct DeadLetters {
     notifier: Arc<Notifier>,
     recorder: mpsc::UnboundedSender<Event>,
-    /// UIDs of the entities that have one, as far as this process wrote it.
-    buried: Mutex<HashSet<String>>,
+    /// UIDs of the Todos for which this process wrote a dead letter.
+    marked: Mutex<HashSet<String>>,
 }
 
 impl DeadLetters {
     pub(super) fn new(notifier: &Arc<Notifier>, recorder: mpsc::UnboundedSender<Event>) -> Self {
-        Self { notifier: Arc::clone(notifier), recorder, buried: Mutex::default() }
+        Self { notifier: Arc::clone(notifier), recorder, marked: Mutex::default() }
     }
 
-    /// The field manager: each subscriber's letters are its own.
+    /// Each subscriber has its own field manager, so it changes only its own dead letters.
     fn manager(&self) -> String {
         format!("kab-informer-{}", self.notifier.config.subscriber)
     }
 
-    /// Writes down that `seen` was given up after so many tries.
-    pub(super) async fn dead_letter(&self, seen: &Seen, attempts: u32, cause: &str) {
-        let (todo, kind) = (&seen.news.todo, seen.news.kind);
-        let cause: String = cause.chars().take(LONGEST_CAUSE).collect();
+    /// Records in the log, an Event and the status that the delivery of `seen` failed for good.
+    pub(super) async fn dead_letter(&self, seen: &ReceivedChange, attempts: u32, cause: &str) {
+        let (todo, kind) = (&seen.delta.todo, seen.delta.kind);
+        let cause: String = cause.chars().take(MAX_CAUSE_CHARS).collect();
         tracing::error!(
             name = todo.name(),
             uid = todo.uid(),
@@ -51,7 +50,7 @@ impl DeadLetters {
         );
         let _ = self.recorder.send(undelivered(todo, attempts, &cause));
         if kind == ChangeKind::Deleted {
-            // There is no status any more: log and Event are all there is.
+            // A deleted Todo has no status to write.
             return;
         }
         let subscriber = self.notifier.config.subscriber;
@@ -65,26 +64,25 @@ impl DeadLetters {
             }],
         });
         if self.write(todo, status).await {
-            self.letters(|buried| {
-                buried.insert(todo.uid().to_owned());
+            self.with_marked(|marked| {
+                marked.insert(todo.uid().to_owned());
             });
         }
     }
 
-    /// Takes back what an earlier change has left, now that a later one is
-    /// delivered.
-    pub(super) async fn clear(&self, seen: &Seen) {
-        let todo = &seen.news.todo;
+    /// Removes the Todo's dead letter, if any, after a later change was delivered.
+    pub(super) async fn clear(&self, seen: &ReceivedChange) {
+        let todo = &seen.delta.todo;
         let mut ours = self.is_marked(todo);
-        self.letters(|buried| ours |= buried.remove(todo.uid()));
-        if ours && seen.news.kind != ChangeKind::Deleted {
+        self.with_marked(|marked| ours |= marked.remove(todo.uid()));
+        if ours && seen.delta.kind != ChangeKind::Deleted {
             let message = format!("revision {} is delivered", todo.revision());
             let condition = self.condition("True", "Delivered", &message);
             self.write(todo, json!({ "conditions": [condition], "deadLetters": [] })).await;
         }
     }
 
-    /// What is to be seen at once of an entity: whether this subscriber knows it.
+    /// Builds the status condition that shows whether this subscriber is up to date.
     fn condition(&self, status: &str, reason: &str, message: &str) -> Value {
         json!({
             "type": format!("Subscriber{}Told", self.notifier.config.subscriber),
@@ -93,11 +91,12 @@ impl DeadLetters {
         })
     }
 
-    fn letters(&self, act: impl FnOnce(&mut HashSet<String>)) {
-        act(&mut self.buried.lock().unwrap_or_else(PoisonError::into_inner));
+    fn with_marked(&self, update: impl FnOnce(&mut HashSet<String>)) {
+        update(&mut self.marked.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// Whether an earlier process has left one.
+    /// Returns true if the status has a dead letter of this subscriber, perhaps from an earlier
+    /// process.
     fn is_marked(&self, todo: &Todo) -> bool {
         let letters = todo.status.as_ref().and_then(|status| status.get("deadLetters")?.as_array());
         letters.is_some_and(|letters| {
@@ -105,12 +104,12 @@ impl DeadLetters {
         })
     }
 
-    /// Applies this subscriber's part of the status; whether that was taken.
+    /// Applies this subscriber's part of the status. Returns true on success.
     async fn write(&self, todo: &Todo, mut status: Value) -> bool {
-        status["of"] = state_of(todo);
+        status["of"] = observed_version(todo);
         let object = json!({
             "apiVersion": API_VERSION, "kind": KIND,
-            // Of this very entity, not of one that has its name by now.
+            // The UID protects a newer Todo with the same name.
             "metadata": { "name": todo.name(), "uid": todo.uid() },
             "status": status,
         });
@@ -128,10 +127,9 @@ impl DeadLetters {
     }
 }
 
-/// Which state of `todo` its status is written to: the write gives the object
-/// another resourceVersion, and whoever reads it must be able to tell that from
-/// a change.
-fn state_of(todo: &Todo) -> Value {
+/// Builds `status.of`, which names the version of `todo` that the status describes. A status write
+/// changes the resourceVersion, and readers must not mistake that for a change of the Todo.
+fn observed_version(todo: &Todo) -> Value {
     let (generation, op) = (todo.metadata.generation, todo.op());
     let known = todo.status.as_ref().and_then(|status| status.get("of"));
     let same = |of: &&Value| of["generation"] == json!(generation) && of["op"] == json!(op);

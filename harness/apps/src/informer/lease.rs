@@ -1,4 +1,4 @@
-//! Which replica notifies, and where the next one goes on: both in one Lease.
+//! Leader election among informer replicas, with a Lease that also stores the delivery position.
 //!
 //! The Lease contains the resourceVersion up to which everything has been delivered. It is written once a
 //! second, so a killed informer repeats at most the notifications of one second, with the same
@@ -21,31 +21,31 @@ use crate::defect::Defect;
 use crate::entity::INSTANCE_LABEL;
 use crate::outbound::root_cause;
 
-/// Who has not renewed its lease for so long has lost it.
-const DURATION: Duration = Duration::from_secs(3);
+/// The Lease expires if it is not renewed for this long.
+const LEASE_DURATION: Duration = Duration::from_secs(3);
 
-/// How often it is renewed, and tried for.
-const RENEW: Duration = Duration::from_secs(1);
+/// Interval between attempts to renew or acquire the Lease.
+const RETRY_PERIOD: Duration = Duration::from_secs(1);
 
-/// Who could not renew it for so long stops notifying, before another begins.
-const DEADLINE: Duration = Duration::from_millis(2_500);
+/// A leader that cannot renew for this long stops notifying, before another replica takes over.
+const RENEW_DEADLINE: Duration = Duration::from_millis(2_500);
 
 /// The annotation with the revision up to which everything is delivered.
-const DELIVERED: &str = "k8sasbackend.com/delivered";
+const DELIVERED_ANNOTATION: &str = "k8sasbackend.com/delivered";
 
-/// Tries for a lease.
+/// A replica that tries to acquire the Lease.
 pub(super) struct Candidate {
     leases: Api<Lease>,
     name: String,
     identity: String,
     instance: String,
-    /// The lease as it was last seen, and since when it has been like that.
+    /// The Lease as last read, and the time when that version was first seen.
     observed: Option<(Lease, Mono)>,
-    outranked: watch::Sender<bool>,
+    other_leader: watch::Sender<bool>,
 }
 
-/// A lease that is held.
-pub(super) struct Held {
+/// A replica that holds the Lease.
+pub(super) struct Leader {
     leases: Api<Lease>,
     lease: Lease,
     identity: String,
@@ -53,8 +53,8 @@ pub(super) struct Held {
 }
 
 impl Candidate {
-    /// Of all replicas one notifies; or each has a lease of its own, in which
-    /// it remembers what it has delivered (defect 12).
+    /// Replicas normally compete for one Lease. With [`Defect::EveryReplicaNotifies`], each has its
+    /// own, which only stores its position.
     pub(super) fn new(config: &InformerConfig, client: Client) -> Self {
         let unique = || format!("{}-{:x}", std::process::id(), clock::wall().as_nanosecond());
         let identity = config.identity.clone().unwrap_or_else(unique);
@@ -69,34 +69,34 @@ impl Candidate {
             identity,
             instance: config.namespace.clone(),
             observed: None,
-            outranked: watch::Sender::new(false),
+            other_leader: watch::Sender::new(false),
         }
     }
 
-    /// Resolves when another is seen to hold the lease.
-    pub(super) fn outranked(&self) -> impl Future<Output = ()> + use<> {
-        let mut outranked = self.outranked.subscribe();
+    /// Resolves once another replica is seen to hold the Lease.
+    pub(super) fn other_leader(&self) -> impl Future<Output = ()> + use<> {
+        let mut other_leader = self.other_leader.subscribe();
         async move {
             // The sender lives as long as the candidate.
-            if outranked.wait_for(|is| *is).await.is_err() {
+            if other_leader.wait_for(|is| *is).await.is_err() {
                 std::future::pending::<()>().await;
             }
         }
     }
 
-    /// Waits until the lease is this candidate's.
-    pub(super) async fn win(&mut self) -> Held {
+    /// Retries until this replica holds the Lease.
+    pub(super) async fn acquire(&mut self) -> Leader {
         loop {
             match self.try_once().await {
-                Ok(Some(held)) => return held,
+                Ok(Some(leader)) => return leader,
                 Ok(None) => {}
                 Err(e) => tracing::warn!(cause = root_cause(&e), "cannot acquire the Lease"),
             }
-            tokio::time::sleep(RENEW).await;
+            tokio::time::sleep(RETRY_PERIOD).await;
         }
     }
 
-    async fn try_once(&mut self) -> Result<Option<Held>, kube::Error> {
+    async fn try_once(&mut self) -> Result<Option<Leader>, kube::Error> {
         let post = PostParams::default();
         let Some(lease) = self.leases.get_opt(&self.name).await? else {
             let lease = Lease {
@@ -105,28 +105,30 @@ impl Candidate {
                     labels: Some([(INSTANCE_LABEL.to_owned(), self.instance.clone())].into()),
                     ..ObjectMeta::default()
                 },
-                spec: Some(taken(&self.identity, None)),
+                spec: Some(acquired_spec(&self.identity, None)),
             };
-            return raced(self.leases.create(&post, &lease).await).map(|won| self.held(won));
+            return none_on_conflict(self.leases.create(&post, &lease).await)
+                .map(|won| self.leader(won));
         };
         if !self.is_free(&lease) {
             return Ok(None);
         }
-        let spec = taken(&self.identity, lease.spec.as_ref());
+        let spec = acquired_spec(&self.identity, lease.spec.as_ref());
         let lease = Lease { spec: Some(spec), ..lease };
-        raced(self.leases.replace(&self.name, &post, &lease).await).map(|won| self.held(won))
+        none_on_conflict(self.leases.replace(&self.name, &post, &lease).await)
+            .map(|won| self.leader(won))
     }
 
-    /// Whether nobody holds it: it was released, or has not been renewed for
-    /// its time, by this process's own clock: others' may be wrong.
+    /// Returns true if the Lease is released, ours, or expired. Expiry uses the local clock,
+    /// because the clocks of other replicas can be wrong.
     fn is_free(&mut self, lease: &Lease) -> bool {
         let holder = lease.spec.as_ref().and_then(|spec| spec.holder_identity.as_deref());
         if holder.is_none_or(|holder| holder.is_empty() || holder == self.identity) {
             return true;
         }
-        self.outranked.send_replace(true);
+        self.other_leader.send_replace(true);
         match &self.observed {
-            Some((before, since)) if before == lease => Mono::now().since(*since) >= DURATION,
+            Some((before, since)) if before == lease => Mono::now().since(*since) >= LEASE_DURATION,
             _ => {
                 self.observed = Some((lease.clone(), Mono::now()));
                 false
@@ -134,27 +136,31 @@ impl Candidate {
         }
     }
 
-    fn held(&self, won: Option<Lease>) -> Option<Held> {
+    fn leader(&self, won: Option<Lease>) -> Option<Leader> {
         let (leases, identity) = (self.leases.clone(), self.identity.clone());
-        won.map(|lease| Held { leases, lease, identity, renewed: Mono::now() })
+        won.map(|lease| Leader { leases, lease, identity, renewed: Mono::now() })
     }
 }
 
-impl Held {
-    /// Up to where everything is delivered; none if nobody has begun yet.
+impl Leader {
+    /// Returns the stored revision up to which all changes are delivered; `None` in a new Lease.
     pub(super) fn delivered(&self) -> Option<u64> {
-        self.lease.metadata.annotations.as_ref()?.get(DELIVERED)?.parse().ok()
+        self.lease.metadata.annotations.as_ref()?.get(DELIVERED_ANNOTATION)?.parse().ok()
     }
 
-    /// Renews the lease, and keeps what is delivered in it, until it is lost.
-    /// `kept` says that this has begun.
-    pub(super) async fn keep(&mut self, progress: &Progress, kept: &watch::Sender<bool>) {
+    /// Renews the Lease and stores `progress` in it, until the Lease is lost. Sets `saved` once the
+    /// first position is stored.
+    pub(super) async fn renew_until_lost(
+        &mut self,
+        progress: &Progress,
+        saved: &watch::Sender<bool>,
+    ) {
         tokio::select! {
             () = progress.known() => {}
-            () = tokio::time::sleep(RENEW) => {}
+            () = tokio::time::sleep(RETRY_PERIOD) => {}
         }
         loop {
-            let left = DEADLINE.saturating_sub(Mono::now().since(self.renewed));
+            let left = RENEW_DEADLINE.saturating_sub(Mono::now().since(self.renewed));
             let delivered = progress.delivered();
             let identity = self.identity.clone();
             match tokio::time::timeout(left, self.write(&identity, delivered)).await {
@@ -162,24 +168,24 @@ impl Held {
                 Ok(Ok(false)) | Err(_) => return,
                 Ok(Err(e)) => tracing::warn!(cause = root_cause(&e), "cannot renew the Lease"),
             }
-            // Only what is in the lease: a write may have failed, or met with another one.
-            if delivered.is_some() && self.delivered() >= delivered && !*kept.borrow() {
-                kept.send_replace(true);
+            // Check the Lease itself, because the write may have failed or conflicted.
+            if delivered.is_some() && self.delivered() >= delivered && !*saved.borrow() {
+                saved.send_replace(true);
             }
-            tokio::time::sleep(RENEW).await;
+            tokio::time::sleep(RETRY_PERIOD).await;
         }
     }
 
-    /// Gives the lease up, so that another can begin at once.
+    /// Stores the position and releases the Lease, so that another replica can take over at once.
     pub(super) async fn release(mut self, delivered: Option<u64>) {
-        match tokio::time::timeout(RENEW, self.write("", delivered)).await {
+        match tokio::time::timeout(RETRY_PERIOD, self.write("", delivered)).await {
             Ok(Ok(_)) => {}
             Ok(Err(e)) => tracing::warn!(cause = root_cause(&e), "cannot release the Lease"),
             Err(_) => tracing::warn!("timed out releasing the Lease"),
         }
     }
 
-    /// Whether it was still this holder's.
+    /// Updates the Lease. Returns false if this replica no longer holds it.
     async fn write(&mut self, holder: &str, delivered: Option<u64>) -> Result<bool, kube::Error> {
         let began = Mono::now();
         let mut lease = self.lease.clone();
@@ -189,15 +195,15 @@ impl Held {
         }
         if let Some(delivered) = delivered.max(self.delivered()) {
             let annotations = lease.metadata.annotations.get_or_insert_with(BTreeMap::new);
-            annotations.insert(DELIVERED.to_owned(), delivered.to_string());
+            annotations.insert(DELIVERED_ANNOTATION.to_owned(), delivered.to_string());
         }
         let name = lease.metadata.name.clone().unwrap_or_default();
-        match raced(self.leases.replace(&name, &PostParams::default(), &lease).await)? {
+        match none_on_conflict(self.leases.replace(&name, &PostParams::default(), &lease).await)? {
             Some(lease) => {
                 (self.lease, self.renewed) = (lease, began);
                 Ok(true)
             }
-            // Somebody has written it. An answer of ours may have been lost.
+            // The conflict can come from an earlier write of ours whose response was lost.
             None => {
                 let Some(lease) = self.leases.get_opt(&name).await? else { return Ok(false) };
                 let spec = lease.spec.as_ref();
@@ -210,15 +216,15 @@ impl Held {
     }
 }
 
-/// A lease that `identity` takes, after whoever had it before.
-fn taken(identity: &str, before: Option<&LeaseSpec>) -> LeaseSpec {
+/// Builds the spec with which `identity` takes over the Lease.
+fn acquired_spec(identity: &str, before: Option<&LeaseSpec>) -> LeaseSpec {
     let transitions = before.map(|before| {
         let changes = before.holder_identity.as_deref() != Some(identity);
         before.lease_transitions.unwrap_or(0) + i32::from(changes)
     });
     LeaseSpec {
         holder_identity: Some(identity.to_owned()),
-        lease_duration_seconds: i32::try_from(DURATION.as_secs()).ok(),
+        lease_duration_seconds: i32::try_from(LEASE_DURATION.as_secs()).ok(),
         acquire_time: now(),
         renew_time: now(),
         lease_transitions: Some(transitions.unwrap_or(0)),
@@ -230,8 +236,8 @@ fn now() -> Option<MicroTime> {
     Timestamp::from_nanosecond(clock::wall().as_nanosecond()).ok().map(MicroTime)
 }
 
-/// None if another was faster.
-fn raced(written: Result<Lease, kube::Error>) -> Result<Option<Lease>, kube::Error> {
+/// Turns a 409 Conflict into `None`.
+fn none_on_conflict(written: Result<Lease, kube::Error>) -> Result<Option<Lease>, kube::Error> {
     match written {
         Ok(lease) => Ok(Some(lease)),
         Err(kube::Error::Api(status)) if status.code == 409 => Ok(None),
@@ -251,15 +257,15 @@ mod tests {
     use super::*;
     use crate::client::{connect_plain, install_tls_provider};
 
-    /// The first write fails; until the second one is answered, nothing is kept.
+    /// The first write fails, so progress counts as saved only after the second one returns.
     #[tokio::test]
-    async fn progress_is_kept_once_it_is_in_the_lease() {
+    async fn progress_counts_as_saved_once_it_is_in_the_lease() {
         install_tls_provider();
-        let (kept, mut keeping) = watch::channel(false);
-        let (tell, mut told) = mpsc::unbounded_channel();
-        let (seen, first) = (keeping.clone(), std::sync::Arc::new(AtomicBool::new(true)));
+        let (saved, mut is_saved) = watch::channel(false);
+        let (sender, mut saved_at_write) = mpsc::unbounded_channel();
+        let (seen, first) = (is_saved.clone(), std::sync::Arc::new(AtomicBool::new(true)));
         let app = axum::Router::new().fallback(async move |Json(lease): Json<Value>| {
-            tell.send(*seen.borrow()).unwrap();
+            sender.send(*seen.borrow()).unwrap();
             if first.swap(false, Ordering::Relaxed) {
                 let failure = json!({ "kind": "Status", "status": "Failure", "code": 500 });
                 return (StatusCode::INTERNAL_SERVER_ERROR, Json(failure));
@@ -270,19 +276,22 @@ mod tests {
         let url = format!("http://{}", listener.local_addr().unwrap());
         tokio::spawn(async move { axum::serve(listener, app).await.unwrap() });
 
-        let mut lease = Lease { spec: Some(taken("us", None)), ..Lease::default() };
+        let mut lease = Lease { spec: Some(acquired_spec("us", None)), ..Lease::default() };
         lease.metadata.name = Some("lease".to_owned());
         let client = connect_plain(url.parse().unwrap()).unwrap();
-        // As if it had been renewed later than now: this is not about its time.
+        // A time in the future, so that the Lease cannot expire during the test.
         let renewed = Mono::now().plus(Duration::from_secs(600));
         let leases = Api::namespaced(client, "ns");
-        let mut held = Held { leases, lease, identity: "us".to_owned(), renewed };
+        let mut leader = Leader { leases, lease, identity: "us".to_owned(), renewed };
         let progress = Progress::default();
         progress.reached(5);
         tokio::select! {
-            () = held.keep(&progress, &kept) => panic!("the lease was lost"),
-            is = keeping.wait_for(|kept| *kept) => assert!(is.is_ok()),
+            () = leader.renew_until_lost(&progress, &saved) => panic!("the lease was lost"),
+            is = is_saved.wait_for(|saved| *saved) => assert!(is.is_ok()),
         }
-        assert_eq!([told.recv().await, told.recv().await], [Some(false), Some(false)]);
+        assert_eq!(
+            [saved_at_write.recv().await, saved_at_write.recv().await],
+            [Some(false), Some(false)]
+        );
     }
 }

@@ -1,22 +1,18 @@
-//! The informer: tells one subscriber of every change.
+//! The informer process: watches Todos and notifies one subscriber of every change.
 //!
-//! | module | idea |
-//! |---|---|
-//! | [`mirror`] | what is news |
-//! | [`notify`] | how the subscriber is told |
-//! | [`callback`] | the origin's way: one after the other, once (defects 6, 8) |
-//! | [`queue`] | a work queue: again and again, entity beside entity |
-//! | [`dead_letter`] | what becomes of what cannot be delivered |
-//! | [`progress`] | up to where everything has been delivered |
-//! | [`lease`] | which replica notifies, and where the next one goes on |
-//! | [`recorder`] | Kubernetes Events |
+//! A change passes through these modules:
+//!
+//! 1. [`reflector`] lists and watches; [`watch_recorder`] logs what it receives.
+//! 2. [`cache`] drops changes that are already known.
+//! 3. [`queue`] delivers with retries, or [`callback`] without; both use [`notify`].
+//! 4. [`dead_letter`] records failed deliveries, and [`recorder`] writes Kubernetes Events.
+//! 5. [`progress`] tracks the delivered revision, which [`lease`] stores for the next leader.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
-use futures::future::{BoxFuture, Shared};
 use k8s_openapi::api::core::v1::Event;
 use kube::Client;
 use kube::api::Api;
@@ -24,74 +20,69 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
-use super::reflector::{Reading, Reflector, Start};
-use super::spans::Spans;
-use super::watched::Watched;
-use super::{AppError, announce, terminated};
 use crate::client::connect;
-use crate::defect::has_status;
-use crate::defect::{Defect, Defects};
+use crate::defect::{Defect, Defects, has_status};
 use crate::entity::Todo;
+use crate::spans::Spans;
+use crate::{AppError, Shutdown, announce, terminated};
 
+mod cache;
 mod callback;
 mod dead_letter;
 mod lease;
-pub(super) mod mirror;
 mod notify;
 mod progress;
 mod queue;
 mod recorder;
+mod reflector;
+mod watch_recorder;
 
-use lease::{Candidate, Held};
-use mirror::Mirror;
+use cache::Cache;
+use lease::{Candidate, Leader};
 use notify::Notifier;
 use progress::Progress;
+use reflector::{Reflector, ReflectorOptions, Start};
+use watch_recorder::WatchRecorder;
 
-/// What an informer needs to know.
+/// Configuration file of the informer process.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct InformerConfig {
-    /// How to reach the apiserver, and as whom; left out in a pod.
+    /// Empty in a pod, which uses its service account.
     #[serde(default)]
     pub kubeconfig: PathBuf,
-    /// Where the entities live.
     pub namespace: String,
-    /// Which subscriber it serves, from 0.
+    /// Index of the subscriber, from 0.
     pub subscriber: u32,
-    /// Where the subscriber listens: notifications go to
-    /// `/api/todonotifications` below it.
+    /// Base URL of the subscriber, which receives `POST /api/todonotifications`.
     pub subscriber_url: String,
-    /// Which replica of the subscriber's informer it is, from 0.
+    /// Index of this replica, from 0.
     #[serde(default)]
     pub replica: u32,
-    /// What it calls itself among the replicas: nobody else may, at the same
-    /// time. Made up unless given.
+    /// Holder identity in the Lease, unique among running replicas. Generated if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub identity: Option<String>,
-    /// What is wrong with it.
     #[serde(default)]
     pub defects: Defects,
-    /// How it tries again.
     #[serde(default)]
     pub delivery: Delivery,
 }
 
-/// How an informer tries again, and looks again.
+/// Retry, concurrency and resync settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Delivery {
-    /// How often a notification is tried before it is a dead letter.
+    /// Delivery attempts before a change becomes a dead letter.
     pub attempts: u32,
-    /// Pause after the first failure, in milliseconds; it doubles each time...
+    /// Backoff after the first failure. Doubles with each further failure.
     pub first_pause_ms: u64,
-    /// ... until it is so long.
+    /// Maximum backoff.
     pub longest_pause_ms: u64,
-    /// How many notifications may be under way at once.
+    /// Maximum number of concurrent notifications.
     pub parallel: u32,
-    /// How long the subscriber may take to answer, in milliseconds.
+    /// Timeout for the subscriber's response.
     pub timeout_ms: u64,
-    /// How often everything is listed, to find what the watch did not tell, in
-    /// seconds.
+    /// Interval between full lists, which find changes that the watch missed.
     pub resync_s: u64,
 }
 
@@ -108,7 +99,7 @@ impl Default for Delivery {
     }
 }
 
-/// The name of a replica's process: `informer-0`, `informer-0-1`.
+/// Returns the process name of a replica, such as `informer-0` or `informer-0-1`.
 pub fn process_name(subscriber: u32, replica: u32) -> String {
     match replica {
         0 => format!("informer-{subscriber}"),
@@ -116,41 +107,42 @@ pub fn process_name(subscriber: u32, replica: u32) -> String {
     }
 }
 
-/// What the Events of informers name as their source.
+/// `source.component` of the informer's Kubernetes Events.
 pub const EVENT_SOURCE: &str = "todos-informer";
 
-/// Runs until SIGTERM, or until it cannot go on.
+/// Runs until SIGTERM or a fatal error.
 pub(super) async fn run(config: InformerConfig, spans: Arc<Spans>) -> Result<(), AppError> {
     let client = connect(&config.kubeconfig).await?;
-    let stop: Stop = terminated()?.boxed().shared();
+    let stop: Shutdown = terminated()?.boxed().shared();
     let (recorder, events) = mpsc::unbounded_channel();
-    let recording = Api::namespaced(client.clone(), &config.namespace);
-    let mut beside = JoinSet::new();
-    beside.spawn(recorder::record_all(events, recording));
+    let events_api = Api::namespaced(client.clone(), &config.namespace);
+    let mut background = JoinSet::new();
+    background.spawn(recorder::record_all(events, events_api));
     let notifier = Arc::new(Notifier::new(&config, client.clone(), spans)?);
     let mut informer = Informer { config, client, notifier, recorder, stop, announced: false };
-    if informer.needs_lease() { informer.run_in_turn().await } else { informer.run_alone().await }
+    if informer.needs_lease() {
+        informer.run_with_lease().await
+    } else {
+        informer.run_without_lease().await
+    }
 }
-
-/// Resolves when the process is told to end.
-type Stop = Shared<BoxFuture<'static, ()>>;
 
 struct Informer {
     config: InformerConfig,
     client: Client,
     notifier: Arc<Notifier>,
     recorder: mpsc::UnboundedSender<Event>,
-    stop: Stop,
-    /// Whether it has said that it is ready.
+    stop: Shutdown,
+    /// Whether the readiness line was printed.
     announced: bool,
 }
 
-/// Why a session ended.
-enum End {
-    /// The process is told to end.
+/// Why [`Informer::watch_and_deliver`] returned.
+enum Exit {
+    /// The process received SIGTERM.
     Stopped,
-    /// Another replica may notify now.
-    Lost,
+    /// Another replica may be the leader now.
+    LeaseLost,
 }
 
 impl Informer {
@@ -158,102 +150,103 @@ impl Informer {
         self.config.defects.has(defect)
     }
 
-    /// Whether it has to remember anything, or to take turns.
+    /// Returns true if the informer stores its position or elects a leader.
     fn needs_lease(&self) -> bool {
         !self.has(Defect::ReplayOnStart) || !self.has(Defect::EveryReplicaNotifies)
     }
 
-    async fn run_alone(&mut self) -> Result<(), AppError> {
-        self.session(Start::Listing, None).await.map(drop)
+    async fn run_without_lease(&mut self) -> Result<(), AppError> {
+        self.watch_and_deliver(Start::Listing, None).await.map(drop)
     }
 
-    /// Notifies whenever it is its turn.
-    async fn run_in_turn(&mut self) -> Result<(), AppError> {
+    /// Competes for the Lease, and notifies while this replica is the leader.
+    async fn run_with_lease(&mut self) -> Result<(), AppError> {
         let mut candidate = Candidate::new(&self.config, self.client.clone());
-        // What this process itself has delivered: after a lease that it could not renew in time
-        // it knows more than the lease says.
-        let mut own = None;
+        // After a failed renewal, this process has delivered more than the Lease says.
+        let mut own_position = None;
         loop {
             let stop = self.stop.clone();
-            let mut held = loop {
-                let outranked = candidate.outranked();
+            let mut leader = loop {
+                let other_leader = candidate.other_leader();
                 tokio::select! {
-                    held = candidate.win() => break held,
-                    () = outranked, if !self.announced => self.announce()?,
+                    leader = candidate.acquire() => break leader,
+                    () = other_leader, if !self.announced => self.announce()?,
                     () = stop.clone() => return Ok(()),
                 }
             };
-            let start = match held.delivered().max(own) {
+            let start = match leader.delivered().max(own_position) {
                 Some(position) if !self.has(Defect::ReplayOnStart) => Start::After(position),
                 _ => Start::Listing,
             };
             let progress = Progress::default();
-            match self.session(start, Some((&mut held, &progress))).await? {
-                End::Stopped => {
-                    held.release(progress.delivered()).await;
+            match self.watch_and_deliver(start, Some((&mut leader, &progress))).await? {
+                Exit::Stopped => {
+                    leader.release(progress.delivered()).await;
                     return Ok(());
                 }
-                End::Lost => {
+                Exit::LeaseLost => {
                     tracing::warn!("the Lease is lost; another replica may notify now");
-                    own = own.max(progress.delivered());
+                    own_position = own_position.max(progress.delivered());
                 }
             }
         }
     }
 
-    /// Reads and notifies until something ends it.
-    async fn session(
+    /// Watches and delivers changes until shutdown or the loss of the Lease.
+    async fn watch_and_deliver(
         &mut self,
         start: Start,
-        post: Option<(&mut Held, &Progress)>,
-    ) -> Result<End, AppError> {
+        leadership: Option<(&mut Leader, &Progress)>,
+    ) -> Result<Exit, AppError> {
         let todos: Api<Todo> = Api::namespaced(self.client.clone(), &self.config.namespace);
-        let origins = self.has(Defect::NoRetry);
-        let reading = Reading {
+        let no_retry = self.has(Defect::NoRetry);
+        let options = ReflectorOptions {
             start,
-            plainly: self.has(Defect::ReplayOnStart),
-            resync: (!origins).then(|| Duration::from_secs(self.config.delivery.resync_s)),
+            from_watch_cache: self.has(Defect::ReplayOnStart),
+            resync: (!no_retry).then(|| Duration::from_secs(self.config.delivery.resync_s)),
         };
-        let mirror = Mirror::new(self.has(Defect::ReplayOnStart), has_status(&self.config.defects));
-        let watched = Watched::open(self.config.subscriber, &self.config.namespace)?;
-        let (told, queue) = mpsc::unbounded_channel();
+        let cache = Cache::new(self.has(Defect::ReplayOnStart), has_status(&self.config.defects));
+        let watch_recorder = WatchRecorder::open(self.config.subscriber, &self.config.namespace)?;
+        let (updates, queue) = mpsc::unbounded_channel();
         let (established, watching) = oneshot::channel();
         let mut reader = JoinSet::new();
-        reader.spawn(Reflector::new(todos, reading, mirror, told, established, watched).run());
+        reader.spawn(
+            Reflector::new(todos, options, cache, updates, established, watch_recorder).run(),
+        );
 
-        let unkept = Progress::default();
-        let (held, progress) = post.map_or((None, &unkept), |(held, kept)| (Some(held), kept));
-        let (kept, keeping_began) = watch::channel(held.is_none());
-        let keeping = async {
-            match held {
-                Some(held) => held.keep(progress, &kept).await,
+        let unsaved = Progress::default();
+        let (leader, progress) =
+            leadership.map_or((None, &unsaved), |(leader, saved)| (Some(leader), saved));
+        let (saved, is_saved) = watch::channel(leader.is_none());
+        let renewal = async {
+            match leader {
+                Some(leader) => leader.renew_until_lost(progress, &saved).await,
                 None => std::future::pending().await,
             }
         };
         let (notifier, stop) = (Arc::clone(&self.notifier), self.stop.clone());
         let recorder = self.recorder.clone();
         let handling = async {
-            if origins {
+            if no_retry {
                 callback::run(&notifier, &recorder, queue, progress, stop).await
             } else {
                 queue::run(notifier, recorder, queue, progress, stop).await
             }
         };
         let ready = async {
-            // The sender lives as long as the reflector does. What is delivered
-            // is on record from the beginning, or a change could fall between
-            // two replicas.
+            // Report readiness only once the watch is open and a position is stored. Otherwise a
+            // failover could lose a change. The senders outlive this future.
             let _ = watching.await;
-            let _ = keeping_began.clone().wait_for(|kept| *kept).await;
+            let _ = is_saved.clone().wait_for(|saved| *saved).await;
             if !self.announced {
                 self.announce()?;
             }
-            std::future::pending::<Result<End, AppError>>().await
+            std::future::pending::<Result<Exit, AppError>>().await
         };
         tokio::select! {
             outcome = ready => outcome,
-            outcome = handling => outcome.map(|()| End::Stopped),
-            () = keeping => Ok(End::Lost),
+            outcome = handling => outcome.map(|()| Exit::Stopped),
+            () = renewal => Ok(Exit::LeaseLost),
         }
     }
 

@@ -1,4 +1,4 @@
-//! How the subscriber is told of a change.
+//! Posts one notification to the subscriber and records its span. The caller handles retries.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,51 +13,47 @@ use kube::api::Api;
 use serde::Serialize;
 
 use super::InformerConfig;
+use super::reflector::ReceivedChange;
 use crate::defect::{Defect, Defects};
 use crate::entity::Todo;
-use crate::outbound::{Outbound, root_cause};
-use crate::reflector::Seen;
+use crate::outbound::{HttpClient, IDEMPOTENCY_KEY, idempotency_key, root_cause};
 use crate::spans::Spans;
 use crate::store::ChangeKind;
 use crate::{AppError, endpoint};
-
-/// By this the subscriber knows what it has been told already: delivery is at
-/// least once.
-const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
 /// Body of a notification.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Notification<'a> {
     todo_id: &'a str,
-    /// The origin sends the creation time, whatever the change.
+    /// The Todo's creation time for every kind of change, as in the original application.
     issued_at: Option<&'a Time>,
     #[serde(flatten)]
-    more: Option<More<'a>>,
+    details: Option<Details<'a>>,
 }
 
-/// What the origin does not say.
+/// Fields that are omitted with [`Defect::NamelessDeletes`].
 #[derive(Serialize)]
-struct More<'a> {
+struct Details<'a> {
     change: ChangeKind,
     revision: &'a str,
-    /// With it, whoever is told finds the entity without a search.
+    /// Lets the subscriber find the Todo without a search.
     code: &'a str,
 }
 
-/// What became of one try.
+/// The result of one delivery attempt.
 #[derive(Debug)]
-pub(super) struct Tried {
+pub(super) struct Attempt {
     posted: Mono,
-    pub(super) answer: Result<StatusCode, String>,
+    pub(super) result: Result<StatusCode, String>,
 }
 
-/// Tells one subscriber.
+/// HTTP client for one subscriber.
 pub(super) struct Notifier {
     pub(super) config: InformerConfig,
     pub(super) todos: Api<Todo>,
-    outbound: Outbound,
-    notify: Uri,
+    outbound: HttpClient,
+    notify_url: Uri,
     spans: Arc<Spans>,
 }
 
@@ -69,8 +65,8 @@ impl Notifier {
     ) -> Result<Self, AppError> {
         Ok(Self {
             todos: Api::namespaced(client, &config.namespace),
-            outbound: Outbound::new(),
-            notify: endpoint(&config.subscriber_url, "/api/todonotifications")?,
+            outbound: HttpClient::new(),
+            notify_url: endpoint(&config.subscriber_url, "/api/todonotifications")?,
             spans,
             config: config.clone(),
         })
@@ -80,10 +76,10 @@ impl Notifier {
         &self.config.defects
     }
 
-    /// The Todo to speak of. The origin fetches it anew, and of one that is
-    /// gone it then knows nothing (defect 7).
-    pub(super) async fn subject(&self, seen: &Seen) -> Option<Todo> {
-        let todo = &seen.news.todo;
+    /// Returns the Todo to name in the notification. With [`Defect::NamelessDeletes`], reads it
+    /// from the API server again, which returns `None` for a deleted Todo.
+    pub(super) async fn subject(&self, seen: &ReceivedChange) -> Option<Todo> {
+        let todo = &seen.delta.todo;
         if !self.defects().has(Defect::NamelessDeletes) {
             return Some(todo.clone());
         }
@@ -97,61 +93,64 @@ impl Notifier {
         }
     }
 
-    /// Tries once.
-    pub(super) async fn tell(&self, seen: &Seen, subject: Option<&Todo>) -> Tried {
-        let more = (!self.defects().has(Defect::NamelessDeletes)).then(|| More {
-            change: seen.news.kind,
-            revision: seen.news.todo.revision(),
-            code: seen.news.todo.code(),
+    /// Makes one delivery attempt.
+    pub(super) async fn post(&self, seen: &ReceivedChange, subject: Option<&Todo>) -> Attempt {
+        let details = (!self.defects().has(Defect::NamelessDeletes)).then(|| Details {
+            change: seen.delta.kind,
+            revision: seen.delta.todo.revision(),
+            code: seen.delta.todo.code(),
         });
         let notification = Notification {
             todo_id: subject.map_or("", Todo::uid),
             issued_at: subject.and_then(|todo| todo.metadata.creation_timestamp.as_ref()),
-            more,
+            details,
         };
         let body = serde_json::to_vec(&notification).unwrap_or_default();
         let posted = Mono::now();
-        let post = self.outbound.post(self.notify.clone(), self.headers(seen), body);
-        let answer = if self.defects().has(Defect::NoRetry) {
-            // As long as it takes: Go's default client.
+        let post = self.outbound.post(self.notify_url.clone(), self.headers(seen), body);
+        let result = if self.defects().has(Defect::NoRetry) {
+            // No timeout, like Go's default client.
             post.await.map_err(|e| root_cause(&e))
         } else {
-            let patience = Duration::from_millis(self.config.delivery.timeout_ms);
-            match tokio::time::timeout(patience, post).await {
-                Ok(answer) => answer.map_err(|e| root_cause(&e)),
-                Err(_) => Err(format!("no response within {} ms", patience.as_millis())),
+            let timeout = Duration::from_millis(self.config.delivery.timeout_ms);
+            match tokio::time::timeout(timeout, post).await {
+                Ok(result) => result.map_err(|e| root_cause(&e)),
+                Err(_) => Err(format!("no response within {} ms", timeout.as_millis())),
             }
         };
-        Tried { posted, answer: answer.map(|(status, _)| status) }
+        Attempt { posted, result: result.map(|(status, _)| status) }
     }
 
-    /// Writes down how it ended.
-    pub(super) fn record(&self, seen: &Seen, last: &Tried) {
-        let todo = &seen.news.todo;
+    /// Records the span of a change after its last attempt.
+    pub(super) fn record(&self, seen: &ReceivedChange, last: &Attempt) {
+        let todo = &seen.delta.todo;
         self.spans.record(Span::Informer {
             op: todo.op(),
-            change: seen.news.change,
+            change: seen.delta.change,
             uid: todo.uid().to_owned(),
             rv: todo.revision().to_owned(),
             seen: seen.at,
             posted: Some(last.posted),
-            status: last.answer.as_ref().ok().map(StatusCode::as_u16),
+            status: last.result.as_ref().ok().map(StatusCode::as_u16),
         });
     }
 
-    /// The origin's process panics when there is no answer (defect 8).
-    pub(super) fn survives(&self, tried: &Tried) -> Result<(), AppError> {
-        match &tried.answer {
+    /// Fails if the subscriber did not respond and the informer has [`Defect::CrashOnSilence`].
+    pub(super) fn crash_if_unreachable(&self, outcome: &Attempt) -> Result<(), AppError> {
+        match &outcome.result {
             Err(cause) if self.defects().has(Defect::CrashOnSilence) => {
-                Err(AppError::SubscriberDown { url: self.notify.to_string(), cause: cause.clone() })
+                Err(AppError::SubscriberDown {
+                    url: self.notify_url.to_string(),
+                    cause: cause.clone(),
+                })
             }
             _ => Ok(()),
         }
     }
 
-    /// What a receipt is joined to the write by.
-    fn headers(&self, seen: &Seen) -> HeaderMap {
-        let todo = &seen.news.todo;
+    /// Returns the headers that link a notification to its write and identify duplicates.
+    fn headers(&self, seen: &ReceivedChange) -> HeaderMap {
+        let todo = &seen.delta.todo;
         let mut headers = HeaderMap::new();
         let mut add = |name: HeaderName, value: String| {
             if let Ok(value) = HeaderValue::from_str(&value) {
@@ -163,7 +162,7 @@ impl Notifier {
         }
         add(HeaderName::from_static(RESOURCE_VERSION), todo.revision().to_owned());
         if !self.defects().has(Defect::NoRetry) {
-            add(IDEMPOTENCY_KEY, format!("{}/{}", todo.uid(), todo.revision()));
+            add(IDEMPOTENCY_KEY, idempotency_key(todo.uid(), todo.revision()));
         }
         headers
     }

@@ -1,12 +1,14 @@
-//! Up to where everything has been delivered.
+//! Tracks the revision up to which the informer has delivered all changes.
+//!
+//! Deliveries finish out of order, so the oldest pending change limits where another replica can
+//! resume without losing one.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use tokio::sync::watch;
 
-/// Which changes are under way, and so from which revision another informer
-/// would have to go on.
+/// The pending changes, and the resulting resume position.
 #[derive(Debug)]
 pub(super) struct Progress {
     inner: Mutex<Inner>,
@@ -15,15 +17,14 @@ pub(super) struct Progress {
 
 #[derive(Debug, Default)]
 struct Inner {
-    /// Everything up to here has come in.
+    /// All changes up to this revision were received.
     reached: Option<u64>,
-    next: u64,
-    /// Of each change under way, in the order in which they came: up to where
-    /// everything had come in before it.
+    next_ticket: u64,
+    /// For each pending ticket, in order of arrival: the value of `reached` when it arrived.
     pending: BTreeMap<u64, Option<u64>>,
 }
 
-/// A change under way.
+/// Identifies a pending change.
 #[derive(Debug)]
 pub(super) struct Ticket(u64);
 
@@ -34,41 +35,41 @@ impl Default for Progress {
 }
 
 impl Progress {
-    /// A change came in.
+    /// Registers a received change as pending.
     pub(super) fn begin(&self) -> Ticket {
         let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
-        let ticket = inner.next;
-        inner.next += 1;
+        let ticket = inner.next_ticket;
+        inner.next_ticket += 1;
         let before = inner.reached;
         inner.pending.insert(ticket, before);
         Ticket(ticket)
     }
 
-    /// Nothing else will come up to this revision.
+    /// Notes that all changes up to `revision` were received.
     pub(super) fn reached(&self, revision: u64) {
-        self.change(|inner| inner.reached = inner.reached.max(Some(revision)));
+        self.update(|inner| inner.reached = inner.reached.max(Some(revision)));
     }
 
-    /// A change is delivered, or a dead letter.
+    /// Marks a change as delivered, or as stored in a dead letter.
     pub(super) fn done(&self, ticket: &Ticket) {
-        self.change(|inner| {
+        self.update(|inner| {
             inner.pending.remove(&ticket.0);
         });
     }
 
-    /// Everything up to this revision is done; none if nothing is known yet.
+    /// Returns the revision up to which all changes are done, once there is one.
     pub(super) fn delivered(&self) -> Option<u64> {
         *self.delivered.borrow()
     }
 
-    /// Resolves when anything is known.
+    /// Waits until [`Self::delivered`] returns a revision.
     pub(super) async fn known(&self) {
         let _ = self.delivered.subscribe().wait_for(Option::is_some).await;
     }
 
-    fn change(&self, act: impl FnOnce(&mut Inner)) {
+    fn update(&self, modify: impl FnOnce(&mut Inner)) {
         let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
-        act(&mut inner);
+        modify(&mut inner);
         let oldest = inner.pending.first_key_value();
         let delivered = oldest.map_or(inner.reached, |(_, before)| *before);
         self.delivered.send_if_modified(|known| {
@@ -84,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_under_way_holds_the_mark() {
+    fn a_pending_change_holds_back_the_position() {
         let progress = Progress::default();
         assert_eq!(progress.delivered(), None);
         progress.reached(5);

@@ -1,5 +1,6 @@
-//! A work queue: the changes of an entity one after the other, entities beside
-//! each other, each change until it is delivered or a dead letter.
+//! The informer's work queue: retries each change until it is delivered or becomes a dead letter.
+//!
+//! Changes of one Todo are delivered in order; different Todos are delivered concurrently.
 
 use std::collections::{HashMap, VecDeque};
 use std::panic::{AssertUnwindSafe, resume_unwind};
@@ -15,61 +16,59 @@ use tokio::task::JoinSet;
 use super::dead_letter::DeadLetters;
 use super::notify::Notifier;
 use super::progress::{Progress, Ticket};
-use super::{Delivery, Stop};
+use super::reflector::{ReceivedChange, Update};
+use super::{Delivery, Shutdown};
 use crate::AppError;
-use crate::reflector::{Seen, Told};
 
-/// How long tries under way may still take when the process is told to end.
-const DRAIN: Duration = Duration::from_secs(2);
+/// How long attempts in flight can continue after SIGTERM.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A change in the queue.
 struct Job {
     ticket: Ticket,
-    seen: Box<Seen>,
+    seen: Box<ReceivedChange>,
 }
 
-/// What delivers one change.
+/// State that all delivery tasks share.
 struct Worker {
     notifier: Arc<Notifier>,
     dead_letters: DeadLetters,
-    /// So many notifications may be under way at once.
+    /// Limits the number of concurrent notifications.
     slots: Semaphore,
-    /// Whether the process is told to end.
-    ending: watch::Sender<bool>,
+    shutting_down: watch::Sender<bool>,
 }
 
-/// What a worker says at its end: whose turn it was, and whether it came to
-/// an end with it.
-type Worked = Result<(Job, bool), AppError>;
+/// A job, and whether it finished (false if shutdown interrupted it).
+type JobResult = Result<(Job, bool), AppError>;
 
-/// Delivers until told to stop, or until there is no going on.
+/// Delivers the changes from `updates` until shutdown or a fatal error.
 pub(super) async fn run(
     notifier: Arc<Notifier>,
     recorder: mpsc::UnboundedSender<Event>,
-    mut told: mpsc::UnboundedReceiver<Told>,
+    mut updates: mpsc::UnboundedReceiver<Update>,
     progress: &Progress,
-    stop: Stop,
+    stop: Shutdown,
 ) -> Result<(), AppError> {
     let slots = usize::try_from(notifier.config.delivery.parallel).unwrap_or(1).max(1);
     let worker = Arc::new(Worker {
         dead_letters: DeadLetters::new(&notifier, recorder),
         notifier,
         slots: Semaphore::new(slots),
-        ending: watch::Sender::new(false),
+        shutting_down: watch::Sender::new(false),
     });
-    // The changes that wait for an earlier one of the same name. Who has an
-    // entry is being worked on.
+    // By Todo name, the changes that wait for an earlier one. An entry exists while a delivery
+    // runs.
     let mut lanes: HashMap<String, VecDeque<Job>> = HashMap::new();
-    let mut working: JoinSet<Worked> = JoinSet::new();
-    let begin = |working: &mut JoinSet<Worked>, job| {
+    let mut working: JoinSet<JobResult> = JoinSet::new();
+    let begin = |working: &mut JoinSet<JobResult>, job| {
         working.spawn(Arc::clone(&worker).work(job));
     };
     loop {
         tokio::select! {
-            next = told.recv() => match next {
-                Some(Told::Reached(revision)) => progress.reached(revision),
-                Some(Told::Change(seen)) => {
-                    let name = seen.news.todo.name().to_owned();
+            next = updates.recv() => match next {
+                Some(Update::Reached(revision)) => progress.reached(revision),
+                Some(Update::Change(seen)) => {
+                    let name = seen.delta.todo.name().to_owned();
                     let job = Job { ticket: progress.begin(), seen };
                     match lanes.get_mut(&name) {
                         Some(lane) => lane.push_back(job),
@@ -81,14 +80,14 @@ pub(super) async fn run(
                 }
                 None => return Ok(()),
             },
-            Some(worked) = working.join_next(), if !working.is_empty() => {
-                // Nothing is left of a change that panics even as a dead letter; the next
-                // process tells of it.
-                let (job, done) = worked.unwrap_or_else(|lost| resume_unwind(lost.into_panic()))?;
+            Some(joined) = working.join_next(), if !working.is_empty() => {
+                // If even writing the dead letter panics, exit. The next process delivers the
+                // change.
+                let (job, done) = joined.unwrap_or_else(|lost| resume_unwind(lost.into_panic()))?;
                 if done {
                     progress.done(&job.ticket);
                 }
-                let name = job.seen.news.todo.name();
+                let name = job.seen.delta.todo.name();
                 match lanes.get_mut(name).and_then(VecDeque::pop_front) {
                     Some(next) => begin(&mut working, next),
                     None => drop(lanes.remove(name)),
@@ -97,23 +96,23 @@ pub(super) async fn run(
             () = stop.clone() => break,
         }
     }
-    // What waits, or pauses before its next try, is left to the next process.
-    worker.ending.send_replace(true);
+    // Changes that are queued or in backoff are left to the next process.
+    worker.shutting_down.send_replace(true);
     let finishing = async {
-        while let Some(worked) = working.join_next().await {
-            if let Ok(Ok((job, true))) = worked {
+        while let Some(joined) = working.join_next().await {
+            if let Ok(Ok((job, true))) = joined {
                 progress.done(&job.ticket);
             }
         }
     };
-    let _ = tokio::time::timeout(DRAIN, finishing).await;
-    // The end may have come between a change and the word that it was the only one up to
-    // its revision: without that word the next process would tell it again.
-    while let Ok(left) = told.try_recv() {
+    let _ = tokio::time::timeout(DRAIN_TIMEOUT, finishing).await;
+    // Shutdown can fall between a change and the `Reached` that follows it. Without that update,
+    // the next process would deliver the change again.
+    while let Ok(left) = updates.try_recv() {
         match left {
-            Told::Reached(revision) => progress.reached(revision),
-            // Never done, it holds the mark before it.
-            Told::Change(_) => {
+            Update::Reached(revision) => progress.reached(revision),
+            // Stays pending, so that the position does not pass it.
+            Update::Change(_) => {
                 progress.begin();
             }
         }
@@ -122,10 +121,10 @@ pub(super) async fn run(
 }
 
 impl Worker {
-    async fn work(self: Arc<Self>, job: Job) -> Worked {
+    async fn work(self: Arc<Self>, job: Job) -> JobResult {
         let done = match AssertUnwindSafe(self.deliver(&job.seen)).catch_unwind().await {
             Ok(done) => done?,
-            // A change that cannot be told must not keep back those after it.
+            // A panic must not block later changes of the same Todo.
             Err(_) => {
                 self.dead_letters
                     .dead_letter(&job.seen, 1, "the informer panicked; see its log")
@@ -136,56 +135,55 @@ impl Worker {
         Ok((job, done))
     }
 
-    /// Whether the matter is at its end: delivered, or a dead letter.
-    async fn deliver(&self, seen: &Seen) -> Result<bool, AppError> {
+    /// Returns true once the change is delivered or a dead letter, and false on shutdown.
+    async fn deliver(&self, seen: &ReceivedChange) -> Result<bool, AppError> {
         let delivery = self.notifier.config.delivery;
         let mut attempt = 0;
         loop {
             attempt += 1;
-            let tried = {
+            let outcome = {
                 let Ok(_slot) = self.slots.acquire().await else { return Ok(false) };
-                if *self.ending.borrow() {
+                if *self.shutting_down.borrow() {
                     return Ok(false);
                 }
                 let subject = self.notifier.subject(seen).await;
-                self.notifier.tell(seen, subject.as_ref()).await
+                self.notifier.post(seen, subject.as_ref()).await
             };
-            let cause = match &tried.answer {
+            let cause = match &outcome.result {
                 Ok(status) if status.is_success() => {
-                    self.notifier.record(seen, &tried);
+                    self.notifier.record(seen, &outcome);
                     self.dead_letters.clear(seen).await;
                     return Ok(true);
                 }
                 Ok(status) => format!("the subscriber returned {status}"),
                 Err(cause) => cause.clone(),
             };
-            let name = seen.news.todo.name();
+            let name = seen.delta.todo.name();
             tracing::warn!(name, attempt, cause, "a notification failed");
             let last = attempt >= delivery.attempts;
-            if last || self.notifier.survives(&tried).is_err() {
-                self.notifier.record(seen, &tried);
-                self.notifier.survives(&tried)?;
+            if last || self.notifier.crash_if_unreachable(&outcome).is_err() {
+                self.notifier.record(seen, &outcome);
+                self.notifier.crash_if_unreachable(&outcome)?;
                 self.dead_letters.dead_letter(seen, attempt, &cause).await;
                 return Ok(true);
             }
-            let mut ending = self.ending.subscribe();
+            let mut shutting_down = self.shutting_down.subscribe();
             tokio::select! {
-                () = tokio::time::sleep(pause(&delivery, attempt)) => {}
-                _ = ending.wait_for(|ending| *ending) => return Ok(false),
+                () = tokio::time::sleep(backoff(&delivery, attempt)) => {}
+                _ = shutting_down.wait_for(|shutting_down| *shutting_down) => return Ok(false),
             }
         }
     }
 }
 
-/// How long to wait after the `attempt`th failure: twice as long each time, and
-/// not in step with others.
-fn pause(delivery: &Delivery, attempt: u32) -> Duration {
+/// Returns the delay after failure number `attempt`: exponential, with jitter.
+fn backoff(delivery: &Delivery, attempt: u32) -> Duration {
     let doubled = 1_u64.checked_shl(attempt.saturating_sub(1)).unwrap_or(u64::MAX);
-    let whole = delivery.first_pause_ms.saturating_mul(doubled).min(delivery.longest_pause_ms);
-    // Anything from half of it on; the clock's nanoseconds are chance enough.
-    let spread = whole / 2;
+    let delay = delivery.first_pause_ms.saturating_mul(doubled).min(delivery.longest_pause_ms);
+    // Between 50 % and 100 % of the delay. The clock's nanoseconds are random enough.
+    let spread = delay / 2;
     let jitter = Mono::now().nanos() % (spread + 1);
-    Duration::from_millis(whole - spread + jitter)
+    Duration::from_millis(delay - spread + jitter)
 }
 
 #[cfg(test)]
@@ -196,55 +194,55 @@ mod tests {
     use tokio::sync::oneshot;
 
     use super::super::InformerConfig;
-    use super::super::mirror::News;
+    use super::super::cache::Delta;
     use super::*;
     use crate::client::{connect_plain, install_tls_provider};
     use crate::entity::Todo;
     use crate::spans::Spans;
     use crate::store::ChangeKind;
 
-    fn created() -> Told {
+    fn created() -> Update {
         let mut todo = Todo::default();
         todo.metadata.name = Some("a".to_owned());
-        let news = News { change: Change::Applied, kind: ChangeKind::Created, todo };
-        Told::Change(Box::new(Seen { news, at: Mono::now() }))
+        let delta = Delta { change: Change::Applied, kind: ChangeKind::Created, todo };
+        Update::Change(Box::new(ReceivedChange { delta, at: Mono::now() }))
     }
 
-    /// Which of two things that are ready comes first is chance, so several times.
+    /// Repeats, because `select!` picks randomly among ready branches.
     #[tokio::test]
-    async fn what_was_told_is_on_record_however_soon_the_end_comes() {
+    async fn a_delivery_during_shutdown_advances_the_position() {
         install_tls_provider();
         for _ in 0..20 {
             let subscriber = TcpListener::bind("127.0.0.1:0").await.unwrap();
             let url = format!("http://{}", subscriber.local_addr().unwrap());
             let client = connect_plain(url.parse().unwrap()).unwrap();
             let config = InformerConfig { subscriber_url: url, ..InformerConfig::default() };
-            let notifier = Notifier::new(&config, client, Arc::new(Spans::nowhere())).unwrap();
+            let notifier = Notifier::new(&config, client, Arc::new(Spans::disabled())).unwrap();
             let (recorder, _events) = mpsc::unbounded_channel();
-            let (tell, told) = mpsc::unbounded_channel();
+            let (sender, updates) = mpsc::unbounded_channel();
             let (end, ended) = oneshot::channel::<()>();
-            let stop: Stop = ended.map(drop).boxed().shared();
+            let stop: Shutdown = ended.map(drop).boxed().shared();
             let progress = Progress::default();
-            tell.send(created()).unwrap();
-            let taking = async {
+            sender.send(created()).unwrap();
+            let subscribing = async {
                 let (mut stream, _) = subscriber.accept().await.unwrap();
                 assert_ne!(stream.read(&mut [0; 4096]).await.unwrap(), 0);
-                tell.send(Told::Reached(7)).unwrap();
+                sender.send(Update::Reached(7)).unwrap();
                 end.send(()).unwrap();
                 stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n").await.unwrap();
                 stream
             };
-            let running = run(Arc::new(notifier), recorder, told, &progress, stop);
-            let (outcome, _stream) = tokio::join!(running, taking);
+            let running = run(Arc::new(notifier), recorder, updates, &progress, stop);
+            let (outcome, _stream) = tokio::join!(running, subscribing);
             outcome.unwrap();
             assert_eq!(progress.delivered(), Some(7));
         }
     }
 
-    /// Panics at the first warning of this module: in the middle of a delivery.
-    struct Panics(std::sync::atomic::AtomicBool);
+    /// A log subscriber that injects a panic into a delivery, at the queue's first warning.
+    struct PanicOnWarning(std::sync::atomic::AtomicBool);
 
-    impl tracing::Subscriber for Panics {
+    impl tracing::Subscriber for PanicOnWarning {
         fn enabled(&self, _: &tracing::Metadata<'_>) -> bool {
             true
         }
@@ -270,13 +268,13 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_delivery_that_panics_does_not_keep_back_the_next_change() {
-        let _panics = tracing::subscriber::set_default(Panics(false.into()));
+    async fn a_panic_does_not_block_the_next_change() {
+        let _panics = tracing::subscriber::set_default(PanicOnWarning(false.into()));
         install_tls_provider();
-        let (told_of, mut notified) = mpsc::unbounded_channel();
-        // A refusal is what the informer warns of.
+        let (on_request, mut notified) = mpsc::unbounded_channel();
+        // The error status triggers the warning.
         let app = axum::Router::new().fallback(async move || {
-            told_of.send(()).unwrap();
+            on_request.send(()).unwrap();
             http::StatusCode::INTERNAL_SERVER_ERROR
         });
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -284,14 +282,14 @@ mod tests {
         tokio::spawn(async move { axum::serve(listener, app).await.unwrap() });
         let client = connect_plain(url.parse().unwrap()).unwrap();
         let config = InformerConfig { subscriber_url: url, ..InformerConfig::default() };
-        let notifier = Notifier::new(&config, client, Arc::new(Spans::nowhere())).unwrap();
+        let notifier = Notifier::new(&config, client, Arc::new(Spans::disabled())).unwrap();
         let (recorder, mut events) = mpsc::unbounded_channel();
-        let (tell, told) = mpsc::unbounded_channel();
-        // Of what is gone there is no status to write to.
+        let (sender, updates) = mpsc::unbounded_channel();
+        // Deletes, because their dead letters need no status write.
         for _ in 0..2 {
-            let Told::Change(mut seen) = created() else { unreachable!() };
-            seen.news.kind = ChangeKind::Deleted;
-            tell.send(Told::Change(seen)).unwrap();
+            let Update::Change(mut seen) = created() else { unreachable!() };
+            seen.delta.kind = ChangeKind::Deleted;
+            sender.send(Update::Change(seen)).unwrap();
         }
         let progress = Progress::default();
         let next = async {
@@ -302,7 +300,7 @@ mod tests {
         let running = run(
             Arc::new(notifier),
             recorder,
-            told,
+            updates,
             &progress,
             std::future::pending().boxed().shared(),
         );
@@ -313,13 +311,13 @@ mod tests {
     }
 
     #[test]
-    fn pauses_double_up_to_the_longest() {
+    fn backoff_doubles_up_to_the_maximum() {
         let delivery = Delivery::default();
-        for (attempt, most) in [(1, 100), (2, 200), (5, 1_600), (9, 25_600), (10, 30_000)] {
-            let pause = pause(&delivery, attempt);
-            let most = Duration::from_millis(most);
-            assert!(most / 2 <= pause && pause <= most, "{attempt}: {pause:?}");
+        for (attempt, max) in [(1, 100), (2, 200), (5, 1_600), (9, 25_600), (10, 30_000)] {
+            let backoff = backoff(&delivery, attempt);
+            let max = Duration::from_millis(max);
+            assert!(max / 2 <= backoff && backoff <= max, "{attempt}: {backoff:?}");
         }
-        assert!(pause(&delivery, u32::MAX) <= Duration::from_millis(30_000));
+        assert!(backoff(&delivery, u32::MAX) <= Duration::from_millis(30_000));
     }
 }

@@ -1,4 +1,4 @@
-//! Kubernetes Events: what anybody sees who describes a Todo.
+//! Builds and sends the informer's Kubernetes Events, which `kubectl describe` shows for a Todo.
 
 use k8s_openapi::api::core::v1::{Event, EventSource, ObjectReference};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
@@ -12,8 +12,7 @@ use super::EVENT_SOURCE;
 use crate::entity::{API_VERSION, KIND, Todo};
 use crate::outbound::root_cause;
 
-/// Sends Events one after the other, beside the informer, as client-go's
-/// recorder does. One that the apiserver refuses is lost.
+/// Sends Events one by one in the background, like client-go's recorder. Rejected Events are lost.
 pub(super) async fn record_all(mut recorded: mpsc::UnboundedReceiver<Event>, events: Api<Event>) {
     while let Some(event) = recorded.recv().await {
         if let Err(e) = events.create(&PostParams::default(), &event).await {
@@ -22,7 +21,7 @@ pub(super) async fn record_all(mut recorded: mpsc::UnboundedReceiver<Event>, eve
     }
 }
 
-/// The Event that the origin makes of each change.
+/// Builds the Event that the naive informer records for each change.
 pub(super) fn changed(todo: &Todo, change: Change) -> Event {
     let action = match change {
         Change::Listed => "add",
@@ -34,7 +33,7 @@ pub(super) fn changed(todo: &Todo, change: Change) -> Event {
     event(todo, "Normal", "Todo CRD changed", message)
 }
 
-/// The Event of a dead letter.
+/// Builds the warning Event for a dead letter.
 pub(super) fn undelivered(todo: &Todo, attempts: u32, cause: &str) -> Event {
     let revision = todo.revision();
     let message = format!(

@@ -1,15 +1,15 @@
-//! A body of JSON lines, as it comes.
+//! Splits a streaming HTTP body into lines, for watches and the gateway's stream of changes.
 
 use bytes::{Bytes, BytesMut};
 use futures::{Stream, StreamExt};
 
 use crate::outbound::root_cause;
 
-/// Cuts a body into lines.
-pub(super) struct Lines<B> {
+/// A line reader over a stream of chunks.
+pub(crate) struct Lines<B> {
     body: B,
-    held: BytesMut,
-    /// So much of what is held has no end of a line in it.
+    buffer: BytesMut,
+    /// Length of the prefix of `buffer` that is known to contain no newline.
     searched: usize,
 }
 
@@ -18,27 +18,26 @@ where
     B: Stream<Item = Result<Bytes, E>> + Unpin,
     E: std::error::Error,
 {
-    pub(super) fn new(body: B) -> Self {
-        Self { body, held: BytesMut::new(), searched: 0 }
+    pub(crate) fn new(body: B) -> Self {
+        Self { body, buffer: BytesMut::new(), searched: 0 }
     }
 
-    /// The next line that is not empty; none if the body has come to its end,
-    /// an error if it has broken off.
-    pub(super) async fn next(&mut self) -> Option<Result<Bytes, String>> {
+    /// Returns the next non-blank line, `None` at the end of the body, or the transport error.
+    pub(crate) async fn next(&mut self) -> Option<Result<Bytes, String>> {
         loop {
-            while let Some(end) = self.held[self.searched..].iter().position(|b| *b == b'\n') {
-                let line = self.held.split_to(self.searched + end + 1).freeze();
+            while let Some(end) = self.buffer[self.searched..].iter().position(|b| *b == b'\n') {
+                let line = self.buffer.split_to(self.searched + end + 1).freeze();
                 self.searched = 0;
                 if !line.trim_ascii().is_empty() {
                     return Some(Ok(line));
                 }
             }
-            self.searched = self.held.len();
+            self.searched = self.buffer.len();
             match self.body.next().await {
-                Some(Ok(more)) => self.held.extend_from_slice(&more),
+                Some(Ok(chunk)) => self.buffer.extend_from_slice(&chunk),
                 Some(Err(broken)) => return Some(Err(root_cause(&broken))),
                 None => {
-                    let rest = std::mem::take(&mut self.held).freeze();
+                    let rest = std::mem::take(&mut self.buffer).freeze();
                     self.searched = 0;
                     return (!rest.trim_ascii().is_empty()).then_some(Ok(rest));
                 }
@@ -53,7 +52,7 @@ mod tests {
 
     use super::*;
 
-    fn cut(parts: &[&'static str], broken: bool) -> (Vec<String>, bool) {
+    fn read_all(parts: &[&'static str], broken: bool) -> (Vec<String>, bool) {
         let mut parts: Vec<Result<Bytes, Error>> =
             parts.iter().map(|part| Ok(Bytes::from_static(part.as_bytes()))).collect();
         if broken {
@@ -67,7 +66,7 @@ mod tests {
                     Some(Ok(line)) => {
                         found.push(String::from_utf8_lossy(line.trim_ascii()).into_owned());
                     }
-                    Some(Err(why)) => return (found, why == "reset"),
+                    Some(Err(reason)) => return (found, reason == "reset"),
                     None => return (found, false),
                 }
             }
@@ -75,12 +74,12 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_whole_however_they_come() {
+    fn chunk_boundaries_do_not_matter() {
         let whole = (vec!["ab".to_owned(), "c".to_owned()], false);
         for parts in [&["ab\nc\n"][..], &["a", "b", "\n", "c\n"], &["ab\n\n\nc"], &["ab\r\nc"]] {
-            assert_eq!(cut(parts, false), whole);
+            assert_eq!(read_all(parts, false), whole);
         }
-        // What a broken body ends with is no line.
-        assert_eq!(cut(&["ab\nc\nd"], true), (whole.0, true));
+        // The incomplete line before an error is dropped.
+        assert_eq!(read_all(&["ab\nc\nd"], true), (whole.0, true));
     }
 }

@@ -1,10 +1,8 @@
-//! The one interface to where entities are kept, whatever keeps them: custom
-//! resources, or a table. The gateway serves it over HTTP; the conformance
-//! suite holds every implementation, and the gateway's own client, to it.
+//! The [`Store`] trait: the storage interface behind the gateway, implemented for custom resources
+//! ([`kubernetes`]) and for a table ([`postgres`]). The backend's conformance tests check both, and
+//! also the gateway's client.
 //!
 //! The gateway is generic over the store, so no system pays for the abstraction.
-
-pub mod postgres;
 
 use std::borrow::Cow;
 use std::fmt;
@@ -16,13 +14,15 @@ use kab_evidence::id::OpId;
 use serde::{Deserialize, Serialize};
 
 pub mod kubernetes;
-mod lines;
-pub mod remote;
-pub(crate) mod text;
+pub(crate) mod lines;
+pub mod postgres;
+pub(crate) mod url;
 
-/// An opaque position in the history of a store: the state of one entity, or a
-/// point from which changes are told. Only the store that gave it can tell
-/// what comes before what.
+const DEFAULT_PAGE_SIZE: u32 = 100;
+const MAX_PAGE_SIZE: u32 = 500;
+
+/// An opaque position in a store's history: the version of an entity, or the start of a stream of
+/// changes. Only the store that issued revisions can order them.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Revision(pub String);
@@ -33,57 +33,61 @@ impl fmt::Display for Revision {
     }
 }
 
-/// What an application wants an entity to be.
+/// The content that a client writes to a Todo.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Draft<'a> {
-    /// Its business code, which is unique.
+    /// Unique business key.
     #[serde(borrow)]
     pub code: Cow<'a, str>,
-    /// What is to be done.
     #[serde(borrow)]
     pub message: Cow<'a, str>,
-    /// When, RFC 3339.
+    /// Due date (RFC 3339).
     #[serde(borrow)]
     pub when: Cow<'a, str>,
 }
 
-/// An entity as it is kept.
+/// A stored Todo.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entity {
-    /// Its identity, which no later entity with the same code shares.
+    /// Unique id. A later entity with the same code has another id.
     pub id: String,
-    /// Its business code.
+    /// Unique business key.
     pub code: String,
-    /// What is to be done.
     pub message: String,
-    /// When, RFC 3339.
+    /// Due date (RFC 3339).
     pub when: String,
-    /// Which state of it this is.
+    /// Changes with each write.
     pub revision: Revision,
-    /// The operation that wrote this state, if it is known.
+    /// The load operation that wrote this version, if known.
     pub op: Option<OpId>,
 }
 
-/// Which entities are wanted.
+/// Filter and paging of a list request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Query {
-    /// Only those that are due at exactly this moment.
+    /// Only entities with exactly this due date.
     pub when: Option<String>,
-    /// At most so many at a time; without, as many as the system gives.
+    /// Maximum page size; `None` for the store's default.
     pub limit: Option<u32>,
-    /// Where the page before ended: [`Page::next`].
+    /// [`Page::next`] of the previous page.
     pub from: Option<String>,
 }
 
-/// Some of the entities.
+impl Query {
+    /// Returns the requested limit, or the default, within the allowed range.
+    fn page_size(&self) -> u32 {
+        self.limit.unwrap_or(DEFAULT_PAGE_SIZE).clamp(1, MAX_PAGE_SIZE)
+    }
+}
+
+/// One page of a list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Page {
-    /// In the order of their codes.
+    /// Sorted by code.
     pub items: Vec<Entity>,
-    /// Where the next page begins; none if this is the last.
+    /// Token for the next page; `None` on the last page.
     pub next: Option<String>,
-    /// From here on, changes tell what this page does not; none if the system
-    /// does not say.
+    /// The position from which to follow changes after this page, if the store reports it.
     pub revision: Option<Revision>,
 }
 
@@ -91,30 +95,24 @@ pub struct Page {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum ChangeKind {
-    /// It was made.
     Created,
-    /// It was changed.
     Updated,
-    /// It was removed.
     Deleted,
 }
 
 /// A change of an entity.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
-    /// What happened.
     pub kind: ChangeKind,
-    /// The entity after it; after a removal, as it last was, at the revision of
-    /// the removal.
+    /// The entity after the change. For a delete: its last content, with the revision of the
+    /// delete.
     pub entity: Entity,
 }
 
-/// From where changes are wanted.
+/// Where a stream of changes starts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Position {
-    /// From now on.
     Now,
-    /// Everything after this revision.
     After(Revision),
 }
 
@@ -122,208 +120,198 @@ pub enum Position {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Write<'a> {
-    /// Make an entity.
     #[serde(borrow)]
     Create(Draft<'a>),
-    /// Replace one.
     #[serde(borrow)]
     Update(Draft<'a>),
-    /// Remove one.
+    /// Deletes the entity with this code.
     #[serde(borrow)]
     Delete(Cow<'a, str>),
 }
 
-/// Why something was not done, as far as that is known.
+/// Why a request to a store failed. Each variant carries the store's message.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum Refused {
-    /// There is such an entity already, or it is not in the state that the
-    /// precondition names, or somebody else was faster.
+pub enum StoreError {
+    /// The entity already exists, has another revision than expected, or was written concurrently.
     #[error("conflict: {0}")]
     Conflict(String),
-    /// There is no such entity.
     #[error("not found: {0}")]
     NotFound(String),
-    /// It may not be done by whoever asked.
+    /// The client lacks permission.
     #[error("denied: {0}")]
     Denied(String),
-    /// It breaks a rule.
+    /// The request is malformed or violates a business rule.
     #[error("invalid: {0}")]
     Invalid(String),
-    /// It is more than the system takes: the entity, or their number.
+    /// The entity is too large, or there are too many entities.
     #[error("too large: {0}")]
     TooLarge(String),
-    /// Too much is asked at once: later it would be taken.
-    #[error("throttled: {why}")]
+    /// The store is overloaded; a retry can succeed.
+    #[error("throttled: {reason}")]
     Throttled {
-        /// What the system said.
-        why: String,
-        /// When to come again, if it said so.
+        reason: String,
+        /// Retry delay, if the store gave one.
         after: Option<Duration>,
     },
-    /// The position is too old: what happened since is not known any more.
+    /// The store no longer has the history after the requested position.
     #[error("expired: {0}")]
     Expired(String),
-    /// The system cannot do this at all: see [`Difference`].
+    /// The store lacks this feature: see [`Limitation`].
     #[error("unsupported: {0}")]
     Unsupported(String),
-    /// Something that is needed does not work. Nothing was done.
+    /// A required component is down. Nothing was written.
     #[error("unavailable: {0}")]
     Unavailable(String),
-    /// Nobody knows whether it was done.
+    /// The write may or may not have been stored.
     #[error("unknown outcome: {0}")]
     Indeterminate(String),
 }
 
-/// What became of one request to a store, and when.
+/// The result of a store request, with the timestamps for its span.
 #[derive(Debug, Clone)]
-pub struct Done<T> {
-    /// The answer.
-    pub answer: Result<T, Refused>,
-    /// Request handed to the transport.
+pub struct Timed<T> {
+    pub result: Result<T, StoreError>,
+    /// When the request was handed to the transport.
     pub sent: Mono,
-    /// Last byte of the answer read, or given up.
+    /// When the last byte of the response was read, or the request failed.
     pub done: Mono,
-    /// HTTP status of the answer; none if there was none, or no HTTP.
+    /// HTTP status, if the store uses HTTP and responded.
     pub status: Option<u16>,
 }
 
-/// What a system cannot do of what the interface has. The conformance suite
-/// checks that it really cannot; reports tell it as a finding.
+/// A feature of [`Store`] that a system lacks. The conformance tests verify each declared
+/// limitation, and reports show it as a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub enum Difference {
-    /// Several writes cannot be made one.
+pub enum Limitation {
+    /// Several writes cannot be atomic.
     NoTransaction,
-    /// There is no query but by code: every other one reads everything.
+    /// Any query other than by code reads all entities.
     NoQuery,
-    /// Lists come whole, whatever limit is asked for.
+    /// Lists ignore the limit.
     NoPage,
-    /// An update or a delete cannot be made to depend on a state.
+    /// Updates and deletes cannot require a revision.
     NoPrecondition,
-    /// Refusals cannot be told apart.
+    /// Clients cannot distinguish kinds of error.
     OneRefusal,
-    /// Nothing that is not valid is refused.
+    /// Invalid entities are accepted.
     NoRules,
-    /// After a while, changes cannot be read from an old position any more.
+    /// Old positions expire, so streams cannot resume from them.
     PositionsExpire,
-    /// A code that is no DNS subdomain is refused.
+    /// Codes must be DNS subdomains.
     PlainCodes,
-    /// Entities whose codes are no DNS subdomains are not listed in the order
-    /// of their codes.
+    /// Codes that are not DNS subdomains are listed out of order.
     OwnOrder,
-    /// Entities that the rules allow are too large for it.
+    /// Some valid entities are too large to store.
     SmallEntities,
 }
 
-/// Where entities are kept. One store is one tenant's: a namespace, or its rows.
+/// Storage for the entities of one tenant: a namespace, or the tenant's rows. The `op` arguments
+/// identify the load operation, for tracing.
 pub trait Store: Send + Sync + 'static {
-    /// What it cannot do.
-    fn differences(&self) -> Vec<Difference>;
+    /// Returns the features that this store lacks.
+    fn limitations(&self) -> Vec<Limitation>;
 
-    /// Makes an entity.
+    /// Creates an entity. Fails with `Conflict` if its code exists.
     fn create(
         &self,
         op: Option<OpId>,
         draft: &Draft<'_>,
-    ) -> impl Future<Output = Done<Entity>> + Send;
+    ) -> impl Future<Output = Timed<Entity>> + Send;
 
-    /// Reads one.
-    fn get(&self, op: Option<OpId>, code: &str) -> impl Future<Output = Done<Entity>> + Send;
+    /// Reads the entity with this code.
+    fn get(&self, op: Option<OpId>, code: &str) -> impl Future<Output = Timed<Entity>> + Send;
 
-    /// Reads some.
-    fn list(&self, op: Option<OpId>, query: &Query) -> impl Future<Output = Done<Page>> + Send;
+    /// Reads one page of the entities that match `query`.
+    fn list(&self, op: Option<OpId>, query: &Query) -> impl Future<Output = Timed<Page>> + Send;
 
-    /// Replaces an entity; with `expected`, only if it is still in that state.
+    /// Replaces an entity; with `expected`, only if it still has that revision.
     fn update(
         &self,
         op: Option<OpId>,
         draft: &Draft<'_>,
         expected: Option<&Revision>,
-    ) -> impl Future<Output = Done<Entity>> + Send;
+    ) -> impl Future<Output = Timed<Entity>> + Send;
 
-    /// Removes an entity; with `expected`, only if it is still in that state.
-    /// The answer is what was removed.
+    /// Deletes and returns an entity; with `expected`, only if it still has that revision.
     fn delete(
         &self,
         op: Option<OpId>,
         code: &str,
         expected: Option<&Revision>,
-    ) -> impl Future<Output = Done<Entity>> + Send;
+    ) -> impl Future<Output = Timed<Entity>> + Send;
 
-    /// All of the writes, or none; the entities written, in order, what was
-    /// removed as it was.
+    /// Applies all writes or none. Returns the entities in order; for a delete, the last version.
     fn transact(
         &self,
         op: Option<OpId>,
         writes: &[Write<'_>],
-    ) -> impl Future<Output = Done<Vec<Entity>>> + Send;
+    ) -> impl Future<Output = Timed<Vec<Entity>>> + Send;
 
-    /// Tells changes from a position on, each once, in order, until dropped. A
-    /// stream that ends can be gone on with from the last change's revision.
+    /// Streams each change after `from` once, in order. If the stream ends, resume it from the
+    /// revision of the last change.
     fn changes(
         &self,
         from: Position,
-    ) -> impl Future<Output = Done<BoxStream<'static, Result<Change, Refused>>>> + Send;
+    ) -> impl Future<Output = Timed<BoxStream<'static, Result<Change, StoreError>>>> + Send;
 }
 
-/// That somebody was told of an entity.
+/// A notification that the application received for a Todo.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Notice {
-    /// The entity's id.
     pub todo_id: String,
-    /// When, as whoever told it said.
+    /// Time of the notification, as its sender reported it.
     pub issued_at: String,
 }
 
-/// Where it is kept of which entities the application was told, so that all of
-/// its replicas know the same, and a restart forgets nothing.
-pub trait Notices: Send + Sync + 'static {
-    /// Keeps the last notice of an entity, whose code helps to find it. Of one
-    /// that is gone nothing is kept.
-    fn keep(
+/// Storage for notifications that all gateway replicas share, and that survives restarts.
+pub trait NoticeStore: Send + Sync + 'static {
+    /// Replaces the last notice of an entity. `code` speeds up the lookup. Does nothing if the
+    /// entity is deleted.
+    fn save_notice(
         &self,
         notice: &Notice,
         code: Option<&str>,
-    ) -> impl Future<Output = Result<(), Refused>> + Send;
+    ) -> impl Future<Output = Result<(), StoreError>> + Send;
 
-    /// The last notice of each entity that there is, in the order of their ids.
-    fn kept(&self) -> impl Future<Output = Result<Vec<Notice>, Refused>> + Send;
+    /// Returns the last notice of each existing entity, sorted by id.
+    fn notices(&self) -> impl Future<Output = Result<Vec<Notice>, StoreError>> + Send;
 }
 
-impl Refused {
-    /// What the system said.
-    pub fn why(&self) -> &str {
+impl StoreError {
+    /// Returns the store's message, without the kind of error.
+    pub fn reason(&self) -> &str {
         match self {
-            Self::Conflict(why)
-            | Self::NotFound(why)
-            | Self::Denied(why)
-            | Self::Invalid(why)
-            | Self::TooLarge(why)
-            | Self::Throttled { why, .. }
-            | Self::Expired(why)
-            | Self::Unsupported(why)
-            | Self::Unavailable(why)
-            | Self::Indeterminate(why) => why,
+            Self::Conflict(reason)
+            | Self::NotFound(reason)
+            | Self::Denied(reason)
+            | Self::Invalid(reason)
+            | Self::TooLarge(reason)
+            | Self::Throttled { reason, .. }
+            | Self::Expired(reason)
+            | Self::Unsupported(reason)
+            | Self::Unavailable(reason)
+            | Self::Indeterminate(reason) => reason,
         }
     }
 }
 
-impl<T> Done<T> {
-    /// The same, with another answer made of a good one.
-    pub fn map<U>(self, to: impl FnOnce(T) -> U) -> Done<U> {
-        self.and_then(|answer| Ok(to(answer)))
+impl<T> Timed<T> {
+    /// Like [`Result::map`]; keeps the timestamps.
+    pub fn map<U>(self, convert: impl FnOnce(T) -> U) -> Timed<U> {
+        self.and_then(|value| Ok(convert(value)))
     }
 
-    /// The same, with another answer, or none, made of a good one.
-    pub fn and_then<U>(self, to: impl FnOnce(T) -> Result<U, Refused>) -> Done<U> {
-        let Self { answer, sent, done, status } = self;
-        Done { answer: answer.and_then(to), sent, done, status }
+    /// Like [`Result::and_then`]; keeps the timestamps.
+    pub fn and_then<U>(self, convert: impl FnOnce(T) -> Result<U, StoreError>) -> Timed<U> {
+        let Self { result, sent, done, status } = self;
+        Timed { result: result.and_then(convert), sent, done, status }
     }
 
-    /// What was refused before anything was sent.
-    pub fn refused(refused: Refused) -> Self {
+    /// Wraps an error that occurred before any request was sent.
+    pub fn unsent(error: StoreError) -> Self {
         let now = Mono::now();
-        Self { answer: Err(refused), sent: now, done: now, status: None }
+        Self { result: Err(error), sent: now, done: now, status: None }
     }
 }

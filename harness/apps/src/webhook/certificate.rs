@@ -1,50 +1,49 @@
-//! The webhook's certificate, taken anew when its files change.
+//! Loads the webhook's TLS certificate and reloads it when its files change, so that rotation needs
+//! no restart.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use axum_server::tls_rustls::RustlsConfig;
 
-use crate::{AppError, failed};
+use crate::{AppError, io_error};
 
-/// How often the files are looked at. Where they are those of a pod, its node
-/// takes far longer to bring a change.
+/// Polling is fast enough: the kubelet takes much longer to update a mounted Secret.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A certificate and its key, as their files have them.
-type Files = (Vec<u8>, Vec<u8>);
+/// Contents of the certificate file and the key file.
+type PemPair = (Vec<u8>, Vec<u8>);
 
-/// Loads the certificate, and goes on to look for another. Connections that
-/// are open keep what they began with.
+/// Loads the certificate and starts a task that reloads it. Open connections keep the old one.
 pub(super) async fn load(certificate: &Path, key: &Path) -> Result<RustlsConfig, AppError> {
-    let (first, second) = (read(certificate)?, read(key)?);
-    let tls = RustlsConfig::from_pem(first.clone(), second.clone())
+    let (certificate_pem, key_pem) = (read(certificate)?, read(key)?);
+    let tls = RustlsConfig::from_pem(certificate_pem.clone(), key_pem.clone())
         .await
-        .map_err(failed(format!("using the certificate {}", certificate.display())))?;
+        .map_err(io_error(format!("using the certificate {}", certificate.display())))?;
     let paths = (certificate.to_owned(), key.to_owned());
-    tokio::spawn(follow(tls.clone(), paths, (first, second)));
+    tokio::spawn(reload_on_change(tls.clone(), paths, (certificate_pem, key_pem)));
     Ok(tls)
 }
 
-/// A pair of which only one is new is refused by rustls; it is then taken at
-/// the next look.
-async fn follow(tls: RustlsConfig, paths: (PathBuf, PathBuf), mut used: Files) {
+/// Polls the files. If only one has changed so far, rustls rejects the pair, and the next poll
+/// retries.
+async fn reload_on_change(tls: RustlsConfig, paths: (PathBuf, PathBuf), mut current: PemPair) {
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
-        let found = match (read(&paths.0), read(&paths.1)) {
+        let on_disk = match (read(&paths.0), read(&paths.1)) {
             (Ok(certificate), Ok(key)) => (certificate, key),
             (Err(error), _) | (_, Err(error)) => {
                 tracing::warn!(%error, "cannot check the certificate file");
                 continue;
             }
         };
-        if found == used {
+        if on_disk == current {
             continue;
         }
-        match tls.reload_from_pem(found.0.clone(), found.1.clone()).await {
+        match tls.reload_from_pem(on_disk.0.clone(), on_disk.1.clone()).await {
             Ok(()) => {
                 tracing::info!("using a new certificate");
-                used = found;
+                current = on_disk;
             }
             Err(error) => tracing::warn!(%error, "cannot use the new certificate"),
         }
@@ -52,5 +51,5 @@ async fn follow(tls: RustlsConfig, paths: (PathBuf, PathBuf), mut used: Files) {
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, AppError> {
-    std::fs::read(path).map_err(failed(format!("reading {}", path.display())))
+    std::fs::read(path).map_err(io_error(format!("reading {}", path.display())))
 }

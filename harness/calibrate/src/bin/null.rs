@@ -1,5 +1,5 @@
-//! The null server as a process of its own: `kab-null CONFIG`. For users `kab
-//! app null --config CONFIG` is the same.
+//! `kab-null CONFIG`: the null server as a binary, so that this crate's tests do not need `kab`.
+//! Users get the same server with `kab app null --config CONFIG`.
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -16,8 +16,8 @@ fn main() -> ExitCode {
     }
 }
 
-fn fail(why: &str) -> ExitCode {
-    // Nothing is left to say it to, if this fails.
-    let _ = writeln!(std::io::stderr(), "kab-null: {why}");
+fn fail(message: &str) -> ExitCode {
+    // There is nowhere to report a failure to write to stderr.
+    let _ = writeln!(std::io::stderr(), "kab-null: {message}");
     ExitCode::FAILURE
 }

@@ -1,5 +1,5 @@
-//! Response times, each between what the server's script makes of it and that
-//! plus what reading the answer may take.
+//! Compares response times with a lower and an upper bound, for the checks with scripted delays.
+//! The script gives the lower bound; the upper one adds time for sending and receiving.
 
 use std::time::Duration;
 
@@ -7,111 +7,116 @@ use kab_verdict::Nanos;
 use kab_verdict::distribution::{Sorted, Summary};
 use kab_verdict::value::grouped;
 
-use super::{Asked, Case, LATENESS_LIMIT, signed, text, text_or_none};
+use super::{
+    FindingBuilder, LoadPlan, SEND_DELAY_LIMIT, format_duration, format_nanos, signed_nanos,
+};
 use crate::observed::Observed;
 
-/// What an operation that nothing holds up may take: it is sent in time
-/// (property `lateness`), and its way to the server and back takes no longer.
-pub(super) const SLACK: Duration = LATENESS_LIMIT.saturating_mul(2);
+/// Allowed overhead per operation: the send delay limit, plus the same for the round trip.
+pub(super) const SLACK: Duration = SEND_DELAY_LIMIT.saturating_mul(2);
 
-/// From here on a response counts as late.
-pub(super) const LATE: Duration = Duration::from_millis(10);
+/// A slower response counts as late.
+pub(super) const LATE_THRESHOLD: Duration = Duration::from_millis(10);
 
-/// One of so many may take longer: a machine that is not real-time hiccups.
-const OUTLIERS: u64 = 100;
+/// One in this many operations can exceed its bound, because the OS is not real-time.
+const OPS_PER_OUTLIER: u64 = 100;
 
-/// The shortest and the longest that the response time of an operation may be.
+/// The allowed range of one response time.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Bounds {
-    pub least: Duration,
-    pub most: Duration,
+    pub min: Duration,
+    pub max: Duration,
 }
 
-/// Holds every response time, and what the report says of them all, against
-/// `bounds`, which go by how long after the start an operation was due.
-pub(super) fn hold(
-    case: &mut Case,
-    asked: &Asked,
+/// Checks each response time and the reported percentiles, and fills in `check`. `bounds` receives
+/// an operation's scheduled offset from the start.
+pub(super) fn check_response_times(
+    check: &mut FindingBuilder,
+    plan: &LoadPlan,
     observed: &Observed,
     bounds: impl Fn(Duration) -> Bounds,
 ) {
-    let (mut compared, mut hastened, mut overdue) = (0_u64, 0_u64, 0_u64);
-    for record in &observed.ledger {
+    let (mut compared, mut too_fast, mut too_slow) = (0_u64, 0_u64, 0_u64);
+    for record in &observed.oplog {
         let Some(done) = record.done else { continue };
         compared += 1;
-        let bounds = bounds(record.intended.since(asked.start));
+        let bounds = bounds(record.intended.since(plan.start));
         let response = done.signed_since(record.intended);
-        hastened += u64::from(response < signed(bounds.least));
-        overdue += u64::from(response > signed(bounds.most));
+        too_fast += u64::from(response < signed_nanos(bounds.min));
+        too_slow += u64::from(response > signed_nanos(bounds.max));
     }
-    let all = asked.due.len() as u64;
-    case.wrong(compared < all || all == 0, || {
+    let all = plan.due.len() as u64;
+    check.fail_if(compared < all || all == 0, || {
         format!("{} of {} have a response time", grouped(compared), grouped(all))
     });
-    case.wrong(hastened > 0, || {
-        format!("{} are reported faster than the server was", grouped(hastened))
+    check.fail_if(too_fast > 0, || {
+        format!("{} are reported faster than the server was", grouped(too_fast))
     });
-    case.late(overdue * OUTLIERS > all, || {
-        format!("{} took longer than the server explains", grouped(overdue))
+    check.late_if(too_slow * OPS_PER_OUTLIER > all, || {
+        format!("{} took longer than the server explains", grouped(too_slow))
     });
 
-    let due = || asked.due.iter().map(|due| bounds(due.since(asked.start)));
-    let least: Vec<_> = due().map(|bounds| signed(bounds.least)).collect();
-    let most: Vec<_> = due().map(|bounds| signed(bounds.most)).collect();
-    let late_least = least.iter().filter(|nanos| **nanos > signed(LATE)).count() as u64;
-    let late_most = most.iter().filter(|nanos| **nanos > signed(LATE)).count() as u64;
-    let late = late(observed);
-    case.wrong(late < late_least, || {
-        format!("{} are late, but {} must be", grouped(late), grouped(late_least))
+    let due = || plan.due.iter().map(|due| bounds(due.since(plan.start)));
+    let min: Vec<_> = due().map(|bounds| signed_nanos(bounds.min)).collect();
+    let max: Vec<_> = due().map(|bounds| signed_nanos(bounds.max)).collect();
+    let min_late = min.iter().filter(|nanos| **nanos > signed_nanos(LATE_THRESHOLD)).count() as u64;
+    let max_late = max.iter().filter(|nanos| **nanos > signed_nanos(LATE_THRESHOLD)).count() as u64;
+    let late = count_late(observed);
+    check.fail_if(late < min_late, || {
+        format!("{} are late, but {} must be", grouped(late), grouped(min_late))
     });
-    case.late(late > late_most + all / OUTLIERS, || {
-        format!("{} are late, but only {} can be", grouped(late), grouped(late_most))
+    check.late_if(late > max_late + all / OPS_PER_OUTLIER, || {
+        format!("{} are late, but only {} can be", grouped(late), grouped(max_late))
     });
-    let (least, most) = (Sorted::from(least).summary(), Sorted::from(most).summary());
-    distribution(case, &observed.measured.response.all, &least, &most);
-    case.truth = format!(
+    let (min, max) = (Sorted::from(min).summary(), Sorted::from(max).summary());
+    check_percentiles(check, &observed.measured.response.all, &min, &max);
+    check.truth = format!(
         "{} responses over {}; p50 {}, p90 {}, p99 {}",
-        grouped(late_least),
-        text(LATE),
-        text_or_none(least.p50),
-        text_or_none(least.p90),
-        text_or_none(least.p99)
+        grouped(min_late),
+        format_duration(LATE_THRESHOLD),
+        format_nanos(min.p50),
+        format_nanos(min.p90),
+        format_nanos(min.p99)
     );
-    case.observed =
-        format!("{} late; {}", grouped(late), percentiles(&observed.measured.response.all));
+    check.observed =
+        format!("{} late; {}", grouped(late), format_percentiles(&observed.measured.response.all));
 }
 
-/// Holds the percentiles of a report against those of the shortest and of the
-/// longest times that there can be.
-pub(super) fn distribution(case: &mut Case, is: &Summary, least: &Summary, most: &Summary) {
+/// Checks that p50, p90 and p99 of `reported` lie between those of `min` and `max`.
+pub(super) fn check_percentiles(
+    check: &mut FindingBuilder,
+    reported: &Summary,
+    min: &Summary,
+    max: &Summary,
+) {
     let of = |name: &'static str, get: fn(&Summary) -> Option<Nanos>| {
-        (name, get(is), get(least), get(most))
+        (name, get(reported), get(min), get(max))
     };
-    for (name, is, least, most) in
+    for (name, reported, min, max) in
         [of("p50", |s| s.p50), of("p90", |s| s.p90), of("p99", |s| s.p99)]
     {
-        let says = || format!("the report's {name} is {}", text_or_none(is));
-        case.wrong(is < least, || format!("{}, below {}", says(), text_or_none(least)));
-        case.late(is > most, || format!("{}, above {}", says(), text_or_none(most)));
+        let describe = || format!("the report's {name} is {}", format_nanos(reported));
+        check.fail_if(reported < min, || format!("{}, below {}", describe(), format_nanos(min)));
+        check.late_if(reported > max, || format!("{}, above {}", describe(), format_nanos(max)));
     }
-    case.wrong(is.p99.is_none(), || "there are too few operations for a p99".to_owned());
+    check.fail_if(reported.p99.is_none(), || "there are too few operations for a p99".to_owned());
 }
 
-/// How many responses of the ledger are late.
-pub(super) fn late(observed: &Observed) -> u64 {
-    let late = u64::try_from(LATE.as_nanos()).unwrap_or(u64::MAX);
-    let of = |record: &&kab_evidence::ledger::OpRecord| {
+/// Counts the responses that are slower than [`LATE_THRESHOLD`].
+pub(super) fn count_late(observed: &Observed) -> u64 {
+    let late = u64::try_from(LATE_THRESHOLD.as_nanos()).unwrap_or(u64::MAX);
+    let of = |record: &&kab_evidence::oplog::OpRecord| {
         record.response_nanos().is_some_and(|nanos| nanos > late)
     };
-    observed.ledger.iter().filter(of).count() as u64
+    observed.oplog.iter().filter(of).count() as u64
 }
 
-/// The percentiles of a report, in words.
-pub(super) fn percentiles(of: &Summary) -> String {
+/// Formats p50, p90 and p99.
+pub(super) fn format_percentiles(of: &Summary) -> String {
     format!(
         "p50 {}, p90 {}, p99 {}",
-        text_or_none(of.p50),
-        text_or_none(of.p90),
-        text_or_none(of.p99)
+        format_nanos(of.p50),
+        format_nanos(of.p90),
+        format_nanos(of.p99)
     )
 }

@@ -1,9 +1,7 @@
-//! Properties: what must have been measured, and whether it was.
+//! The checks that compare what kab measured in a trial with the known truth.
 //!
-//! Each check is a function of what was asked for and what was observed, and
-//! of nothing else. It goes by the ledger that the engine wrote, by the server's
-//! own evidence, and by what kab's verdicts make of the ledger: the same code
-//! that reports use.
+//! Each check is a pure function of the [`LoadPlan`] and the observed results: the operation log, the
+//! server's log, and the measurements from the same code that reports use.
 
 use std::time::Duration;
 
@@ -13,106 +11,110 @@ use kab_verdict::Nanos;
 
 use crate::machine::MachineLoad;
 
-mod answers;
-mod bound;
 mod clock;
 mod complete;
 mod envelope;
-mod gone;
+mod failures;
+mod in_flight;
+mod outage;
 mod pace;
 mod queue;
 mod service;
-mod standstill;
+mod stall;
 #[cfg(test)]
 pub(crate) mod synthetic;
 
-pub use answers::{refusals, resets};
-pub use bound::in_flight_bound;
 pub use clock::one_clock;
 pub use complete::complete;
-pub use gone::gone;
-pub use pace::{achieved_rate, lateness};
+pub use failures::{rejections, resets};
+pub use in_flight::in_flight_bound;
+pub use outage::outage;
+pub use pace::{achieved_rate, send_delay};
 pub use queue::queue;
 pub use service::{percentiles, slow_start};
-pub use standstill::{Standstill, omission, pauses, stall};
+pub use stall::{Stall, omission, pauses, stall};
 
-/// The lateness that a generator with a core to itself stays below in 99 of 100
-/// operations: the property of that name, and what an operation's time may
-/// differ by elsewhere.
-pub const LATENESS_LIMIT: Duration = Duration::from_millis(1);
+/// Limit for the p99 send delay of a generator that has its own CPU core. Other checks also use it
+/// as their timing tolerance.
+pub const SEND_DELAY_LIMIT: Duration = Duration::from_millis(1);
 
-/// Answers that come all at once are read one after the other. An engine that
-/// keeps this rate, as the property `lateness` demands, takes no longer for
-/// them than at this rate.
-pub const READING_RATE: f64 = 10_000.0;
+/// Responses per second that the generator must read when many arrive at once. The send delay check
+/// already requires this rate.
+pub const MIN_READ_RATE: f64 = 10_000.0;
 
-/// A load, as it was asked for.
+/// The load that a trial requested.
 #[derive(Debug, Clone)]
-pub struct Asked {
-    /// The load and the server's script, in words.
-    pub set: String,
+pub struct LoadPlan {
+    /// Description of the load and the server's script.
+    pub description: String,
     /// When the load and the script begin.
     pub start: Mono,
-    /// When each operation is due, rising.
+    /// Scheduled start of each operation, in ascending order.
     pub due: Vec<Mono>,
 }
 
-impl Asked {
-    /// Operations `i / rate` after `start`, for `lasts`: computed here, so that
-    /// the engine's own schedule is compared with it.
-    pub fn constant(set: impl Into<String>, start: Mono, rate: f64, lasts: Duration) -> Self {
+impl LoadPlan {
+    /// Schedules operation `i` at `i / rate` seconds after `start`. This is independent of the
+    /// generator's schedule, so that the two can be compared.
+    pub fn constant(
+        description: impl Into<String>,
+        start: Mono,
+        rate: f64,
+        duration: Duration,
+    ) -> Self {
         let at = |i: u32| start.plus(Duration::from_secs_f64(f64::from(i) / rate));
-        let due = (0..).map(at).take_while(|due| due.since(start) < lasts).collect();
-        Self { set: set.into(), start, due }
+        let due = (0..).map(at).take_while(|due| due.since(start) < duration).collect();
+        Self { description: description.into(), start, due }
     }
 
-    /// How many of the due instants satisfy `which`, of their distance from the
-    /// start.
-    fn count(&self, which: impl Fn(Duration) -> bool) -> u64 {
-        self.due.iter().filter(|due| which(due.since(self.start))).count() as u64
+    /// Counts the operations whose offset from the start satisfies `predicate`.
+    fn count(&self, predicate: impl Fn(Duration) -> bool) -> u64 {
+        self.due.iter().filter(|due| predicate(due.since(self.start))).count() as u64
     }
 }
 
-/// Something that speaks against a property.
+/// A difference between a measurement and the truth.
 #[derive(Debug)]
-struct Fault {
-    what: String,
-    /// Whether a machine that is too busy can be the cause. It can make things
-    /// late, but it can neither lose, double nor hasten them.
-    machine: bool,
+struct Deviation {
+    message: String,
+    /// Whether a busy machine can be the cause. It can delay operations, but cannot lose or
+    /// duplicate them, or make them early.
+    timing_only: bool,
 }
 
-/// What was found, before the machine is looked at.
+/// Collects the results of one check, and turns them into a [`Finding`].
 #[derive(Debug, Default)]
-struct Case {
+struct FindingBuilder {
     truth: String,
     observed: String,
     tolerance: String,
-    faults: Vec<Fault>,
+    deviations: Vec<Deviation>,
 }
 
-impl Case {
-    /// Only kab itself can be the cause of this.
-    fn wrong(&mut self, is: bool, what: impl FnOnce() -> String) {
-        if is {
-            self.faults.push(Fault { what: what(), machine: false });
+impl FindingBuilder {
+    /// Adds a deviation that only a bug in kab can cause.
+    fn fail_if(&mut self, condition: bool, message: impl FnOnce() -> String) {
+        if condition {
+            self.deviations.push(Deviation { message: message(), timing_only: false });
         }
     }
 
-    /// A busy machine can be the cause of this as well.
-    fn late(&mut self, is: bool, what: impl FnOnce() -> String) {
-        if is {
-            self.faults.push(Fault { what: what(), machine: true });
+    /// Adds a deviation that a busy machine can also cause.
+    fn late_if(&mut self, condition: bool, message: impl FnOnce() -> String) {
+        if condition {
+            self.deviations.push(Deviation { message: message(), timing_only: true });
         }
     }
 
-    fn conclude(self, property: &str, set: &str, machine: &MachineLoad) -> Finding {
-        let only_late = self.faults.iter().all(|fault| fault.machine);
-        let mut because: Vec<String> = self.faults.into_iter().map(|fault| fault.what).collect();
-        let status = match machine.excuse() {
+    /// Passes without deviations. The finding is invalid if a busy machine explains all of them.
+    fn finish(self, property: &str, set: &str, machine: &MachineLoad) -> Finding {
+        let only_late = self.deviations.iter().all(|deviation| deviation.timing_only);
+        let mut because: Vec<String> =
+            self.deviations.into_iter().map(|deviation| deviation.message).collect();
+        let status = match machine.contention() {
             _ if because.is_empty() => Status::Pass,
-            Some(excuse) if only_late => {
-                because.push(excuse);
+            Some(contention) if only_late => {
+                because.push(contention);
                 Status::Invalid
             }
             _ => {
@@ -132,27 +134,27 @@ impl Case {
     }
 }
 
-/// How long the reading of `answers` that come all at once may take.
-fn reading(answers: u64) -> Duration {
-    LATENESS_LIMIT + Duration::from_secs_f64(count(answers) / READING_RATE)
+/// Returns the time allowed for reading responses that arrive all at once.
+fn read_time(responses: u64) -> Duration {
+    SEND_DELAY_LIMIT + Duration::from_secs_f64(to_f64(responses) / MIN_READ_RATE)
 }
 
-/// `duration` as people read it.
-fn text(duration: Duration) -> String {
-    Nanos(signed(duration)).to_string()
+/// Formats a duration as reports do.
+fn format_duration(duration: Duration) -> String {
+    Nanos(signed_nanos(duration)).to_string()
 }
 
-fn text_or_none(nanos: Option<Nanos>) -> String {
+fn format_nanos(nanos: Option<Nanos>) -> String {
     nanos.map_or_else(|| "no data".to_owned(), |nanos| nanos.to_string())
 }
 
-fn signed(duration: Duration) -> i64 {
+fn signed_nanos(duration: Duration) -> i64 {
     i64::try_from(duration.as_nanos()).unwrap_or(i64::MAX)
 }
 
-/// A number of operations, which stays far below 2^53, where this is exact.
+/// Operation counts are far below 2^53, so the cast is exact.
 #[allow(clippy::cast_precision_loss)]
-const fn count(n: u64) -> f64 {
+const fn to_f64(n: u64) -> f64 {
     n as f64
 }
 
@@ -160,29 +162,31 @@ const fn count(n: u64) -> f64 {
 mod tests {
     use super::*;
 
-    fn case(faults: &[bool]) -> Case {
-        let faults = faults.iter().map(|&machine| Fault { what: "odd".into(), machine });
-        Case { faults: faults.collect(), ..Case::default() }
+    fn check(deviations: &[bool]) -> FindingBuilder {
+        let deviations =
+            deviations.iter().map(|&timing_only| Deviation { message: "odd".into(), timing_only });
+        FindingBuilder { deviations: deviations.collect(), ..FindingBuilder::default() }
     }
 
     #[test]
-    fn a_busy_machine_excuses_what_is_late_and_nothing_else() {
+    fn a_busy_machine_explains_only_delays() {
         let (quiet, busy) = (MachineLoad::quiet(), MachineLoad::busy());
-        let status = |faults: &[bool], machine| case(faults).conclude("p", "s", machine).status;
+        let status =
+            |deviations: &[bool], machine| check(deviations).finish("p", "s", machine).status;
         assert_eq!(status(&[], &quiet), Status::Pass);
         assert_eq!(status(&[], &busy), Status::Pass);
         assert_eq!(status(&[true], &quiet), Status::Fail);
         assert_eq!(status(&[true], &busy), Status::Invalid);
         assert_eq!(status(&[true, false], &busy), Status::Fail);
-        let finding = case(&[true]).conclude("p", "s", &busy);
+        let finding = check(&[true]).finish("p", "s", &busy);
         assert!(finding.because.last().is_some_and(|why| why.contains("no free CPU core")));
     }
 
     #[test]
-    fn a_constant_load_is_due_at_equal_distances() {
+    fn a_constant_load_has_equal_intervals() {
         let start = Mono::from_nanos(5);
-        let asked = Asked::constant("", start, 1000.0, Duration::from_secs(2));
-        assert_eq!(asked.due.len(), 2000);
-        assert_eq!(asked.due[1], start.plus(Duration::from_millis(1)));
+        let plan = LoadPlan::constant("", start, 1000.0, Duration::from_secs(2));
+        assert_eq!(plan.due.len(), 2000);
+        assert_eq!(plan.due[1], start.plus(Duration::from_millis(1)));
     }
 }

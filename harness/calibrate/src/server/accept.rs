@@ -1,5 +1,5 @@
-//! Connections: taken, served, and cut when the script says that the server
-//! is gone.
+//! Accepts and serves the null server's connections, and closes all of them during scripted
+//! outages.
 
 use std::io;
 use std::net::TcpListener as StdListener;
@@ -17,15 +17,15 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
 use super::ServerError;
-use super::evidence::{Absence, ServerEvent};
+use super::evidence::{Outage, ServerEvent};
 use super::script::nanos;
 use super::serve::Server;
 
-/// Receive windows of HTTP/2, in bytes: never what a client waits for.
+/// HTTP/2 receive windows in bytes, large enough that a client never waits for them.
 const STREAM_WINDOW: u32 = 1 << 20;
 const CONNECTION_WINDOW: u32 = 1 << 26;
 
-/// Takes connections, for ever.
+/// Alternates between serving and scripted outages. Returns only on an error.
 pub(super) async fn listen(server: &Arc<Server>) -> Result<(), ServerError> {
     let mut down: Vec<(Mono, Mono)> = server
         .config
@@ -42,12 +42,11 @@ pub(super) async fn listen(server: &Arc<Server>) -> Result<(), ServerError> {
     let mut listener = first.map_or_else(|| bind(server), Ok)?;
     for (from, until) in down {
         let left = tokio::select! {
-            ended = take(server, listener) => return ended,
-            left = instant(server, from) => left,
+            ended = accept_loop(server, listener) => return ended,
+            left = wake_at(server, from) => left,
         };
-        // With the future that took them, all connections are cut by now, and
-        // the socket that listened is closed. Their tasks let go of them when
-        // they have their turn.
+        // Dropping the future closed the listener and aborted the connection tasks. Their sockets
+        // close when the runtime next runs them.
         while server.connections.load(Ordering::Acquire) > 0 {
             tokio::task::yield_now().await;
         }
@@ -55,28 +54,28 @@ pub(super) async fn listen(server: &Arc<Server>) -> Result<(), ServerError> {
         server.timer.wait_until(until).await;
         let back = Mono::now();
         listener = bind(server)?;
-        server.notebook.note(ServerEvent::Gone(Absence { left, closed, back }));
+        server.log.record(ServerEvent::Gone(Outage { left, closed, back }));
     }
-    take(server, listener).await
+    accept_loop(server, listener).await
 }
 
-/// Waits for `at`, and says when it was over.
-async fn instant(server: &Server, at: Mono) -> Mono {
+/// Waits until `at`, and returns the actual wake-up time.
+async fn wake_at(server: &Server, at: Mono) -> Mono {
     server.timer.wait_until(at).await;
     Mono::now()
 }
 
-/// Counts a connection for as long as it is there.
-struct Counted<'a>(&'a AtomicU64);
+/// Counts a connection as open until dropped.
+struct ConnectionGuard<'a>(&'a AtomicU64);
 
-impl<'a> Counted<'a> {
-    fn new(all: &'a AtomicU64) -> Self {
-        all.fetch_add(1, Ordering::Release);
-        Self(all)
+impl<'a> ConnectionGuard<'a> {
+    fn new(open: &'a AtomicU64) -> Self {
+        open.fetch_add(1, Ordering::Release);
+        Self(open)
     }
 }
 
-impl Drop for Counted<'_> {
+impl Drop for ConnectionGuard<'_> {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::Release);
     }
@@ -87,8 +86,8 @@ fn bind(server: &Server) -> Result<StdListener, ServerError> {
     StdListener::bind(address).map_err(ServerError::io(format!("listening on {address} again")))
 }
 
-/// Takes connections and serves them, until dropped.
-async fn take(server: &Arc<Server>, listener: StdListener) -> Result<(), ServerError> {
+/// Accepts and serves connections until the future is dropped.
+async fn accept_loop(server: &Arc<Server>, listener: StdListener) -> Result<(), ServerError> {
     let listening = |error| ServerError::io("listening")(error);
     listener.set_nonblocking(true).map_err(listening)?;
     let listener = TcpListener::from_std(listener).map_err(listening)?;
@@ -105,7 +104,7 @@ async fn take(server: &Arc<Server>, listener: StdListener) -> Result<(), ServerE
                         }
                     });
                 }
-                // No file descriptor is free, for example: others go on.
+                // For example, no free file descriptor. Existing connections continue.
                 Err(error) => {
                     tracing::error!(%error, "accepting a connection");
                     tokio::time::sleep(Duration::from_millis(10)).await;
@@ -117,21 +116,21 @@ async fn take(server: &Arc<Server>, listener: StdListener) -> Result<(), ServerE
 }
 
 async fn connection(server: &Arc<Server>, stream: TcpStream) -> io::Result<()> {
-    // Let go of after the stream, which the rest of this has.
-    let _counted = Counted::new(&server.connections);
+    // Dropped after the stream, which moves into the calls below.
+    let _guard = ConnectionGuard::new(&server.connections);
     stream.set_nodelay(true)?;
     if server.config.script.reset.is_some() || !server.config.script.down.is_empty() {
-        // Closing is then a reset.
+        // With a linger time of zero, closing sends a TCP reset.
         set_socket_linger(&stream, Some(Duration::ZERO))?;
     }
     match &server.tls {
-        Some(acceptor) => speak(server, acceptor.accept(stream).await?).await,
-        None => speak(server, stream).await,
+        Some(acceptor) => serve_http(server, acceptor.accept(stream).await?).await,
+        None => serve_http(server, stream).await,
     }
 }
 
-/// Speaks HTTP on a connection, in the version that the client begins with.
-async fn speak<S>(server: &Arc<Server>, stream: S) -> io::Result<()>
+/// Serves HTTP/1.1 or HTTP/2, whichever the client uses.
+async fn serve_http<S>(server: &Arc<Server>, stream: S) -> io::Result<()>
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
@@ -143,12 +142,13 @@ where
         .max_concurrent_streams(server.config.max_streams)
         .initial_stream_window_size(STREAM_WINDOW)
         .initial_connection_window_size(CONNECTION_WINDOW)
-        // Clients that give up are no attack here.
+        // Lift hyper's protection against floods of resets: a load generator can cancel many
+        // requests.
         .max_pending_accept_reset_streams(1 << 20)
         .max_local_error_reset_streams(None);
     let service = service_fn(|request| {
         let server = Arc::clone(server);
-        async move { server.answer(request).await }
+        async move { server.handle(request).await }
     });
     builder.serve_connection(TokioIo::new(stream), service).await.map_err(io::Error::other)
 }

@@ -1,4 +1,4 @@
-//! What the null server is started with.
+//! The null server's configuration file: its address, script, object sizes and watch events.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -13,21 +13,18 @@ use super::script::Script;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct ServerConfig {
-    /// Where to listen; by default on a free loopback port.
+    /// Defaults to a free loopback port.
     pub address: SocketAddr,
-    /// Whether over TLS, with a certificate of an authority of its own.
+    /// Whether to use TLS, with a newly generated CA.
     pub tls: bool,
-    /// Most streams of one HTTP/2 connection.
+    /// Maximum concurrent streams per HTTP/2 connection.
     pub max_streams: u32,
-    /// Where to write what it saw, as JSON lines, when it ends.
+    /// JSONL file to which the server writes its events on shutdown.
     pub evidence: Option<PathBuf>,
-    /// When the script begins; by default when the server is ready.
+    /// Time zero of the script. Defaults to when the server is ready.
     pub origin: Option<Mono>,
-    /// How it behaves.
     pub script: Script,
-    /// What it answers.
     pub objects: Objects,
-    /// What it tells watchers.
     pub watch: Watch,
 }
 
@@ -46,13 +43,13 @@ impl Default for ServerConfig {
     }
 }
 
-/// The objects it speaks of. It keeps none: a write is answered and forgotten.
+/// The generated objects in responses. The server does not store written objects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct Objects {
-    /// How many are in its LIST.
+    /// Number of objects in a LIST.
     pub listed: u32,
-    /// Size of each as JSON, in bytes; never less than what its metadata needs.
+    /// JSON size of each object, unless its metadata alone is larger.
     pub bytes: usize,
 }
 
@@ -62,20 +59,20 @@ impl Default for Objects {
     }
 }
 
-/// Events to every watcher.
+/// The generated events that every watcher receives.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct Watch {
-    /// Events to each watcher; none: no event ever.
+    /// `None` for no events.
     pub rate: Option<Rate>,
-    /// When the first comes, from the origin.
+    /// Offset of the first event from [`ServerConfig::origin`].
     pub at: Option<Span>,
-    /// How many there are; none: without end.
+    /// Total number of events; `None` for no limit.
     pub count: Option<u64>,
-    /// How often there is a bookmark for those who asked; none: never.
+    /// Interval of bookmarks for watchers that request them; `None` for no bookmarks.
     pub bookmark_every: Option<Span>,
-    /// How many events are kept. A watcher that falls behind them is told so
-    /// (410) and cut off, as an apiserver does.
+    /// Number of buffered events. A watcher that falls further behind gets a 410 and is
+    /// disconnected, as by an API server.
     pub kept: usize,
 }
 

@@ -1,20 +1,20 @@
-//! Tells watchers of changes, at the rate that was asked for.
+//! Generates the null server's watch events and bookmarks at the configured rates.
 
 use std::time::Duration;
 
 use kab_load::Schedule;
 
-use super::answer::bookmark;
+use super::response::bookmark;
 use super::serve::Server;
 
-/// The names that events are about, over and over.
-const NAMES: u64 = 1000;
+/// Events cycle through this many object names.
+const OBJECT_COUNT: u64 = 1000;
 
-/// Without a count, so long.
-const FOR_EVER: Duration = Duration::from_secs(30 * 24 * 3600);
+/// Length of the schedule, which stands in for "no limit".
+const MAX_DURATION: Duration = Duration::from_secs(30 * 24 * 3600);
 
-/// Tells of events and bookmarks, for ever.
-pub(super) async fn tell(server: &Server) {
+/// Publishes events and bookmarks. Never returns.
+pub(super) async fn publish(server: &Server) {
     tokio::join!(changes(server), bookmarks(server));
     std::future::pending::<()>().await;
 }
@@ -22,7 +22,7 @@ pub(super) async fn tell(server: &Server) {
 async fn changes(server: &Server) {
     let watch = &server.config.watch;
     let Some(rate) = watch.rate else { return };
-    let schedule = match Schedule::constant(rate.per_second(), FOR_EVER) {
+    let schedule = match Schedule::constant(rate.per_second(), MAX_DURATION) {
         Ok(schedule) => schedule,
         Err(error) => return tracing::error!(%error, "no events"),
     };
@@ -30,10 +30,10 @@ async fn changes(server: &Server) {
     let count = watch.count.unwrap_or(u64::MAX);
     for due in schedule.offsets().take_while(|due| due.index < count) {
         server.wait_until(start.plus(due.offset)).await;
-        let number = due.index % NAMES;
+        let number = due.index % OBJECT_COUNT;
         let name = format!("listed-{number:08}");
-        server.feed.tell(|rv| server.maker.event(&name, number, rv));
-        // A rate beyond what can be done must not keep everybody else waiting.
+        server.feed.publish(|rv| server.factory.event(&name, number, rv));
+        // Yield even when behind schedule, so that an excessive rate cannot starve the connections.
         tokio::task::yield_now().await;
     }
 }

@@ -1,4 +1,5 @@
-//! What the server itself saw: the other side of every claim of a generator.
+//! The null server's own log of requests, outages and watches. Checks use it as the truth to
+//! compare the load generator's log with.
 
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
@@ -11,78 +12,66 @@ use serde::{Deserialize, Serialize};
 /// A request that the server has read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Seen {
-    /// The operation that its `traceparent` names.
+pub struct ReceivedRequest {
+    /// From the `traceparent` header.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub op: Option<OpId>,
     /// When its last byte had been read.
     pub received: Mono,
-    /// When the answer was handed to the connection, or the reset.
+    /// When the response or reset was handed to the connection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub answered: Option<Mono>,
-    /// The status it was answered with; none for a reset, and if it was cut off
-    /// before.
+    /// `None` after a reset, or if the connection closed first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<u16>,
 }
 
-/// When the server was gone. A script says when it should be; on a busy machine
-/// it goes and comes a little later.
+/// The actual times of an outage. On a busy machine they are later than scripted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Absence {
-    /// Until then it was there.
+pub struct Outage {
+    /// When the server began to close its sockets.
     pub left: Mono,
-    /// From then on it had no connection, and refused new ones.
+    /// When the listener and all connections were closed.
     pub closed: Mono,
-    /// From then on it took connections again; until shortly before it, none.
+    /// Just before the server listened again.
     pub back: Mono,
 }
 
-/// One line of the server's evidence.
+/// One line of the server's log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "what", rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum ServerEvent {
-    /// When the script began.
+    /// The script started at `origin`.
     Began {
-        /// The origin of its times.
         origin: Mono,
     },
-    /// The server was gone for a while, as scripted.
-    Gone(Absence),
-    /// A request.
-    Request(Seen),
-    /// An event was given to every watcher.
+    Gone(Outage),
+    Request(ReceivedRequest),
+    /// A watch event with the resourceVersion `rv` was published.
     Event {
-        /// Its resourceVersion.
         rv: u64,
-        /// When.
         at: Mono,
     },
-    /// A watch was opened.
     WatchOpened {
-        /// Which, from 0 in the order of opening.
+        /// Number of the watch, counted from 0.
         stream: u64,
-        /// The operation that its `traceparent` names.
+        /// From the `traceparent` header.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         op: Option<OpId>,
-        /// When.
         at: Mono,
-        /// The resourceVersion from which on it is told of events.
+        /// The resourceVersion after which the watch starts.
         after: u64,
     },
-    /// A watch ended, from whichever side.
+    /// The client or the server ended a watch.
     WatchEnded {
-        /// Which.
         stream: u64,
-        /// When.
         at: Mono,
-        /// Events handed to its connection.
+        /// Number of events handed to the connection.
         sent: u64,
-        /// The last of them.
+        /// The resourceVersion of the last event or bookmark.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         last: Option<u64>,
-        /// Why.
         why: WatchEnd,
     },
 }
@@ -91,33 +80,32 @@ pub enum ServerEvent {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum WatchEnd {
-    /// The client went, or its connection broke; or the server ended.
+    /// The client disconnected, or the server shut down.
     Dropped,
-    /// The time that the client had asked for was over.
+    /// The client's `timeoutSeconds` expired.
     TimedOut,
-    /// It had fallen behind what is kept, and was told so.
+    /// The watcher fell behind the event buffer and received a 410.
     Behind,
 }
 
-/// What was seen so far. It is kept in memory, and written when the server
-/// ends: nothing else may cost time while it serves.
+/// Buffers events in memory until shutdown, so that disk writes cannot delay responses.
 #[derive(Debug, Default)]
-pub(super) struct Notebook(Mutex<Vec<ServerEvent>>);
+pub(super) struct EventLog(Mutex<Vec<ServerEvent>>);
 
-impl Notebook {
-    /// Notes a line; its place, for [`Self::answered`].
-    pub(super) fn note(&self, line: ServerEvent) -> usize {
+impl EventLog {
+    /// Appends an event, and returns its index for [`Self::answered`].
+    pub(super) fn record(&self, line: ServerEvent) -> usize {
         let mut lines = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         lines.push(line);
         lines.len() - 1
     }
 
-    /// The request noted at `place` is being answered.
-    pub(super) fn answered(&self, place: usize, at: Mono, with: Option<u16>) {
+    /// Adds the response to the request at `index`.
+    pub(super) fn answered(&self, index: usize, at: Mono, status: Option<u16>) {
         let mut lines = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(ServerEvent::Request(seen)) = lines.get_mut(place) {
-            seen.answered = Some(at);
-            seen.status = with;
+        if let Some(ServerEvent::Request(request)) = lines.get_mut(index) {
+            request.answered = Some(at);
+            request.status = status;
         }
     }
 
@@ -130,10 +118,7 @@ impl Notebook {
     }
 }
 
-/// Reads what a server that has ended wrote to `path`.
-///
-/// # Errors
-/// If there is no such file, or it is no evidence of a null server.
+/// Reads the log that a stopped server wrote to `path`.
 pub fn read(path: &Path) -> Result<Vec<ServerEvent>, JsonlError> {
     jsonl::read(path).map(|lines| lines.values)
 }

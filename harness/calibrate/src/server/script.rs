@@ -1,7 +1,7 @@
-//! What the null server is told to do, and when a request is therefore done.
+//! The null server's script of delays and failures, and the model that applies it to each request.
 //!
-//! Nothing here reads a clock or waits: from a request's arrival follows what
-//! becomes of it, so that the server can be compared with its script as well.
+//! The model never reads a clock or waits. It computes the result from the arrival time alone, so
+//! it is deterministic and can be tested by itself.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -10,67 +10,60 @@ use kab_evidence::clock::Mono;
 use kab_scenario::unit::Span;
 use serde::{Deserialize, Serialize};
 
-/// How the server behaves. The default answers everything at once.
-///
-/// All times count from the server's origin.
+/// The server's behaviour. By default it responds at once. All offsets count from the configured
+/// origin.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct Script {
-    /// How long each request takes.
     pub service: Service,
-    /// Everything that arrives or is in service waits until the stall is over.
+    /// Periods in which all requests wait, including those already in service.
     pub stalls: Vec<Window>,
-    /// Stalls without end, as a garbage collector makes them.
+    /// Periodic stalls, like those of a garbage collector.
     pub pauses: Option<Pauses>,
-    /// The server is gone: connections are cut, and new ones refused.
+    /// Outages, in which connections are closed and new ones refused.
     pub down: Vec<Window>,
-    /// Requests that are refused by an answer.
-    pub refuse: Option<Refuse>,
-    /// Requests that are read whole, and whose connection (of HTTP/2: whose
-    /// stream) is then reset without an answer.
+    /// Requests that get an error status.
+    pub refuse: Option<Rejection>,
+    /// Requests that are read completely, and then get a connection reset (HTTP/2: stream reset).
     pub reset: Option<Every>,
     /// Requests take longer at first.
     pub slow_start: Option<SlowStart>,
 }
 
-/// The time in service.
+/// How long requests take, and how many are served concurrently.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct Service {
-    /// The longest time in service; none: no time at all.
+    /// The longest service time; `None` for zero.
     pub time: Option<Span>,
-    /// In how many equal steps the time rises to the longest, request by
-    /// request in the order of arrival, before it begins anew: with 4, a
-    /// quarter, a half, three quarters, the whole. None or 1: always the whole.
+    /// Cycles the service time through this many equal steps, in order of arrival: 4 gives 25 %, 50
+    /// %, 75 % and 100 % of `time`. With `None` or 1, it is constant.
     pub steps: Option<u32>,
-    /// How many requests are served at a time, the others waiting in the order
-    /// of their arrival; none: any number.
+    /// Requests served concurrently, while others queue in order; `None` for no limit.
     pub servers: Option<u32>,
 }
 
-/// A span of time.
+/// A period of time in the script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Window {
-    /// When it begins.
+    /// Offset from the origin.
     pub at: Span,
-    /// How long it lasts.
     pub lasts: Span,
 }
 
-/// Pauses at equal distances.
+/// Stalls that repeat with a fixed period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Pauses {
-    /// When the first begins.
+    /// Offset of the first pause from the origin.
     pub at: Span,
-    /// From the beginning of one to that of the next.
+    /// Time between the starts of two pauses.
     pub every: Span,
-    /// How long each lasts.
     pub lasts: Span,
 }
 
-/// Every so many-th request.
+/// Selects every n-th request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Every {
@@ -78,49 +71,45 @@ pub struct Every {
     pub nth: u64,
 }
 
-/// Refusals.
+/// Rejects every n-th request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Refuse {
+pub struct Rejection {
     /// 3 is the third, the sixth, and so on, in the order of arrival.
     pub nth: u64,
     /// The status: 429 or 503, for example.
     pub status: u16,
 }
 
-/// A service time that falls evenly to the usual one.
+/// Extra service time that falls linearly to zero.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SlowStart {
-    /// How long the start takes.
+    /// Time until the extra reaches zero.
     pub lasts: Span,
-    /// What is added to the service time at the origin.
+    /// Extra service time at the origin.
     pub extra: Span,
 }
 
-/// What becomes of a request.
+/// What the server does with a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fate {
-    /// It is answered.
-    Answered,
-    /// It is refused by this status.
-    Refused(u16),
-    /// Its connection is reset.
+pub enum Action {
+    Respond,
+    Reject(u16),
     Reset,
 }
 
-/// A script under way.
+/// Applies a [`Script`] to a sequence of arrivals.
 #[derive(Debug)]
-pub struct Play {
+pub struct Model {
     script: Script,
     origin: Mono,
     arrivals: u64,
-    /// When each server will be free, the soonest on top; none if there are
-    /// any number of them.
+    /// Min-heap of the times at which each service slot becomes free; `None` without a limit.
     free: Option<BinaryHeap<Reverse<u64>>>,
 }
 
-impl Play {
+impl Model {
     /// Begins `script` at `origin`.
     pub fn new(script: Script, origin: Mono) -> Self {
         let servers = script.service.servers;
@@ -128,30 +117,29 @@ impl Play {
         Self { script, origin, arrivals: 0, free }
     }
 
-    /// A request has arrived: what becomes of it, and when.
-    pub fn arrive(&mut self, at: Mono) -> (Fate, Mono) {
+    /// Registers a request that arrived at `at`. Returns the action, and the time to take it.
+    pub fn arrive(&mut self, at: Mono) -> (Action, Mono) {
         self.arrivals += 1;
         let is_nth = |nth: u64| nth > 0 && self.arrivals.is_multiple_of(nth);
         if self.script.reset.is_some_and(|every| is_nth(every.nth)) {
-            return (Fate::Reset, self.finish(at, 0));
+            return (Action::Reset, self.finish(at, 0));
         }
         if let Some(refuse) = self.script.refuse.filter(|refuse| is_nth(refuse.nth)) {
-            return (Fate::Refused(refuse.status), self.finish(at, 0));
+            return (Action::Reject(refuse.status), self.finish(at, 0));
         }
-        let work = self.work(at);
+        let work = self.service_nanos(at);
         let Some(soonest) = self.free.as_mut().and_then(BinaryHeap::pop) else {
-            return (Fate::Answered, self.finish(at, work));
+            return (Action::Respond, self.finish(at, work));
         };
         let done = self.finish(Mono::from_nanos(soonest.0.max(at.nanos())), work);
         if let Some(free) = &mut self.free {
             free.push(Reverse(done.nanos()));
         }
-        (Fate::Answered, done)
+        (Action::Respond, done)
     }
 
-    /// How long the request that arrived just now is to be served, in
-    /// nanoseconds.
-    fn work(&self, at: Mono) -> u64 {
+    /// Returns the service time of the latest request, in nanoseconds.
+    fn service_nanos(&self, at: Mono) -> u64 {
         let service = &self.script.service;
         let longest = service.time.map_or(0, nanos);
         let steps = u64::from(service.steps.unwrap_or(1).max(1));
@@ -164,11 +152,11 @@ impl Play {
         usual + extra
     }
 
-    /// When `work` nanoseconds of service that begin at `at` are done: nothing
-    /// is served while the server stands still.
+    /// Returns when `work` nanoseconds of service that start at `at` end. Stalls suspend the
+    /// service.
     pub fn finish(&self, at: Mono, mut work: u64) -> Mono {
         let mut now = at.nanos();
-        while let Some((from, until)) = self.standstill(now) {
+        while let Some((from, until)) = self.next_stall(now) {
             if from > now {
                 let served = from - now;
                 if work <= served {
@@ -181,8 +169,8 @@ impl Play {
         Mono::from_nanos(now + work)
     }
 
-    /// The first standstill that ends after `now`.
-    fn standstill(&self, now: u64) -> Option<(u64, u64)> {
+    /// Returns the start and end of the first stall that ends after `now`.
+    fn next_stall(&self, now: u64) -> Option<(u64, u64)> {
         let origin = self.origin.nanos();
         let stalls = self.script.stalls.iter().map(|stall| {
             let from = origin + nanos(stall.at);
@@ -215,7 +203,7 @@ mod tests {
     use super::*;
 
     const MS: u64 = 1_000_000;
-    /// Where the tests' time begins, in milliseconds.
+    /// The script's origin, in milliseconds.
     const ORIGIN: u64 = 10_000;
 
     fn span(text: &str) -> Span {
@@ -226,10 +214,10 @@ mod tests {
         Mono::from_nanos((ORIGIN + ms) * MS)
     }
 
-    /// When a request that arrives at each of `arrivals` is done, in ms.
+    /// Returns the completion time for each arrival time, in milliseconds.
     fn done(script: Script, arrivals: impl IntoIterator<Item = u64>) -> Vec<u64> {
-        let mut play = Play::new(script, at(0));
-        arrivals.into_iter().map(|ms| play.arrive(at(ms)).1.nanos() / MS - ORIGIN).collect()
+        let mut model = Model::new(script, at(0));
+        arrivals.into_iter().map(|ms| model.arrive(at(ms)).1.nanos() / MS - ORIGIN).collect()
     }
 
     fn service(time: &str, servers: Option<u32>) -> Service {
@@ -266,17 +254,17 @@ mod tests {
     }
 
     #[test]
-    fn pauses_come_again_and_again() {
+    fn pauses_repeat() {
         let pauses = Some(Pauses { at: span("10ms"), every: span("10ms"), lasts: span("2ms") });
         let script = Script { pauses, ..Script::default() };
         assert_eq!(done(script.clone(), [0, 9, 10, 11, 12, 21, 30]), [0, 9, 12, 12, 12, 22, 32]);
-        // A long service loses two milliseconds in each.
+        // Each pause adds 2 ms to a long request.
         let script = Script { service: service("25ms", None), ..script };
         assert_eq!(done(script, [0, 5]), [29, 36]);
     }
 
     #[test]
-    fn standstills_that_overlap_or_touch_are_one() {
+    fn overlapping_stalls_merge() {
         let window = |at: &str, lasts: &str| Window { at: span(at), lasts: span(lasts) };
         let stalls = vec![window("10ms", "5ms"), window("12ms", "8ms"), window("20ms", "1ms")];
         assert_eq!(done(Script { stalls, ..Script::default() }, [11, 19, 21]), [21, 21, 21]);
@@ -290,18 +278,18 @@ mod tests {
     }
 
     #[test]
-    fn fates_go_by_the_order_of_arrival() {
+    fn actions_follow_the_order_of_arrival() {
         let script = Script {
-            refuse: Some(Refuse { nth: 3, status: 429 }),
+            refuse: Some(Rejection { nth: 3, status: 429 }),
             reset: Some(Every { nth: 4 }),
             ..Script::default()
         };
-        let mut play = Play::new(script, at(0));
-        let fates: Vec<_> = (0..12).map(|ms| play.arrive(at(ms)).0).collect();
-        let count = |of: Fate| fates.iter().filter(|fate| **fate == of).count();
-        // The twelfth is both, and reset.
-        assert_eq!((count(Fate::Refused(429)), count(Fate::Reset)), (3, 3));
-        assert_eq!(fates[2], Fate::Refused(429));
-        assert_eq!(fates[11], Fate::Reset);
+        let mut model = Model::new(script, at(0));
+        let actions: Vec<_> = (0..12).map(|ms| model.arrive(at(ms)).0).collect();
+        let count = |of: Action| actions.iter().filter(|action| **action == of).count();
+        // The twelfth request matches both rules, and the reset wins.
+        assert_eq!((count(Action::Reject(429)), count(Action::Reset)), (3, 3));
+        assert_eq!(actions[2], Action::Reject(429));
+        assert_eq!(actions[11], Action::Reset);
     }
 }

@@ -1,4 +1,5 @@
-//! One request, from having been read to its answer.
+//! The null server's shared state and request handler, which reads a request, waits as scripted,
+//! and responds.
 
 use std::hash::{BuildHasher, RandomState};
 use std::net::TcpListener;
@@ -12,36 +13,36 @@ use kab_evidence::clock::Mono;
 use kab_evidence::id::{OpId, TRACEPARENT};
 use tokio_rustls::TlsAcceptor;
 
-use super::answer::{Answer, Maker, json, refused};
 use super::config::ServerConfig;
-use super::evidence::{Notebook, Seen, ServerEvent};
-use super::script::{Fate, Play};
+use super::evidence::{EventLog, ReceivedRequest, ServerEvent};
+use super::response::{ObjectFactory, ResponseBody, json, rejection};
+use super::script::{Action, Model};
 use super::timer::Timer;
-use super::watch::{Ask, Feed};
-use super::{CutOff, Ready, ServerError, tls};
+use super::watch::{Feed, WatchParams};
+use super::{Disconnect, Ready, ServerError, tls};
 
-/// What all connections share.
+/// State that all connections share.
 pub(super) struct Server {
     pub config: ServerConfig,
     pub ready: Ready,
-    /// The origin of the script's times.
+    /// Time zero of the script.
     pub origin: Mono,
     pub tls: Option<TlsAcceptor>,
     pub timer: Timer,
     pub feed: Arc<Feed>,
-    pub notebook: Arc<Notebook>,
-    pub maker: Maker,
-    /// The first socket that listens.
+    pub log: Arc<EventLog>,
+    pub factory: ObjectFactory,
+    /// The initial listener, until the accept loop takes it.
     pub listener: Mutex<Option<TcpListener>>,
-    /// Connections that are there.
+    /// Number of open connections.
     pub connections: AtomicU64,
-    play: Mutex<Play>,
-    /// Whether anything is written when the server ends.
+    model: Mutex<Model>,
+    /// Whether requests are logged.
     keeps_evidence: bool,
 }
 
 impl Server {
-    /// Listens, and is ready.
+    /// Binds the listener and sets up the state. Does not accept connections yet.
     pub(super) fn start(config: ServerConfig) -> Result<Arc<Self>, ServerError> {
         let (tls, ca) = match config.tls.then(tls::acceptor).transpose()? {
             Some((acceptor, ca)) => (Some(acceptor), Some(ca)),
@@ -53,48 +54,47 @@ impl Server {
         let timer = Timer::start().map_err(ServerError::io("making a timer"))?;
         let at = Mono::now();
         let origin = config.origin.unwrap_or(at);
-        let notebook = Arc::new(Notebook::default());
-        notebook.note(ServerEvent::Began { origin });
+        let log = Arc::new(EventLog::default());
+        log.record(ServerEvent::Began { origin });
         let identity = RandomState::new().hash_one(std::process::id()) >> 32;
         Ok(Arc::new(Self {
             ready: Ready { address, ca, at },
             origin,
             tls,
             timer,
-            feed: Arc::new(Feed::new(config.watch.kept, Arc::clone(&notebook))),
-            notebook,
-            maker: Maker::new(&config.objects, u32::try_from(identity).unwrap_or(0)),
+            feed: Arc::new(Feed::new(config.watch.kept, Arc::clone(&log))),
+            log,
+            factory: ObjectFactory::new(&config.objects, u32::try_from(identity).unwrap_or(0)),
             listener: Mutex::new(Some(listener)),
             connections: AtomicU64::new(0),
-            play: Mutex::new(Play::new(config.script.clone(), origin)),
+            model: Mutex::new(Model::new(config.script.clone(), origin)),
             keeps_evidence: config.evidence.is_some(),
             config,
         }))
     }
 
-    /// Whether there is a connection, or a watch.
-    pub(super) fn is_used(&self) -> bool {
+    /// Returns true while a connection or watch is open.
+    pub(super) fn has_clients(&self) -> bool {
         self.connections.load(Ordering::Acquire) > 0 || self.feed.open_streams() > 0
     }
 
-    /// Waits for `at`, or, if the server stands still then, for the end of
-    /// that.
+    /// Waits until `at`, or until the end of the stall that covers `at`.
     pub(super) async fn wait_until(&self, at: Mono) {
-        let at = self.play.lock().unwrap_or_else(PoisonError::into_inner).finish(at, 0);
+        let at = self.model.lock().unwrap_or_else(PoisonError::into_inner).finish(at, 0);
         self.timer.wait_until(at).await;
     }
 
-    /// Answers a request, as the script says.
-    pub(super) async fn answer(
+    /// Handles one request according to the script.
+    pub(super) async fn handle(
         &self,
         request: Request<Incoming>,
-    ) -> Result<Response<Answer>, CutOff> {
+    ) -> Result<Response<ResponseBody>, Disconnect> {
         let (head, mut body) = request.into_parts();
         while !body.is_end_stream() {
             match body.frame().await {
                 Some(Ok(_)) => {}
-                // Nobody is there to be answered.
-                Some(Err(_)) => return Err(CutOff),
+                // The client disconnected.
+                Some(Err(_)) => return Err(Disconnect),
                 None => break,
             }
         }
@@ -103,44 +103,44 @@ impl Server {
         let op = header.and_then(OpId::from_traceparent);
         let query = head.uri.query().unwrap_or_default();
         if head.method == Method::GET
-            && let Some(ask) = Ask::of(query, op)
+            && let Some(params) = WatchParams::of(query, op)
         {
-            let stream = self.feed.open(ask);
-            return Ok(json(StatusCode::OK, Answer::Watch(Box::new(stream))));
+            let stream = self.feed.open(params);
+            return Ok(json(StatusCode::OK, ResponseBody::Watch(Box::new(stream))));
         }
-        let note = |seen| self.notebook.note(ServerEvent::Request(seen));
-        let seen = Seen { op, received, answered: None, status: None };
-        let place = self.keeps_evidence.then(|| note(seen));
-        let (fate, due) = self.play.lock().unwrap_or_else(PoisonError::into_inner).arrive(received);
+        let record = |logged| self.log.record(ServerEvent::Request(logged));
+        let logged = ReceivedRequest { op, received, answered: None, status: None };
+        let index = self.keeps_evidence.then(|| record(logged));
+        let (action, due) =
+            self.model.lock().unwrap_or_else(PoisonError::into_inner).arrive(received);
         if due > received {
             self.timer.wait_until(due).await;
         }
-        let response = match fate {
-            Fate::Answered => Some(self.granted(&head.method, head.uri.path())),
-            Fate::Refused(status) => Some(refused(status)),
-            Fate::Reset => None,
+        let response = match action {
+            Action::Respond => Some(self.success(&head.method, head.uri.path())),
+            Action::Reject(status) => Some(rejection(status)),
+            Action::Reset => None,
         };
-        if let Some(place) = place {
+        if let Some(index) = index {
             let status = response.as_ref().map(|response| response.status().as_u16());
-            self.notebook.answered(place, Mono::now(), status);
+            self.log.answered(index, Mono::now(), status);
         }
-        response.ok_or(CutOff)
+        response.ok_or(Disconnect)
     }
 
-    /// What an endpoint of a custom resource answers.
-    fn granted(&self, method: &Method, path: &str) -> Response<Answer> {
+    /// Builds the successful response of a custom resource endpoint.
+    fn success(&self, method: &Method, path: &str) -> Response<ResponseBody> {
         let last = path.rsplit('/').next().unwrap_or_default();
         match *method {
-            Method::POST => self.maker.one(StatusCode::CREATED, "created", self.feed.next_rv()),
+            Method::POST => self.factory.one(StatusCode::CREATED, "created", self.feed.next_rv()),
             Method::PUT | Method::PATCH | Method::DELETE => {
-                self.maker.one(StatusCode::OK, last, self.feed.next_rv())
+                self.factory.one(StatusCode::OK, last, self.feed.next_rv())
             }
-            // The collection is named in the plural, as every resource is; an
-            // object's name has a digit in it.
+            // Object names contain a digit, and the name of the collection does not.
             _ if last.bytes().any(|b| b.is_ascii_digit()) => {
-                self.maker.one(StatusCode::OK, last, self.feed.rv())
+                self.factory.one(StatusCode::OK, last, self.feed.rv())
             }
-            _ => self.maker.list(self.feed.rv()),
+            _ => self.factory.list(self.feed.rv()),
         }
     }
 }

@@ -1,6 +1,5 @@
-//! Waiting for an instant to some ten microseconds, without a thread for it:
-//! the runtime's own timer is a millisecond coarse, and a service time must not
-//! be.
+//! An async timer that is accurate to tens of microseconds and needs no thread. Tokio's timer has a
+//! resolution of 1 ms, which is too coarse for scripted service times.
 
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
@@ -16,7 +15,7 @@ use rustix::time::{
 use tokio::io::unix::AsyncFd;
 use tokio::sync::oneshot;
 
-/// A kernel timer (timerfd on the run's clock), shared by all who wait.
+/// One timerfd on the monotonic clock, shared by all waiting tasks.
 #[derive(Debug, Clone)]
 pub(super) struct Timer(Arc<Shared>);
 
@@ -33,18 +32,18 @@ struct Waiter {
 }
 
 impl Timer {
-    /// Makes the timer, and the task of this runtime that serves it.
+    /// Creates the timer, and spawns its driver task on the current runtime.
     pub(super) fn start() -> io::Result<Self> {
         let flags = TimerfdFlags::NONBLOCK | TimerfdFlags::CLOEXEC;
         let fd = timerfd_create(TimerfdClockId::Monotonic, flags)?;
         #[allow(deprecated, reason = "its successor asks for unsafe code; the timer is owned here")]
         let fd = AsyncFd::new(fd)?;
         let shared = Arc::new(Shared { fd, waiting: Mutex::default() });
-        tokio::spawn(serve(Arc::clone(&shared)));
+        tokio::spawn(drive(Arc::clone(&shared)));
         Ok(Self(shared))
     }
 
-    /// Waits until `at`; not at all if it is past.
+    /// Waits until `at`. Returns at once if that is in the past.
     pub(super) async fn wait_until(&self, at: Mono) {
         if Mono::now() >= at {
             return;
@@ -55,7 +54,7 @@ impl Timer {
             let soonest = waiting.peek().is_none_or(|first| at < first.at);
             waiting.push(Waiter { at, wake });
             if soonest {
-                self.0.set(at);
+                self.0.arm(at);
             }
         }
         let _ = woken.await;
@@ -67,7 +66,7 @@ impl Shared {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn set(&self, at: Mono) {
+    fn arm(&self, at: Mono) {
         let value = Timespec {
             tv_sec: i64::try_from(at.nanos() / 1_000_000_000).unwrap_or(i64::MAX),
             tv_nsec: i64::try_from(at.nanos() % 1_000_000_000).unwrap_or(0),
@@ -78,7 +77,7 @@ impl Shared {
         }
     }
 
-    /// Wakes those whose time has come, and sets the timer for the next.
+    /// Wakes the tasks whose deadline has passed, and arms the timer for the next one.
     fn fire(&self) {
         let mut waiting = self.waiting();
         let now = Mono::now();
@@ -88,12 +87,12 @@ impl Shared {
             }
         }
         if let Some(next) = waiting.peek() {
-            self.set(next.at);
+            self.arm(next.at);
         }
     }
 }
 
-async fn serve(shared: Arc<Shared>) {
+async fn drive(shared: Arc<Shared>) {
     loop {
         let Ok(mut ready) = shared.fd.readable().await else { return };
         let read = ready.try_io(|fd| Ok(rustix::io::read(fd.get_ref(), &mut [0_u8; 8])?));
@@ -103,7 +102,7 @@ async fn serve(shared: Arc<Shared>) {
     }
 }
 
-/// The soonest is the greatest, as a heap has it on top.
+/// Reversed, so that the earliest deadline is at the top of the heap.
 impl Ord for Waiter {
     fn cmp(&self, other: &Self) -> Ordering {
         other.at.cmp(&self.at)
@@ -131,7 +130,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn all_are_woken_and_nobody_early_whatever_the_order_of_asking() {
+    async fn wakes_every_task_and_none_early() {
         let timer = Timer::start().unwrap();
         let start = Mono::now();
         let wait = |micros| {

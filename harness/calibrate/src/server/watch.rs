@@ -1,5 +1,5 @@
-//! Events for watchers: made once, kept for a while, handed to every stream
-//! from where it stands.
+//! The null server's watches. Each event is encoded once into a bounded buffer, from which every
+//! stream reads at its own position.
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -12,31 +12,30 @@ use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
 use tokio::time::Sleep;
 
-use super::evidence::{Notebook, ServerEvent, WatchEnd};
+use super::evidence::{EventLog, ServerEvent, WatchEnd};
 use super::status::expired;
 
 /// The resourceVersion before the first event.
 const FIRST_RV: u64 = 1000;
 
-/// Most bytes of events that are handed over at a time to a stream that is
-/// behind.
-const PIECE: usize = 64 * 1024;
+/// A stream that is behind gets its events in chunks of about this size.
+const CHUNK_BYTES: usize = 64 * 1024;
 
-/// The events that are kept, and who waits for the next.
+/// The buffer of recent events, and the streams that wait for the next one.
 #[derive(Debug)]
 pub(super) struct Feed {
     state: Mutex<State>,
-    notebook: Arc<Notebook>,
-    kept: usize,
+    log: Arc<EventLog>,
+    capacity: usize,
 }
 
 #[derive(Debug)]
 struct State {
     events: VecDeque<Event>,
-    /// How many events there were before the first that is kept.
-    gone: u64,
-    /// The newest resourceVersion among those.
-    gone_rv: u64,
+    /// Number of events removed from the buffer.
+    evicted: u64,
+    /// The resourceVersion of the last removed event.
+    evicted_rv: u64,
     rv: u64,
     waiting: Vec<Waker>,
     /// Streams ever opened.
@@ -52,45 +51,45 @@ struct Event {
     line: Bytes,
 }
 
-/// What a watcher asked for.
+/// The parameters of a watch request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct Ask {
-    /// Events after this resourceVersion; none: from now on.
+pub(super) struct WatchParams {
+    /// Start after this resourceVersion; `None` to start now.
     pub after: Option<u64>,
     pub bookmarks: bool,
     pub timeout: Option<Duration>,
     pub op: Option<OpId>,
 }
 
-impl Ask {
-    /// Reads a query; none if it is not one of a watch.
+impl WatchParams {
+    /// Parses a query string. Returns `None` unless it requests a watch.
     pub(super) fn of(query: &str, op: Option<OpId>) -> Option<Self> {
-        let (mut ask, mut watch) = (Self { op, ..Self::default() }, false);
+        let (mut params, mut watch) = (Self { op, ..Self::default() }, false);
         for (name, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
             match name {
                 "watch" => watch = matches!(value, "1" | "true"),
-                "resourceVersion" => ask.after = value.parse().ok().filter(|rv| *rv > 0),
-                "allowWatchBookmarks" => ask.bookmarks = matches!(value, "1" | "true"),
-                "timeoutSeconds" => ask.timeout = value.parse().ok().map(Duration::from_secs),
+                "resourceVersion" => params.after = value.parse().ok().filter(|rv| *rv > 0),
+                "allowWatchBookmarks" => params.bookmarks = matches!(value, "1" | "true"),
+                "timeoutSeconds" => params.timeout = value.parse().ok().map(Duration::from_secs),
                 _ => {}
             }
         }
-        watch.then_some(ask)
+        watch.then_some(params)
     }
 }
 
 impl Feed {
-    pub(super) fn new(kept: usize, notebook: Arc<Notebook>) -> Self {
+    pub(super) fn new(capacity: usize, log: Arc<EventLog>) -> Self {
         let state = State {
             events: VecDeque::new(),
-            gone: 0,
-            gone_rv: 0,
+            evicted: 0,
+            evicted_rv: 0,
             rv: FIRST_RV,
             waiting: Vec::new(),
             streams: 0,
             open: 0,
         };
-        Self { state: Mutex::new(state), notebook, kept }
+        Self { state: Mutex::new(state), log, capacity }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -102,24 +101,23 @@ impl Feed {
         self.state().rv
     }
 
-    /// How many streams have not ended.
     pub(super) fn open_streams(&self) -> u64 {
         self.state().open
     }
 
-    /// A resourceVersion for a write: watchers are not told of it.
+    /// Allocates a resourceVersion for a write, which causes no watch event.
     pub(super) fn next_rv(&self) -> u64 {
         let mut state = self.state();
         state.rv += 1;
         state.rv
     }
 
-    /// Tells every watcher; `line` is made of the event's resourceVersion.
-    pub(super) fn tell(&self, line: impl FnOnce(u64) -> Vec<u8>) {
+    /// Publishes an event. `line` encodes it, given its resourceVersion.
+    pub(super) fn publish(&self, line: impl FnOnce(u64) -> Vec<u8>) {
         self.push(false, line);
     }
 
-    /// Tells every watcher that asked for bookmarks.
+    /// Publishes a bookmark to the streams that requested bookmarks.
     pub(super) fn bookmark(&self, line: impl FnOnce(u64) -> Vec<u8>) {
         self.push(true, line);
     }
@@ -130,54 +128,53 @@ impl Feed {
         let rv = state.rv;
         let line = Bytes::from(line(rv));
         state.events.push_back(Event { rv, bookmark, line });
-        while state.events.len() > self.kept {
-            state.gone_rv = state.events.pop_front().map_or(state.gone_rv, |event| event.rv);
-            state.gone += 1;
+        while state.events.len() > self.capacity {
+            state.evicted_rv = state.events.pop_front().map_or(state.evicted_rv, |event| event.rv);
+            state.evicted += 1;
         }
         let waiting = std::mem::take(&mut state.waiting);
         drop(state);
         if !bookmark {
-            self.notebook.note(ServerEvent::Event { rv, at: Mono::now() });
+            self.log.record(ServerEvent::Event { rv, at: Mono::now() });
         }
         waiting.into_iter().for_each(Waker::wake);
     }
 
-    /// Opens a stream.
-    pub(super) fn open(self: &Arc<Self>, ask: Ask) -> Stream {
+    /// Opens a stream, and logs it.
+    pub(super) fn open(self: &Arc<Self>, params: WatchParams) -> Stream {
         let mut state = self.state();
         let number = state.streams;
         state.streams += 1;
         state.open += 1;
-        let after = ask.after.unwrap_or(state.rv);
-        let known = state.events.partition_point(|event| event.rv <= after) as u64;
-        // Something after what it asks to continue from is no longer there.
-        let behind = after < state.gone_rv;
-        let next = state.gone + known;
+        let after = params.after.unwrap_or(state.rv);
+        let skipped = state.events.partition_point(|event| event.rv <= after) as u64;
+        // Events after the requested position were already evicted.
+        let behind = after < state.evicted_rv;
+        let next = state.evicted + skipped;
         drop(state);
         let opened =
-            ServerEvent::WatchOpened { stream: number, op: ask.op, at: Mono::now(), after };
-        self.notebook.note(opened);
+            ServerEvent::WatchOpened { stream: number, op: params.op, at: Mono::now(), after };
+        self.log.record(opened);
         Stream {
             feed: Arc::clone(self),
             number,
             next: if behind { None } else { Some(next) },
-            bookmarks: ask.bookmarks,
-            timeout: ask.timeout.map(|after| Box::pin(tokio::time::sleep(after))),
+            bookmarks: params.bookmarks,
+            timeout: params.timeout.map(|after| Box::pin(tokio::time::sleep(after))),
             waits_for: None,
             sent: 0,
             last: None,
-            over: None,
+            end: None,
         }
     }
 }
 
-/// One watch.
+/// The response body of one watch. Logs its end when dropped.
 #[derive(Debug)]
 pub(super) struct Stream {
     feed: Arc<Feed>,
     number: u64,
-    /// Number of the next event, from the very first; none: it has fallen
-    /// behind.
+    /// Index of the next event among all events ever published; `None` if it is evicted.
     next: Option<u64>,
     bookmarks: bool,
     timeout: Option<Pin<Box<Sleep>>>,
@@ -185,31 +182,31 @@ pub(super) struct Stream {
     waits_for: Option<u64>,
     sent: u64,
     last: Option<u64>,
-    over: Option<WatchEnd>,
+    end: Option<WatchEnd>,
 }
 
 impl Stream {
-    /// The next events as bytes; none when it is over.
+    /// Returns the next chunk of events, or `None` once the watch has ended.
     pub(super) fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<Bytes>> {
-        if self.over.is_some() {
+        if self.end.is_some() {
             return Poll::Ready(None);
         }
         if self.timeout.as_mut().is_some_and(|timeout| timeout.as_mut().poll(cx).is_ready()) {
-            self.over = Some(WatchEnd::TimedOut);
+            self.end = Some(WatchEnd::TimedOut);
             return Poll::Ready(None);
         }
         let feed = Arc::clone(&self.feed);
         let mut state = feed.state();
-        let behind = self.next.is_none_or(|next| next < state.gone);
+        let behind = self.next.is_none_or(|next| next < state.evicted);
         let Some(next) = self.next.filter(|_| !behind) else {
-            self.over = Some(WatchEnd::Behind);
+            self.end = Some(WatchEnd::Behind);
             return Poll::Ready(Some(expired().into()));
         };
-        let first = usize::try_from(next - state.gone).unwrap_or(usize::MAX);
+        let first = usize::try_from(next - state.evicted).unwrap_or(usize::MAX);
         let mut lines: Vec<Bytes> = Vec::new();
         let (mut size, mut taken) = (0, 0);
         for event in state.events.range(first..) {
-            if size >= PIECE {
+            if size >= CHUNK_BYTES {
                 break;
             }
             taken += 1;
@@ -240,12 +237,12 @@ impl Stream {
 impl Drop for Stream {
     fn drop(&mut self) {
         self.feed.state().open -= 1;
-        self.feed.notebook.note(ServerEvent::WatchEnded {
+        self.feed.log.record(ServerEvent::WatchEnded {
             stream: self.number,
             at: Mono::now(),
             sent: self.sent,
             last: self.last,
-            why: self.over.unwrap_or(WatchEnd::Dropped),
+            why: self.end.unwrap_or(WatchEnd::Dropped),
         });
     }
 }
@@ -254,12 +251,12 @@ impl Drop for Stream {
 mod tests {
     use super::*;
 
-    fn feed(kept: usize) -> Arc<Feed> {
-        Arc::new(Feed::new(kept, Arc::default()))
+    fn feed(capacity: usize) -> Arc<Feed> {
+        Arc::new(Feed::new(capacity, Arc::default()))
     }
 
-    fn tell(feed: &Feed, count: u64) {
-        (0..count).for_each(|_| feed.tell(|rv| format!("{rv}\n").into_bytes()));
+    fn publish(feed: &Feed, count: u64) {
+        (0..count).for_each(|_| feed.publish(|rv| format!("{rv}\n").into_bytes()));
     }
 
     fn next(stream: &mut Stream) -> Option<String> {
@@ -270,16 +267,16 @@ mod tests {
         }
     }
 
-    fn from(after: u64) -> Ask {
-        Ask { after: Some(after), ..Ask::default() }
+    fn from(after: u64) -> WatchParams {
+        WatchParams { after: Some(after), ..WatchParams::default() }
     }
 
     #[test]
-    fn every_stream_gets_every_event_from_where_it_stands() {
+    fn each_stream_reads_from_its_own_position() {
         let feed = feed(10);
-        let mut early = feed.open(Ask::default());
+        let mut early = feed.open(WatchParams::default());
         assert_eq!(next(&mut early).unwrap(), "nothing yet");
-        tell(&feed, 2);
+        publish(&feed, 2);
         let mut resumed = feed.open(from(1001));
         assert_eq!(next(&mut early).unwrap(), "1001\n1002\n");
         assert_eq!(next(&mut resumed).unwrap(), "1002\n");
@@ -287,37 +284,38 @@ mod tests {
     }
 
     #[test]
-    fn a_stream_that_falls_behind_is_told_and_ends() {
+    fn a_slow_stream_ends_with_410() {
         let feed = feed(2);
-        let mut slow = feed.open(Ask::default());
-        tell(&feed, 2);
+        let mut slow = feed.open(WatchParams::default());
+        publish(&feed, 2);
         let mut in_time = feed.open(from(1000));
         assert_eq!(next(&mut in_time).unwrap(), "1001\n1002\n");
-        tell(&feed, 1);
+        publish(&feed, 1);
         assert!(next(&mut slow).unwrap().contains("410"));
         assert_eq!(next(&mut slow), None);
-        // Whoever asks for what is gone is told so, and the oldest kept is not.
+        // A new watch can start at the oldest buffered event, but not before it.
         assert!(next(&mut feed.open(from(1000))).unwrap().contains("410"));
         assert_eq!(next(&mut feed.open(from(1001))).unwrap(), "1002\n1003\n");
     }
 
     #[test]
-    fn bookmarks_are_for_those_who_asked() {
+    fn bookmarks_are_sent_only_on_request() {
         let feed = feed(10);
-        let mut plain = feed.open(Ask::default());
-        let mut marked = feed.open(Ask { bookmarks: true, ..Ask::default() });
+        let mut plain = feed.open(WatchParams::default());
+        let mut marked = feed.open(WatchParams { bookmarks: true, ..WatchParams::default() });
         feed.bookmark(|rv| format!("mark {rv}\n").into_bytes());
         assert_eq!(next(&mut plain).unwrap(), "nothing yet");
         assert_eq!(next(&mut marked).unwrap(), "mark 1000\n");
-        tell(&feed, 1);
+        publish(&feed, 1);
         assert_eq!(next(&mut plain).unwrap(), "1001\n");
     }
 
     #[test]
-    fn a_query_of_a_watch_is_understood() {
-        let ask = Ask::of("watch=1&resourceVersion=77&allowWatchBookmarks=true", None).unwrap();
-        assert_eq!((ask.after, ask.bookmarks), (Some(77), true));
-        assert_eq!(Ask::of("watch=true&resourceVersion=0", None).unwrap().after, None);
-        assert_eq!(Ask::of("limit=500", None), None);
+    fn parses_watch_queries() {
+        let params =
+            WatchParams::of("watch=1&resourceVersion=77&allowWatchBookmarks=true", None).unwrap();
+        assert_eq!((params.after, params.bookmarks), (Some(77), true));
+        assert_eq!(WatchParams::of("watch=true&resourceVersion=0", None).unwrap().after, None);
+        assert_eq!(WatchParams::of("limit=500", None), None);
     }
 }

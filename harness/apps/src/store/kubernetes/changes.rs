@@ -1,4 +1,4 @@
-//! Changes, told by a watch.
+//! Implements `Store::changes` with a Kubernetes watch.
 
 use std::borrow::Cow;
 
@@ -9,12 +9,12 @@ use serde::Deserialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::object::{Stored, unreadable};
+use super::object::{StoredTodo, unreadable};
 use super::upstream::Upstream;
 use crate::store::lines::Lines;
-use crate::store::{Change, ChangeKind, Done, Refused, Revision};
+use crate::store::{Change, ChangeKind, Revision, StoreError, Timed};
 
-/// What a watch says, line by line.
+/// One line of a watch response.
 #[derive(Deserialize)]
 struct Event<'a> {
     #[serde(borrow, rename = "type")]
@@ -37,111 +37,106 @@ pub(super) struct Version<'a> {
     pub(super) resource_version: Cow<'a, str>,
 }
 
-/// A watch that is opened again whenever the apiserver ends it, as it does
-/// every hour or so.
+/// A watch that reconnects when the API server closes it, which happens about once an hour.
 struct Watch {
     upstream: Upstream,
     collection: String,
-    /// Everything up to here has been told.
-    at: String,
+    /// The resourceVersion from which to resume.
+    position: String,
     body: Lines<BodyDataStream<Body>>,
-    /// Whether this body has said anything.
-    spoke: bool,
-    over: bool,
+    /// Whether the current response has delivered a line.
+    received_any: bool,
+    failed: bool,
 }
 
-/// What a line of a watch comes to.
-enum Told {
-    Change(Box<Change>),
-    /// Only that everything up to somewhere has been told.
-    Nothing,
-}
-
-/// Everything in `collection` after the resourceVersion `at`.
+/// Streams the changes in `collection` after the resourceVersion `position`.
 pub(super) async fn changes(
     upstream: &Upstream,
     collection: &str,
-    at: String,
-) -> Done<impl Stream<Item = Result<Change, Refused>> + use<>> {
-    let opened = upstream.open(&path(collection, &at)).await;
+    position: String,
+) -> Timed<impl Stream<Item = Result<Change, StoreError>> + use<>> {
+    let opened = upstream.open(&path(collection, &position)).await;
     let (upstream, collection) = (upstream.clone(), collection.to_owned());
     opened.map(|body| {
         let body = Lines::new(body.into_data_stream());
-        let watch = Watch { upstream, collection, at, body, spoke: false, over: false };
+        let watch =
+            Watch { upstream, collection, position, body, received_any: false, failed: false };
         futures::stream::unfold(watch, |mut watch| async {
             let next = watch.next().await?;
-            watch.over = next.is_err();
+            watch.failed = next.is_err();
             Some((next, watch))
         })
     })
 }
 
-fn path(collection: &str, at: &str) -> String {
-    format!("{collection}?watch=1&allowWatchBookmarks=true&resourceVersion={at}")
+fn path(collection: &str, position: &str) -> String {
+    format!("{collection}?watch=1&allowWatchBookmarks=true&resourceVersion={position}")
 }
 
 impl Watch {
-    async fn next(&mut self) -> Option<Result<Change, Refused>> {
-        while !self.over {
+    async fn next(&mut self) -> Option<Result<Change, StoreError>> {
+        while !self.failed {
             match self.body.next().await {
                 Some(Ok(line)) => {
-                    self.spoke = true;
-                    match self.told(&line) {
-                        Ok(Told::Change(change)) => return Some(Ok(*change)),
-                        Ok(Told::Nothing) => {}
-                        Err(why) => return Some(Err(why)),
+                    self.received_any = true;
+                    match self.decode(&line) {
+                        Ok(Some(change)) => return Some(Ok(change)),
+                        Ok(None) => {}
+                        Err(reason) => return Some(Err(reason)),
                     }
                 }
-                None | Some(Err(_)) if self.spoke => {
-                    if let Err(why) = self.reopen().await {
-                        return Some(Err(why));
+                None | Some(Err(_)) if self.received_any => {
+                    if let Err(reason) = self.reopen().await {
+                        return Some(Err(reason));
                     }
                 }
-                Some(Err(why)) => return Some(Err(Refused::Unavailable(why))),
-                // Nothing happened in its time: again, but not at once and
-                // forever. Whoever reads may come back.
+                Some(Err(reason)) => return Some(Err(StoreError::Unavailable(reason))),
+                // The watch closed without any event. End the stream, because reconnecting could
+                // loop forever. The client can resume.
                 None => return None,
             }
         }
         None
     }
 
-    async fn reopen(&mut self) -> Result<(), Refused> {
-        let opened = self.upstream.open(&path(&self.collection, &self.at)).await;
-        self.body = Lines::new(opened.answer?.into_data_stream());
-        self.spoke = false;
+    async fn reopen(&mut self) -> Result<(), StoreError> {
+        let opened = self.upstream.open(&path(&self.collection, &self.position)).await;
+        self.body = Lines::new(opened.result?.into_data_stream());
+        self.received_any = false;
         Ok(())
     }
 
-    fn told(&mut self, line: &[u8]) -> Result<Told, Refused> {
+    /// Advances the position. Returns `None` for bookmarks and status writes.
+    fn decode(&mut self, line: &[u8]) -> Result<Option<Change>, StoreError> {
         let Event { kind, object } = serde_json::from_slice(line).map_err(unreadable)?;
         let kind = match &*kind {
             "ADDED" => ChangeKind::Created,
             "MODIFIED" => ChangeKind::Updated,
             "DELETED" => ChangeKind::Deleted,
             "BOOKMARK" => {
-                let mark: Versioned<'_> = serde_json::from_str(object.get()).map_err(unreadable)?;
-                self.at = mark.metadata.resource_version.into_owned();
-                return Ok(Told::Nothing);
+                let bookmark: Versioned<'_> =
+                    serde_json::from_str(object.get()).map_err(unreadable)?;
+                self.position = bookmark.metadata.resource_version.into_owned();
+                return Ok(None);
             }
             _ => return Err(failure(object)),
         };
-        let todo: Stored<'_, Value> = serde_json::from_str(object.get()).map_err(unreadable)?;
+        let todo: StoredTodo<'_, Value> = serde_json::from_str(object.get()).map_err(unreadable)?;
         let version = &*todo.metadata.resource_version;
-        self.at.clear();
-        self.at.push_str(version);
+        self.position.clear();
+        self.position.push_str(version);
         if kind == ChangeKind::Updated && todo.revision() != version {
-            // Only its status.
-            return Ok(Told::Nothing);
+            // Only the status changed.
+            return Ok(None);
         }
-        let mut entity = todo.loosely();
+        let mut entity = todo.entity_lossy();
         entity.revision = Revision(version.to_owned());
-        Ok(Told::Change(Box::new(Change { kind, entity })))
+        Ok(Some(Change { kind, entity }))
     }
 }
 
-/// What a watch ends with.
-fn failure(status: &RawValue) -> Refused {
+/// Converts the `Status` of an `ERROR` event.
+fn failure(status: &RawValue) -> StoreError {
     #[derive(Default, Deserialize)]
     struct Failure {
         #[serde(default)]
@@ -151,7 +146,7 @@ fn failure(status: &RawValue) -> Refused {
     }
     let Failure { message, code } = serde_json::from_str(status.get()).unwrap_or_default();
     match code {
-        410 => Refused::Expired(message),
-        _ => Refused::Unavailable(message),
+        410 => StoreError::Expired(message),
+        _ => StoreError::Unavailable(message),
     }
 }

@@ -1,4 +1,4 @@
-//! Entities in custom resources.
+//! The [`Store`] that keeps each Todo in a custom resource.
 //!
 //! A write of the status changes the resourceVersion, but not the entity. So the status names the
 //! revision that it describes: ETags stay valid, and subscribers are not notified again.
@@ -15,9 +15,10 @@ use kube::Client;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::text::escaped;
+use super::url::escaped;
 use super::{
-    Change, Difference, Done, Draft, Entity, Page, Position, Query, Refused, Revision, Store, Write,
+    Change, Draft, Entity, Limitation, Page, Position, Query, Revision, Store, StoreError, Timed,
+    Write,
 };
 use crate::defect::{Defect, Defects};
 use crate::entity::{Todo, is_name, name_of};
@@ -29,189 +30,116 @@ mod status;
 mod upstream;
 
 use changes::Versioned;
-use object::{Stored, StoredHead, unreadable};
-use upstream::{Ask, Upstream};
+use object::{StoredMetadata, StoredTodo, unreadable};
+use upstream::{ApiRequest, Upstream};
 
-/// How long the apiserver may take to answer. Its own limit is a minute, but
-/// nobody who waits for a gateway waits so long.
-const DEADLINE: Duration = Duration::from_secs(10);
+/// Shorter than the API server's own limit of a minute, which no client of a gateway waits for.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The same, in the origin: what .NET's `HttpClient` waits.
-const ORIGIN_DEADLINE: Duration = Duration::from_secs(100);
+/// Timeout in the original application: the default of .NET's `HttpClient`.
+const NAIVE_REQUEST_TIMEOUT: Duration = Duration::from_secs(100);
 
-/// How many entities a page has unless somebody says so, and at most.
-const PAGE: u32 = 100;
-const LARGEST_PAGE: u32 = 500;
-
-/// How often a write is tried that nobody has made depend on a state, but that
-/// meets another writer.
+/// Attempts of a write that conflicts with another writer.
 const MAX_ATTEMPTS: u32 = 5;
 
-/// How long is waited before a write is tried again, each time longer.
-const PAUSE: Duration = Duration::from_millis(5);
+/// Delay before a retry, multiplied by the number of failed attempts.
+const RETRY_DELAY: Duration = Duration::from_millis(5);
 
-/// The entities of one namespace.
+/// Stores Todos as the custom resources of one namespace.
 #[derive(Clone)]
 pub struct KubernetesStore {
     upstream: Upstream,
     /// Path of the collection.
     collection: String,
-    /// Whether a code that is no name gets one made of it.
-    names: bool,
-    /// Whether lists have pages, and can be filtered.
-    pages: bool,
-    /// Whether a write that meets another one is tried again.
-    tries: u32,
-    differences: Vec<Difference>,
+    /// Whether codes that are not valid object names are hashed.
+    hash_names: bool,
+    /// Whether lists support paging and filters.
+    paged: bool,
+    /// Attempts of an update that conflicts with another writer.
+    max_attempts: u32,
+    limitations: Vec<Limitation>,
 }
 
-/// What custom resources cannot do in a system with `defects`.
-pub fn differences(defects: &Defects) -> Vec<Difference> {
-    let mut differences =
-        vec![Difference::NoTransaction, Difference::PositionsExpire, Difference::SmallEntities];
+/// Returns the limitations of this store in a system with `defects`.
+pub fn limitations(defects: &Defects) -> Vec<Limitation> {
+    let mut limitations =
+        vec![Limitation::NoTransaction, Limitation::PositionsExpire, Limitation::SmallEntities];
     if defects.has(Defect::NoSchema) {
-        differences.push(Difference::PlainCodes);
+        limitations.push(Limitation::PlainCodes);
         if defects.has(Defect::AlwaysValid) {
-            differences.push(Difference::NoRules);
+            limitations.push(Limitation::NoRules);
         }
     } else {
-        differences.push(Difference::OwnOrder);
+        limitations.push(Limitation::OwnOrder);
     }
     if defects.has(Defect::UnboundedList) {
-        differences.extend([Difference::NoQuery, Difference::NoPage]);
+        limitations.extend([Limitation::NoQuery, Limitation::NoPage]);
     }
-    differences
+    limitations
 }
 
 impl KubernetesStore {
-    /// The Todos of `namespace` in a system with `defects`, asked for through
-    /// `client`.
+    /// Creates the store for `namespace`, which behaves according to `defects`.
     pub fn new(client: Client, namespace: &str, defects: &Defects) -> Self {
-        let origin = defects.has(Defect::OneStatus);
+        let naive = defects.has(Defect::OneStatus);
         Self {
             upstream: Upstream {
                 client,
-                deadline: if origin { ORIGIN_DEADLINE } else { DEADLINE },
+                timeout: if naive { NAIVE_REQUEST_TIMEOUT } else { REQUEST_TIMEOUT },
             },
             collection: <Todo as kube::Resource>::url_path(&(), Some(namespace)),
-            names: !defects.has(Defect::NoSchema),
-            pages: !defects.has(Defect::UnboundedList),
-            tries: if origin { 1 } else { MAX_ATTEMPTS },
-            differences: differences(defects),
+            hash_names: !defects.has(Defect::NoSchema),
+            paged: !defects.has(Defect::UnboundedList),
+            max_attempts: if naive { 1 } else { MAX_ATTEMPTS },
+            limitations: limitations(defects),
         }
     }
 
     fn name<'a>(&self, code: &'a str) -> Cow<'a, str> {
-        if self.names { name_of(code) } else { Cow::Borrowed(code) }
+        if self.hash_names { name_of(code) } else { Cow::Borrowed(code) }
     }
 
-    /// Path of the entity with this code, if there can be one.
-    fn path(&self, code: &str) -> Result<String, Refused> {
+    /// Returns the URL path of a Todo, or `NotFound` if no object can have this code.
+    fn path(&self, code: &str) -> Result<String, StoreError> {
         let name = self.name(code);
-        if is_name(&name) { Ok(format!("{}/{name}", self.collection)) } else { Err(missing(code)) }
+        if is_name(&name) {
+            Ok(format!("{}/{name}", self.collection))
+        } else {
+            Err(not_found(code))
+        }
     }
 
-    async fn ask(
+    async fn request(
         &self,
         method: Method,
         path: &str,
         body: Vec<u8>,
         op: Option<OpId>,
-    ) -> Done<Bytes> {
-        self.upstream.ask(Ask { method, path, body, op }).await
+    ) -> Timed<Bytes> {
+        self.upstream.request(ApiRequest { method, path, body, op }).await
     }
 
-    async fn read(&self, path: &str, op: Option<OpId>) -> Done<Bytes> {
-        self.ask(Method::GET, path, Vec::new(), op).await
+    async fn read(&self, path: &str, op: Option<OpId>) -> Timed<Bytes> {
+        self.request(Method::GET, path, Vec::new(), op).await
     }
 
-    /// Whether what is at `path` is still in the state `expected`, and only its
-    /// status is another: the resourceVersion that it has now.
-    async fn still(&self, path: &str, expected: &Revision) -> Option<String> {
-        let found = self.read(path, None).await.answer.ok()?;
-        let todo: Stored<'_, Value> = serde_json::from_slice(&found).ok()?;
+    /// Returns the current resourceVersion if only the status has changed since `expected`.
+    async fn version_if_unchanged(&self, path: &str, expected: &Revision) -> Option<String> {
+        let found = self.read(path, None).await.result.ok()?;
+        let todo: StoredTodo<'_, Value> = serde_json::from_slice(&found).ok()?;
         let now = &todo.metadata.resource_version;
         (todo.revision() == expected.0 && **now != expected.0).then(|| now.to_string())
     }
 
-    async fn replace(
-        &self,
-        op: Option<OpId>,
-        draft: &Draft<'_>,
-        expected: Option<&Revision>,
-    ) -> Done<Entity> {
-        let path = match self.path(&draft.code) {
-            Ok(path) => path,
-            Err(why) => return Done::refused(why),
-        };
-        if let Some(expected) = expected.filter(|revision| !is_version(&revision.0)) {
-            return Done::refused(other_state(&draft.code, expected));
-        }
-        let mut version = expected.map(|revision| revision.0.clone());
-        let mut sent = None;
-        for tried in 1.. {
-            let body = match object::change(draft, op, version.as_deref()) {
-                Ok(body) => body,
-                Err(e) => return Done::refused(Refused::Invalid(e.to_string())),
-            };
-            let mut answer = self.ask(Method::PATCH, &path, body, op).await;
-            answer.sent = *sent.get_or_insert(answer.sent);
-            let again = matches!(answer.answer, Err(Refused::Conflict(_))) && tried < self.tries;
-            if !again {
-                return answer.and_then(|body| written(&body, draft, op));
-            }
-            match expected {
-                None => tokio::time::sleep(PAUSE * tried).await,
-                Some(expected) => match self.still(&path, expected).await {
-                    None => return answer.and_then(|body| written(&body, draft, op)),
-                    now => version = now,
-                },
-            }
-        }
-        Done::refused(other_state_of(&draft.code))
-    }
-
-    async fn remove(
-        &self,
-        op: Option<OpId>,
-        code: &str,
-        expected: Option<&Revision>,
-    ) -> Done<Entity> {
-        let path = match self.path(code) {
-            Ok(path) => path,
-            Err(why) => return Done::refused(why),
-        };
-        let mut sent = None;
-        for tried in 1.. {
-            let found =
-                self.read(&path, op).await.and_then(|body| entity_to_delete(&body, code, expected));
-            let began = *sent.get_or_insert(found.sent);
-            let Done { answer, done, status, .. } = found;
-            let (entity, options) = match answer {
-                Ok(found) => found,
-                Err(why) => return Done { answer: Err(why), sent: began, done, status },
-            };
-            let mut removed = self.ask(Method::DELETE, &path, options, op).await;
-            removed.sent = began;
-            // Somebody has written it, or its status, since it was read.
-            let again = matches!(removed.answer, Err(Refused::Conflict(_))) && tried < MAX_ATTEMPTS;
-            if !again {
-                return removed.map(|_| entity);
-            }
-            tokio::time::sleep(PAUSE * tried).await;
-        }
-        Done::refused(other_state_of(code))
-    }
-
     fn list_path(&self, query: &Query) -> String {
         let mut path = self.collection.clone();
-        if !self.pages {
+        if !self.paged {
             return path;
         }
-        let limit = query.limit.unwrap_or(PAGE).clamp(1, LARGEST_PAGE);
+        let limit = query.page_size();
         path.push_str(&format!("?limit={limit}"));
         if let Some(when) = &query.when {
-            // What would end the value of a selector is escaped in it.
+            // Escape the characters that have a meaning in a field selector.
             let when = when.replace('\\', r"\\").replace(',', r"\,").replace('=', r"\=");
             path.push_str("&fieldSelector=");
             path.push_str(&escaped(&format!("spec.when={when}")));
@@ -229,42 +157,45 @@ fn is_version(text: &str) -> bool {
     !text.is_empty() && !text.starts_with('0') && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-fn missing(code: &str) -> Refused {
-    Refused::NotFound(format!("no Todo has the code {code:?}"))
+fn not_found(code: &str) -> StoreError {
+    StoreError::NotFound(format!("no Todo has the code {code:?}"))
 }
 
-fn other_state(code: &str, expected: &Revision) -> Refused {
-    Refused::Conflict(format!("the Todo {code:?} no longer has revision {expected}"))
+fn revision_mismatch(code: &str, expected: &Revision) -> StoreError {
+    StoreError::Conflict(format!("the Todo {code:?} no longer has revision {expected}"))
 }
 
-fn other_state_of(code: &str) -> Refused {
-    Refused::Conflict(format!("too many concurrent writes to the Todo {code:?}"))
+fn too_many_conflicts(code: &str) -> StoreError {
+    StoreError::Conflict(format!("too many concurrent writes to the Todo {code:?}"))
 }
 
-/// The entity in `body`, which is to be removed if it is as `expected`, and the
-/// request's body that removes it in just this state.
+/// Parses the entity in `body` and checks that it has the `expected` revision. Also returns the
+/// `DeleteOptions` that delete exactly this version.
 fn entity_to_delete(
     body: &[u8],
     code: &str,
     expected: Option<&Revision>,
-) -> Result<(Entity, Vec<u8>), Refused> {
-    let todo: Stored<'_, Value> = serde_json::from_slice(body).map_err(unreadable)?;
-    let entity = todo.loosely();
+) -> Result<(Entity, Vec<u8>), StoreError> {
+    let todo: StoredTodo<'_, Value> = serde_json::from_slice(body).map_err(unreadable)?;
+    let entity = todo.entity_lossy();
     match expected {
-        Some(expected) if *expected != entity.revision => Err(other_state(code, expected)),
-        _ => Ok((entity, object::removal(&todo.metadata.resource_version).map_err(unreadable)?)),
+        Some(expected) if *expected != entity.revision => Err(revision_mismatch(code, expected)),
+        _ => {
+            Ok((entity, object::delete_body(&todo.metadata.resource_version).map_err(unreadable)?))
+        }
     }
 }
 
-/// What was written: `draft`, with what the answer adds to it.
-fn written(body: &[u8], draft: &Draft<'_>, op: Option<OpId>) -> Result<Entity, Refused> {
+/// Builds the written entity from `draft` and the metadata in the response.
+fn written_entity(body: &[u8], draft: &Draft<'_>, op: Option<OpId>) -> Result<Entity, StoreError> {
     #[derive(Deserialize)]
     struct Written<'a> {
         #[serde(borrow)]
-        metadata: StoredHead<'a>,
+        metadata: StoredMetadata<'a>,
     }
-    let Written { metadata } = serde_json::from_slice(body)
-        .map_err(|e| Refused::Indeterminate(format!("cannot read the response to a write: {e}")))?;
+    let Written { metadata } = serde_json::from_slice(body).map_err(|e| {
+        StoreError::Indeterminate(format!("cannot read the response to a write: {e}"))
+    })?;
     Ok(Entity {
         id: metadata.uid.into_owned(),
         code: draft.code.clone().into_owned(),
@@ -275,17 +206,17 @@ fn written(body: &[u8], draft: &Draft<'_>, op: Option<OpId>) -> Result<Entity, R
     })
 }
 
-/// A list as it is read.
+/// A list response.
 #[derive(Deserialize)]
-struct Stock<'a, Item> {
+struct List<'a, Item> {
     #[serde(borrow, default)]
-    metadata: StockHead<'a>,
+    metadata: ListMetadata<'a>,
     items: Vec<Item>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct StockHead<'a> {
+struct ListMetadata<'a> {
     #[serde(borrow, default)]
     resource_version: Option<Cow<'a, str>>,
     #[serde(borrow, default, rename = "continue")]
@@ -293,42 +224,43 @@ struct StockHead<'a> {
 }
 
 impl Store for KubernetesStore {
-    fn differences(&self) -> Vec<Difference> {
-        self.differences.clone()
+    fn limitations(&self) -> Vec<Limitation> {
+        self.limitations.clone()
     }
 
-    async fn create(&self, op: Option<OpId>, draft: &Draft<'_>) -> Done<Entity> {
-        match object::new(&self.name(&draft.code), draft, op) {
+    async fn create(&self, op: Option<OpId>, draft: &Draft<'_>) -> Timed<Entity> {
+        match object::create_body(&self.name(&draft.code), draft, op) {
             Ok(body) => {
-                let answer = self.ask(Method::POST, &self.collection, body, op).await;
-                answer.and_then(|body| written(&body, draft, op))
+                let result = self.request(Method::POST, &self.collection, body, op).await;
+                result.and_then(|body| written_entity(&body, draft, op))
             }
-            Err(e) => Done::refused(Refused::Invalid(e.to_string())),
+            Err(e) => Timed::unsent(StoreError::Invalid(e.to_string())),
         }
     }
 
-    async fn get(&self, op: Option<OpId>, code: &str) -> Done<Entity> {
+    async fn get(&self, op: Option<OpId>, code: &str) -> Timed<Entity> {
         let path = match self.path(code) {
             Ok(path) => path,
-            Err(why) => return Done::refused(why),
+            Err(reason) => return Timed::unsent(reason),
         };
         self.read(&path, op).await.and_then(|body| {
-            let todo: Stored<'_> = serde_json::from_slice(&body).map_err(unreadable)?;
+            let todo: StoredTodo<'_> = serde_json::from_slice(&body).map_err(unreadable)?;
             let entity = todo.entity()?;
-            // Somebody may have taken a name that is made of another code.
-            if entity.code == code { Ok(entity) } else { Err(missing(code)) }
+            // Another writer may have used this name for a different code.
+            if entity.code == code { Ok(entity) } else { Err(not_found(code)) }
         })
     }
 
-    async fn list(&self, op: Option<OpId>, query: &Query) -> Done<Page> {
+    async fn list(&self, op: Option<OpId>, query: &Query) -> Timed<Page> {
         self.read(&self.list_path(query), op).await.and_then(|body| {
-            let stock: Stock<'_, Stored<'_>> = serde_json::from_slice(&body).map_err(unreadable)?;
-            let items = stock.items.iter().map(Stored::entity).collect::<Result<_, _>>()?;
+            let list: List<'_, StoredTodo<'_>> =
+                serde_json::from_slice(&body).map_err(unreadable)?;
+            let items = list.items.iter().map(StoredTodo::entity).collect::<Result<_, _>>()?;
             let text = |text: Cow<'_, str>| text.into_owned();
             Ok(Page {
                 items,
-                next: stock.metadata.next.filter(|next| !next.is_empty()).map(text),
-                revision: stock.metadata.resource_version.map(text).map(Revision),
+                next: list.metadata.next.filter(|next| !next.is_empty()).map(text),
+                revision: list.metadata.resource_version.map(text).map(Revision),
             })
         })
     }
@@ -338,8 +270,37 @@ impl Store for KubernetesStore {
         op: Option<OpId>,
         draft: &Draft<'_>,
         expected: Option<&Revision>,
-    ) -> Done<Entity> {
-        self.replace(op, draft, expected).await
+    ) -> Timed<Entity> {
+        let path = match self.path(&draft.code) {
+            Ok(path) => path,
+            Err(reason) => return Timed::unsent(reason),
+        };
+        if let Some(expected) = expected.filter(|revision| !is_version(&revision.0)) {
+            return Timed::unsent(revision_mismatch(&draft.code, expected));
+        }
+        let mut version = expected.map(|revision| revision.0.clone());
+        let mut sent = None;
+        for attempt in 1.. {
+            let body = match object::update_body(draft, op, version.as_deref()) {
+                Ok(body) => body,
+                Err(e) => return Timed::unsent(StoreError::Invalid(e.to_string())),
+            };
+            let mut response = self.request(Method::PATCH, &path, body, op).await;
+            response.sent = *sent.get_or_insert(response.sent);
+            let retry = matches!(response.result, Err(StoreError::Conflict(_)))
+                && attempt < self.max_attempts;
+            if !retry {
+                return response.and_then(|body| written_entity(&body, draft, op));
+            }
+            match expected {
+                None => tokio::time::sleep(RETRY_DELAY * attempt).await,
+                Some(expected) => match self.version_if_unchanged(&path, expected).await {
+                    None => return response.and_then(|body| written_entity(&body, draft, op)),
+                    now => version = now,
+                },
+            }
+        }
+        Timed::unsent(too_many_conflicts(&draft.code))
     }
 
     async fn delete(
@@ -347,21 +308,50 @@ impl Store for KubernetesStore {
         op: Option<OpId>,
         code: &str,
         expected: Option<&Revision>,
-    ) -> Done<Entity> {
-        self.remove(op, code, expected).await
+    ) -> Timed<Entity> {
+        let path = match self.path(code) {
+            Ok(path) => path,
+            Err(reason) => return Timed::unsent(reason),
+        };
+        let mut sent = None;
+        for attempt in 1.. {
+            let found =
+                self.read(&path, op).await.and_then(|body| entity_to_delete(&body, code, expected));
+            let first_sent = *sent.get_or_insert(found.sent);
+            let Timed { result, done, status, .. } = found;
+            let (entity, options) = match result {
+                Ok(found) => found,
+                Err(reason) => {
+                    return Timed { result: Err(reason), sent: first_sent, done, status };
+                }
+            };
+            let mut removed = self.request(Method::DELETE, &path, options, op).await;
+            removed.sent = first_sent;
+            // A conflict means that the Todo or its status changed after the read.
+            let retry =
+                matches!(removed.result, Err(StoreError::Conflict(_))) && attempt < MAX_ATTEMPTS;
+            if !retry {
+                return removed.map(|_| entity);
+            }
+            tokio::time::sleep(RETRY_DELAY * attempt).await;
+        }
+        Timed::unsent(too_many_conflicts(code))
     }
 
-    async fn transact(&self, _: Option<OpId>, _: &[Write<'_>]) -> Done<Vec<Entity>> {
-        let why = "Kubernetes writes one object at a time, and has no transactions";
-        Done::refused(Refused::Unsupported(why.to_owned()))
+    async fn transact(&self, _: Option<OpId>, _: &[Write<'_>]) -> Timed<Vec<Entity>> {
+        let reason = "Kubernetes writes one object at a time, and has no transactions";
+        Timed::unsent(StoreError::Unsupported(reason.to_owned()))
     }
 
-    async fn changes(&self, from: Position) -> Done<BoxStream<'static, Result<Change, Refused>>> {
+    async fn changes(
+        &self,
+        from: Position,
+    ) -> Timed<BoxStream<'static, Result<Change, StoreError>>> {
         let at = match from {
             Position::After(revision) if is_version(&revision.0) => revision.0,
             Position::After(revision) => {
-                let why = format!("{revision:?} is not a valid revision");
-                return Done::refused(Refused::Invalid(why));
+                let reason = format!("{revision:?} is not a valid revision");
+                return Timed::unsent(StoreError::Invalid(reason));
             }
             Position::Now => {
                 let now = self.read(&format!("{}?limit=1", self.collection), None).await;
@@ -369,11 +359,11 @@ impl Store for KubernetesStore {
                     let now: Versioned<'_> = serde_json::from_slice(&body).map_err(unreadable)?;
                     Ok(now.metadata.resource_version.into_owned())
                 });
-                match now.answer {
+                match now.result {
                     Ok(version) => version,
-                    Err(why) => {
-                        let Done { sent, done, status, .. } = now;
-                        return Done { answer: Err(why), sent, done, status };
+                    Err(reason) => {
+                        let Timed { sent, done, status, .. } = now;
+                        return Timed { result: Err(reason), sent, done, status };
                     }
                 }
             }

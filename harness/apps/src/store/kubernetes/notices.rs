@@ -1,4 +1,4 @@
-//! Of what the application was told, in the status of each entity.
+//! Stores the last notification of each Todo in its status, where all gateway replicas can read it.
 
 use std::borrow::Cow;
 
@@ -6,108 +6,110 @@ use http::Method;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::object::{Status, Stored, unreadable};
-use super::{KubernetesStore, LARGEST_PAGE, MAX_ATTEMPTS, PAUSE, Stock, escaped};
-use crate::store::{Notice, Notices, Refused};
+use super::object::{Status, StoredTodo, unreadable};
+use super::{KubernetesStore, List, MAX_ATTEMPTS, RETRY_DELAY, escaped};
+use crate::store::{MAX_PAGE_SIZE, Notice, NoticeStore, StoreError};
 
-impl Notices for KubernetesStore {
-    async fn keep(&self, notice: &Notice, code: Option<&str>) -> Result<(), Refused> {
+impl NoticeStore for KubernetesStore {
+    async fn save_notice(&self, notice: &Notice, code: Option<&str>) -> Result<(), StoreError> {
         let found = match code {
             Some(code) => Some(self.path(code)?),
             None => self.find(&notice.todo_id).await?,
         };
         let Some(path) = found else { return Ok(()) };
         let mut outcome = Ok(());
-        for tried in 1..=MAX_ATTEMPTS {
-            outcome = self.mark(&path, notice).await;
+        for attempt in 1..=MAX_ATTEMPTS {
+            outcome = self.patch_status(&path, notice).await;
             match outcome {
-                Err(Refused::Conflict(_)) => tokio::time::sleep(PAUSE * tried).await,
-                Err(Refused::NotFound(_)) => return Ok(()),
+                Err(StoreError::Conflict(_)) => tokio::time::sleep(RETRY_DELAY * attempt).await,
+                Err(StoreError::NotFound(_)) => return Ok(()),
                 _ => break,
             }
         }
         outcome
     }
 
-    async fn kept(&self) -> Result<Vec<Notice>, Refused> {
-        let mut kept = Vec::new();
-        self.each(|todo| {
+    async fn notices(&self) -> Result<Vec<Notice>, StoreError> {
+        let mut notices = Vec::new();
+        self.scan(|todo| {
             let at = todo.status.as_ref().and_then(|status| status.last_notified.as_deref());
-            kept.extend(at.map(|at| Notice {
+            notices.extend(at.map(|at| Notice {
                 todo_id: todo.metadata.uid.to_string(),
                 issued_at: at.to_owned(),
             }));
             true
         })
         .await?;
-        kept.sort_by(|a, b| a.todo_id.cmp(&b.todo_id));
-        Ok(kept)
+        notices.sort_by(|a, b| a.todo_id.cmp(&b.todo_id));
+        Ok(notices)
     }
 }
 
-/// A merge patch of a status: what others keep there stays.
+/// A merge patch, which preserves the status fields of other writers.
 #[derive(Serialize)]
-struct Mark<'a> {
-    metadata: MarkHead<'a>,
+struct StatusPatch<'a> {
+    metadata: PatchMetadata<'a>,
     status: Status<'a>,
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct MarkHead<'a> {
+struct PatchMetadata<'a> {
     resource_version: &'a str,
 }
 
 impl KubernetesStore {
-    /// Writes the notice into the status of the entity at `path`, as it is now.
-    async fn mark(&self, path: &str, notice: &Notice) -> Result<(), Refused> {
-        let body = self.read(path, None).await.answer?;
-        let todo: Stored<'_, Value> = serde_json::from_slice(&body).map_err(unreadable)?;
+    /// Reads the Todo at `path`, and writes the notice into its status unless it changed in
+    /// between.
+    async fn patch_status(&self, path: &str, notice: &Notice) -> Result<(), StoreError> {
+        let body = self.read(path, None).await.result?;
+        let todo: StoredTodo<'_, Value> = serde_json::from_slice(&body).map_err(unreadable)?;
         if todo.metadata.uid != notice.todo_id {
-            // Another one with the same code.
+            // The Todo was deleted, and a new one has the same code.
             return Ok(());
         }
-        let mark = Mark {
-            metadata: MarkHead { resource_version: &todo.metadata.resource_version },
+        let patch = StatusPatch {
+            metadata: PatchMetadata { resource_version: &todo.metadata.resource_version },
             status: Status {
                 last_notified: Some(Cow::Borrowed(&notice.issued_at)),
-                of: Some(todo.written()),
+                of: Some(todo.observed_version()),
             },
         };
-        let mark = serde_json::to_vec(&mark).map_err(unreadable)?;
+        let patch = serde_json::to_vec(&patch).map_err(unreadable)?;
         let path = format!("{path}/status");
-        self.ask(Method::PATCH, &path, mark, None).await.answer.map(drop)
+        self.request(Method::PATCH, &path, patch, None).await.result.map(drop)
     }
 
-    /// Path of the entity with this id: only a look at all of them tells.
-    async fn find(&self, id: &str) -> Result<Option<String>, Refused> {
+    /// Returns the path of the Todo with this UID. Kubernetes has no index for it, so this scans
+    /// all.
+    async fn find(&self, id: &str) -> Result<Option<String>, StoreError> {
         let mut found = None;
-        self.each(|todo| {
-            let it = todo.metadata.uid == id;
-            if it {
+        self.scan(|todo| {
+            let matches = todo.metadata.uid == id;
+            if matches {
                 found = Some(format!("{}/{}", self.collection, todo.metadata.name));
             }
-            !it
+            !matches
         })
         .await?;
         Ok(found)
     }
 
-    /// Shows each entity to `look`, until that has seen enough.
-    async fn each(
+    /// Calls `visit` for each Todo until it returns false.
+    async fn scan(
         &self,
-        mut look: impl FnMut(&Stored<'_, Value>) -> bool + Send,
-    ) -> Result<(), Refused> {
-        let first = format!("{}?limit={LARGEST_PAGE}", self.collection);
+        mut visit: impl FnMut(&StoredTodo<'_, Value>) -> bool + Send,
+    ) -> Result<(), StoreError> {
+        let first = format!("{}?limit={MAX_PAGE_SIZE}", self.collection);
         let mut path = first.clone();
         loop {
-            let body = self.read(&path, None).await.answer?;
-            let stock: Stock<'_, Stored<'_, Value>> =
+            let body = self.read(&path, None).await.result?;
+            let list: List<'_, StoredTodo<'_, Value>> =
                 serde_json::from_slice(&body).map_err(unreadable)?;
-            if !stock.items.iter().all(&mut look) {
+            if !list.items.iter().all(&mut visit) {
                 return Ok(());
             }
-            match stock.metadata.next.filter(|next| !next.is_empty()) {
+            match list.metadata.next.filter(|next| !next.is_empty()) {
                 Some(next) => path = format!("{first}&continue={}", escaped(&next)),
                 None => return Ok(()),
             }

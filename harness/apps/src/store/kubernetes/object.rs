@@ -1,5 +1,6 @@
-//! Todos as the apiserver takes and gives them. What is read is borrowed from
-//! the answer: of a body of many kilobytes only little is wanted.
+//! Encodes Todos for the API server and decodes its responses.
+//!
+//! Decoded strings borrow from the response, because only a small part of a large body is needed.
 
 use std::borrow::Cow;
 
@@ -8,20 +9,20 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::entity::{API_VERSION, KIND, code_of};
-use crate::store::{Draft, Entity, Refused, Revision};
+use crate::store::{Draft, Entity, Revision, StoreError};
 
 /// The object that a create sends.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct New<'a> {
+struct NewObject<'a> {
     api_version: &'static str,
     kind: &'static str,
-    metadata: NewHead<'a>,
+    metadata: NewMetadata<'a>,
     spec: NewSpec<'a>,
 }
 
 #[derive(Serialize)]
-struct NewHead<'a> {
+struct NewMetadata<'a> {
     name: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     annotations: Option<Annotations>,
@@ -29,7 +30,7 @@ struct NewHead<'a> {
 
 #[derive(Serialize)]
 struct NewSpec<'a> {
-    /// Only where the name is not the code.
+    /// Set only if the code differs from the object name.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<&'a str>,
     message: &'a str,
@@ -42,16 +43,16 @@ struct Annotations {
     op: Option<OpId>,
 }
 
-/// The body of a create.
-pub(super) fn new(
+/// Encodes a new Todo.
+pub(super) fn create_body(
     name: &str,
     draft: &Draft<'_>,
     op: Option<OpId>,
 ) -> Result<Vec<u8>, serde_json::Error> {
-    serde_json::to_vec(&New {
+    serde_json::to_vec(&NewObject {
         api_version: API_VERSION,
         kind: KIND,
-        metadata: NewHead { name, annotations: op.map(|op| Annotations { op: Some(op) }) },
+        metadata: NewMetadata { name, annotations: op.map(|op| Annotations { op: Some(op) }) },
         spec: NewSpec {
             code: (name != draft.code).then_some(&draft.code),
             message: &draft.message,
@@ -60,33 +61,33 @@ pub(super) fn new(
     })
 }
 
-/// The body of an update: a merge patch. It names the operation, or takes away
-/// the name of the one before, which has not written this state.
-pub(super) fn change(
+/// Encodes an update as a merge patch. Without `op`, the patch removes the annotation of the
+/// previous operation, which did not write this version.
+pub(super) fn update_body(
     draft: &Draft<'_>,
     op: Option<OpId>,
     version: Option<&str>,
 ) -> Result<Vec<u8>, serde_json::Error> {
     #[derive(Serialize)]
-    struct Change<'a> {
-        metadata: Head<'a>,
+    struct Patch<'a> {
+        metadata: PatchMetadata<'a>,
         spec: NewSpec<'a>,
     }
     #[derive(Serialize)]
     #[serde(rename_all = "camelCase")]
-    struct Head<'a> {
+    struct PatchMetadata<'a> {
         annotations: Annotations,
         #[serde(skip_serializing_if = "Option::is_none")]
         resource_version: Option<&'a str>,
     }
-    serde_json::to_vec(&Change {
-        metadata: Head { annotations: Annotations { op }, resource_version: version },
+    serde_json::to_vec(&Patch {
+        metadata: PatchMetadata { annotations: Annotations { op }, resource_version: version },
         spec: NewSpec { code: None, message: &draft.message, when: &draft.when },
     })
 }
 
-/// The body of a delete of one state.
-pub(super) fn removal(version: &str) -> Result<Vec<u8>, serde_json::Error> {
+/// Encodes `DeleteOptions` that delete only the given resourceVersion.
+pub(super) fn delete_body(version: &str) -> Result<Vec<u8>, serde_json::Error> {
     #[derive(Serialize)]
     struct Options<'a> {
         preconditions: Preconditions<'a>,
@@ -99,11 +100,11 @@ pub(super) fn removal(version: &str) -> Result<Vec<u8>, serde_json::Error> {
     serde_json::to_vec(&Options { preconditions: Preconditions { resource_version: version } })
 }
 
-/// A Todo as it is read.
+/// A Todo in a response. With `Spec = Value`, decoding accepts a malformed spec.
 #[derive(Deserialize)]
-pub(super) struct Stored<'a, Spec = StoredSpec<'a>> {
+pub(super) struct StoredTodo<'a, Spec = StoredSpec<'a>> {
     #[serde(borrow)]
-    pub(super) metadata: StoredHead<'a>,
+    pub(super) metadata: StoredMetadata<'a>,
     #[serde(default = "Option::default")]
     pub(super) spec: Option<Spec>,
     #[serde(borrow, default)]
@@ -112,7 +113,7 @@ pub(super) struct Stored<'a, Spec = StoredSpec<'a>> {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct StoredHead<'a> {
+pub(super) struct StoredMetadata<'a> {
     #[serde(borrow, default)]
     pub(super) name: Cow<'a, str>,
     #[serde(borrow)]
@@ -145,30 +146,28 @@ pub(super) struct StoredSpec<'a> {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Status<'a> {
-    /// When the application was last told of it.
+    /// Time of the last notification.
     #[serde(borrow, default)]
     pub(super) last_notified: Option<Cow<'a, str>>,
-    /// Which state of the entity that was written to.
+    /// The version of the Todo that this status describes.
     #[serde(borrow, default)]
-    pub(super) of: Option<Written<'a>>,
+    pub(super) of: Option<ObservedVersion<'a>>,
 }
 
-/// A state of an entity, whatever is in its status: a write of the status gives
-/// the object another resourceVersion, too, but that is no change.
+/// Identifies a version of a Todo across status writes, which also change the resourceVersion.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Written<'a> {
-    /// Its generation, which changes with the spec,
+pub(super) struct ObservedVersion<'a> {
     pub(super) generation: i64,
-    /// the operation that wrote it (said also if there is none: in a patch, that
-    /// takes away an earlier one),
+    /// The operation that wrote it. `None` is sent as `null`, so that a patch removes the old
+    /// value.
     #[serde(borrow, default)]
     pub(super) op: Option<Cow<'a, str>>,
-    /// and the resourceVersion that this got.
+    /// The resourceVersion that this write received.
     #[serde(borrow)]
     pub(super) revision: Cow<'a, str>,
 }
 
-impl<'a, Spec> Stored<'a, Spec> {
+impl<'a, Spec> StoredTodo<'a, Spec> {
     fn op_text(&self) -> Option<&str> {
         self.metadata.annotations.as_ref()?.op.as_deref()
     }
@@ -177,8 +176,7 @@ impl<'a, Spec> Stored<'a, Spec> {
         self.op_text()?.parse().ok()
     }
 
-    /// The resourceVersion that the entity got when it was last written, and
-    /// not its status.
+    /// Returns the resourceVersion of the last write, ignoring writes of the status.
     pub(super) fn revision(&self) -> &str {
         let of = self.status.as_ref().and_then(|status| status.of.as_ref());
         let same = of.filter(|of| {
@@ -187,9 +185,9 @@ impl<'a, Spec> Stored<'a, Spec> {
         same.map_or(&*self.metadata.resource_version, |of| &*of.revision)
     }
 
-    /// Its state, for a status to name.
-    pub(super) fn written(&self) -> Written<'_> {
-        Written {
+    /// Returns the value for [`Status::of`].
+    pub(super) fn observed_version(&self) -> ObservedVersion<'_> {
+        ObservedVersion {
             generation: self.metadata.generation,
             op: self.op_text().map(Cow::Borrowed),
             revision: Cow::Borrowed(self.revision()),
@@ -197,8 +195,9 @@ impl<'a, Spec> Stored<'a, Spec> {
     }
 }
 
-impl Stored<'_> {
-    pub(super) fn entity(&self) -> Result<Entity, Refused> {
+impl StoredTodo<'_> {
+    /// Converts to an entity. Fails if the spec is missing.
+    pub(super) fn entity(&self) -> Result<Entity, StoreError> {
         let Some(spec) = &self.spec else {
             return Err(unreadable("missing field `spec`"));
         };
@@ -213,10 +212,10 @@ impl Stored<'_> {
     }
 }
 
-impl Stored<'_, Value> {
-    /// What can be read of it: one Todo that somebody has written otherwise
-    /// must not keep everybody from hearing of the others.
-    pub(super) fn loosely(&self) -> Entity {
+impl StoredTodo<'_, Value> {
+    /// Converts to an entity, with empty strings for malformed fields. One bad Todo must not block
+    /// the changes of all others.
+    pub(super) fn entity_lossy(&self) -> Entity {
         let spec = self.spec.as_ref();
         let text = |field: &str| spec.and_then(|spec| spec.get(field)?.as_str());
         Entity {
@@ -230,9 +229,9 @@ impl Stored<'_, Value> {
     }
 }
 
-/// An answer that says that it is good and cannot be read.
-pub(super) fn unreadable(why: impl std::fmt::Display) -> Refused {
-    Refused::Unavailable(format!("cannot read a Todo in the response: {why}"))
+/// Returns the error for a successful response that cannot be decoded.
+pub(super) fn unreadable(reason: impl std::fmt::Display) -> StoreError {
+    StoreError::Unavailable(format!("cannot read a Todo in the response: {reason}"))
 }
 
 #[cfg(test)]
@@ -258,14 +257,14 @@ mod tests {
 
     fn revision(status: Value) -> String {
         let todo = todo(status);
-        let todo: Stored<'_> = serde_json::from_str(&todo).unwrap();
+        let todo: StoredTodo<'_> = serde_json::from_str(&todo).unwrap();
         let entity = todo.entity().unwrap();
         assert_eq!((entity.op, entity.code.as_str()), (Some(OP), "a"));
         entity.revision.0
     }
 
     #[test]
-    fn a_write_of_the_status_is_no_change_of_the_entity() {
+    fn a_status_write_keeps_the_revision() {
         assert_eq!(revision(json!(null)), "12");
         assert_eq!(revision(json!({ "deadLetters": 4 })), "12");
         let of = |generation: i64, op: Option<OpId>| {
@@ -273,24 +272,25 @@ mod tests {
             json!({ "lastNotified": "t", "of": { "generation": generation, "op": op, "revision": "9" } })
         };
         assert_eq!(revision(of(3, Some(OP))), "9");
-        // Of another state, even where that looks the same.
+        // The status describes another version if the generation or the operation differs.
         for status in [of(2, Some(OP)), of(3, None), of(3, Some(OpId::new(1, 1)))] {
             assert_eq!(revision(status), "12");
         }
     }
 
     #[test]
-    fn the_state_that_a_status_names_survives_the_next_status() {
+    fn a_second_status_write_keeps_the_revision() {
         let text =
             todo(json!({ "of": { "generation": 3, "op": OP.to_string(), "revision": "9" } }));
-        let todo: Stored<'_> = serde_json::from_str(&text).unwrap();
-        assert_eq!(todo.written().revision, "9");
+        let todo: StoredTodo<'_> = serde_json::from_str(&text).unwrap();
+        assert_eq!(todo.observed_version().revision, "9");
     }
 
     #[test]
-    fn an_update_takes_the_earlier_operation_away() {
+    fn an_update_removes_the_previous_operation() {
         let draft = Draft { code: "a".into(), message: "m".into(), when: "w".into() };
-        let patch: Value = serde_json::from_slice(&change(&draft, None, None).unwrap()).unwrap();
+        let patch: Value =
+            serde_json::from_slice(&update_body(&draft, None, None).unwrap()).unwrap();
         assert_eq!(
             patch,
             json!({
@@ -298,7 +298,7 @@ mod tests {
                 "spec": { "message": "m", "when": "w" },
             })
         );
-        let patch = change(&draft, Some(OP), Some("5")).unwrap();
+        let patch = update_body(&draft, Some(OP), Some("5")).unwrap();
         let patch: Value = serde_json::from_slice(&patch).unwrap();
         assert_eq!(
             patch["metadata"],
@@ -307,28 +307,28 @@ mod tests {
     }
 
     #[test]
-    fn only_a_code_that_is_no_name_is_said_apart() {
-        for (code, said) in [("milk", Value::Null), ("Milk", json!("Milk"))] {
+    fn spec_code_is_set_only_for_hashed_names() {
+        for (code, spec_code) in [("milk", Value::Null), ("Milk", json!("Milk"))] {
             let draft = Draft { code: code.into(), message: "m".into(), when: "w".into() };
-            let new = new(&crate::entity::name_of(code), &draft, None).unwrap();
+            let new = create_body(&crate::entity::name_of(code), &draft, None).unwrap();
             let new: Value = serde_json::from_slice(&new).unwrap();
-            assert_eq!(new["spec"]["code"], said);
+            assert_eq!(new["spec"]["code"], spec_code);
             assert_eq!(new["metadata"].as_object().unwrap().len(), 1);
         }
     }
 
     #[test]
-    fn whatever_somebody_wrote_can_be_told() {
+    fn lossy_conversion_accepts_any_spec() {
         for spec in [json!(null), json!(5), json!({ "when": [] })] {
             let text = json!({
                 "metadata": { "name": "a", "uid": "u", "resourceVersion": "1" }, "spec": spec,
             });
             let text = text.to_string();
             assert!(
-                serde_json::from_str::<Stored<'_>>(&text).map_or(true, |t| t.entity().is_err())
+                serde_json::from_str::<StoredTodo<'_>>(&text).map_or(true, |t| t.entity().is_err())
             );
-            let todo: Stored<'_, Value> = serde_json::from_str(&text).unwrap();
-            assert_eq!(todo.loosely().when, "");
+            let todo: StoredTodo<'_, Value> = serde_json::from_str(&text).unwrap();
+            assert_eq!(todo.entity_lossy().when, "");
         }
     }
 }

@@ -1,4 +1,5 @@
-//! What the apiserver's refusals mean.
+//! Maps error responses of the API server to [`StoreError`]. The mapping decides whether a write
+//! certainly failed or has an unknown outcome.
 
 use std::time::Duration;
 
@@ -6,17 +7,16 @@ use http::{HeaderMap, StatusCode, header};
 use serde::Deserialize;
 
 use crate::entity::Todo;
-use crate::store::Refused;
+use crate::store::StoreError;
 
-/// What a request was about to do: after a write whose answer is lost, nobody
-/// knows whether it was done.
+/// Whether a request reads or writes. Only a write can have an unknown outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Purpose {
+pub(super) enum Access {
     Read,
     Write,
 }
 
-/// The apiserver's own description of a failure.
+/// The fields of a Kubernetes `Status` that the mapping needs.
 #[derive(Default, Deserialize)]
 struct Failure {
     #[serde(default)]
@@ -28,7 +28,7 @@ struct Failure {
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Details {
-    /// The resource that it is about, such as `todos`.
+    /// The affected resource, such as `todos`.
     #[serde(default)]
     kind: String,
     #[serde(default)]
@@ -36,71 +36,71 @@ struct Details {
 }
 
 impl Details {
-    /// Whether it is about something else than a Todo.
+    /// Returns true if the error concerns a resource other than Todos.
     fn is_foreign(&self) -> bool {
         !["", &*<Todo as kube::Resource>::plural(&())].contains(&&*self.kind)
     }
 }
 
-/// What the answer `status` with `body`, which is no success, says.
-pub(super) fn refused(
-    purpose: Purpose,
+/// Classifies an error response.
+pub(super) fn classify(
+    access: Access,
     status: StatusCode,
     headers: &HeaderMap,
     body: &[u8],
-) -> Refused {
+) -> StoreError {
     let failure = serde_json::from_slice::<Failure>(body).ok();
     let text = || String::from_utf8_lossy(body).into_owned();
-    let Failure { message: why, details } =
+    let Failure { message: reason, details } =
         failure.unwrap_or_else(|| Failure { message: text(), details: None });
     match status.as_u16() {
-        // A webhook's and a policy's denial, whatever code they come with.
-        400..=499 if why.contains("denied the request") || why.contains("denied request") => {
-            Refused::Invalid(why)
+        // A webhook or admission policy can deny with any 4xx code.
+        400..=499 if reason.contains("denied the request") || reason.contains("denied request") => {
+            StoreError::Invalid(reason)
         }
-        400 | 422 => Refused::Invalid(why),
-        403 if why.contains("exceeded quota") => Refused::TooLarge(why),
-        401 | 403 => Refused::Denied(why),
-        404 => Refused::NotFound(why),
-        // Others write the quota that the Todo counts towards: nothing was done, and the Todo
-        // has nothing to do with it.
+        400 | 422 => StoreError::Invalid(reason),
+        403 if reason.contains("exceeded quota") => StoreError::TooLarge(reason),
+        401 | 403 => StoreError::Denied(reason),
+        404 => StoreError::NotFound(reason),
+        // A conflict on the ResourceQuota, not on the Todo. Nothing was written.
         409 if details.as_ref().is_some_and(Details::is_foreign) => {
-            Refused::Throttled { why, after: None }
+            StoreError::Throttled { reason, after: None }
         }
-        409 => Refused::Conflict(why),
-        410 => Refused::Expired(why),
-        413 => Refused::TooLarge(why),
+        409 => StoreError::Conflict(reason),
+        410 => StoreError::Expired(reason),
+        413 => StoreError::TooLarge(reason),
         429 => {
-            let said = details.unwrap_or_default().retry_after_seconds.or_else(|| seconds(headers));
-            Refused::Throttled { why, after: said.map(Duration::from_secs) }
+            let delay =
+                details.unwrap_or_default().retry_after_seconds.or_else(|| retry_after(headers));
+            StoreError::Throttled { reason, after: delay.map(Duration::from_secs) }
         }
-        405 | 406 | 415 | 501 => Refused::Unsupported(why),
-        // etcd's limit, and that of the apiserver's own client of it.
-        500 if why.contains("etcdserver: request is too large")
-            || why.contains("trying to send message larger than max") =>
+        405 | 406 | 415 | 501 => StoreError::Unsupported(reason),
+        // The size limits of etcd and of the API server's etcd client.
+        500 if reason.contains("etcdserver: request is too large")
+            || reason.contains("trying to send message larger than max") =>
         {
-            Refused::TooLarge(why)
+            StoreError::TooLarge(reason)
         }
-        // The webhook was not reached, and is not to be done without.
-        500 if why.contains("failed calling webhook") => Refused::Unavailable(why),
-        500 if why.contains("etcdserver: mvcc: database space exceeded") => {
-            Refused::Unavailable(why)
+        // A webhook with `failurePolicy: Fail` is unreachable.
+        500 if reason.contains("failed calling webhook") => StoreError::Unavailable(reason),
+        500 if reason.contains("etcdserver: mvcc: database space exceeded") => {
+            StoreError::Unavailable(reason)
         }
-        // etcd may have committed what its new leader does not answer for.
-        503 if !why.contains("etcdserver: leader changed") => Refused::Unavailable(why),
-        _ => lost(purpose, why),
+        // After a leader change, etcd may still have committed the write.
+        503 if !reason.contains("etcdserver: leader changed") => StoreError::Unavailable(reason),
+        _ => inconclusive(access, reason),
     }
 }
 
-/// What it means that there is no answer, or none that says anything.
-pub(super) fn lost(purpose: Purpose, why: String) -> Refused {
-    match purpose {
-        Purpose::Read => Refused::Unavailable(why),
-        Purpose::Write => Refused::Indeterminate(why),
+/// Returns the error for a missing or inconclusive response.
+pub(super) fn inconclusive(access: Access, reason: String) -> StoreError {
+    match access {
+        Access::Read => StoreError::Unavailable(reason),
+        Access::Write => StoreError::Indeterminate(reason),
     }
 }
 
-fn seconds(headers: &HeaderMap) -> Option<u64> {
+fn retry_after(headers: &HeaderMap) -> Option<u64> {
     headers.get(header::RETRY_AFTER)?.to_str().ok()?.parse().ok()
 }
 
@@ -110,84 +110,88 @@ mod tests {
 
     use super::*;
 
-    fn of(purpose: Purpose, status: u16, message: &str) -> Refused {
+    fn of(access: Access, status: u16, message: &str) -> StoreError {
         let body = json!({ "kind": "Status", "code": status, "message": message }).to_string();
         let status = StatusCode::from_u16(status).unwrap();
-        refused(purpose, status, &HeaderMap::new(), body.as_bytes())
+        classify(access, status, &HeaderMap::new(), body.as_bytes())
     }
 
-    /// Messages as kube-apiserver 1.36 words them.
+    /// The messages are those of kube-apiserver 1.36.
     #[test]
-    fn each_refusal_means_what_it_says() {
-        type Kind = fn(String) -> Refused;
+    fn responses_map_to_store_errors() {
+        type Kind = fn(String) -> StoreError;
         let table: [(u16, &str, Kind); 23] = [
-            (400, "the object provided is unrecognized", Refused::Invalid),
-            (400, r#"admission webhook "w" denied the request: no"#, Refused::Invalid),
-            (403, r#"admission webhook "w" denied the request: no"#, Refused::Invalid),
+            (400, "the object provided is unrecognized", StoreError::Invalid),
+            (400, r#"admission webhook "w" denied the request: no"#, StoreError::Invalid),
+            (403, r#"admission webhook "w" denied the request: no"#, StoreError::Invalid),
             (
                 422,
                 "todos \"a\" is forbidden: ValidatingAdmissionPolicy 'p' with binding 'b' denied request: no",
-                Refused::Invalid,
+                StoreError::Invalid,
             ),
-            (422, r#"Todo "a" is invalid: spec.message"#, Refused::Invalid),
-            (401, "Unauthorized", Refused::Denied),
-            (403, r#"todos is forbidden: User "u" cannot list"#, Refused::Denied),
-            (403, r#"todos "a" is forbidden: exceeded quota: q"#, Refused::TooLarge),
-            (404, r#"todos "a" not found"#, Refused::NotFound),
-            (405, "the server does not allow this method", Refused::Unsupported),
-            (409, r#"todos "a" already exists"#, Refused::Conflict),
-            (409, "Operation cannot be fulfilled on todos", Refused::Conflict),
-            (410, "The provided continue parameter is too old", Refused::Expired),
-            (413, "Request entity too large: limit is 3145728", Refused::TooLarge),
-            (500, "etcdserver: request is too large", Refused::TooLarge),
+            (422, r#"Todo "a" is invalid: spec.message"#, StoreError::Invalid),
+            (401, "Unauthorized", StoreError::Denied),
+            (403, r#"todos is forbidden: User "u" cannot list"#, StoreError::Denied),
+            (403, r#"todos "a" is forbidden: exceeded quota: q"#, StoreError::TooLarge),
+            (404, r#"todos "a" not found"#, StoreError::NotFound),
+            (405, "the server does not allow this method", StoreError::Unsupported),
+            (409, r#"todos "a" already exists"#, StoreError::Conflict),
+            (409, "Operation cannot be fulfilled on todos", StoreError::Conflict),
+            (410, "The provided continue parameter is too old", StoreError::Expired),
+            (413, "Request entity too large: limit is 3145728", StoreError::TooLarge),
+            (500, "etcdserver: request is too large", StoreError::TooLarge),
             (
                 500,
                 "rpc error: code = ResourceExhausted desc = trying to send message larger than max \
                  (2097546 vs. 2097152)",
-                Refused::TooLarge,
+                StoreError::TooLarge,
             ),
-            (500, r#"Internal error occurred: failed calling webhook "w""#, Refused::Unavailable),
-            (500, "etcdserver: mvcc: database space exceeded", Refused::Unavailable),
-            (500, "etcdserver: request timed out", Refused::Indeterminate),
-            (502, "", Refused::Indeterminate),
-            (503, "the server is currently unable to handle the request", Refused::Unavailable),
-            (503, "etcdserver: leader changed", Refused::Indeterminate),
-            (504, "Timeout: request did not complete within", Refused::Indeterminate),
+            (
+                500,
+                r#"Internal error occurred: failed calling webhook "w""#,
+                StoreError::Unavailable,
+            ),
+            (500, "etcdserver: mvcc: database space exceeded", StoreError::Unavailable),
+            (500, "etcdserver: request timed out", StoreError::Indeterminate),
+            (502, "", StoreError::Indeterminate),
+            (503, "the server is currently unable to handle the request", StoreError::Unavailable),
+            (503, "etcdserver: leader changed", StoreError::Indeterminate),
+            (504, "Timeout: request did not complete within", StoreError::Indeterminate),
         ];
         for (status, message, kind) in table {
-            assert_eq!(of(Purpose::Write, status, message), kind(message.to_owned()), "{status}");
+            assert_eq!(of(Access::Write, status, message), kind(message.to_owned()), "{status}");
         }
-        // A read changes nothing, whatever becomes of it.
+        // A read never has an unknown outcome.
         for status in [500, 502, 504] {
-            assert_eq!(of(Purpose::Read, status, "m"), Refused::Unavailable("m".to_owned()));
+            assert_eq!(of(Access::Read, status, "m"), StoreError::Unavailable("m".to_owned()));
         }
     }
 
-    /// As kube-apiserver 1.36 answers a create whose quota others write all the time.
+    /// kube-apiserver 1.36 returns this conflict for a create if the quota is contended.
     #[test]
-    fn a_conflict_over_something_else_is_none_over_the_todo() {
+    fn a_quota_conflict_counts_as_throttling() {
         let of = |kind: &str| {
-            let why = format!("Operation cannot be fulfilled on {kind} \"x\": it was modified");
+            let reason = format!("Operation cannot be fulfilled on {kind} \"x\": it was modified");
             let body = json!({
-                "message": why, "reason": "Conflict", "code": 409,
+                "message": reason, "reason": "Conflict", "code": 409,
                 "details": { "name": "x", "kind": kind },
             });
             let headers = HeaderMap::new();
-            refused(Purpose::Write, StatusCode::CONFLICT, &headers, body.to_string().as_bytes())
+            classify(Access::Write, StatusCode::CONFLICT, &headers, body.to_string().as_bytes())
         };
-        assert!(matches!(of("resourcequotas"), Refused::Throttled { after: None, .. }));
-        assert!(matches!(of("todos"), Refused::Conflict(_)));
+        assert!(matches!(of("resourcequotas"), StoreError::Throttled { after: None, .. }));
+        assert!(matches!(of("todos"), StoreError::Conflict(_)));
     }
 
     #[test]
-    fn throttled_says_when_to_come_again() {
+    fn throttling_reports_the_retry_delay() {
         let status = StatusCode::TOO_MANY_REQUESTS;
         let mut headers = HeaderMap::new();
         let body = br#"{"message":"too many requests","details":{"retryAfterSeconds":3}}"#;
         let after =
-            |headers: &HeaderMap, body: &[u8]| match refused(Purpose::Write, status, headers, body)
+            |headers: &HeaderMap, body: &[u8]| match classify(Access::Write, status, headers, body)
             {
-                Refused::Throttled { after, .. } => after.map(|after| after.as_secs()),
+                StoreError::Throttled { after, .. } => after.map(|after| after.as_secs()),
                 other => panic!("{other}"),
             };
         assert_eq!(after(&headers, body), Some(3));

@@ -1,9 +1,7 @@
-//! The conversation with the apiserver.
+//! Sends the store's HTTP requests to the API server, and times them.
 //!
-//! Requests are made by hand, because they are on the measured path: the
-//! object is serialised once, of the answer only what is needed is decoded,
-//! and the times of sending and of the last byte read are those of the
-//! transport.
+//! This bypasses `kube::Api` because it is on the measured path: each object is serialized once,
+//! callers decode only what they need, and the timestamps cover only the transport.
 
 use std::time::Duration;
 
@@ -15,23 +13,22 @@ use kab_evidence::id::{OpId, TRACEPARENT};
 use kube::Client;
 use kube::client::Body;
 
-use super::status::{Purpose, lost, refused};
+use super::status::{Access, classify, inconclusive};
 use crate::outbound::root_cause;
-use crate::store::{Done, Refused};
+use crate::store::{StoreError, Timed};
 
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
 const MERGE_PATCH: HeaderValue = HeaderValue::from_static("application/merge-patch+json");
 
-/// An apiserver, as one of its clients.
+/// An API server client with a request timeout.
 #[derive(Clone)]
 pub(super) struct Upstream {
     pub(super) client: Client,
-    /// How long an answer may take.
-    pub(super) deadline: Duration,
+    pub(super) timeout: Duration,
 }
 
-/// A request to be sent.
-pub(super) struct Ask<'a> {
+/// A request to the API server. `op` becomes the `traceparent` header.
+pub(super) struct ApiRequest<'a> {
     pub(super) method: Method,
     pub(super) path: &'a str,
     pub(super) body: Vec<u8>,
@@ -39,90 +36,100 @@ pub(super) struct Ask<'a> {
 }
 
 impl Upstream {
-    /// Sends `ask`; the whole body of a success.
-    pub(super) async fn ask(&self, ask: Ask<'_>) -> Done<Bytes> {
-        let purpose = match ask.method {
-            Method::GET => Purpose::Read,
-            _ => Purpose::Write,
+    /// Sends a request, and returns the whole body of a successful response.
+    pub(super) async fn request(&self, request: ApiRequest<'_>) -> Timed<Bytes> {
+        let access = match request.method {
+            Method::GET => Access::Read,
+            _ => Access::Write,
         };
         let sent = Mono::now();
-        let asking = self.exchange(ask, purpose);
-        let (status, answer) = match tokio::time::timeout(self.deadline, asking).await {
+        let exchange = self.exchange(request, access);
+        let (status, result) = match tokio::time::timeout(self.timeout, exchange).await {
             Ok(Ok((status, headers, body))) if !status.is_success() => {
-                (Some(status), Err(refused(purpose, status, &headers, &body)))
+                (Some(status), Err(classify(access, status, &headers, &body)))
             }
             Ok(Ok((status, _, body))) => (Some(status), Ok(body)),
-            Ok(Err(why)) => (None, Err(why)),
+            Ok(Err(reason)) => (None, Err(reason)),
             Err(_) => {
-                let why = format!("no response within {} s", self.deadline.as_secs());
-                (None, Err(lost(purpose, why)))
+                let reason = format!("no response within {} s", self.timeout.as_secs());
+                (None, Err(inconclusive(access, reason)))
             }
         };
-        Done { answer, sent, done: Mono::now(), status: status.map(|status| status.as_u16()) }
+        Timed { result, sent, done: Mono::now(), status: status.map(|status| status.as_u16()) }
     }
 
     async fn exchange(
         &self,
-        ask: Ask<'_>,
-        purpose: Purpose,
-    ) -> Result<(StatusCode, HeaderMap, Bytes), Refused> {
-        let (head, body) = self.send(ask, purpose).await?.into_parts();
-        let body = body.collect().await.map_err(|e| lost(purpose, root_cause(&e)))?;
+        request: ApiRequest<'_>,
+        access: Access,
+    ) -> Result<(StatusCode, HeaderMap, Bytes), StoreError> {
+        let (head, body) = self.send(request, access).await?.into_parts();
+        let body = body.collect().await.map_err(|e| inconclusive(access, root_cause(&e)))?;
         Ok((head.status, head.headers, body.to_bytes()))
     }
 
-    /// Sends `ask`; the answer as soon as it begins, whatever it is.
-    async fn send(&self, ask: Ask<'_>, purpose: Purpose) -> Result<Response<Body>, Refused> {
-        let content = if ask.method == Method::PATCH { MERGE_PATCH } else { JSON };
+    /// Sends a request, and returns once the response headers arrive, whatever the status.
+    async fn send(
+        &self,
+        request: ApiRequest<'_>,
+        access: Access,
+    ) -> Result<Response<Body>, StoreError> {
+        let ApiRequest { method, path, body, op } = request;
+        let content = if method == Method::PATCH { MERGE_PATCH } else { JSON };
         let request = Request::builder()
-            .method(ask.method)
-            .uri(ask.path)
+            .method(method)
+            .uri(path)
             .header(header::ACCEPT, JSON)
             .header(header::CONTENT_TYPE, content)
             .header(header::USER_AGENT, HeaderValue::from_static("TodoApp"))
-            .body(Body::from(ask.body));
-        let mut request = request.map_err(|e| Refused::Invalid(e.to_string()))?;
-        if let Some(op) = ask.op
+            .body(Body::from(body));
+        let mut request = request.map_err(|e| StoreError::Invalid(e.to_string()))?;
+        if let Some(op) = op
             && let Ok(value) = HeaderValue::from_str(op.traceparent_text().as_str())
         {
             request.headers_mut().insert(TRACEPARENT, value);
         }
         self.client.send(request).await.map_err(|e| {
-            let why = root_cause(&e);
+            let reason = root_cause(&e);
             // Without a connection, nothing was sent.
-            if unconnected(&e) { Refused::Unavailable(why) } else { lost(purpose, why) }
+            if is_connect_error(&e) {
+                StoreError::Unavailable(reason)
+            } else {
+                inconclusive(access, reason)
+            }
         })
     }
 
-    /// Opens a stream; its body.
-    pub(super) async fn open(&self, path: &str) -> Done<Body> {
+    /// Starts a streaming GET, such as a watch. The timeout does not apply to the returned body.
+    pub(super) async fn open(&self, path: &str) -> Timed<Body> {
         let sent = Mono::now();
-        let ask = Ask { method: Method::GET, path, body: Vec::new(), op: None };
+        let request = ApiRequest { method: Method::GET, path, body: Vec::new(), op: None };
         let opening = async {
-            let response = self.send(ask, Purpose::Read).await.map_err(|why| (None, why))?;
+            let response =
+                self.send(request, Access::Read).await.map_err(|reason| (None, reason))?;
             let (head, body) = response.into_parts();
             if head.status.is_success() {
                 return Ok((head.status, body));
             }
             let status = Some(head.status);
             let body = body.collect().await;
-            let body = body.map_err(|e| (status, lost(Purpose::Read, root_cause(&e))))?;
-            Err((status, refused(Purpose::Read, head.status, &head.headers, &body.to_bytes())))
+            let body = body.map_err(|e| (status, inconclusive(Access::Read, root_cause(&e))))?;
+            Err((status, classify(Access::Read, head.status, &head.headers, &body.to_bytes())))
         };
-        let opened = tokio::time::timeout(self.deadline, opening).await.unwrap_or_else(|_| {
-            let why = format!("no response within {} s", self.deadline.as_secs());
-            Err((None, Refused::Unavailable(why)))
+        let opened = tokio::time::timeout(self.timeout, opening).await.unwrap_or_else(|_| {
+            let reason = format!("no response within {} s", self.timeout.as_secs());
+            Err((None, StoreError::Unavailable(reason)))
         });
-        let (status, answer) = match opened {
+        let (status, result) = match opened {
             Ok((status, body)) => (Some(status), Ok(body)),
-            Err((status, why)) => (status, Err(why)),
+            Err((status, reason)) => (status, Err(reason)),
         };
-        Done { answer, sent, done: Mono::now(), status: status.map(|status| status.as_u16()) }
+        Timed { result, sent, done: Mono::now(), status: status.map(|status| status.as_u16()) }
     }
 }
 
 /// Whether the request failed because there was no connection to send it on.
-fn unconnected(error: &(dyn std::error::Error + 'static)) -> bool {
+fn is_connect_error(error: &(dyn std::error::Error + 'static)) -> bool {
     std::iter::successors(Some(error), |error| error.source()).any(|error| {
         error
             .downcast_ref::<hyper_util::client::legacy::Error>()

@@ -1,13 +1,13 @@
-//! Entities in a table of PostgreSQL: see `conventional/schema.sql`.
+//! The [`Store`] that keeps Todos in a PostgreSQL table.
 //!
-//! The database enforces the rules, the tenant's walls and the outbox; the store
-//! speaks for it: which statement, and what a refusal means.
+//! The schema (`schema.sql` in `kab-backend`) enforces the business rules, isolates tenants, and
+//! fills the outbox. This store only runs statements and maps their errors.
 
-mod bell;
 mod changes;
-mod listening;
-mod notes;
-mod refusal;
+mod errors;
+mod listener;
+mod notices;
+mod notifier;
 mod rows;
 mod statements;
 mod transaction;
@@ -21,39 +21,33 @@ use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
 use tokio_postgres::NoTls;
 
-use super::{Change, Difference, Done, Draft, Entity, Page, Position, Query, Refused, Revision};
+use super::{
+    Change, Draft, Entity, Limitation, Page, Position, Query, Revision, StoreError, Timed,
+};
 use super::{Store, Write};
-use bell::Bell;
+use notifier::Notifier;
 
-pub(crate) use listening::Listening;
+pub(crate) use listener::Listener;
+pub(crate) use rows::change_kind;
 
-/// How many connections a store has, unless somebody says otherwise.
+/// Default number of connections.
 pub const POOL_SIZE: u32 = 16;
 
-/// How long a request waits for a connection of the pool, and for one to be
-/// made, before it is told that there is too much to do.
-const TIMEOUT: Duration = Duration::from_secs(2);
+/// Timeout for getting a connection from the pool, and for opening a new one.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The longest that a statement may run, in milliseconds.
-const LONGEST_STATEMENT: u32 = 10_000;
+const STATEMENT_TIMEOUT_MS: u32 = 10_000;
 
-/// How many entities a page has, unless somebody says otherwise, and at most.
-const PAGE: u32 = 100;
-const LARGEST_PAGE: u32 = 500;
-
-/// A store could not be opened.
+/// Failed to open the store.
 #[derive(Debug, thiserror::Error)]
 pub enum PostgresError {
-    /// The URL is none.
     #[error(
         "cannot use the URL of PostgreSQL: {0}; write it as \
          postgres://user:password@host:port/database"
     )]
     Url(tokio_postgres::Error),
-    /// The pool could not be made.
     #[error("cannot create the connection pool: {0}")]
     Pool(#[from] deadpool_postgres::BuildError),
-    /// The database does not take connections, or not those of this user.
     #[error(
         "cannot connect to PostgreSQL: {0}; check that it is running, and its user and \
              password"
@@ -61,100 +55,96 @@ pub enum PostgresError {
     Connect(String),
 }
 
-/// One tenant's entities in a table.
+/// Stores the Todos of one tenant.
 pub struct PostgresStore {
     pool: Pool,
     config: tokio_postgres::Config,
     tenant: String,
-    bell: Bell,
+    notifier: Notifier,
 }
 
 impl PostgresStore {
-    /// Opens the entities of `tenant` in the database at `url`, over at most
-    /// `pool` connections, and connects once, to see that it works.
-    ///
-    /// # Errors
-    /// If the database cannot be reached.
+    /// Creates a pool of at most `pool` connections for `tenant`. Connects once, to fail early.
     pub async fn connect(url: &str, tenant: &str, pool: u32) -> Result<Self, PostgresError> {
-        let config = session(url, tenant)?;
+        let config = connection_config(url, tenant)?;
         let size = usize::try_from(pool.max(1)).unwrap_or(usize::MAX);
         let manager = ManagerConfig { recycling_method: RecyclingMethod::Fast };
         let pool = Pool::builder(Manager::from_config(config.clone(), NoTls, manager))
             .max_size(size)
-            .wait_timeout(Some(TIMEOUT))
-            .create_timeout(Some(TIMEOUT))
-            .recycle_timeout(Some(TIMEOUT))
+            .wait_timeout(Some(CONNECT_TIMEOUT))
+            .create_timeout(Some(CONNECT_TIMEOUT))
+            .recycle_timeout(Some(CONNECT_TIMEOUT))
             .runtime(Runtime::Tokio1)
             .build()?;
-        let connect = |e: deadpool_postgres::PoolError| PostgresError::Connect(refusal::told(&e));
+        let connect =
+            |e: deadpool_postgres::PoolError| PostgresError::Connect(errors::pool_message(&e));
         drop(pool.get().await.map_err(connect)?);
-        let bell = Bell::new(config.clone());
-        Ok(Self { pool, config, tenant: tenant.to_owned(), bell })
+        let notifier = Notifier::new(config.clone());
+        Ok(Self { pool, config, tenant: tenant.to_owned(), notifier })
     }
 
-    /// A connection of the pool; nothing was sent if there is none.
-    async fn connection(&self) -> Result<Object, Refused> {
-        self.pool.get().await.map_err(refusal::no_connection)
+    /// Takes a connection from the pool.
+    async fn connection(&self) -> Result<Object, StoreError> {
+        self.pool.get().await.map_err(errors::from_pool)
     }
 
-    /// What `answer`, which was asked for at `sent`, comes to; whoever listens is
-    /// told of a change.
-    fn done<T>(&self, sent: Mono, answer: Result<T, Refused>, changes: bool) -> Done<T> {
+    /// Adds the timestamps to a result, and wakes listeners after a successful write.
+    fn finish<T>(&self, sent: Mono, result: Result<T, StoreError>, is_write: bool) -> Timed<T> {
         let done = Mono::now();
-        if changes && answer.is_ok() {
-            self.bell.ring();
+        if is_write && result.is_ok() {
+            self.notifier.notify();
         }
-        Done { answer, sent, done, status: None }
+        Timed { result, sent, done, status: None }
     }
 }
 
-/// Sessions that are this tenant's, and whose statements end.
-fn session(url: &str, tenant: &str) -> Result<tokio_postgres::Config, PostgresError> {
+/// Returns connection settings that select the tenant and limit the duration of statements.
+fn connection_config(url: &str, tenant: &str) -> Result<tokio_postgres::Config, PostgresError> {
     let mut config: tokio_postgres::Config = url.parse().map_err(PostgresError::Url)?;
     let tenant = tenant.replace('\\', "\\\\").replace(' ', "\\ ");
     config
-        .options(format!("-c app.tenant={tenant} -c statement_timeout={LONGEST_STATEMENT}"))
+        .options(format!("-c app.tenant={tenant} -c statement_timeout={STATEMENT_TIMEOUT_MS}"))
         .application_name("kab-gateway")
-        .connect_timeout(TIMEOUT);
+        .connect_timeout(CONNECT_TIMEOUT);
     Ok(config)
 }
 
 impl Store for PostgresStore {
-    fn differences(&self) -> Vec<Difference> {
+    fn limitations(&self) -> Vec<Limitation> {
         Vec::new()
     }
 
-    async fn create(&self, op: Option<OpId>, draft: &Draft<'_>) -> Done<Entity> {
-        let asked = Mono::now();
+    async fn create(&self, op: Option<OpId>, draft: &Draft<'_>) -> Timed<Entity> {
+        let started = Mono::now();
         let connection = match self.connection().await {
             Ok(connection) => connection,
-            Err(refused) => return self.done(asked, Err(refused), false),
+            Err(error) => return self.finish(started, Err(error), false),
         };
         let sent = Mono::now();
-        let answer = statements::create(&connection, op, draft).await;
-        self.done(sent, answer.map_err(refusal::of_write), true)
+        let result = statements::create(&connection, op, draft).await;
+        self.finish(sent, result.map_err(errors::from_write), true)
     }
 
-    async fn get(&self, _op: Option<OpId>, code: &str) -> Done<Entity> {
-        let asked = Mono::now();
+    async fn get(&self, _op: Option<OpId>, code: &str) -> Timed<Entity> {
+        let started = Mono::now();
         let connection = match self.connection().await {
             Ok(connection) => connection,
-            Err(refused) => return self.done(asked, Err(refused), false),
+            Err(error) => return self.finish(started, Err(error), false),
         };
         let sent = Mono::now();
-        let answer = statements::get(&connection, code).await;
-        self.done(sent, answer.map_err(refusal::of_read), false)
+        let result = statements::get(&connection, code).await;
+        self.finish(sent, result.map_err(errors::from_read), false)
     }
 
-    async fn list(&self, _op: Option<OpId>, query: &Query) -> Done<Page> {
-        let asked = Mono::now();
+    async fn list(&self, _op: Option<OpId>, query: &Query) -> Timed<Page> {
+        let started = Mono::now();
         let connection = match self.connection().await {
             Ok(connection) => connection,
-            Err(refused) => return self.done(asked, Err(refused), false),
+            Err(error) => return self.finish(started, Err(error), false),
         };
         let sent = Mono::now();
-        let answer = statements::list(&connection, query).await;
-        self.done(sent, answer.map_err(refusal::of_read), false)
+        let result = statements::list(&connection, query).await;
+        self.finish(sent, result.map_err(errors::from_read), false)
     }
 
     async fn update(
@@ -162,15 +152,15 @@ impl Store for PostgresStore {
         op: Option<OpId>,
         draft: &Draft<'_>,
         expected: Option<&Revision>,
-    ) -> Done<Entity> {
-        let asked = Mono::now();
+    ) -> Timed<Entity> {
+        let started = Mono::now();
         let connection = match self.connection().await {
             Ok(connection) => connection,
-            Err(refused) => return self.done(asked, Err(refused), false),
+            Err(error) => return self.finish(started, Err(error), false),
         };
         let sent = Mono::now();
-        let answer = statements::update(&connection, op, draft, expected).await;
-        self.done(sent, answer.map_err(refusal::of_write), true)
+        let result = statements::update(&connection, op, draft, expected).await;
+        self.finish(sent, result.map_err(errors::from_write), true)
     }
 
     async fn delete(
@@ -178,63 +168,66 @@ impl Store for PostgresStore {
         op: Option<OpId>,
         code: &str,
         expected: Option<&Revision>,
-    ) -> Done<Entity> {
-        let asked = Mono::now();
+    ) -> Timed<Entity> {
+        let started = Mono::now();
         let connection = match self.connection().await {
             Ok(connection) => connection,
-            Err(refused) => return self.done(asked, Err(refused), false),
+            Err(error) => return self.finish(started, Err(error), false),
         };
         let sent = Mono::now();
-        let answer = statements::delete(&connection, op, code, expected).await;
-        self.done(sent, answer.map_err(refusal::of_write), true)
+        let result = statements::delete(&connection, op, code, expected).await;
+        self.finish(sent, result.map_err(errors::from_write), true)
     }
 
-    async fn transact(&self, op: Option<OpId>, writes: &[Write<'_>]) -> Done<Vec<Entity>> {
-        let asked = Mono::now();
+    async fn transact(&self, op: Option<OpId>, writes: &[Write<'_>]) -> Timed<Vec<Entity>> {
+        let started = Mono::now();
         let mut connection = match self.connection().await {
             Ok(connection) => connection,
-            Err(refused) => return self.done(asked, Err(refused), false),
+            Err(error) => return self.finish(started, Err(error), false),
         };
         let sent = Mono::now();
-        let answer = transaction::run(&mut connection, op, writes).await;
-        self.done(sent, answer, true)
+        let result = transaction::run(&mut connection, op, writes).await;
+        self.finish(sent, result, true)
     }
 
-    async fn changes(&self, from: Position) -> Done<BoxStream<'static, Result<Change, Refused>>> {
-        let asked = Mono::now();
-        let answer = changes::open(&self.config, self.tenant.clone(), from).await;
-        self.done(asked, answer, false)
+    async fn changes(
+        &self,
+        from: Position,
+    ) -> Timed<BoxStream<'static, Result<Change, StoreError>>> {
+        let started = Mono::now();
+        let result = changes::open(&self.config, self.tenant.clone(), from).await;
+        self.finish(started, result, false)
     }
 }
 
-/// Asked of a connection: a statement that was refused, or that had no effect.
+/// A statement failed in the database, or the store rejected its input or result.
 #[derive(Debug)]
-enum Fault {
+enum QueryError {
     Sql(tokio_postgres::Error),
-    Refused(Refused),
+    Rejected(StoreError),
 }
 
-impl From<tokio_postgres::Error> for Fault {
+impl From<tokio_postgres::Error> for QueryError {
     fn from(error: tokio_postgres::Error) -> Self {
         Self::Sql(error)
     }
 }
 
-impl From<Refused> for Fault {
-    fn from(refused: Refused) -> Self {
-        Self::Refused(refused)
+impl From<StoreError> for QueryError {
+    fn from(error: StoreError) -> Self {
+        Self::Rejected(error)
     }
 }
 
-/// Keeps a task running as long as this lives.
+/// Aborts a background task when dropped.
 #[derive(Debug)]
-struct Task(tokio::task::JoinHandle<()>);
+struct AbortOnDrop(tokio::task::JoinHandle<()>);
 
-impl Drop for Task {
+impl Drop for AbortOnDrop {
     fn drop(&mut self) {
         self.0.abort();
     }
 }
 
-/// A word to whoever waits: one is kept, however many are said.
-type Word = Arc<tokio::sync::Notify>;
+/// Wakes a waiting task. Signals that arrive while it is busy merge into one.
+type Signal = Arc<tokio::sync::Notify>;

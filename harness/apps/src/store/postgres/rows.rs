@@ -1,18 +1,18 @@
-//! What a row says.
+//! Converts between PostgreSQL rows or values and the store's types.
 
 use jiff::Timestamp;
 use kab_evidence::id::OpId;
 use tokio_postgres::Row;
 use uuid::Uuid;
 
-use super::super::{Change, ChangeKind, Entity, Refused, Revision};
-use super::Fault;
-use crate::rules::Broken;
+use super::QueryError;
+use crate::rules::Violation;
+use crate::store::{Change, ChangeKind, Entity, Revision, StoreError};
 
 /// The columns of an entity, in the order of [`entity`].
-pub(super) const ENTITY: &str = "id, code, message, due, revision, op";
+pub(super) const ENTITY_COLUMNS: &str = "id, code, message, due, revision, op";
 
-/// An entity, of a row that begins with the columns [`ENTITY`].
+/// Decodes a row that begins with the columns [`ENTITY_COLUMNS`].
 pub(super) fn entity(row: &Row) -> Result<Entity, tokio_postgres::Error> {
     let due: Timestamp = row.try_get(3)?;
     let op: Option<&str> = row.try_get(5)?;
@@ -26,23 +26,27 @@ pub(super) fn entity(row: &Row) -> Result<Entity, tokio_postgres::Error> {
     })
 }
 
-/// A change, of a row that has its kind behind the columns [`ENTITY`].
+/// Decodes an outbox row: the columns [`ENTITY_COLUMNS`], then `kind`.
 pub(super) fn change(row: &Row) -> Result<Change, tokio_postgres::Error> {
-    let kind = match row.try_get::<_, &str>(6)? {
+    Ok(Change { kind: change_kind(row.try_get(6)?), entity: entity(row)? })
+}
+
+/// Decodes the `kind` column of the outbox.
+pub(crate) fn change_kind(kind: &str) -> ChangeKind {
+    match kind {
         "created" => ChangeKind::Created,
         "deleted" => ChangeKind::Deleted,
         _ => ChangeKind::Updated,
-    };
-    Ok(Change { kind, entity: entity(row)? })
+    }
 }
 
-/// `when` as the moment that it is.
-pub(super) fn moment(when: &str) -> Result<Timestamp, Fault> {
-    let none = |_| Fault::Refused(Refused::Invalid(Broken::NoTime.to_string()));
-    when.parse().map_err(none)
+/// Parses a due date. A failure counts as a violated business rule.
+pub(super) fn parse_due(when: &str) -> Result<Timestamp, QueryError> {
+    let invalid = |_| QueryError::Rejected(StoreError::Invalid(Violation::NoTime.to_string()));
+    when.parse().map_err(invalid)
 }
 
-/// The number of a revision; none if it is none of this store's.
+/// Returns the revision as a number, or `None` if it is not the revision of a row.
 pub(super) fn number(revision: &Revision) -> Option<i64> {
     revision.0.parse().ok()
 }

@@ -1,27 +1,26 @@
-//! One statement an operation. Each is prepared once a connection, and commits
-//! by itself unless it is part of a transaction.
+//! The SQL for each store operation. A statement is prepared once per connection, and commits by
+//! itself unless it is part of a transaction.
 
 use deadpool_postgres::GenericClient;
 use kab_evidence::id::OpId;
 
-use super::super::{Draft, Entity, Page, Query, Refused, Revision};
-use super::rows::{ENTITY, entity, moment, number};
-use super::{Fault, LARGEST_PAGE, PAGE};
-use crate::rules::{Broken, Content, judge};
+use super::QueryError;
+use super::rows::{ENTITY_COLUMNS, entity, number, parse_due};
+use crate::rules::{Content, Violation, violations};
+use crate::store::{Draft, Entity, Page, Query, Revision, StoreError};
 
-/// What the rules say of `draft`, where the database could only name one of
-/// those that it breaks, or would not even be asked.
-fn judged(draft: &Draft<'_>) -> Option<Refused> {
+/// Returns an error that lists all rules that `draft` violates. The database names at most one.
+fn validation_error(draft: &Draft<'_>) -> Option<StoreError> {
     let content = Content { message: &draft.message, when: &draft.when };
-    let broken: Vec<String> = judge(content, None).iter().map(Broken::to_string).collect();
-    (!broken.is_empty()).then(|| Refused::Invalid(broken.join("; ")))
+    let broken: Vec<String> = violations(content, None).iter().map(Violation::to_string).collect();
+    (!broken.is_empty()).then(|| StoreError::Invalid(broken.join("; ")))
 }
 
-/// What a statement about `draft` failed of, with all rules that it breaks.
-fn explained(fault: Fault, draft: &Draft<'_>) -> Fault {
-    match super::refusal::is_rule(&fault) {
-        true => judged(draft).map_or(fault, Fault::Refused),
-        false => fault,
+/// Replaces the error for one violated rule with the list of all violated rules.
+fn with_all_violations(failure: QueryError, draft: &Draft<'_>) -> QueryError {
+    match super::errors::is_rule_violation(&failure) {
+        true => validation_error(draft).map_or(failure, QueryError::Rejected),
+        false => failure,
     }
 }
 
@@ -29,54 +28,54 @@ pub(super) async fn create<C: GenericClient>(
     client: &C,
     op: Option<OpId>,
     draft: &Draft<'_>,
-) -> Result<Entity, Fault> {
-    let asked = async {
-        let due = moment(&draft.when)?;
-        let text = format!(
+) -> Result<Entity, QueryError> {
+    let write = async {
+        let due = parse_due(&draft.when)?;
+        let sql = format!(
             "INSERT INTO kab.todo (code, message, due, op) VALUES ($1, $2, $3, $4) \
-             RETURNING {ENTITY}"
+             RETURNING {ENTITY_COLUMNS}"
         );
-        let statement = client.prepare_cached(&text).await?;
+        let statement = client.prepare_cached(&sql).await?;
         let op = op.map(|op| op.to_string());
         let row = client
             .query_one(&statement, &[&draft.code.as_ref(), &draft.message.as_ref(), &due, &op])
             .await?;
         Ok(entity(&row)?)
     };
-    asked.await.map_err(|fault| explained(fault, draft))
+    write.await.map_err(|failure| with_all_violations(failure, draft))
 }
 
-pub(super) async fn get<C: GenericClient>(client: &C, code: &str) -> Result<Entity, Fault> {
-    let text = format!("SELECT {ENTITY} FROM kab.todo WHERE code = $1");
-    let statement = client.prepare_cached(&text).await?;
+pub(super) async fn get<C: GenericClient>(client: &C, code: &str) -> Result<Entity, QueryError> {
+    let sql = format!("SELECT {ENTITY_COLUMNS} FROM kab.todo WHERE code = $1");
+    let statement = client.prepare_cached(&sql).await?;
     let row = client.query_opt(&statement, &[&code]).await?;
-    Ok(entity(&row.ok_or_else(|| unknown(code))?)?)
+    Ok(entity(&row.ok_or_else(|| not_found(code))?)?)
 }
 
-/// A page, and the snapshot that it was read in: what is visible there, the page
-/// tells, and changes from there on tell the rest.
-pub(super) async fn list<C: GenericClient>(client: &C, query: &Query) -> Result<Page, Fault> {
-    let limit = query.limit.unwrap_or(PAGE).clamp(1, LARGEST_PAGE);
+/// Reads a page. Its revision is the snapshot of the query, so a stream of changes from there
+/// contains exactly what the page lacks.
+pub(super) async fn list<C: GenericClient>(client: &C, query: &Query) -> Result<Page, QueryError> {
+    let limit = query.page_size();
     // One more, to know whether there is another page.
-    let more = i64::from(limit) + 1;
+    let fetch = i64::from(limit) + 1;
     let from = query.from.as_deref().unwrap_or_default();
-    let due = query.when.as_deref().map(moment).transpose()?;
-    // A statement for each: one for both would have a plan for neither.
+    let due = query.when.as_deref().map(parse_due).transpose()?;
+    // Separate statements with and without the filter, so that each gets a good query plan.
     let filter = if due.is_some() { "AND due = $3 " } else { "" };
-    let text = format!(
+    let sql = format!(
         "SELECT page.*, pg_current_snapshot()::text FROM (SELECT) here LEFT JOIN \
-         (SELECT {ENTITY} FROM kab.todo WHERE code > $1 {filter}ORDER BY code LIMIT $2) page \
+         (SELECT {ENTITY_COLUMNS} FROM kab.todo WHERE code > $1 {filter}ORDER BY code LIMIT $2) page \
          ON true ORDER BY page.code"
     );
-    let statement = client.prepare_cached(&text).await?;
+    let statement = client.prepare_cached(&sql).await?;
     let rows = match due {
-        Some(due) => client.query(&statement, &[&from, &more, &due]).await?,
-        None => client.query(&statement, &[&from, &more]).await?,
+        Some(due) => client.query(&statement, &[&from, &fetch, &due]).await?,
+        None => client.query(&statement, &[&from, &fetch]).await?,
     };
     let snapshot = rows.first().map(|row| row.try_get(6)).transpose()?;
     let mut items = Vec::with_capacity(rows.len());
     for row in &rows {
-        // An empty page is a row of nothing.
+        // An empty page is one row of NULLs, which carries the snapshot.
         if row.try_get::<_, Option<&str>>(1)?.is_some() {
             items.push(entity(row)?);
         }
@@ -96,31 +95,31 @@ pub(super) async fn update<C: GenericClient>(
     op: Option<OpId>,
     draft: &Draft<'_>,
     expected: Option<&Revision>,
-) -> Result<Entity, Fault> {
-    let asked = async {
-        let due = moment(&draft.when)?;
+) -> Result<Entity, QueryError> {
+    let write = async {
+        let due = parse_due(&draft.when)?;
         let (code, message) = (draft.code.as_ref(), draft.message.as_ref());
         let op = op.map(|op| op.to_string());
-        let text = "UPDATE kab.todo SET message = $2, due = $3, op = $4 WHERE code = $1";
+        let sql = "UPDATE kab.todo SET message = $2, due = $3, op = $4 WHERE code = $1";
         let row = match expected {
             None => {
                 let statement =
-                    client.prepare_cached(&format!("{text} RETURNING {ENTITY}")).await?;
+                    client.prepare_cached(&format!("{sql} RETURNING {ENTITY_COLUMNS}")).await?;
                 client.query_opt(&statement, &[&code, &message, &due, &op]).await?
             }
             Some(expected) => {
                 let expected = precondition(expected)?;
-                let text = format!("{text} AND revision = $5 RETURNING {ENTITY}");
-                let statement = client.prepare_cached(&text).await?;
+                let sql = format!("{sql} AND revision = $5 RETURNING {ENTITY_COLUMNS}");
+                let statement = client.prepare_cached(&sql).await?;
                 client.query_opt(&statement, &[&code, &message, &due, &op, &expected]).await?
             }
         };
         match row {
             Some(row) => Ok(entity(&row)?),
-            None => Err(why_not(client, code, expected).await?),
+            None => Err(explain_no_match(client, code, expected).await?),
         }
     };
-    asked.await.map_err(|fault| explained(fault, draft))
+    write.await.map_err(|failure| with_all_violations(failure, draft))
 }
 
 pub(super) async fn delete<C: GenericClient>(
@@ -128,55 +127,56 @@ pub(super) async fn delete<C: GenericClient>(
     op: Option<OpId>,
     code: &str,
     expected: Option<&Revision>,
-) -> Result<Entity, Fault> {
-    // The row that goes cannot say which operation removes it: the transaction does.
+) -> Result<Entity, QueryError> {
+    // A deleted row cannot store the operation id, so pass it in a transaction setting.
     let op = op.map(|op| op.to_string()).unwrap_or_default();
-    let text = "DELETE FROM kab.todo USING (SELECT set_config('app.op', $2, true)) op \
+    let sql = "DELETE FROM kab.todo USING (SELECT set_config('app.op', $2, true)) op \
                 WHERE code = $1";
     let row = match expected {
         None => {
-            let statement = client.prepare_cached(&format!("{text} RETURNING {ENTITY}")).await?;
+            let statement =
+                client.prepare_cached(&format!("{sql} RETURNING {ENTITY_COLUMNS}")).await?;
             client.query_opt(&statement, &[&code, &op]).await?
         }
         Some(expected) => {
             let expected = precondition(expected)?;
-            let text = format!("{text} AND revision = $3 RETURNING {ENTITY}");
-            let statement = client.prepare_cached(&text).await?;
+            let sql = format!("{sql} AND revision = $3 RETURNING {ENTITY_COLUMNS}");
+            let statement = client.prepare_cached(&sql).await?;
             client.query_opt(&statement, &[&code, &op, &expected]).await?
         }
     };
     match row {
         Some(row) => Ok(entity(&row)?),
-        None => Err(why_not(client, code, expected).await?),
+        None => Err(explain_no_match(client, code, expected).await?),
     }
 }
 
-/// Why no row was written.
-async fn why_not<C: GenericClient>(
+/// Finds out why an update or delete matched no row.
+async fn explain_no_match<C: GenericClient>(
     client: &C,
     code: &str,
     expected: Option<&Revision>,
-) -> Result<Fault, Fault> {
-    let now = match get(client, code).await {
-        Ok(now) => now,
-        Err(Fault::Refused(refused)) => return Ok(refused.into()),
-        Err(fault) => return Err(fault),
+) -> Result<QueryError, QueryError> {
+    let current = match get(client, code).await {
+        Ok(current) => current,
+        Err(QueryError::Rejected(rejection)) => return Ok(rejection.into()),
+        Err(failure) => return Err(failure),
     };
-    let why = match expected {
+    let reason = match expected {
         Some(expected) => {
-            format!("{code} has revision {}, not {expected}", now.revision)
+            format!("{code} has revision {}, not {expected}", current.revision)
         }
-        // It was not there, and is now.
+        // The row was created after the statement ran.
         None => format!("{code} was created at the same time"),
     };
-    Ok(Refused::Conflict(why).into())
+    Ok(StoreError::Conflict(reason).into())
 }
 
-fn precondition(expected: &Revision) -> Result<i64, Fault> {
-    let foreign = || Refused::Conflict(format!("{expected} is not a valid revision"));
-    number(expected).ok_or_else(|| foreign().into())
+fn precondition(expected: &Revision) -> Result<i64, QueryError> {
+    let invalid = || StoreError::Conflict(format!("{expected} is not a valid revision"));
+    number(expected).ok_or_else(|| invalid().into())
 }
 
-fn unknown(code: &str) -> Fault {
-    Refused::NotFound(format!("the Todo {code} does not exist")).into()
+fn not_found(code: &str) -> QueryError {
+    StoreError::NotFound(format!("the Todo {code} does not exist")).into()
 }

@@ -1,49 +1,52 @@
-//! Several writes as one.
+//! Runs several writes in one PostgreSQL transaction, and retries it after a conflict.
 
 use deadpool_postgres::Object;
 use kab_evidence::id::OpId;
 
-use super::super::{Entity, Refused, Write};
-use super::{Fault, refusal, statements};
+use super::{QueryError, errors, statements};
+use crate::store::{Entity, StoreError, Write};
 
-/// How often a transaction is begun anew that another one stood in the way of.
+/// Attempts of a transaction that ends in a deadlock or serialization failure.
 const MAX_ATTEMPTS: u32 = 3;
 
-/// All of `writes`, or none.
+/// Applies all `writes` or none, and returns the written entities.
 pub(super) async fn run(
     connection: &mut Object,
     op: Option<OpId>,
     writes: &[Write<'_>],
-) -> Result<Vec<Entity>, Refused> {
-    let mut tries = 1;
+) -> Result<Vec<Entity>, StoreError> {
+    let mut attempt = 1;
     loop {
-        match once(connection, op, writes).await {
-            Err(fault) if tries < MAX_ATTEMPTS && refusal::is_in_the_way(&fault) => tries += 1,
-            outcome => return outcome.map_err(refusal::of_write),
+        match try_once(connection, op, writes).await {
+            Err(failure) if attempt < MAX_ATTEMPTS && errors::is_retryable(&failure) => {
+                attempt += 1;
+            }
+            outcome => return outcome.map_err(errors::from_write),
         }
     }
 }
 
-async fn once(
+async fn try_once(
     connection: &mut Object,
     op: Option<OpId>,
     writes: &[Write<'_>],
-) -> Result<Vec<Entity>, Fault> {
-    let transaction = connection.transaction().await.map_err(refusal::nothing_done)?;
+) -> Result<Vec<Entity>, QueryError> {
+    let transaction =
+        connection.transaction().await.map_err(|e| errors::before_commit(e.into()))?;
     let mut written = Vec::with_capacity(writes.len());
     for write in writes {
-        let done = match write {
+        let result = match write {
             Write::Create(draft) => statements::create(&transaction, op, draft).await,
             Write::Update(draft) => statements::update(&transaction, op, draft, None).await,
             Write::Delete(code) => statements::delete(&transaction, op, code, None).await,
         };
-        match done {
+        match result {
             Ok(entity) => written.push(entity),
-            Err(fault) => {
-                // The connection is used again, or broken, which is seen then.
+            Err(failure) => {
+                // If the rollback fails, the connection is broken, which its next user detects.
                 let _ = transaction.rollback().await;
-                // Nothing was committed, whatever was lost.
-                return Err(refusal::before_commit(fault));
+                // Nothing was committed, even if the response was lost.
+                return Err(errors::before_commit(failure));
             }
         }
     }

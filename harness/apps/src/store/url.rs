@@ -1,0 +1,29 @@
+//! Percent-encoding, for codes and continue tokens in URLs.
+
+/// Encodes `text` for use as a path segment or query value.
+pub(crate) fn escaped(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for byte in text.bytes() {
+        if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
+            escaped.push(char::from(byte));
+        } else {
+            escaped.push('%');
+            for nibble in [byte >> 4, byte & 15] {
+                let digit = char::from_digit(nibble.into(), 16).unwrap_or_default();
+                escaped.push(digit.to_ascii_uppercase());
+            }
+        }
+    }
+    escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reserved_characters_are_escaped() {
+        assert_eq!(escaped("a-1.b_~Z"), "a-1.b_~Z");
+        assert_eq!(escaped("a/b?c&d=ä +"), "a%2Fb%3Fc%26d%3D%C3%A4%20%2B");
+    }
+}

@@ -1,71 +1,45 @@
-//! Runs a plan against a lab, and writes evidence.
+//! Runs the plan of a scenario, and writes the evidence to a run folder.
 //!
-//! | module | idea |
+//! Start reading at `run/cell.rs`, which has the life of one matrix cell. Each module uses only
+//! those below it:
+//!
+//! | module | responsibility |
 //! |---|---|
-//! | [`run`](mod@run) | a whole plan, cell by cell |
-//! | `arrivals` | from a scenario's load to the generator's |
-//! | [`resume`](mod@resume) | a run that did not end, gone on with |
-//! | `request`, `setting` | what is run, and what its cells share |
-//! | `begin` | from nothing to a system on trial in a lab of its own |
-//! | `environment` | what that system stands on: a control plane, or PostgreSQL and a broker |
-//! | `plane` | the control plane, whoever made it |
-//! | `preflight` | what the steps write is accepted, and the user's operator works |
-//! | `cell` | what the steps of a cell share |
-//! | [`share`] | a load shared by child processes |
-//! | `steps` | one file a step verb |
-//! | `target` | who is asked, and by whom |
-//! | `own_operator` | the user's own operator as a process |
-//! | `reconciled` | when an object meets a condition |
-//! | `instances` | instances of the system beside the first, and its defects |
-//! | `faults` | what a scenario does to processes and subscribers |
-//! | `ask` | one request, and what came of it |
-//! | `on_nodes` | processes that the cluster looks after itself |
-//! | `deaths` | processes that ended although nobody asked them to |
-//! | [`recorder`] | keeps the record true while the run is under way |
-//! | `meters` | everything that is measured beside the operations |
-//! | [`sampler`] | what the processes and the machine do meanwhile |
-//! | `served` | every kind that the apiserver serves |
-//! | `scrape` | what the apiserver and etcd tell of themselves |
-//! | `otlp` | takes in the apiserver's own spans |
-//! | [`stop`] | a request to stop |
+//! | `run` | runs or resumes a plan, cell by cell; threshold searches |
+//! | `environment` | finds binaries and starts the cluster, with any provider |
+//! | `operator` | sets up the user's operator under test |
+//! | `steps` | one module per step verb |
+//! | `load` | turns a load step into jobs for the generator and its workers |
+//! | `request`, `error` | the input and the errors of a run |
+//! | `metrics` | resource usage, Prometheus metrics and traces |
+//! | `workload` | operation ids, selected values and subscribers, which steps pass on |
+//! | `system` | the deployed system under test |
+//! | `cluster` | the running servers and processes |
+//! | `api` | single HTTP requests and API discovery |
+//! | `recorder`, `stop`, `sync` | the run record, cancellation, locks |
 
-mod apiserver;
-pub mod arrivals;
-mod ask;
-mod begin;
-mod cell;
-mod deaths;
+mod api;
+mod cluster;
 mod environment;
-mod faults;
-mod instances;
-mod meters;
-mod on_nodes;
-mod otlp;
-mod own_operator;
-mod plane;
-mod preflight;
-mod programs;
-mod reconciled;
-pub mod recorder;
+mod error;
+mod load;
+mod metrics;
+mod operator;
+mod recorder;
 mod request;
-pub mod resume;
-pub mod run;
-pub mod sampler;
-mod scrape;
-mod served;
-mod setting;
-pub mod share;
+mod run;
 mod steps;
-pub mod stop;
-mod target;
-mod threshold;
+mod stop;
+mod sync;
+mod system;
+mod workload;
 
-pub use environment::check;
+pub use environment::check_cluster;
+pub use environment::cleanup::{CleanupError, clean_up};
 pub use environment::kind::spec as kind_spec;
-pub use environment::leave::{LeaveError, leave};
+pub use error::{CellError, RunError};
+pub use load::workers::{WorkerError, run_pod_worker, run_worker};
 pub use request::Request;
-pub use resume::{Reopened, ResumeError, resume};
-pub use run::{RunError, run};
-pub use setting::BeginError;
-pub use steps::StepError;
+pub use run::resume::{Reopened, ResumeError, resume};
+pub use run::run;
 pub use stop::{Stop, Stopper, stop_pair};

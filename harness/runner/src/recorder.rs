@@ -1,15 +1,19 @@
-//! Keeps `record.json` and `events.jsonl` true while a run is under way.
+//! Keeps `record.json` and `events.jsonl` up to date during a run.
 //!
-//! The record is replaced whole at every turn of the run, so that whatever
-//! kills kab leaves one that says how far it came.
+//! Every change replaces the whole record, so a killed run leaves a valid record of its progress.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use kab_evidence::clock::Mono;
-use kab_evidence::event::{Event, Happening};
-use kab_evidence::folder::{FolderError, RunFolder};
+use kab_evidence::event::{Event, EventKind};
+use kab_evidence::folder::{CellFolder, FolderError, RunFolder};
 use kab_evidence::jsonl::{self, JsonlError, JsonlWriter};
+use kab_evidence::oplog::OpRecord;
 use kab_evidence::record::{CellRecord, Conditions, RunRecord, RunState, StepRecord};
+use kab_evidence::results::StepResults;
+use kab_lab::progress::Progress;
+
+use crate::sync::locked;
 
 /// Writes a run's record and events. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -27,29 +31,28 @@ impl Recorder {
         Ok(Self { folder, record: Arc::new(Mutex::new(record)), events })
     }
 
-    /// Goes on with the record of a run in `folder`, whose next part begins.
+    /// Continues the record in `folder` with the next part of the run.
     pub fn resume(folder: RunFolder, record: RunRecord) -> Result<Self, RecorderError> {
         // A kab that was killed may have left half a line.
-        jsonl::mend(&folder.events_path())?;
+        jsonl::remove_partial_line(&folder.events_path())?;
         let recorder = Self::begin(folder, record)?;
         let part = recorder.lock().last_part();
-        recorder.event(Happening::Resumed { part });
-        // Before anything else happens: by this line later events are told from earlier ones.
+        recorder.event(EventKind::Resumed { part });
+        // Flushed at once: this line separates the events of the two parts.
         recorder.events.flush()?;
         Ok(recorder)
     }
 
     fn lock(&self) -> MutexGuard<'_, RunRecord> {
-        self.record.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.record)
     }
 
-    /// Whether the events reach the disk.
+    /// Returns an error if events could not be written to disk.
     pub fn check(&self) -> Result<(), RecorderError> {
         Ok(self.events.check()?)
     }
 
-    /// Adds the conditions of the cell under way to those of the part under
-    /// way: cells of other systems run other servers.
+    /// Merges the current cell's conditions into the run's: other cells may use other servers.
     pub fn conditions(&self, conditions: Conditions) -> Result<(), RecorderError> {
         self.update(|record| {
             if let Some(cell) = record.cells.last_mut() {
@@ -64,13 +67,12 @@ impl Recorder {
         })
     }
 
-    /// The folder that the run is written to.
     pub const fn folder(&self) -> &RunFolder {
         &self.folder
     }
 
-    /// Writes down what happened.
-    pub fn event(&self, what: Happening) {
+    /// Appends an event with the current time.
+    pub fn event(&self, what: EventKind) {
         self.events.append(what.now());
     }
 
@@ -81,7 +83,7 @@ impl Recorder {
         Ok(self.folder.write_record(&record)?)
     }
 
-    /// Changes the record of the cell under way and saves the whole.
+    /// Changes the current cell's record and saves it.
     pub fn update_cell(&self, change: impl FnOnce(&mut CellRecord)) -> Result<(), RecorderError> {
         self.update(|record| {
             if let Some(cell) = record.cells.last_mut() {
@@ -90,44 +92,42 @@ impl Recorder {
         })
     }
 
-    /// Notes that a step began.
     pub fn step_started(&self, name: &str, verb: &str) -> Result<(), RecorderError> {
-        self.event(Happening::StepStarted { step: name.to_owned() });
+        self.event(EventKind::StepStarted { step: name.to_owned() });
         self.update_cell(|cell| {
             cell.steps.push(StepRecord {
                 name: name.to_owned(),
                 verb: verb.to_owned(),
                 started: Mono::now(),
                 ended: None,
-                results: std::collections::BTreeMap::new(),
+                results: StepResults::default(),
             });
         })
     }
 
-    /// What is known of the cell `id`.
+    /// Returns a copy of the record of the cell `id`.
     pub fn cell(&self, id: &str) -> Option<CellRecord> {
         self.lock().cells.iter().find(|cell| cell.id == id).cloned()
     }
 
-    /// When the step called `name` of the cell under way began.
+    /// Returns the start time of a step of the current cell.
     pub fn started(&self, name: &str) -> Option<Mono> {
         let record = self.lock();
         let steps = &record.cells.last()?.steps;
         steps.iter().find(|step| step.name == name).map(|step| step.started)
     }
 
-    /// Notes that the step called `name` ended, and what it found out.
     pub fn step_ended(&self, name: &str, results: StepResults) -> Result<(), RecorderError> {
-        self.event(Happening::StepEnded { step: name.to_owned() });
+        self.event(EventKind::StepEnded { step: name.to_owned() });
         self.update_cell(|cell| {
             if let Some(step) = cell.steps.iter_mut().find(|step| step.name == name) {
                 step.ended = Some(Mono::now());
-                step.results.extend(results);
+                step.results = results;
             }
         })
     }
 
-    /// Ends the record, once all events are on the disk.
+    /// Flushes the events and saves the final state of the run.
     pub fn end(&self, state: RunState) -> Result<(), RecorderError> {
         let flushed = self.events.flush();
         let state = match &flushed {
@@ -146,16 +146,41 @@ impl Recorder {
     }
 }
 
-/// What a step found out itself, by name; see [`StepRecord::results`].
-pub type StepResults = std::collections::BTreeMap<String, serde_json::Value>;
+/// The outputs of one cell: its evidence folder, its operation log, and messages to the user.
+pub struct CellRecorder<'a> {
+    pub run: &'a Recorder,
+    pub progress: &'a dyn Progress,
+    pub folder: CellFolder,
+    pub oplog: Arc<JsonlWriter<OpRecord>>,
+}
 
-/// The record could not be kept.
+impl CellRecorder<'_> {
+    /// Prints a progress message.
+    pub fn status(&self, message: &str) {
+        self.progress.status(message);
+    }
+
+    /// Prints a message about something that happens during a step.
+    pub fn notice(&self, message: &str) {
+        self.progress.notice(message);
+    }
+
+    /// Prints a warning, and records it for the report.
+    pub fn warn(&self, text: String) {
+        self.notice(&format!("warning: {text}"));
+        self.event(EventKind::Warning { text });
+    }
+
+    pub fn event(&self, event: EventKind) {
+        self.run.event(event);
+    }
+}
+
+/// The record or the events could not be written.
 #[derive(Debug, thiserror::Error)]
 pub enum RecorderError {
-    /// The record itself.
     #[error(transparent)]
     Folder(#[from] FolderError),
-    /// The events.
     #[error(transparent)]
     Events(#[from] JsonlError),
 }

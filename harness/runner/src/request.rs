@@ -1,32 +1,31 @@
-//! What is run, and with which programs.
+//! The input of a run, which the command line assembles.
 
 use std::path::PathBuf;
 
 use kab_evidence::calibration::Calibration;
 use kab_evidence::clock::ClockAnchor;
 use kab_lab::assets::Finder;
-use kab_lab::keep::Labs;
+use kab_lab::state::Labs;
 use kab_scenario::{Loaded, Plan};
 
-/// What to run, and where to.
+/// A scenario to run, and where its binaries, clusters and results are.
 #[derive(Debug)]
 pub struct Request {
     /// The scenario, as it was loaded.
     pub loaded: Loaded,
-    /// What it comes to.
+    /// The cells of the scenario's matrix.
     pub plan: Plan,
     /// The run folder; it must not hold a run, unless the run is resumed.
     pub out: PathBuf,
-    /// The program that is every app of the system under test, by `app NAME`,
-    /// and every worker, by `worker`.
+    /// The kab binary, which also runs the applications (`app NAME`) and load workers (`worker`).
     pub program: PathBuf,
-    /// Where to look for the control plane's programs.
+    /// Locates the control plane binaries.
     pub finder: Finder,
-    /// The place of all labs.
+    /// The folder with the state of all test clusters.
     pub labs: Labs,
-    /// The lab whose cluster is used, if none is to be made.
+    /// The name of a kept cluster to use instead of a new one.
     pub lab: Option<String>,
-    /// When the user asked, so that start-up counts from there.
+    /// When the user started the command. The startup time counts from here.
     pub asked: ClockAnchor,
     /// The latest calibration of this kab on this machine, for the reports.
     pub calibration: Option<Calibration>,

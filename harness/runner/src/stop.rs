@@ -1,36 +1,43 @@
-//! A request to stop, heard by everyone who can.
+//! Graceful cancellation of a run, for example on Ctrl-C.
 
 use tokio::sync::watch;
 
-/// Whoever holds this may ask the run to stop.
+/// Requests that the run stops.
 #[derive(Debug)]
 pub struct Stopper(watch::Sender<bool>);
 
-/// Hears when the run is to stop. Clones hear the same.
+/// Observes the request of a [`Stopper`]. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Stop(watch::Receiver<bool>);
 
-/// A stopper, and what it is heard by.
+/// Creates a connected [`Stopper`] and [`Stop`].
 pub fn stop_pair() -> (Stopper, Stop) {
     let (send, receive) = watch::channel(false);
     (Stopper(send), Stop(receive))
 }
 
 impl Stopper {
-    /// Asks the run to stop: what is under way is ended in order, what was
-    /// gathered is kept.
+    /// Requests a stop. The run shuts down in order, and keeps its evidence.
     pub fn stop(&self) {
         self.0.send_replace(true);
     }
 }
 
 impl Stop {
-    /// Whether it was asked for.
     pub fn requested(&self) -> bool {
         *self.0.borrow()
     }
 
-    /// Waits until it is asked for: for ever, if whoever could ask is gone.
+    /// Runs `future`, but drops it and returns `None` if a stop is requested first.
+    pub(crate) async fn interrupt<T>(&self, future: impl Future<Output = T>) -> Option<T> {
+        tokio::select! {
+            biased;
+            () = self.wait() => None,
+            output = future => Some(output),
+        }
+    }
+
+    /// Waits until a stop is requested; forever, if the [`Stopper`] is dropped before.
     pub async fn wait(&self) {
         let mut asked = self.0.clone();
         if asked.wait_for(|asked| *asked).await.is_err() {

@@ -1,4 +1,4 @@
-//! A cluster of `kind`, and what is known of it.
+//! The provider `kind`: creates or reuses a cluster, and describes it for the run record.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -11,53 +11,52 @@ use kab_evidence::record::Conditions;
 use kab_lab::assets::Release;
 use kab_lab::disk::Disk;
 use kab_lab::image::{ImageError, pack};
-use kab_lab::keep::LabDir;
 use kab_lab::kind::{Components, Kind, KindSpec, processes};
 use kab_lab::local::{Flags, host};
 use kab_lab::process::Supervisor;
+use kab_lab::state::LabDir;
 use kab_scenario::model::{Cluster, Etcd, KindConfig, Minor};
 use kab_scenario::unit::Bytes;
 use kube::Client;
 use kube::api::{Api, ListParams};
 use serde_json::Value;
 
-use crate::setting::{BeginError, Setting};
+use crate::cluster::IMAGES;
+use crate::environment::CellContext;
+use crate::error::CellError;
 
-/// The image of the system's pods, under the versions that they can be upgraded to.
-pub const IMAGES: [&str; 2] = ["kab:1.0.0", "kab:1.1.0"];
-
-/// Makes the cluster that `cluster` asks for, and has its nodes know this very kab.
+/// Creates a cluster, or attaches to a kept one, and loads this kab into its nodes as an image.
 pub async fn kind(
-    setting: &Setting<'_>,
+    cx: &CellContext<'_>,
     cluster: &Cluster,
     supervisor: &Supervisor,
     dir: &LabDir,
     folder: &CellFolder,
-) -> Result<(Kind, Conditions), BeginError> {
-    let progress = setting.progress;
+) -> Result<(Kind, Conditions), CellError> {
+    let progress = cx.progress;
     let spec = spec(cluster, folder.spans_dir(), folder.logs_dir())?;
     let archive = dir.path().join("kab.tar");
     let packing = tokio::task::spawn_blocking({
-        let (program, archive) = (setting.request.program.clone(), archive.clone());
+        let (program, archive) = (cx.request.program.clone(), archive.clone());
         move || pack(&program, &IMAGES.map(str::to_owned), &archive)
     });
-    let kind = match &setting.request.lab {
+    let kind = match &cx.request.lab {
         Some(name) => {
-            let kind = Kind::attach(&setting.request.labs, name, dir.name())?;
+            let kind = Kind::attach(&cx.request.labs, name, dir.name())?;
             let version = connect(kind.kubeconfig()).await?.apiserver_version().await;
             let version = version.map_err(DeployError::api("reading the API server's version"))?;
-            fits(&kind, name, cluster, &spec.components, &version.git_version)?;
-            // It is to be empty again, for the next one.
-            dir.visits(kind.kubeconfig())?;
+            check_fit(&kind, name, cluster, &spec.components, &version.git_version)?;
+            // Registers the cleanup, so that the next run finds the cluster empty.
+            dir.record_external_cluster(kind.kubeconfig())?;
             kind
         }
         None => {
-            progress.say("creating a kind cluster; this takes about a minute");
+            progress.status("creating a kind cluster; this takes about a minute");
             Kind::create(&spec, dir, supervisor, progress).await?
         }
     };
     packing.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))?;
-    progress.say("loading kab's own image into the nodes");
+    progress.status("loading kab's own image into the nodes");
     kind.load(&archive, &spec.logs, supervisor, progress).await?;
     // Large, and not needed any more.
     let _ = std::fs::remove_file(&archive);
@@ -66,14 +65,14 @@ pub async fn kind(
     Ok((kind, conditions))
 }
 
-/// Refuses a kept cluster that is not what the scenario wants.
-fn fits(
+/// Fails if a kept cluster lacks flags, nodes, the version or the disk that the scenario needs.
+fn check_fit(
     kind: &Kind,
     name: &str,
     cluster: &Cluster,
     wanted: &Components,
     version: &str,
-) -> Result<(), BeginError> {
+) -> Result<(), CellError> {
     let lines = command_lines(kind);
     let components = [
         ("etcd", &wanted.etcd),
@@ -84,7 +83,7 @@ fn fits(
     for (component, flags) in components {
         let line = lines.get(component).map(Vec::as_slice).unwrap_or_default();
         let flags = flags.iter().map(|(flag, value)| format!("--{flag}={value}"));
-        // How fast the disk is, is no part of what it is.
+        // fsync affects only speed, so it may differ.
         let flags = flags.filter(|flag| !flag.starts_with("--unsafe-no-fsync"));
         lacks.extend(flags.filter(|flag| !line.contains(flag)).map(|f| format!("{component} {f}")));
     }
@@ -102,18 +101,14 @@ fn fits(
     }
     match lacks.is_empty() {
         true => Ok(()),
-        false => Err(BeginError::Unfit { lab: name.to_owned(), lacks: lacks.join(", ") }),
+        false => Err(CellError::Unfit { lab: name.to_owned(), lacks: lacks.join(", ") }),
     }
 }
 
-/// What `kind` is to make for `cluster`. Its nodes share the folder `shared` with this
-/// machine; logs go to `logs`.
-///
-/// # Errors
-/// If it is not known where `shared` is.
-pub fn spec(cluster: &Cluster, shared: PathBuf, logs: PathBuf) -> Result<KindSpec, BeginError> {
+/// Converts the scenario's `cluster` into settings for kind. The nodes mount the folder `shared`.
+pub fn spec(cluster: &Cluster, shared: PathBuf, logs: PathBuf) -> Result<KindSpec, CellError> {
     let mut etcd = cluster.etcd.flags.clone();
-    // Only what is asked for: a configuration of the user's own may say more.
+    // Leave defaults unset, so that the user's own kind configuration can set them.
     if cluster.etcd.quota != Etcd::default().quota {
         etcd.insert("quota-backend-bytes".to_owned(), cluster.etcd.quota.get().to_string());
     }
@@ -121,7 +116,7 @@ pub fn spec(cluster: &Cluster, shared: PathBuf, logs: PathBuf) -> Result<KindSpe
         etcd.insert("unsafe-no-fsync".to_owned(), "true".to_owned());
     }
     let manager = cluster.controller_manager.as_ref();
-    // The engine wants to know it from the root on.
+    // The container engine needs an absolute path for `shared`.
     Ok(KindSpec {
         release: cluster.kubernetes.and_then(|minor| Release::of(minor.name())),
         image: cluster.image.clone(),
@@ -143,14 +138,14 @@ async fn conditions(
     cluster: &Cluster,
     client: &Client,
     folder: &CellFolder,
-) -> Result<Conditions, BeginError> {
+) -> Result<Conditions, CellError> {
     let version = client.apiserver_version().await;
     let version = version.map_err(DeployError::api("reading the API server's version"))?;
     let image = match kind.image() {
         "" => "the default of this kind version",
         image => image,
     };
-    let engine = kind.engine().make().to_string();
+    let engine = kind.engine().kind().to_string();
     let command_lines = command_lines(kind);
     let etcd = command_lines.get("etcd").into_iter().flatten();
     let quota = etcd.filter_map(|flag| flag.strip_prefix("--quota-backend-bytes=")).next_back();
@@ -209,7 +204,7 @@ fn fidelity(nodes: usize, in_memory: bool, fsync: bool) -> String {
     )
 }
 
-/// As the processes themselves say.
+/// Reads the arguments of the running control plane processes.
 fn command_lines(kind: &Kind) -> BTreeMap<String, Vec<String>> {
     let control_plane = ["etcd", "kube-apiserver", "kube-controller-manager"];
     let all = processes(&[kind.nodes()[0].pid]).into_iter();

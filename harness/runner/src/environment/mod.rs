@@ -1,93 +1,156 @@
-//! What a cell's system stands on: a control plane, or PostgreSQL and a broker.
+//! Starts the infrastructure of a cell: a control plane, PostgreSQL and NATS, or both.
+//!
+//! The provider `local` is in this file; the others are in `kind` and `api_only`.
 
-pub mod guest;
+mod api_only;
+pub mod binaries;
+pub mod cleanup;
 pub mod kind;
-pub mod leave;
 mod permissions;
-pub mod refusal;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use futures::FutureExt;
 use kab_backend::conventional::POOL_SIZE;
-use kab_evidence::event::Happening;
+use kab_evidence::event::EventKind;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::record::Conditions;
 use kab_lab::container::Starter;
 use kab_lab::k3s;
-use kab_lab::keep::LabDir;
 use kab_lab::kind::Kind;
 use kab_lab::local::{ComponentSpec, EtcdSpec, KineSpec, LabError, Local, LocalSpec};
 use kab_lab::process::Supervisor;
+use kab_lab::progress::Progress;
 use kab_lab::servers::{Images, NatsAccess, Servers, ServersSpec};
-use kab_scenario::model::{self, Audit, Cluster, Datastore, Provider};
+use kab_lab::state::LabDir;
+use kab_scenario::model::{self, Audit, Datastore, Provider};
 use kab_scenario::plan;
 use kab_scenario::unit::Bytes;
 
-use crate::plane::ControlPlane;
-use crate::programs::Versions;
-use crate::setting::{BeginError, NAMESPACE, Setting};
+use self::binaries::{Binaries, Versions};
+use crate::cluster::Cluster;
+use crate::cluster::ControlPlane;
+use crate::error::CellError;
+use crate::metrics::otlp::Receiver;
+use crate::recorder::Recorder;
+use crate::request::Request;
+use crate::stop::Stop;
+use crate::system::NAMESPACE;
 
-/// Has the control plane of a cell made, by whom the scenario says.
-pub async fn plane(
-    setting: &Setting<'_>,
+/// What a run provides to each of its cells.
+pub struct CellContext<'a> {
+    pub request: &'a Request,
+    pub binaries: &'a Binaries,
+    /// How often the run has been resumed.
+    pub part: u32,
+    /// The prefix of the cell's operation ids.
+    pub nonce: u64,
+    pub recorder: &'a Recorder,
+    pub stop: &'a Stop,
+    pub progress: &'a dyn Progress,
+}
+
+/// The arguments of [`start`], which all providers need.
+#[derive(Clone, Copy)]
+struct StartArgs<'a> {
+    cx: &'a CellContext<'a>,
+    planned: &'a plan::Cell,
+    supervisor: &'a Supervisor,
+    dir: &'a LabDir,
+    folder: &'a CellFolder,
+}
+
+/// Starts the cluster of a cell, and the receiver of the API server's spans if tracing is on.
+pub async fn start<'a>(
+    cx: &CellContext<'a>,
     planned: &plan::Cell,
-    supervisor: &Supervisor,
+    supervisor: &'a Supervisor,
     dir: &LabDir,
     folder: &CellFolder,
+) -> Result<(Cluster<'a>, Option<Receiver>), CellError> {
+    let (spec, has_apiserver) = (&planned.spec.cluster, planned.system.has_apiserver());
+    let args = StartArgs { cx, planned, supervisor, dir, folder };
+    let mut receiver = None;
+    let mut cluster = Cluster::new(supervisor, &cx.request.program, cx.recorder);
+    // The API server's own database must run before it.
+    if has_apiserver && spec.datastore.is_server() {
+        let servers = servers(args, None);
+        cluster.servers = Some(servers.boxed_local().await?);
+    }
+    // With kind, the conventional system runs in pods too.
+    if has_apiserver || spec.provider == Provider::Kind {
+        if spec.apiserver.tracing {
+            receiver = Some(Receiver::start(&folder.spans_dir()).await?);
+        }
+        let (tracing, servers) =
+            (receiver.as_ref().map(Receiver::address), cluster.servers.as_ref());
+        let plane = plane(args, tracing, servers);
+        cluster.plane = Some(plane.boxed_local().await?);
+    }
+    if !has_apiserver {
+        let servers = servers(args, cluster.kind());
+        let servers = servers.boxed_local().await?;
+        cluster.servers = Some(servers);
+    }
+    Ok((cluster, receiver))
+}
+
+/// Starts the control plane with the scenario's provider, and records its conditions.
+async fn plane(
+    args: StartArgs<'_>,
     tracing: Option<SocketAddr>,
     servers: Option<&Servers>,
-) -> Result<ControlPlane, BeginError> {
+) -> Result<ControlPlane, CellError> {
+    let StartArgs { cx, planned, supervisor, dir, folder } = args;
     let cluster = &planned.spec.cluster;
     let (plane, conditions) = match cluster.provider {
         Provider::Local => {
-            let kine = kine(setting, cluster.datastore, servers)?;
-            let local = local(setting, planned, supervisor, dir, folder, (tracing, kine));
-            let local = local.boxed_local().await?;
+            let kine = kine(cx, cluster.datastore, servers)?;
+            let local = local(args, tracing, kine).boxed_local().await?;
             let conditions = local.conditions().clone();
             (ControlPlane::Local(Box::new(local)), conditions)
         }
         Provider::Kind => {
             let (kind, conditions) =
-                kind::kind(setting, cluster, supervisor, dir, folder).boxed_local().await?;
+                kind::kind(cx, cluster, supervisor, dir, folder).boxed_local().await?;
             (ControlPlane::Kind(Box::new(kind)), conditions)
         }
         Provider::K3s => {
             let logs = folder.logs_dir();
             let starter = Starter::new(dir, &logs, supervisor)?;
             let image = cluster.image.as_deref();
-            let k3s = k3s::start(image, dir, &starter, setting.progress).boxed_local().await?;
-            let guest = guest::guest(k3s.kubeconfig, "k3s", Some(k3s.pid)).await?;
-            let conditions = guest::conditions(&guest, folder).await?;
-            (ControlPlane::ApiOnlyCluster(guest), conditions)
+            let k3s = k3s::start(image, dir, &starter, cx.progress).boxed_local().await?;
+            let attached = api_only::attach(k3s.kubeconfig, "k3s", Some(k3s.pid)).await?;
+            let conditions = api_only::conditions(&attached, folder).await?;
+            (ControlPlane::ApiOnlyCluster(attached), conditions)
         }
         Provider::Existing => {
-            let guest = guest::existing(setting, planned, dir).boxed_local().await?;
-            let conditions = guest::conditions(&guest, folder).await?;
-            (ControlPlane::ApiOnlyCluster(guest), conditions)
+            let attached = api_only::existing(cx, planned, dir).boxed_local().await?;
+            let conditions = api_only::conditions(&attached, folder).await?;
+            (ControlPlane::ApiOnlyCluster(attached), conditions)
         }
     };
-    let Setting { request, recorder, progress, .. } = *setting;
-    recorder.event(Happening::Ready { what: "control plane".into() });
+    let CellContext { request, recorder, progress, .. } = *cx;
+    recorder.event(EventKind::Ready { what: "control plane".into() });
     let conditions = Conditions { calibration: request.calibration.clone(), ..conditions };
     let versions = conditions.versions.iter().rev();
     let versions: Vec<_> = versions.map(|(name, version)| format!("{name} {version}")).collect();
-    progress.say(&format!("control plane ready: {}", versions.join(", ")));
+    progress.status(&format!("control plane ready: {}", versions.join(", ")));
     recorder.conditions(conditions)?;
     Ok(plane)
 }
 
-/// What is in etcd's place, if `datastore` is another one: with `servers` if it is one of them.
+/// Returns the settings of kine, which replaces etcd for other datastores.
 fn kine(
-    setting: &Setting<'_>,
+    cx: &CellContext<'_>,
     datastore: Datastore,
     servers: Option<&Servers>,
-) -> Result<Option<KineSpec>, BeginError> {
+) -> Result<Option<KineSpec>, CellError> {
     if datastore.is_etcd() {
         return Ok(None);
     }
-    let program = setting.programs.kine.clone().ok_or(BeginError::NoPrograms)?;
+    let program = cx.binaries.kine.clone().ok_or(CellError::NoBinaries)?;
     let version = |server: &str| {
         let version = servers.and_then(|servers| servers.conditions().versions.get(server));
         version.map(|version| format!(" {version}")).unwrap_or_default()
@@ -110,59 +173,50 @@ fn kine(
     Ok(Some(KineSpec { program, database: format!("{}{version}", datastore.title()), endpoint }))
 }
 
-/// Starts one of this machine's processes.
+/// Starts a control plane as child processes.
 async fn local(
-    setting: &Setting<'_>,
-    planned: &plan::Cell,
-    supervisor: &Supervisor,
-    dir: &LabDir,
-    folder: &CellFolder,
-    (tracing, kine): (Option<SocketAddr>, Option<KineSpec>),
-) -> Result<Local, BeginError> {
-    let Setting { programs, progress, .. } = *setting;
+    args: StartArgs<'_>,
+    tracing: Option<SocketAddr>,
+    kine: Option<KineSpec>,
+) -> Result<Local, CellError> {
+    let StartArgs { cx, planned, supervisor, dir, folder } = args;
+    let CellContext { binaries, progress, .. } = *cx;
     let versions = Versions::of(&planned.spec.cluster);
-    let assets = programs.assets.iter().find(|(of, _)| *of == versions);
-    let (_, assets) = assets.ok_or(BeginError::NoPrograms)?;
+    let assets = binaries.assets.iter().find(|(of, _)| *of == versions);
+    let (_, assets) = assets.ok_or(CellError::NoBinaries)?;
     let mut spec = local_spec(&planned.spec.cluster, Some(folder.logs_dir()));
     spec.tracing = tracing;
     spec.kine = kine;
     let store = spec.kine.as_ref().map_or("etcd", |_| "kine");
-    progress.say(&format!("starting {store} and kube-apiserver"));
+    progress.status(&format!("starting {store} and kube-apiserver"));
     let local = Local::start(&spec, assets, dir.path(), supervisor, progress).await?;
-    dir.note(Some(&local))?;
+    local.record_in(dir)?;
     Ok(local)
 }
 
-/// Starts the servers of the conventional system: where pods of `kind`'s cluster reach
-/// them, if its apps are there.
-pub async fn servers(
-    setting: &Setting<'_>,
-    planned: &plan::Cell,
-    supervisor: &Supervisor,
-    dir: &LabDir,
-    folder: &CellFolder,
-    kind: Option<&Kind>,
-) -> Result<Servers, BeginError> {
-    let Setting { request, programs, recorder, progress, .. } = *setting;
-    progress.say("starting PostgreSQL and nats-server");
+/// Starts PostgreSQL and NATS. With `kind`, they listen where its pods can reach them.
+async fn servers(args: StartArgs<'_>, kind: Option<&Kind>) -> Result<Servers, CellError> {
+    let StartArgs { cx, planned, supervisor, dir, folder } = args;
+    let CellContext { request, binaries, recorder, progress, .. } = *cx;
+    progress.status("starting PostgreSQL and nats-server");
     let mut spec = ServersSpec::from_env(folder.logs_dir());
     spec.postgres.disk_bytes = planned.spec.cluster.disk.map(Bytes::get);
     let wanted = &planned.spec.servers;
-    let servers = match programs.servers.as_ref().filter(|_| wanted.run_in.is_processes()) {
-        Some(programs) => {
+    let servers = match binaries.servers.as_ref().filter(|_| wanted.run_in.is_processes()) {
+        Some(binaries) => {
             if let Some(kind) = kind {
                 spec.host = kind.host_address()?;
             }
-            Servers::start(&spec, programs, dir, supervisor, progress).await?
+            Servers::start(&spec, binaries, dir, supervisor, progress).await?
         }
         None => {
             let mut starter = Starter::new(dir, &spec.logs, supervisor)?;
             starter.network = kind.map(|kind| kind.network().to_owned());
-            Servers::contain(&spec, &images(wanted), &starter, progress).await?
+            Servers::start_in_containers(&spec, &images(wanted), &starter, progress).await?
         }
     };
-    dir.note_servers(servers.pids())?;
-    recorder.event(Happening::Ready { what: "PostgreSQL and nats-server".into() });
+    dir.record_servers(servers.pids())?;
+    recorder.event(EventKind::Ready { what: "PostgreSQL and nats-server".into() });
     let mut conditions =
         Conditions { calibration: request.calibration.clone(), ..servers.conditions().clone() };
     if !planned.system.has_apiserver() {
@@ -179,24 +233,22 @@ pub async fn servers(
     Ok(servers)
 }
 
-/// The images of servers in containers: those that are named, else the official ones.
-pub fn images(wanted: &model::Servers) -> Images {
-    let usual = Images::default();
+/// Returns the scenario's container images for the servers, or the official ones by default.
+fn images(wanted: &model::Servers) -> Images {
+    let defaults = Images::default();
     Images {
-        postgres: wanted.postgres.clone().unwrap_or(usual.postgres),
-        nats: wanted.nats.clone().unwrap_or(usual.nats),
+        postgres: wanted.postgres.clone().unwrap_or(defaults.postgres),
+        nats: wanted.nats.clone().unwrap_or(defaults.nats),
     }
 }
 
-/// Refuses settings of a local `cluster` that only its start would find wrong.
-///
-/// # Errors
-/// If kab sets one of its flags itself.
-pub fn check(cluster: &Cluster) -> Result<(), LabError> {
+/// Checks the settings of a local `cluster` without starting it. Rejects flags that kab sets
+/// itself.
+pub fn check_cluster(cluster: &model::Cluster) -> Result<(), LabError> {
     local_spec(cluster, None).check()
 }
 
-fn local_spec(cluster: &Cluster, logs: Option<PathBuf>) -> LocalSpec {
+fn local_spec(cluster: &model::Cluster, logs: Option<PathBuf>) -> LocalSpec {
     LocalSpec {
         etcd: EtcdSpec {
             members: cluster.etcd.members,

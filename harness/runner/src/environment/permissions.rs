@@ -1,4 +1,5 @@
-//! Whether an account has the permissions that a run needs in a cluster of the user's own.
+//! Checks that the user's account in an existing cluster has every permission that the run needs,
+//! before anything is created. The error lists the missing rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,8 +8,8 @@ use k8s_openapi::api::authorization::v1::{
     ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
 };
 use kab_backend::defect::Defects;
-use kab_backend::deploy::access::Rule;
-use kab_backend::deploy::{DeployError, grants};
+use kab_backend::deploy::DeployError;
+use kab_backend::deploy::access::{Rule, grant_denial};
 use kab_backend::kubernetes::needs::{Account, Needs};
 use kab_scenario::model::{Apply, Identity, Manifest, SubscribeClient, Verb, Via};
 use kab_scenario::plan;
@@ -17,17 +18,17 @@ use kube::api::{Api, ApiResource, PostParams};
 use kube::core::GroupVersionKind;
 use kube::discovery::pinned_kind;
 
-use super::refusal::GuestError;
-use crate::setting::BeginError;
+use crate::error::CellError;
+use crate::error::ExistingClusterError;
 
-/// Refuses an account that lacks a permission which one of `cells` needs. The cluster of
-/// `context` has a controller manager, or not.
+/// Fails if the account lacks a permission that one of `cells` needs. `controllers` is true if the
+/// cluster has a controller manager.
 pub async fn check<'a>(
     client: &Client,
     context: &str,
     cells: impl Iterator<Item = &'a plan::Cell>,
     controllers: bool,
-) -> Result<(), BeginError> {
+) -> Result<(), CellError> {
     let (mut all, mut granted) = (BTreeSet::new(), BTreeSet::new());
     let (mut manifests, mut copied) = (BTreeSet::new(), BTreeSet::new());
     for cell in cells {
@@ -57,19 +58,19 @@ pub async fn check<'a>(
     let applied = applied(client, manifests).await;
     let rules = missing(client, &all, &applied, &copied).await?;
     if !rules.is_empty() {
-        return Err(GuestError::Forbidden { context, rules }.into());
+        return Err(ExistingClusterError::Forbidden { context, rules }.into());
     }
-    // None, if the applications have a role of the cluster's.
+    // Empty if the applications use an existing role.
     let granted: Vec<_> = granted.into_iter().collect();
     if !granted.is_empty()
-        && let Some(why) = grants::refusal(client, &granted).await?
+        && let Some(why) = grant_denial(client, &granted).await?
     {
-        return Err(GuestError::MayNotGrant { context, why }.into());
+        return Err(ExistingClusterError::MayNotGrant { context, why }.into());
     }
     Ok(())
 }
 
-/// The account of its own with which a step asks the API server, if it does.
+/// Returns the service account that kab must create for a step, if any.
 fn account(verb: &Verb) -> Option<Account> {
     let (via, identity) = match verb {
         Verb::Seed(seed) if seed.resource.is_entity() => return None,
@@ -79,7 +80,7 @@ fn account(verb: &Verb) -> Option<Account> {
         Verb::Subscribe(_) => (Via::Apiserver, Identity::Load),
         Verb::Load(load) => (load.traffic.via, Identity::Load),
         Verb::Search(search) => (search.load.via, Identity::Load),
-        Verb::Request(request) => (request.via, request.asker()),
+        Verb::Request(request) => (request.via, request.effective_identity()),
         Verb::Boundary(step) => (step.via, step.identity.unwrap_or(Identity::Load)),
         _ => return None,
     };
@@ -98,11 +99,11 @@ fn resource_at(path: &str) -> Option<(&str, &str)> {
     Some((group, path.rsplit('/').nth(1)?))
 }
 
-/// What is done with a kind, by its `apiVersion` and name.
+/// An `apiVersion`, a kind, and the verbs that a step needs on it.
 type Applied = (String, String, &'static [&'static str]);
 
-/// What a step does with the kind of each manifest. Without a controller manager, kab deletes the
-/// objects in its namespace itself.
+/// Returns the verbs needed for each manifest. Without a controller manager, kab also has to empty
+/// its namespace.
 fn kinds(apply: &Apply, controllers: bool) -> Vec<Applied> {
     let verbs: &[&str] = match (apply.delete, controllers) {
         (true, _) => &["get", "delete"],
@@ -113,8 +114,7 @@ fn kinds(apply: &Apply, controllers: bool) -> Vec<Applied> {
     apply.manifests.iter().map(kind).collect()
 }
 
-/// The resources of `manifests`, and what is done with them. Kinds that the run itself defines are
-/// not served yet.
+/// Resolves the kinds of `manifests` to resources. Skips kinds that the run has yet to define.
 async fn applied(
     client: &Client,
     manifests: BTreeSet<Applied>,
@@ -130,7 +130,7 @@ async fn applied(
     found
 }
 
-/// What of `needed` and `applied` the account of `client` may not do, as the rules of a role.
+/// Returns the permissions that the account of `client` lacks, as YAML rules of a role.
 async fn missing(
     client: &Client,
     needed: &BTreeSet<Rule>,
@@ -169,13 +169,14 @@ async fn may(
     verb: &str,
 ) -> Result<bool, DeployError> {
     let reviews: Api<SelfSubjectAccessReview> = Api::all(client.clone());
-    let (resource, sub) = resource.split_once('/').unwrap_or((resource, ""));
+    let (resource, subresource) = resource.split_once('/').unwrap_or((resource, ""));
     let review = SelfSubjectAccessReview {
         spec: SelfSubjectAccessReviewSpec {
             resource_attributes: Some(ResourceAttributes {
                 group: Some(group.to_owned()),
                 resource: Some(resource.to_owned()),
-                subresource: Some(sub.to_owned()).filter(|sub| !sub.is_empty()),
+                subresource: Some(subresource.to_owned())
+                    .filter(|subresource| !subresource.is_empty()),
                 verb: Some(verb.to_owned()),
                 ..ResourceAttributes::default()
             }),
@@ -183,7 +184,7 @@ async fn may(
         },
         ..SelfSubjectAccessReview::default()
     };
-    let answer = reviews.create(&PostParams::default(), &review).await;
-    let answer = answer.map_err(DeployError::api("reading your permissions"))?;
-    Ok(answer.status.is_some_and(|status| status.allowed))
+    let response = reviews.create(&PostParams::default(), &review).await;
+    let response = response.map_err(DeployError::api("reading your permissions"))?;
+    Ok(response.status.is_some_and(|status| status.allowed))
 }

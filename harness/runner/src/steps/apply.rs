@@ -1,4 +1,5 @@
-//! `apply`: objects put into the cluster, and taken out again.
+//! `apply`: applies or deletes manifests as an administrator, and can wait until they take effect.
+//! The requests are logged in `applied.jsonl`.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -6,111 +7,91 @@ use std::time::Duration;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use kab_backend::client::connect;
 use kab_backend::deploy::labelled;
-use kab_backend::sweep::is_the_labs;
+use kab_backend::sweep::is_owned_by_kab;
 use kab_evidence::attempt::{AttemptRecord, Class};
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
-use kab_scenario::model::{Apply, Ready, filled};
+use kab_evidence::results::{ApplyResults, ReadyTimes};
+use kab_scenario::model::{Apply, Ready, fill_placeholders};
 use kube::Client;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::sync::Mutex;
 
-use super::request::{meaning, with_texts};
-use super::{StepError, nanoseconds, results};
-use crate::ask::{Answer, AskError, Question, ask};
-use crate::cell::Cell;
-use crate::plane::ControlPlane;
-use crate::recorder::StepResults;
+use super::request::map_strings;
+use super::{StepError, nanoseconds};
+use crate::api::{HttpRequest, HttpResponse, RequestError, send};
+use crate::cluster::Cluster;
+use crate::recorder::CellRecorder;
+use crate::system::System;
+use crate::workload::Workload;
 
-/// How long after an object was not ready it is looked at again.
-const PAUSE: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Who owns the fields.
-const MANAGER: &str = "kab-apply";
+/// The field manager for server-side apply.
+const FIELD_MANAGER: &str = "kab-apply";
 
 /// Objects could not be applied.
 #[derive(Debug, thiserror::Error)]
 pub enum ApplyError {
-    /// A request that makes no sense.
     #[error(transparent)]
-    Ask(#[from] AskError),
-    /// The cluster said no.
+    Ask(#[from] RequestError),
     #[error("{method} {path} failed: {why}")]
-    Refused {
-        /// The method.
-        method: String,
-        /// Path and query.
-        path: String,
-        /// Status and beginning of the answer, or why there was none.
-        why: String,
-    },
-    /// Something of the cluster's owner would be changed, and then removed.
+    Rejected { method: String, path: String, why: String },
     #[error(
         "{0} already exists in the cluster and does not belong to kab, which would change and then \
          delete it. kab did not change it; use another name or namespace"
     )]
     Foreign(String),
-    /// Nobody knows such a thing.
     #[error(
         "the cluster does not serve {kind} of {api_version}; apply its CRD first, with `until: \
          served`"
     )]
-    UnknownKind {
-        /// Group and version.
-        api_version: String,
-        /// Kind.
-        kind: String,
-    },
-    /// A wait that no such object can end.
+    UnknownKind { api_version: String, kind: String },
     #[error(
         "{path} does not define a kind; use `until: served` and `until: published` only for \
          CustomResourceDefinitions"
     )]
-    DefinesNothing {
-        /// The object.
-        path: String,
-    },
-    /// It did not come.
+    NotACrd { path: String },
     #[error(
         "timed out after {at_most:?} waiting until {path} returns {wanted}; increase `atMost` if \
          this can take longer"
     )]
-    NotReady {
-        /// What was asked for.
-        path: String,
-        /// What was awaited.
-        wanted: &'static str,
-        /// For how long.
-        at_most: Duration,
-    },
+    NotReady { path: String, wanted: &'static str, at_most: Duration },
 }
 
-pub async fn run(name: &str, step: &Apply, cell: &Cell<'_>) -> Result<StepResults, StepError> {
-    let client = connect(cell.admin()?).await?;
-    let namespace = cell.system().await.namespace().to_owned();
-    let file = JsonlWriter::append_to(&cell.folder().path().join("applied.jsonl"))?;
-    // A cluster that lives on must be rid of them again.
-    let lives_on = cell.plane.as_ref().is_some_and(ControlPlane::lives_on);
+pub async fn run(
+    name: &str,
+    step: &Apply,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+) -> Result<ApplyResults, StepError> {
+    let client = connect(cluster.admin()?).await?;
+    let namespace = system.namespace().await;
+    let file = JsonlWriter::append_to(&recorder.folder.path().join("applied.jsonl"))?;
+    // Objects in a cluster that outlives the run get a label, so that kab can remove them.
+    let outlives_run = cluster.outlives_run();
     let kinds = Mutex::default();
-    let hand = Hand { name, step, client, namespace, file: &file, lives_on, kinds };
+    let applier = Applier { name, step, client, namespace, file: &file, outlives_run, kinds };
     let (began, mut bytes, mut ready) = (Mono::now(), 0, Vec::new());
     for manifest in &step.manifests {
         let texts = serde_json::to_value(manifest).unwrap_or_default();
         let numbers = step.first..step.first.saturating_add(step.count);
-        let made = stream::iter(numbers).map(async |number: u32| {
+        let applied = stream::iter(numbers).map(async |number: u32| {
             let filler = step.filler.map_or(0, |size| usize::try_from(size.get()).unwrap_or(0));
             let fill = |text: &str| {
-                filled(text, |word| match word {
+                fill_placeholders(text, |word| match word {
                     "i" => Some(number.to_string()),
                     "filler" => Some("x".repeat(filler)),
-                    word => meaning(word, &hand.namespace, cell),
+                    word => workload.placeholder(word, &applier.namespace),
                 })
             };
-            let object = with_texts(&texts, &fill);
-            hand.one(&hand.collection(&object).await?, object).await
+            let object = map_strings(&texts, &fill);
+            applier.apply_one(&applier.collection(&object).await?, object).await
         });
-        let mut made = made.buffer_unordered(step.in_flight as usize);
-        while let Some((sent, waited)) = made.try_next().await? {
+        let mut applied = applied.buffer_unordered(step.in_flight as usize);
+        while let Some((sent, waited)) = applied.try_next().await? {
             bytes += sent;
             ready.extend(waited);
         }
@@ -118,33 +99,31 @@ pub async fn run(name: &str, step: &Apply, cell: &Cell<'_>) -> Result<StepResult
     let took = Mono::now().since(began);
     file.finish()?;
     let what = if step.delete { "deleted" } else { "applied" };
-    cell.say(&format!("{name}: {} objects {what} in {:.1} s", step.objects(), took.as_secs_f64()));
+    recorder.status(&format!(
+        "{name}: {} objects {what} in {:.1} s",
+        step.objects(),
+        took.as_secs_f64()
+    ));
     ready.sort_unstable();
-    let mut found = results([
-        ("objects", json!(step.objects())),
-        ("bytes", json!(bytes)),
-        ("took", json!(nanoseconds(took))),
-    ]);
-    if let (Some(middle), Some(last)) = (ready.get(ready.len() / 2), ready.last()) {
-        let ready = json!({ "p50": nanoseconds(*middle), "max": nanoseconds(*last) });
-        found.insert("ready".to_owned(), ready);
-    }
-    Ok(found)
+    let ready = ready.get(ready.len() / 2).zip(ready.last());
+    let ready =
+        ready.map(|(p50, max)| ReadyTimes { p50: nanoseconds(*p50), max: nanoseconds(*max) });
+    Ok(ApplyResults { objects: Some(step.objects()), bytes, took: nanoseconds(took), ready })
 }
 
-/// Who applies, and what for.
-struct Hand<'a> {
+/// Sends the requests of one `apply` step.
+struct Applier<'a> {
     name: &'a str,
     step: &'a Apply,
     client: Client,
     namespace: String,
     file: &'a JsonlWriter<AttemptRecord>,
-    lives_on: bool,
-    /// Where objects are, by group and version, and kind.
+    outlives_run: bool,
+    /// Discovery cache by `apiVersion` and kind.
     kinds: Mutex<HashMap<(String, String), Collection>>,
 }
 
-/// Where objects of one kind are.
+/// The parts of the path of a kind's objects.
 #[derive(Debug, Clone)]
 struct Collection {
     /// `/api/v1`, `/apis/apps/v1`.
@@ -153,22 +132,21 @@ struct Collection {
     namespaced: bool,
 }
 
-impl Hand<'_> {
-    /// Where the cluster keeps objects like `object`: it is asked for each group once, and
-    /// again for kinds that have come since.
+impl Applier<'_> {
+    /// Discovers the collection of `object`. Unknown kinds refresh the cache: their CRD may be new.
     async fn collection(&self, object: &Value) -> Result<Collection, ApplyError> {
         let text = |key: &str| object[key].as_str().unwrap_or_default().to_owned();
         let (api_version, kind) = (text("apiVersion"), text("kind"));
-        let sought = (api_version.clone(), kind.clone());
+        let cache_key = (api_version.clone(), kind.clone());
         let mut kinds = self.kinds.lock().await;
-        if let Some(known) = kinds.get(&sought) {
+        if let Some(known) = kinds.get(&cache_key) {
             return Ok(known.clone());
         }
         let root = if api_version.contains('/') { "/apis" } else { "/api" };
         let group = format!("{root}/{api_version}");
-        let answer = self.ask("GET", &group, Vec::new()).await?;
-        let told: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
-        for resource in told["resources"].as_array().into_iter().flatten() {
+        let response = self.send("GET", &group, Vec::new()).await?;
+        let discovery: Value = serde_json::from_slice(&response.body).unwrap_or_default();
+        for resource in discovery["resources"].as_array().into_iter().flatten() {
             let name = resource["name"].as_str().filter(|name| !name.contains('/'));
             if let (Some(plural), Some(kind)) = (name, resource["kind"].as_str()) {
                 let namespaced = resource["namespaced"] == true;
@@ -177,45 +155,44 @@ impl Hand<'_> {
                 kinds.entry((api_version.clone(), kind.to_owned())).or_insert(collection);
             }
         }
-        let found = kinds.get(&sought).cloned();
+        let found = kinds.get(&cache_key).cloned();
         found.ok_or(ApplyError::UnknownKind { api_version, kind })
     }
 
-    /// Applies or deletes `object`: how many bytes were sent, and after what time
-    /// it was ready, if that was waited for.
-    async fn one(
+    /// Applies or deletes `object`. Returns the bytes sent and, with `until`, the time until ready.
+    async fn apply_one(
         &self,
         to: &Collection,
         object: Value,
     ) -> Result<(u64, Option<Duration>), ApplyError> {
-        let path = place(to, &object, &self.namespace);
-        if self.lives_on && !self.step.delete {
-            let there = self.ask("GET", &path, Vec::new()).await?;
+        let path = object_path(to, &object, &self.namespace);
+        if self.outlives_run && !self.step.delete {
+            let there = self.send("GET", &path, Vec::new()).await?;
             let there: Value = serde_json::from_slice(&there.body).unwrap_or_default();
             if is_foreign(&there) {
                 return Err(ApplyError::Foreign(path));
             }
         }
-        let object = if self.lives_on { labelled(&object) } else { object };
+        let object = if self.outlives_run { labelled(&object) } else { object };
         let (method, full, body) = match self.step.delete {
             true => ("DELETE", path.clone(), Vec::new()),
             false => (
                 "PATCH",
-                format!("{path}?fieldManager={MANAGER}&force=true"),
+                format!("{path}?fieldManager={FIELD_MANAGER}&force=true"),
                 serde_json::to_vec(&object).unwrap_or_default(),
             ),
         };
         let bytes = body.len() as u64;
-        let answer = self.ask(method, &full, body).await?;
-        self.note(method, &full, bytes, None, &answer);
-        let gone = self.step.delete && answer.status == Some(404);
-        if answer.class != Class::Applied && !gone {
-            let status = answer.status.map_or_else(String::new, |status| format!("{status}: "));
-            let why = format!("{status}{}", answer.excerpt);
-            return Err(ApplyError::Refused { method: method.to_owned(), path: full, why });
+        let response = self.send(method, &full, body).await?;
+        self.log(method, &full, bytes, None, &response);
+        let gone = self.step.delete && response.status == Some(404);
+        if response.class != Class::Applied && !gone {
+            let status = response.status.map_or_else(String::new, |status| format!("{status}: "));
+            let why = format!("{status}{}", response.excerpt);
+            return Err(ApplyError::Rejected { method: method.to_owned(), path: full, why });
         }
         let ready = match self.step.until {
-            Some(until) => Some(self.wait(until, &path, &object, answer.done).await?),
+            Some(until) => Some(self.wait(until, &path, &object, response.done).await?),
             None => None,
         };
         Ok((bytes, ready))
@@ -230,37 +207,48 @@ impl Hand<'_> {
         since: Mono,
     ) -> Result<Duration, ApplyError> {
         let at_most = self.step.at_most.duration();
-        let (asked, marker) = sign(until, path, object)
-            .ok_or_else(|| ApplyError::DefinesNothing { path: path.to_owned() })?;
-        let (wanted, told) = match until {
+        let (poll_path, marker) = readiness_check(until, path, object)
+            .ok_or_else(|| ApplyError::NotACrd { path: path.to_owned() })?;
+        let (wanted, description) = match until {
             Ready::Gone => (404, "404"),
             Ready::Served | Ready::Published => (200, "200 and the new kind"),
         };
         loop {
-            let answer = self.ask("GET", &asked, Vec::new()).await?;
-            let there = answer.status == Some(wanted) && contains(&answer.body, &marker);
-            let took = answer.done.since(since);
+            let response = self.send("GET", &poll_path, Vec::new()).await?;
+            let there = response.status == Some(wanted) && contains(&response.body, &marker);
+            let took = response.done.since(since);
             if there || took >= at_most {
-                self.note("GET", &asked, 0, Some(since), &answer);
-                let late = || ApplyError::NotReady { path: asked, wanted: told, at_most };
+                self.log("GET", &poll_path, 0, Some(since), &response);
+                let late =
+                    || ApplyError::NotReady { path: poll_path, wanted: description, at_most };
                 return there.then_some(took).ok_or_else(late);
             }
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    async fn ask(&self, method: &str, path: &str, body: Vec<u8>) -> Result<Answer, ApplyError> {
-        let header = |name: &str, value: &str| (name.to_owned(), value.to_owned());
-        let mut headers = vec![header("accept", "application/json")];
+    async fn send(
+        &self,
+        method: &str,
+        path: &str,
+        body: Vec<u8>,
+    ) -> Result<HttpResponse, ApplyError> {
+        let mut request = HttpRequest::new(method, path).accept_json();
         if !body.is_empty() {
-            headers.push(header("content-type", "application/apply-patch+yaml"));
+            request = request.with_body("application/apply-patch+yaml", body);
         }
-        let question = Question { method: method.to_owned(), path: path.to_owned(), headers, body };
-        Ok(ask(&self.client, &question, self.step.at_most.duration()).await?)
+        Ok(send(&self.client, &request, self.step.at_most.duration()).await?)
     }
 
-    /// Writes down a request; of a wait only the last, with when it began.
-    fn note(&self, method: &str, path: &str, bytes: u64, since: Option<Mono>, answer: &Answer) {
+    /// Logs a request. Of a wait, only the last poll is logged, with the start as `since`.
+    fn log(
+        &self,
+        method: &str,
+        path: &str,
+        bytes: u64,
+        since: Option<Mono>,
+        response: &HttpResponse,
+    ) {
         self.file.append(AttemptRecord {
             step: self.name.to_owned(),
             via: "apiserver".to_owned(),
@@ -268,28 +256,28 @@ impl Hand<'_> {
             method: method.to_owned(),
             path: path.to_owned(),
             intended: since,
-            sent: answer.sent,
-            done: answer.done,
-            status: answer.status,
-            class: answer.class,
+            sent: response.sent,
+            done: response.done,
+            status: response.status,
+            class: response.class,
             bytes_out: bytes,
-            bytes_in: answer.body.len() as u64,
+            bytes_in: response.body.len() as u64,
             selected: None,
-            excerpt: match answer.class {
+            excerpt: match response.class {
                 Class::Applied => String::new(),
-                _ => answer.excerpt.clone(),
+                _ => response.excerpt.clone(),
             },
         });
     }
 }
 
-/// Whether `object`, as the API server gives it, is there, and not the lab's.
+/// Returns true if the response `object` is an existing object that kab did not create.
 pub fn is_foreign(object: &Value) -> bool {
-    !object["metadata"]["uid"].is_null() && !is_the_labs(object)
+    !object["metadata"]["uid"].is_null() && !is_owned_by_kab(object)
 }
 
-/// Where `object` is; in `namespace`, unless it says otherwise.
-fn place(of: &Collection, object: &Value, namespace: &str) -> String {
+/// Returns the path of `object`, with `namespace` as the default.
+fn object_path(of: &Collection, object: &Value, namespace: &str) -> String {
     let metadata = &object["metadata"];
     let name = metadata["name"].as_str().unwrap_or_default();
     let Collection { group, plural, namespaced } = of;
@@ -302,9 +290,9 @@ fn place(of: &Collection, object: &Value, namespace: &str) -> String {
     }
 }
 
-/// What to ask for, and what must be in the answer, to know that `object` at
-/// `path` is ready; none if it defines no kind and that is the question.
-fn sign(until: Ready, path: &str, object: &Value) -> Option<(String, String)> {
+/// Returns the path to poll until `object` is ready, and a text that the response must contain.
+/// Returns `None` if `until` needs a CRD and `object` is not one.
+fn readiness_check(until: Ready, path: &str, object: &Value) -> Option<(String, String)> {
     let spec = &object["spec"];
     let defined = || {
         let names = &spec["names"];
@@ -331,28 +319,30 @@ fn contains(body: &[u8], marker: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]
-    fn objects_are_where_the_cluster_keeps_them() {
+    fn object_paths_follow_scope_and_namespace() {
         let collection = |namespaced| Collection {
             group: "/api/v1".into(),
             plural: "things".into(),
             namespaced,
         };
         let object = json!({ "metadata": { "name": "a" } });
-        assert_eq!(place(&collection(false), &object, "n"), "/api/v1/things/a");
-        assert_eq!(place(&collection(true), &object, "n"), "/api/v1/namespaces/n/things/a");
+        assert_eq!(object_path(&collection(false), &object, "n"), "/api/v1/things/a");
+        assert_eq!(object_path(&collection(true), &object, "n"), "/api/v1/namespaces/n/things/a");
         let object = json!({ "metadata": { "name": "a", "namespace": "m" } });
-        assert_eq!(place(&collection(true), &object, "n"), "/api/v1/namespaces/m/things/a");
+        assert_eq!(object_path(&collection(true), &object, "n"), "/api/v1/namespaces/m/things/a");
     }
 
     #[test]
-    fn only_what_the_lab_has_labelled_may_be_changed_where_others_live() {
+    fn existing_objects_without_kabs_label_are_foreign() {
         let object = |labels: Value| json!({ "metadata": { "uid": "u", "labels": labels } });
         assert!(is_foreign(&object(Value::Null)) && is_foreign(&object(json!({ "a": "b" }))));
         assert!(!is_foreign(&labelled(&object(Value::Null))));
-        // A refusal, as of what is not there.
+        // The response for a missing object.
         assert!(!is_foreign(&json!({ "kind": "Status", "metadata": {}, "code": 404 })));
     }
 
@@ -362,12 +352,12 @@ mod tests {
             "group": "g.io", "names": { "plural": "things", "kind": "Thing" },
             "versions": [{ "name": "v1", "served": false }, { "name": "v2", "served": true }],
         } });
-        let sign = |until, object: &Value| sign(until, "/x", object);
-        let (served, _) = sign(Ready::Served, &definition).unwrap();
+        let readiness_check = |until, object: &Value| readiness_check(until, "/x", object);
+        let (served, _) = readiness_check(Ready::Served, &definition).unwrap();
         assert_eq!(served, "/apis/g.io/v2/things?limit=1");
-        let published = sign(Ready::Published, &definition).unwrap();
+        let published = readiness_check(Ready::Published, &definition).unwrap();
         assert_eq!(published, ("/openapi/v3/apis/g.io/v2".into(), "\"Thing\"".into()));
-        assert_eq!(sign(Ready::Served, &json!({ "spec": {} })), None);
-        assert!(sign(Ready::Gone, &json!({})).is_some());
+        assert_eq!(readiness_check(Ready::Served, &json!({ "spec": {} })), None);
+        assert!(readiness_check(Ready::Gone, &json!({})).is_some());
     }
 }

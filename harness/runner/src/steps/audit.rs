@@ -1,4 +1,5 @@
-//! `audit`: counts the requests of an account in the API server's audit log.
+//! `audit`: counts the requests of an account in the API server's audit log, and writes the
+//! smallest role that allows them. By default, the account is that of the operator under test.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs::{self, File};
@@ -7,22 +8,25 @@ use std::path::Path;
 use std::time::Duration;
 
 use kab_evidence::clock::{Mono, WallOffset};
+use kab_evidence::results::AuditResults;
 use kab_lab::local::is_audit_log;
 use kab_scenario::model::AuditCount;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::{StepError, nanoseconds, results};
-use crate::cell::{Cell, locked};
-use crate::own_operator::running::OwnOperator;
-use crate::recorder::StepResults;
-use crate::sampler::used;
+use super::{StepError, nanoseconds};
+use crate::cluster::Cluster;
+use crate::metrics::sampler::usage;
+use crate::recorder::CellRecorder;
+use crate::sync::locked;
+use crate::system::System;
+use crate::system::operator_process::OperatorProcess;
 
-/// A line of the audit log, as far as it is of interest.
+/// The relevant fields of a line of the audit log.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Request {
+struct AuditEvent {
     stage: String,
     verb: String,
     user: User,
@@ -31,7 +35,7 @@ struct Request {
     response_status: Status,
     #[serde(default)]
     object_ref: Option<Object>,
-    /// Bodies, where the policy has them.
+    /// Bodies are present only if the audit policy includes them.
     #[serde(default)]
     request_object: Option<Body>,
     #[serde(default)]
@@ -47,7 +51,6 @@ enum Body {
 }
 
 impl Body {
-    /// What it says of the version of the object.
     fn version(&self) -> Option<&Version> {
         match self {
             Self::Object(object) => Some(&object.metadata),
@@ -96,7 +99,7 @@ struct Object {
 /// A permission: API group, resource and verb.
 type Permission = (String, String, String);
 
-/// What an account did.
+/// The requests of one account.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Counts {
     reads: u64,
@@ -106,86 +109,93 @@ struct Counts {
     denied: u64,
     renewals: u64,
     unchanged: u64,
-    /// How often it used each.
+    /// How often each permission was used.
     used: BTreeMap<Permission, u64>,
     refused: BTreeSet<Permission>,
-    /// The last version of each object that a response had.
+    /// The last resourceVersion in a response, by uid.
     versions: HashMap<String, String>,
 }
 
-pub async fn run(name: &str, step: &AuditCount, cell: &Cell<'_>) -> Result<StepResults, StepError> {
-    let (own, started, roles, pid) = match &*locked(&cell.own_operator) {
-        Some(OwnOperator { user, started, roles, child, .. }) => {
+pub async fn run(
+    name: &str,
+    step: &AuditCount,
+    cluster: &Cluster<'_>,
+    system: &System,
+    recorder: &CellRecorder<'_>,
+) -> Result<AuditResults, StepError> {
+    let (operator_user, started, roles, pid) = match &*locked(&system.operator) {
+        Some(OperatorProcess { user, started, roles, child, .. }) => {
             (user.clone(), Some(*started), roles.clone(), Some(child.pid()))
         }
         None => (String::new(), None, Vec::new(), None),
     };
     let pid = pid.filter(|_| step.user.is_none() && step.since.is_none());
-    let before = pid.filter(|_| step.time.is_some()).and_then(used);
-    let user = step.user.clone().unwrap_or(own);
+    let before = pid.filter(|_| step.time.is_some()).and_then(usage);
+    let user = step.user.clone().unwrap_or(operator_user);
     let since = match (&step.since, step.time) {
         (_, Some(time)) => {
             let begun = Mono::now();
             tokio::time::sleep(time.duration()).await;
             begun
         }
-        (Some(earlier), None) => cell.recorder.started(earlier).unwrap_or_else(Mono::now),
+        (Some(earlier), None) => recorder.run.started(earlier).unwrap_or_else(Mono::now),
         (None, None) => started.unwrap_or(Mono::from_nanos(0)),
     };
     let until = Mono::now();
-    let used = pid.and_then(used);
-    let logs = cell.local().and_then(|local| local.audit_logs()).map(Path::to_owned);
+    let used = pid.and_then(usage);
+    let logs = cluster.local().and_then(|local| local.audit_logs()).map(Path::to_owned);
     let Some(logs) = logs else { return Err(StepError::NotAudited) };
     let searched = user.clone();
     let counted = tokio::task::spawn_blocking(move || count(&logs, &searched, since, until));
     let found =
         counted.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))?;
-    if let Some(needed) = missing(&found.refused) {
-        cell.warn(format!("{user} lacks permissions: {needed}"));
+    if let Some(needed) = describe(&found.refused) {
+        recorder.warn(format!("{user} lacks permissions: {needed}"));
     }
     let unused = unused(&roles, &found.used);
     if !found.used.is_empty() {
-        let path = cell.folder().path().join(format!("{name}-role.yaml"));
+        let path = recorder.folder.path().join(format!("{name}-role.yaml"));
         fs::write(&path, role(&found.used))
-            .map_err(|source| StepError::Unread { path: path.clone(), source })?;
-        cell.say(&format!("{name}: the smallest role that would be enough: {}", path.display()));
+            .map_err(|source| StepError::Unreadable { path: path.clone(), source })?;
+        recorder
+            .status(&format!("{name}: the smallest role that would be enough: {}", path.display()));
     }
     let requests = found.reads + found.writes + found.renewals;
     let minutes = until.since(since).as_secs_f64() / 60.0;
     let cpu =
         used.map(|(cpu, _)| cpu.saturating_sub(before.map_or(Duration::ZERO, |(cpu, _)| cpu)));
-    Ok(results([
-        ("cpu", json!(cpu.map(nanoseconds))),
-        ("memory", json!(used.map(|(_, memory)| memory))),
-        ("requests", json!(requests)),
-        ("perMinute", json!(requests as f64 / minutes)),
-        ("reads", json!(found.reads)),
-        ("writes", json!(found.writes)),
-        ("renewals", json!(found.renewals)),
-        ("unchanged", json!(found.unchanged)),
-        ("most", json!(found.most())),
-        ("conflicts", json!(found.conflicts)),
-        ("throttled", json!(found.throttled)),
-        ("denied", json!(found.denied)),
-        ("unusedPermissions", json!(unused.map(|unused| unused.len()))),
-    ]))
+    Ok(AuditResults {
+        cpu: cpu.map(nanoseconds),
+        memory: used.map(|(_, memory)| memory),
+        requests,
+        per_minute: Some(requests as f64 / minutes),
+        reads: found.reads,
+        writes: found.writes,
+        renewals: found.renewals,
+        unchanged: found.unchanged,
+        most_frequent: found.most_frequent(),
+        conflicts: found.conflicts,
+        throttled: found.throttled,
+        denied: found.denied,
+        unused_permissions: unused.map(|unused| unused.len()),
+    })
 }
 
-/// The requests of `user` in the audit logs among `logs`, received from `since` to `until`.
+/// Counts the requests of `user` between `since` and `until`, in the audit logs in `logs`.
 fn count(logs: &Path, user: &str, since: Mono, until: Mono) -> Result<Counts, StepError> {
     let clock = WallOffset::measure();
     let mut counts = Counts::default();
     let entries = fs::read_dir(logs).into_iter().flatten().flatten().map(|entry| entry.path());
     for path in entries.filter(|path| is_audit_log(path)) {
-        let failed = |source| StepError::Unread { path: path.clone(), source };
+        let failed = |source| StepError::Unreadable { path: path.clone(), source };
         for line in BufReader::new(File::open(&path).map_err(failed)?).lines() {
             let line = line.map_err(failed)?;
-            // Most lines are of others, and parsing takes time.
+            // Most lines belong to other users; skip them without parsing.
             if !line.contains(user) {
                 continue;
             }
             // The last line may not be complete.
-            let Ok(request) = serde_json::from_str::<Request>(&line) else { continue };
+            let Ok(request) = serde_json::from_str::<AuditEvent>(&line) else { continue };
             let at = clock.monotonic_of(&request.request_received_timestamp);
             if request.user.username == user && at.is_some_and(|at| since <= at && at <= until) {
                 counts.add(request);
@@ -196,7 +206,7 @@ fn count(logs: &Path, user: &str, since: Mono, until: Mono) -> Result<Counts, St
 }
 
 impl Counts {
-    fn add(&mut self, request: Request) {
+    fn add(&mut self, request: AuditEvent) {
         // A watch has two lines, and the second only when it ends.
         let stage = if request.verb == "watch" { "ResponseStarted" } else { "ResponseComplete" };
         if request.stage != stage {
@@ -232,8 +242,8 @@ impl Counts {
         }
     }
 
-    /// Counts a write whose response has a version that was there before.
-    fn compare(&mut self, request: &Request) {
+    /// Counts the write as unchanged if its response has the previous resourceVersion.
+    fn compare(&mut self, request: &AuditEvent) {
         let Some(after) = request.response_object.as_ref().and_then(Body::version) else { return };
         if after.uid.is_empty() {
             return;
@@ -248,13 +258,13 @@ impl Counts {
     }
 
     /// The most frequent request, and how often it was sent.
-    fn most(&self) -> Option<String> {
+    fn most_frequent(&self) -> Option<String> {
         let (permission, count) = self.used.iter().max_by_key(|(_, count)| **count)?;
-        Some(format!("{count} x {}", missing(&[permission.clone()].into())?))
+        Some(format!("{count} x {}", describe(&[permission.clone()].into())?))
     }
 }
 
-/// Rules with exactly these permissions: verbs by group and resource.
+/// Groups the verbs of `permissions` by API group and resource.
 fn rules<'a>(
     permissions: impl IntoIterator<Item = &'a Permission>,
 ) -> BTreeMap<(&'a str, &'a str), Vec<&'a str>> {
@@ -284,8 +294,8 @@ fn role(permissions: &BTreeMap<Permission, u64>) -> String {
     text
 }
 
-/// What was refused, in a sentence.
-fn missing(refused: &BTreeSet<Permission>) -> Option<String> {
+/// Formats permissions as `get, list pods; watch orders.shop.io`; `None` if there are none.
+fn describe(refused: &BTreeSet<Permission>) -> Option<String> {
     let rules = rules(refused).into_iter().map(|((group, resource), verbs)| {
         let dot = if group.is_empty() { "" } else { "." };
         format!("{} {resource}{dot}{group}", verbs.join(", "))
@@ -294,7 +304,8 @@ fn missing(refused: &BTreeSet<Permission>) -> Option<String> {
     (!rules.is_empty()).then(|| rules.join("; "))
 }
 
-/// What `roles` grant and was not used, if they name anything. Wildcards are left out: they cannot be counted.
+/// Returns the permissions that `roles` grant but that were not used. Wildcards cannot be counted
+/// and are ignored; `None` if nothing else is granted.
 fn unused(roles: &[Value], used: &BTreeMap<Permission, u64>) -> Option<BTreeSet<Permission>> {
     let texts = |rule: &Value, key: &str| -> Vec<String> {
         let texts = rule[key].as_array().into_iter().flatten().filter_map(Value::as_str);
@@ -316,6 +327,8 @@ fn unused(roles: &[Value], used: &BTreeMap<Permission, u64>) -> Option<BTreeSet<
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     const USER: &str = "system:serviceaccount:shop:manager";
@@ -331,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn requests_are_counted_by_what_became_of_them() {
+    fn requests_are_counted_by_outcome() {
         let folder = tempfile::tempdir().unwrap();
         let began = Mono::now();
         let lines = [
@@ -351,7 +364,7 @@ mod tests {
         let Counts { reads, writes, conflicts, denied, .. } = found;
         assert_eq!([reads, writes, conflicts, denied], [2, 2, 1, 1]);
         assert!(role(&found.used).contains("resources: [\"orders\"], verbs: [update, watch]"));
-        assert_eq!(missing(&found.refused).unwrap(), "get secrets.shop.example.com");
+        assert_eq!(describe(&found.refused).unwrap(), "get secrets.shop.example.com");
         assert_eq!(count(folder.path(), USER, later, later).unwrap(), Counts::default());
     }
 
@@ -377,7 +390,7 @@ mod tests {
         patch["requestObject"] = json!([{ "op": "test" }, { "op": "add" }, { "op": "add" }]);
         add(patch);
         assert_eq!([counts.writes, counts.unchanged, counts.renewals], [5, 2, 1]);
-        assert_eq!(counts.most().unwrap(), "5 x update orders.shop.example.com");
+        assert_eq!(counts.most_frequent().unwrap(), "5 x update orders.shop.example.com");
     }
 
     #[test]

@@ -1,147 +1,149 @@
-//! `load`: send operations on a schedule.
+//! `load`: sends operations on a schedule or in a closed loop, from this process or from workers.
 
 use std::time::Duration;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
-use kab_load::crew::{Lost, Report};
-use kab_load::{Answers, Arrivals, Waiting, run_load};
-use kab_scenario::model::{self, Encoding, Load, Traffic};
-use serde_json::json;
+use kab_evidence::results::{LoadResults, Media};
+use kab_load::workers::{Lost, Report};
+use kab_load::{Arrivals, EncodingCounts, run_load};
+use kab_scenario::model::{Encoding, Load, Traffic};
 
-use super::{StepError, results};
-use crate::arrivals::arrivals;
-use crate::cell::Cell;
-use crate::recorder::StepResults;
-use crate::share::{Job, Outcome, share};
-use crate::target;
+use super::StepError;
+use super::target;
+use crate::cluster::Cluster;
+use crate::load::arrivals;
+use crate::load::job::Job;
+use crate::load::workers::{Outcome, distribute};
+use crate::recorder::CellRecorder;
+use crate::stop::Stop;
+use crate::system::System;
+use crate::workload::Workload;
 
-/// The first operation is due this long after the step begins, so that making
-/// ready does not make it late.
-const START_DELAY: Duration = Duration::from_millis(20);
+/// Delays the first operation, so that the generator's setup does not make it late.
+pub const START_DELAY: Duration = Duration::from_millis(20);
 
-pub async fn run(name: &str, step: &Load, cell: &Cell<'_>) -> Result<StepResults, StepError> {
-    let arrivals = arrivals(name, cell.seed, &step.arrivals)?;
-    let job = target::job(name, step, arrivals.count(), cell).await?;
-    let open = matches!(arrivals, Arrivals::Open(_));
-    let mut found = match step.traffic.workers {
-        0 | 1 => alone(&job, cell).await?,
-        of => shared(&job, of, cell).await?,
+pub async fn run(
+    name: &str,
+    step: &Load,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+    stop: &Stop,
+) -> Result<LoadResults, StepError> {
+    let arrivals = arrivals(name, workload.seed, &step.arrivals)?;
+    let job = target::job(name, step, arrivals.count(), system, workload, recorder).await?;
+    let results = match step.traffic.workers {
+        0 | 1 => run_in_process(&job, workload, recorder, stop).await?,
+        workers => run_on_workers(&job, workers, cluster, system, workload, recorder, stop).await?,
     };
-    found.extend(results([
-        ("intendedRate", json!(step.arrivals.mean_rate())),
-        ("openLoop", json!(open)),
-        ("via", json!(step.traffic.via)),
-    ]));
-    let resource = step.traffic.resource;
-    if !resource.is_entity() {
-        found.extend(results([("resource", json!(resource.name()))]));
-    }
-    Ok(found)
+    Ok(LoadResults {
+        intended_rate: step.arrivals.mean_rate(),
+        open_loop: Some(matches!(arrivals, Arrivals::Open(_))),
+        via: Some(target::via_name(step.traffic.via)),
+        resource: target::other_resource(step.traffic.resource),
+        ..results
+    })
 }
 
-/// In this process.
-async fn alone(job: &Job, cell: &Cell<'_>) -> Result<StepResults, StepError> {
+async fn run_in_process(
+    job: &Job,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+    stop: &Stop,
+) -> Result<LoadResults, StepError> {
     let mut spec = job.spec(0, 1, Mono::now()).await?;
     spec.start = Mono::now().plus(START_DELAY);
-    let stop = cell.stop();
-    let summary = run_load(&spec, &cell.ledger(), stop.wait()).await?;
+    let summary = run_load(&spec, &recorder.oplog, stop.wait()).await?;
     if let Some(failure) = &summary.first_failure {
-        let said = failure.detail.as_deref().unwrap_or("no details");
-        cell.say(&format!("the first operation that was not ok: {}: {said}", failure.class));
+        let message = failure.detail.as_deref().unwrap_or("no details");
+        recorder
+            .status(&format!("the first operation that was not ok: {}: {message}", failure.class));
     }
-    acknowledged(&summary.acked, &job.load.traffic, cell);
+    expect_delivery(&summary.acked, &job.load.traffic, workload);
     let waited = (summary.waited.count() > 0).then(|| {
         let (count, p99) = (summary.waited.count(), summary.waited.quantile(0.99));
         let millis = p99.unwrap_or_default().as_secs_f64() * 1e3;
         format!("{count} of them, p99 {millis:.1} ms")
     });
     let report = Report::of(&summary, job.first_sequence, 1, summary.reached);
-    let mut found = told(&report, job, cell);
-    if let Some(waited) = waited {
-        found.insert("waitedForConnection".into(), json!(waited));
-    }
-    Ok(found)
+    Ok(LoadResults { waited_for_connection: waited, ..summarize(&report, job, recorder) })
 }
 
-/// By `of` child processes.
-async fn shared(job: &Job, of: u32, cell: &Cell<'_>) -> Result<StepResults, StepError> {
-    let Some(Outcome { report, lost }) = share(job, of, cell).await? else {
-        return Ok(StepResults::new());
+async fn run_on_workers(
+    job: &Job,
+    workers: u32,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+    stop: &Stop,
+) -> Result<LoadResults, StepError> {
+    let Some(Outcome { report, lost }) =
+        distribute(job, workers, cluster, system, recorder, stop).await?
+    else {
+        return Ok(LoadResults::default());
     };
     let acked: Vec<OpId> = report
         .acked
         .iter()
         .map(|index| OpId::new(job.nonce, job.first_sequence.wrapping_add(index)))
         .collect();
-    acknowledged(&acked, &job.load.traffic, cell);
-    let mut found = told(&report, job, cell);
-    found.insert("workers".into(), json!(of));
-    if !lost.is_empty() {
-        let lost = lost.iter().map(|Lost { worker, why, .. }| format!("worker {worker}: {why}"));
-        let lost: Vec<_> = lost.collect();
-        cell.warn(format!("some workers failed: {}", lost.join("; ")));
-        found.insert("lostWorkers".into(), json!(lost));
+    expect_delivery(&acked, &job.load.traffic, workload);
+    let results = summarize(&report, job, recorder);
+    let lost = lost.iter().map(|Lost { worker, why, .. }| format!("worker {worker}: {why}"));
+    let lost_workers: Vec<_> = lost.collect();
+    if !lost_workers.is_empty() {
+        recorder.warn(format!("some workers failed: {}", lost_workers.join("; ")));
     }
-    Ok(found)
+    Ok(LoadResults { workers: Some(workers), lost_workers, ..results })
 }
 
-/// Remembers what subscribers will hear of: nobody is notified of anything but
-/// the system's own entity.
-fn acknowledged(acked: &[OpId], traffic: &Traffic, cell: &Cell<'_>) {
+/// Remembers writes for `wait`. Only the system's own entity causes notifications.
+fn expect_delivery(acked: &[OpId], traffic: &Traffic, workload: &Workload) {
     if traffic.resource.is_entity() {
-        cell.acknowledged(acked);
+        workload.subscriptions.acknowledge(acked);
     }
 }
 
-/// Says what a load came to, and writes it down.
-fn told(report: &Report, job: &Job, cell: &Cell<'_>) -> StepResults {
+/// Prints a summary of the load, and returns its results.
+fn summarize(report: &Report, job: &Job, recorder: &CellRecorder<'_>) -> LoadResults {
     let Report { ok, failed, indeterminate, missed, .. } = report;
-    cell.say(&format!(
+    recorder.status(&format!(
         "{} operations: {ok} ok, {failed} failed, {indeterminate} with an unknown outcome, \
          {missed} dropped",
         report.reached
     ));
-    if let Some(warning) = not_granted(job.load.traffic.encoding, report.media) {
-        cell.warn(format!("step {}: {warning}", job.step));
+    if let Some(warning) = encoding_warning(job.load.traffic.encoding, report.media) {
+        recorder.warn(format!("step {}: {warning}", job.step));
     }
-    results([
-        ("scheduled", json!(report.scheduled)),
-        ("notReached", json!(report.scheduled.saturating_sub(report.reached))),
-        ("inFlightPeak", json!(report.in_flight_peak)),
-        ("processCpuSeconds", json!(report.cpu.as_secs_f64())),
-        ("generatorCpuSeconds", json!(report.generator_cpu.as_secs_f64())),
-        ("media", media(report.media)),
-    ])
+    let EncodingCounts { json, cbor, protobuf, other } = report.media;
+    LoadResults {
+        scheduled: Some(report.scheduled),
+        not_reached: report.scheduled.saturating_sub(report.reached),
+        in_flight_peak: report.in_flight_peak,
+        process_cpu_seconds: report.cpu.as_secs_f64(),
+        generator_cpu_seconds: report.generator_cpu.as_secs_f64(),
+        media: Some(Media { json, cbor, protobuf, other }),
+        ..Default::default()
+    }
 }
 
-fn media(of: Answers) -> serde_json::Value {
-    json!({ "json": of.json, "cbor": of.cbor, "protobuf": of.protobuf, "other": of.other })
-}
-
-/// What to say if the apiserver did not encode its answers as it was asked to.
-fn not_granted(asked: Encoding, came: Answers) -> Option<String> {
-    let granted = match asked {
+/// Returns a warning if most responses were JSON instead of the requested encoding.
+fn encoding_warning(requested: Encoding, received: EncodingCounts) -> Option<String> {
+    let granted = match requested {
         Encoding::Json => return None,
-        Encoding::Cbor => came.cbor,
-        Encoding::Protobuf => came.protobuf,
+        Encoding::Cbor => received.cbor,
+        Encoding::Protobuf => received.protobuf,
     };
-    (came.json > granted).then(|| {
+    (received.json > granted).then(|| {
         format!(
             "for requests with format {}, the API server responded {} times in this format and {} \
              times in JSON",
-            asked.name(),
+            requested.name(),
             granted,
-            came.json
+            received.json
         )
     })
-}
-
-/// How the generator waits.
-pub const fn waiting(wanted: model::Waiting) -> Waiting {
-    match wanted {
-        model::Waiting::Timer => Waiting::Timer,
-        model::Waiting::Hybrid => Waiting::Hybrid,
-        model::Waiting::Spin => Waiting::Spin,
-    }
 }

@@ -1,4 +1,7 @@
-//! One file a step verb.
+//! Runs the steps of a scenario, with one module per verb.
+//!
+//! [`Steps::run_verb`] passes each verb only the parts of the cell that it uses. Parallel steps
+//! share these parts, and hold no lock while they measure.
 
 mod access;
 pub(crate) mod apply;
@@ -17,258 +20,298 @@ mod seed;
 mod servers;
 mod sql;
 mod subscribe;
+mod target;
 mod transfer;
 mod wait;
 mod webhook;
 
 use std::time::Duration;
 
-use futures::future::LocalBoxFuture;
-use kab_scenario::model::{Step, Verb};
+use futures::TryFutureExt;
+use futures::future::{LocalBoxFuture, try_join_all};
+use kab_evidence::jsonl::{Health, JsonlError};
+use kab_evidence::record::RunState;
+use kab_evidence::results::StepResults;
+use kab_scenario::cost::Cost;
+use kab_scenario::model::{Start, Step, Verb};
+use kab_scenario::renamed::recorded;
 
-pub(crate) use load::waiting;
+use self::fault::Injector;
+use crate::cluster::Cluster;
+use crate::metrics::Metrics;
+use crate::recorder::CellRecorder;
+use crate::recorder::RecorderError;
+use crate::stop::Stop;
+use crate::system::System;
+use crate::workload::Workload;
 
-use crate::cell::Cell;
-use crate::recorder::{RecorderError, StepResults};
+/// How often to check that the operation log is still being written.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// A step could not be done.
+/// Each verb is boxed. Otherwise all verbs compile into one function, which takes minutes.
+type StepFuture<'a> = LocalBoxFuture<'a, Result<StepResults, StepError>>;
+
+/// Runs the steps of one cell.
+pub struct Steps<'a> {
+    cluster: &'a Cluster<'a>,
+    system: &'a System,
+    workload: &'a Workload,
+    recorder: &'a CellRecorder<'a>,
+    stop: &'a Stop,
+    injector: Injector<'a>,
+}
+
+impl<'a> Steps<'a> {
+    pub fn new(
+        cluster: &'a Cluster<'a>,
+        system: &'a System,
+        workload: &'a Workload,
+        recorder: &'a CellRecorder<'a>,
+        stop: &'a Stop,
+    ) -> Self {
+        let injector = Injector::new(cluster, system, recorder);
+        Self { cluster, system, workload, recorder, stop, injector }
+    }
+
+    /// Runs `steps` until one fails or a stop is requested. A failure cancels parallel steps.
+    pub async fn run_all(&self, steps: &[Step], metrics: &Metrics) -> RunState {
+        for group in Step::groups(steps) {
+            if self.stop.requested() {
+                return RunState::Interrupted;
+            }
+            let parallel = group.iter().map(|step| async move {
+                let result = self.run_step(step, metrics).await;
+                result.map_err(|error| format!("step {}: {error}", step.name))
+            });
+            if let Err(reason) = try_join_all(parallel).await {
+                self.recorder.warn(reason.clone());
+                return RunState::Failed { reason };
+            }
+        }
+        if self.stop.requested() { RunState::Interrupted } else { RunState::Complete }
+    }
+
+    /// Reverts the node faults that the steps have left active.
+    pub async fn revert_faults(self) {
+        self.injector.revert_all().await;
+    }
+
+    /// Runs one step, and records its start, end and results.
+    async fn run_step(&self, step: &Step, metrics: &Metrics) -> Result<(), StepError> {
+        let Self { cluster, recorder, stop, .. } = *self;
+        if let Start::Parallel(delay) = step.start
+            && stop.interrupt(tokio::time::sleep(delay.duration())).await.is_none()
+        {
+            return Ok(());
+        }
+        let expected = Cost::of_step(step).expected.as_secs();
+        // Steps of unknown duration are estimated at one second.
+        let estimate = if expected > 1 { format!(", about {expected} s") } else { String::new() };
+        recorder.status(&format!("step {}: {}{estimate}", step.name, step.verb.name()));
+        recorder.run.step_started(&step.name, recorded(step.verb.name()))?;
+        let oplog = recorder.oplog.health();
+        let results = tokio::select! {
+            results = self.run_verb(step) => results?,
+            error = await_write_error(&oplog) => return Err(error.into()),
+        };
+        oplog.check()?;
+        cluster.report_pod_exits(recorder.progress);
+        // Kubelets start and stop processes on their own.
+        cluster.track_processes();
+        recorder.run.check()?;
+        // An interrupted step has neither an end nor results in the record.
+        if !stop.requested() {
+            recorder.run.step_ended(&step.name, results)?;
+            stop.interrupt(metrics.read()).await;
+        }
+        Ok(())
+    }
+
+    fn run_verb<'s>(&'s self, step: &'s Step) -> StepFuture<'s> {
+        let Self { cluster, system, workload, recorder, stop, .. } = *self;
+        let name = step.name.as_str();
+        match &step.verb {
+            Verb::Seed(spec) => {
+                boxed(seed::run(name, spec, cluster, system, workload, recorder, stop))
+            }
+            Verb::Subscribe(spec) => {
+                boxed(subscribe::run(name, spec, cluster, system, workload, recorder, stop))
+            }
+            Verb::Load(spec) => {
+                boxed(load::run(name, spec, cluster, system, workload, recorder, stop))
+            }
+            Verb::Search(spec) => {
+                boxed(search::run(name, spec, cluster, system, workload, recorder, stop))
+            }
+            Verb::ScanFiles(spec) => boxed(scan_files::run(name, spec, cluster, recorder)),
+            Verb::Access(spec) => {
+                self.abortable(access::run(name, spec, cluster, system, workload, recorder))
+            }
+            Verb::Apply(spec) => {
+                self.abortable(apply::run(name, spec, cluster, system, workload, recorder))
+            }
+            Verb::Audit(spec) => self.abortable(audit::run(name, spec, cluster, system, recorder)),
+            Verb::Boundary(spec) => {
+                self.abortable(boundary::run(name, spec, cluster, system, workload, recorder))
+            }
+            Verb::Check(spec) => self.abortable(check::run(spec, system, workload, recorder)),
+            Verb::Contend(spec) => {
+                self.abortable(contend::run(name, spec, system, workload, recorder))
+            }
+            Verb::Copy(spec) => {
+                self.abortable(copy::run(spec, cluster, system, workload, recorder))
+            }
+            Verb::Etcd(spec) => self.abortable(etcd::run(name, *spec, cluster, recorder)),
+            Verb::Request(spec) => {
+                self.abortable(request::run(name, spec, cluster, system, workload, recorder))
+            }
+            Verb::Servers(spec) => self.abortable(servers::run(spec, cluster)),
+            Verb::Sql(spec) => self.abortable(sql::run(name, spec, system, recorder)),
+            Verb::Transfer(spec) => {
+                self.abortable(transfer::run(name, spec, cluster, system, workload, recorder))
+            }
+            Verb::Wait(spec) => {
+                self.abortable(wait::run(spec, cluster, system, workload, recorder))
+            }
+            Verb::Webhook(spec) => self.abortable(webhook::run(name, spec, cluster, recorder)),
+            Verb::Fault(spec) => {
+                self.abortable(fault::run(spec, &self.injector, &workload.subscriptions))
+            }
+        }
+    }
+
+    /// Boxes a verb that needs no orderly end, and drops it when a stop is requested.
+    fn abortable<'s, T: Into<StepResults> + 's>(
+        &'s self,
+        verb: impl Future<Output = Result<T, StepError>> + 's,
+    ) -> StepFuture<'s> {
+        let verb = boxed(verb);
+        Box::pin(async move {
+            self.stop.interrupt(verb).await.unwrap_or_else(|| Ok(StepResults::default()))
+        })
+    }
+}
+
+fn boxed<'a, T: Into<StepResults> + 'a>(
+    verb: impl Future<Output = Result<T, StepError>> + 'a,
+) -> StepFuture<'a> {
+    Box::pin(verb.map_ok(Into::into))
+}
+
+/// Waits until the operation log cannot be written: a run without evidence is useless.
+async fn await_write_error(oplog: &Health) -> JsonlError {
+    loop {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        if let Err(error) = oplog.check() {
+            return error;
+        }
+    }
+}
+
+/// Converts a duration to the unit of step results.
+fn nanoseconds(time: Duration) -> u64 {
+    u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
+}
+
+/// A step failed, which ends its cell.
 #[derive(Debug, thiserror::Error)]
 pub enum StepError {
-    /// The load's generator.
     #[error(transparent)]
     Load(#[from] kab_load::LoadError),
-    /// The seeding.
     #[error(transparent)]
     Seed(#[from] kab_load::SeedError),
-    /// A seed with `bulk`.
     #[error(transparent)]
     Bulk(#[from] seed::BulkError),
-    /// What the load is.
     #[error(transparent)]
-    What(#[from] crate::arrivals::BadLoad),
-    /// An account of the load.
+    Invalid(#[from] crate::load::InvalidLoad),
     #[error(transparent)]
     Peer(#[from] kab_backend::peer::PeerError),
-    /// The kubeconfig of an account.
     #[error("cannot read the kubeconfig {} that kab wrote: {source}", path.display())]
-    Kubeconfig {
-        /// The file.
-        path: std::path::PathBuf,
-        /// What the operating system said.
-        source: std::io::Error,
-    },
-    /// What a load is made of.
+    Kubeconfig { path: std::path::PathBuf, source: std::io::Error },
     #[error(transparent)]
-    Job(#[from] crate::share::JobError),
-    /// Workers.
+    Job(#[from] crate::load::job::JobError),
     #[error(transparent)]
-    Share(#[from] crate::share::ShareError),
-    /// A search's range.
+    Workers(#[from] crate::load::workers::WorkersError),
     #[error(transparent)]
     Search(#[from] kab_load::capacity::BadSearch),
-    /// A search's objective.
     #[error(transparent)]
     Objective(#[from] kab_verdict::expression::BadExpression),
-    /// A subscriber.
     #[error(transparent)]
     Subscriber(#[from] kab_load::SubscriberError),
-    /// Watchers.
     #[error(transparent)]
     Watch(#[from] kab_watch::WatchError),
-    /// The watchers' account.
     #[error(transparent)]
     Account(#[from] kab_backend::client::ClientError),
-    /// A single request.
     #[error(transparent)]
-    Ask(#[from] crate::ask::AskError),
-    /// Objects.
+    Ask(#[from] crate::api::RequestError),
     #[error(transparent)]
     Apply(#[from] apply::ApplyError),
-    /// A fault of what is not there.
     #[error(transparent)]
-    Fault(#[from] crate::faults::nothing_hit::NothingHit),
-    /// What is to be copied.
+    Fault(#[from] fault::error::FaultError),
     #[error(transparent)]
     Copy(#[from] copy::CopyError),
-    /// The control plane.
     #[error(transparent)]
     Lab(#[from] kab_lab::local::LabError),
-    /// PostgreSQL.
     #[error(transparent)]
     Servers(#[from] kab_lab::servers::ServersError),
-    /// The cluster's nodes.
     #[error(transparent)]
     Kind(#[from] kab_lab::kind::KindError),
-    /// The system under test.
     #[error(transparent)]
     System(#[from] kab_backend::deploy::DeployError),
-    /// A counter that was to be made for writers.
-    #[error("cannot create the counter {name} for the writers: {said}")]
-    NoCounter {
-        /// Its name.
-        name: String,
-        /// What the apiserver said.
-        said: String,
-    },
-    /// An account that was to be made for a transfer.
-    #[error("cannot create the account {code} for the transfers: {said}")]
-    NoAccount {
-        /// Its code.
-        code: String,
-        /// What the gateway said.
-        said: String,
-    },
-    /// The configuration of a client.
+    #[error("cannot create the counter {name} for the writers: {message}")]
+    NoCounter { name: String, message: String },
+    #[error("cannot create the account {code} for the transfers: {message}")]
+    NoAccount { code: String, message: String },
     #[error("cannot write the client's configuration {}: {source}", path.display())]
-    Config {
-        /// The file.
-        path: std::path::PathBuf,
-        /// What the operating system said.
-        source: std::io::Error,
-    },
-    /// The apiserver refused what a step needs.
+    Config { path: std::path::PathBuf, source: std::io::Error },
     #[error("{action} failed: {source}")]
-    Api {
-        /// What was attempted.
-        action: String,
-        /// What it said.
-        source: Box<kube::Error>,
-    },
-    /// No such apiserver.
+    Api { action: String, source: Box<kube::Error> },
     #[error(
         "no API server has number {0} (numbered from 0); `cluster.apiserver.replicas` sets how \
          many there are"
     )]
     NoServer(u32),
-    /// The apiserver does not serve what a step names.
     #[error("the API server does not serve {0:?}; `kubectl api-resources` lists what it serves")]
     NotServed(String),
-    /// An identity that is none.
     #[error(
         "{0:?} is not a service account, user or group; write `namespace/name`, `user:jane` or \
          `group:developers`"
     )]
     NotAnAccount(String),
-    /// The apiserver accepted something, and did not act on it.
     #[error(
         "timed out waiting until {0}; check the logs of the API server and of the system under \
          test"
     )]
-    InVain(String),
-    /// What a server keeps could not be searched.
+    Timeout(String),
     #[error("cannot search {}: {source}", path.display())]
-    Unread {
-        /// The file.
-        path: std::path::PathBuf,
-        /// What the operating system said.
-        source: std::io::Error,
-    },
-    /// A process.
+    Unreadable { path: std::path::PathBuf, source: std::io::Error },
     #[error(transparent)]
     Process(#[from] kab_lab::process::ProcessError),
-    /// A condition that is none.
     #[error("{0}")]
     Condition(String),
-    /// No audit log.
     #[error(
         "this cluster has no audit log that kab can read; use the provider `local` with \
          `cluster.apiserver.audit: metadata`"
     )]
     NotAudited,
-    /// Counters in the database.
-    #[error("{action} for the writers in PostgreSQL failed: {said}")]
-    Counters {
-        /// What was attempted.
-        action: &'static str,
-        /// What it said.
-        said: String,
-    },
-    /// A step for a database, where there is none.
+    #[error("{action} for the writers in PostgreSQL failed: {message}")]
+    Counters { action: &'static str, message: String },
     #[error(
         "only the conventional system has a database; add `systems: [conventional]` to the step"
     )]
     NoDatabase,
-    /// The database's address.
     #[error("cannot connect to PostgreSQL as {role}: {source}")]
-    Database {
-        /// As whom.
-        role: &'static str,
-        /// What went wrong.
-        source: tokio_postgres::Error,
-    },
-    /// The evidence.
+    Database { role: &'static str, source: tokio_postgres::Error },
     #[error(transparent)]
     Evidence(#[from] kab_evidence::jsonl::JsonlError),
-    /// The record.
     #[error(transparent)]
     Record(#[from] RecorderError),
 }
 
 impl StepError {
-    /// What the apiserver said when `action` was attempted.
+    /// Returns a function for `map_err` that adds the failed `action` to an API error.
     pub(crate) fn api(action: &str) -> impl FnOnce(kube::Error) -> Self + use<> {
         let action = action.to_owned();
         move |source| Self::Api { action, source: Box::new(source) }
     }
-}
-
-/// What `done` finds out; nothing if the run is to stop before it has. Of steps that
-/// can be left where they are.
-async fn unless_stopped(
-    done: impl Future<Output = Result<StepResults, StepError>>,
-    cell: &Cell<'_>,
-) -> Result<StepResults, StepError> {
-    let stop = cell.stop();
-    tokio::select! {
-        () = stop.wait() => Ok(StepResults::new()),
-        done = done => done,
-    }
-}
-
-/// A length of time as steps tell it: in nanoseconds.
-fn nanoseconds(time: Duration) -> u64 {
-    u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
-}
-
-/// Does `step` in `cell`, and says what it found out. Each verb is a future of its own behind a pointer:
-/// otherwise the compiler makes one function of all of them, and takes minutes for it.
-pub fn run<'a>(
-    step: &'a Step,
-    cell: &'a Cell<'_>,
-) -> LocalBoxFuture<'a, Result<StepResults, StepError>> {
-    match &step.verb {
-        Verb::Seed(seed) => Box::pin(seed::run(&step.name, seed, cell)),
-        Verb::Subscribe(subscribe) => Box::pin(subscribe::run(&step.name, subscribe, cell)),
-        Verb::Load(load) => Box::pin(load::run(&step.name, load, cell)),
-        Verb::Search(search) => Box::pin(search::run(&step.name, search, cell)),
-        Verb::Wait(wait) => Box::pin(wait::run(wait, cell)),
-        Verb::Check(check) => Box::pin(check::run(check, cell)),
-        Verb::Request(request) => Box::pin(request::run(&step.name, request, cell)),
-        Verb::Fault(fault) => Box::pin(fault::run(fault, cell)),
-        Verb::Apply(apply) => Box::pin(unless_stopped(apply::run(&step.name, apply, cell), cell)),
-        Verb::Contend(contend) => {
-            Box::pin(unless_stopped(contend::run(&step.name, contend, cell), cell))
-        }
-        Verb::Transfer(transfer) => {
-            Box::pin(unless_stopped(transfer::run(&step.name, transfer, cell), cell))
-        }
-        Verb::Boundary(boundary) => {
-            Box::pin(unless_stopped(boundary::run(&step.name, boundary, cell), cell))
-        }
-        Verb::Etcd(task) => Box::pin(unless_stopped(etcd::run(&step.name, *task, cell), cell)),
-        Verb::Access(access) => {
-            Box::pin(unless_stopped(access::run(&step.name, access, cell), cell))
-        }
-        Verb::ScanFiles(scan) => Box::pin(scan_files::run(&step.name, scan, cell)),
-        Verb::Audit(count) => Box::pin(unless_stopped(audit::run(&step.name, count, cell), cell)),
-        Verb::Servers(task) => Box::pin(unless_stopped(servers::run(task, cell), cell)),
-        Verb::Sql(sql) => Box::pin(sql::run(&step.name, sql, cell)),
-        Verb::Webhook(hook) => Box::pin(unless_stopped(webhook::run(&step.name, hook, cell), cell)),
-        Verb::Copy(copies) => Box::pin(unless_stopped(copy::run(copies, cell), cell)),
-    }
-}
-
-/// Step results from pairs of name and value.
-fn results<const N: usize>(pairs: [(&str, serde_json::Value); N]) -> StepResults {
-    pairs.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }

@@ -1,4 +1,5 @@
-//! `scanFiles`: look for a text in everything that the servers keep.
+//! `scanFiles`: searches the servers' databases, backups and logs for a text, to show where data is
+//! exposed or survives its deletion.
 
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -7,96 +8,106 @@ use std::path::{Path, PathBuf};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
 use kab_evidence::jsonl::JsonlWriter;
+use kab_evidence::results::{ScanCounts, ScanFilesResults};
 use kab_lab::local::is_audit_log;
-use kab_lab::servers::Contained;
+use kab_lab::servers::ContainerServer;
 use kab_scenario::model::ScanFiles;
 use memchr::memmem;
 use serde::Serialize;
-use serde_json::json;
 
 use super::StepError;
-use crate::cell::Cell;
-use crate::recorder::StepResults;
+use crate::cluster::Cluster;
+use crate::recorder::CellRecorder;
 
 /// How much of a file is read at a time, in bytes.
-const PIECE: usize = 1 << 20;
+const CHUNK_BYTES: usize = 1 << 20;
 
-/// What a piece is that nobody has written to, with room for the rest of another.
-static NOTHING: [u8; 2 * PIECE] = [0; 2 * PIECE];
+/// For detecting all-zero chunks. Includes room for the overlap with the previous chunk.
+static ZEROS: [u8; 2 * CHUNK_BYTES] = [0; 2 * CHUNK_BYTES];
 
-/// How much is told of what stands around a find, on each side, in bytes.
-const AROUND: usize = 60;
+/// Bytes of context on each side of a match.
+const CONTEXT_BYTES: usize = 60;
 
 /// One line of `canary.jsonl`: where the text was found.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Find {
+struct Match {
     step: String,
     place: &'static str,
     file: String,
     offset: u64,
     encoding: &'static str,
-    /// What stands around it, as far as it is text.
+    /// The surrounding bytes, as printable ASCII.
     around: String,
 }
 
-/// Files, and what they are.
+/// Files or folders to search, each with its name in the results.
 type Places = Vec<(&'static str, PathBuf)>;
 
-pub async fn run(name: &str, step: &ScanFiles, cell: &Cell<'_>) -> Result<StepResults, StepError> {
+pub async fn run(
+    name: &str,
+    step: &ScanFiles,
+    cluster: &Cluster<'_>,
+    recorder: &CellRecorder<'_>,
+) -> Result<ScanFilesResults, StepError> {
     let mut places = Places::new();
-    let backup = cell.folder().path().join(format!("{name}.db"));
-    if let Some(local) = cell.local() {
-        // First, because etcd writes out what it has to make it.
+    let backup = recorder.folder.path().join(format!("{name}.db"));
+    if let Some(local) = cluster.local() {
+        // First, because a snapshot makes etcd write its pending data to disk.
         local.snapshot(&backup).await?;
         places.push(("backup", backup.clone()));
         let member = local.etcd_data().join("member");
         places.extend([("data", member.join("snap")), ("wal", member.join("wal"))]);
         places.extend(local.audit_logs().map(|folder| ("audit", folder.to_owned())));
     }
-    if let Some(servers) = &cell.servers {
+    if let Some(servers) = &cluster.servers {
         if let Some(data) = servers.data("postgres") {
             places.extend([("data", data.join("base")), ("wal", data.join("pg_wal"))]);
         }
         places.extend(servers.data("nats-server").map(|data| ("broker", data.to_owned())));
-        servers.contained().iter().for_each(Contained::save_log);
+        servers.containers().iter().for_each(ContainerServer::save_log);
     }
-    places.push(("logs", cell.folder().logs_dir()));
+    places.push(("logs", recorder.folder.logs_dir()));
     let (step_name, text) = (name.to_owned(), step.find.clone());
-    let looked = tokio::task::spawn_blocking(move || look(&step_name, &text, &places));
-    let looked = looked.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()));
-    // A copy of the whole database is no evidence: its finds are.
+    let scanned = tokio::task::spawn_blocking(move || scan(&step_name, &text, &places));
+    let scanned =
+        scanned.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()));
+    // Only the matches are evidence, not the copy of the database.
     let _ = fs::remove_file(&backup);
-    let (finds, results) = looked?;
-    let told: Vec<_> =
-        results.iter().map(|(place, found)| format!("{place} {}", found["found"])).collect();
-    cell.say(&format!("{name}: found in {}", told.join(", ")));
-    let file = JsonlWriter::append_to(&cell.folder().path().join("canary.jsonl"))?;
-    finds.into_iter().for_each(|find| file.append(find));
+    let (matches, results) = scanned?;
+    let counts: Vec<_> =
+        results.iter().map(|(place, found)| format!("{place} {}", found.found)).collect();
+    recorder.status(&format!("{name}: found in {}", counts.join(", ")));
+    let file = JsonlWriter::append_to(&recorder.folder.path().join("canary.jsonl"))?;
+    matches.into_iter().for_each(|find| file.append(find));
     file.finish()?;
     Ok(results)
 }
 
 /// Looks for `text` in all `places`.
-fn look(step: &str, text: &str, places: &Places) -> Result<(Vec<Find>, StepResults), StepError> {
+fn scan(
+    step: &str,
+    text: &str,
+    places: &Places,
+) -> Result<(Vec<Match>, ScanFilesResults), StepError> {
     let needles = needles(text);
-    let (mut all, mut results) = (Vec::new(), StepResults::new());
+    let (mut all, mut results) = (Vec::new(), ScanFilesResults::default());
     for (place, path) in places {
         let (mut found, mut searched) = (0, 0);
         for file in files(path) {
-            // They are in one folder, and each is searched in its place.
+            // Audit logs share a folder with other logs, but are counted separately.
             if ["logs", "audit"].contains(place) && is_audit_log(&file) != (*place == "audit") {
                 continue;
             }
-            let failed = |source| StepError::Unread { path: file.clone(), source };
+            let failed = |source| StepError::Unreadable { path: file.clone(), source };
             let opened = match File::open(&file) {
-                // Databases tidy up while they are looked at.
+                // A database may delete files during the scan.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                 opened => opened.map_err(failed)?,
             };
             searched += search(opened, &needles, |offset, encoding, around| {
                 found += 1;
-                all.push(Find {
+                all.push(Match {
                     step: step.to_owned(),
                     place,
                     file: file.file_name().unwrap_or_default().to_string_lossy().into_owned(),
@@ -107,7 +118,7 @@ fn look(step: &str, text: &str, places: &Places) -> Result<(Vec<Find>, StepResul
             })
             .map_err(failed)?;
         }
-        results.insert((*place).to_owned(), json!({ "found": found, "searched": searched }));
+        results.insert((*place).to_owned(), ScanCounts { found, searched });
     }
     Ok((all, results))
 }
@@ -120,8 +131,8 @@ fn files(path: &Path) -> Vec<PathBuf> {
     paths.iter().flat_map(|path| files(path)).collect()
 }
 
-/// What `text` may look like: as it is, and in base64, where it begins at any of
-/// three places of a group, without what its neighbours have a share in.
+/// Returns `text` in plain form and in its three base64 alignments. Characters that also depend on
+/// neighbouring bytes are left out.
 fn needles(text: &str) -> Vec<(&'static str, Vec<u8>)> {
     let encoded = |before: usize| {
         let padded = [vec![0; before], text.as_bytes().to_vec()].concat();
@@ -133,28 +144,27 @@ fn needles(text: &str) -> Vec<(&'static str, Vec<u8>)> {
     [plain].into_iter().chain((0..3).map(|before| ("base64", encoded(before)))).collect()
 }
 
-/// Tells `found` of each needle in `file`, with its place, its encoding and what is
-/// around it; how many bytes were read.
+/// Calls `found` with the offset, encoding and context of each match. Returns the bytes read.
 fn search(
     mut file: impl Read,
     needles: &[(&'static str, Vec<u8>)],
     mut found: impl FnMut(u64, &'static str, String),
 ) -> io::Result<u64> {
     let longest = needles.iter().map(|(_, needle)| needle.len()).max().unwrap_or(1);
-    let (mut buffer, mut before) = (Vec::with_capacity(PIECE + longest), 0_u64);
+    let (mut buffer, mut before) = (Vec::with_capacity(CHUNK_BYTES + longest), 0_u64);
     loop {
-        let read = file.by_ref().take(PIECE as u64).read_to_end(&mut buffer)?;
+        let read = file.by_ref().take(CHUNK_BYTES as u64).read_to_end(&mut buffer)?;
         let last = read == 0;
-        // What begins in the rest may go on in the next piece.
+        // Keep an overlap: a match may continue in the next chunk.
         let rest = if last { 0 } else { buffer.len().min(longest - 1) };
         let until = buffer.len() - rest;
-        // Logs are made as large as they may become: most of them is nothing.
-        let nothing = buffer.len() <= NOTHING.len() && buffer == NOTHING[..buffer.len()];
-        for (encoding, needle) in needles.iter().filter(|_| !nothing) {
+        // Write-ahead logs are preallocated, and mostly zeros.
+        let all_zeros = buffer.len() <= ZEROS.len() && buffer == ZEROS[..buffer.len()];
+        for (encoding, needle) in needles.iter().filter(|_| !all_zeros) {
             for at in memmem::find_iter(&buffer, needle).filter(|at| *at < until) {
-                let around = at.saturating_sub(AROUND)..(at + needle.len() + AROUND);
+                let around = at.saturating_sub(CONTEXT_BYTES)..(at + needle.len() + CONTEXT_BYTES);
                 let around = &buffer[around.start..around.end.min(buffer.len())];
-                found(before + at as u64, encoding, legible(around));
+                found(before + at as u64, encoding, printable(around));
             }
         }
         buffer.drain(..until);
@@ -165,10 +175,10 @@ fn search(
     }
 }
 
-/// `bytes` with a dot for whatever is no printable ASCII.
-fn legible(bytes: &[u8]) -> String {
-    let legible = |byte: &u8| if (b' '..=b'~').contains(byte) { char::from(*byte) } else { '.' };
-    bytes.iter().map(legible).collect()
+/// Replaces bytes other than printable ASCII with dots.
+fn printable(bytes: &[u8]) -> String {
+    let printable = |byte: &u8| if (b' '..=b'~').contains(byte) { char::from(*byte) } else { '.' };
+    bytes.iter().map(printable).collect()
 }
 
 #[cfg(test)]
@@ -177,29 +187,37 @@ mod tests {
 
     const TEXT: &str = "c4n4ry-of-the-test";
 
-    fn finds(content: &[u8]) -> Vec<(u64, &'static str)> {
-        let mut finds = Vec::new();
+    fn matches(content: &[u8]) -> Vec<(u64, &'static str)> {
+        let mut matches = Vec::new();
         let needles = needles(TEXT);
-        let read = search(content, &needles, |at, encoding, _| finds.push((at, encoding)));
+        let read = search(content, &needles, |at, encoding, _| matches.push((at, encoding)));
         assert_eq!(read.unwrap(), content.len() as u64);
-        finds
+        matches
     }
 
     #[test]
     fn a_text_is_found_wherever_it_begins_and_once() {
-        for at in [0, 1, PIECE - TEXT.len(), PIECE - 5, PIECE - 1, PIECE, 2 * PIECE - 3] {
+        for at in [
+            0,
+            1,
+            CHUNK_BYTES - TEXT.len(),
+            CHUNK_BYTES - 5,
+            CHUNK_BYTES - 1,
+            CHUNK_BYTES,
+            2 * CHUNK_BYTES - 3,
+        ] {
             let content = [vec![b'x'; at], TEXT.as_bytes().to_vec(), vec![0; 100]].concat();
-            assert_eq!(finds(&content), [(at as u64, "plain")]);
+            assert_eq!(matches(&content), [(at as u64, "plain")]);
         }
     }
 
     #[test]
-    fn it_is_found_in_base64_whatever_stands_before_it() {
+    fn base64_is_found_at_every_alignment() {
         for before in ["", "a", "ab", "abc"] {
             let encoded = BASE64_STANDARD_NO_PAD.encode(format!("{before}{TEXT}, and more"));
-            let finds = finds(encoded.as_bytes());
-            assert_eq!(finds.len(), 1, "{before:?}");
-            assert_eq!(finds[0].1, "base64");
+            let matches = matches(encoded.as_bytes());
+            assert_eq!(matches.len(), 1, "{before:?}");
+            assert_eq!(matches[0].1, "base64");
         }
     }
 
@@ -213,15 +231,15 @@ mod tests {
             fs::write(folder.path().join(name), text).unwrap();
         }
         let places = ["audit", "logs"].map(|place| (place, folder.path().to_owned())).to_vec();
-        let (finds, results) = look("s", TEXT, &places).unwrap();
-        assert_eq!((&results["audit"]["found"], &results["logs"]["found"]), (&json!(2), &json!(1)));
-        assert!(finds.iter().any(|find| find.place == "audit" && find.file == rotated));
+        let (matches, results) = scan("s", TEXT, &places).unwrap();
+        assert_eq!((results["audit"].found, results["logs"].found), (2, 1));
+        assert!(matches.iter().any(|find| find.place == "audit" && find.file == rotated));
     }
 
     #[test]
-    fn what_is_not_there_is_not_found() {
-        assert_eq!(finds(b""), []);
-        assert_eq!(finds(&TEXT.as_bytes()[1..]), []);
-        assert_eq!(finds(&TEXT.to_uppercase().into_bytes()), []);
+    fn similar_texts_do_not_match() {
+        assert_eq!(matches(b""), []);
+        assert_eq!(matches(&TEXT.as_bytes()[1..]), []);
+        assert_eq!(matches(&TEXT.to_uppercase().into_bytes()), []);
     }
 }

@@ -1,48 +1,56 @@
-//! `search`: the highest rate at which an objective holds.
+//! `search`: finds the highest rate that meets an objective.
 //!
-//! Each probe is one load, of which the beginning is warm-up, into a ledger of
-//! its own that is closed and read before the next probe is chosen. So what the
-//! search decides by is what lies on disk, and what `kab report` reads again.
+//! Each probe is a load at one rate, beginning with a warm-up. Its operation log is closed and read
+//! back before the next rate is chosen, so the search decides on the same data as `kab report`.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use kab_evidence::capacity::{CapacityRecord, ProbeRecord, ProbeResult, RESULT};
+use kab_evidence::capacity::{CapacityRecord, ProbeRecord, ProbeResult};
 use kab_evidence::clock::Mono;
 use kab_evidence::join::Joined;
 use kab_evidence::jsonl::JsonlWriter;
-use kab_load::capacity::{Capacity, Probe, ProbeOutcome, Purpose, Search as Searching, SearchSpec};
+use kab_evidence::results::SearchResults;
+use kab_load::capacity::{
+    Capacity, Probe, ProbeOutcome, Purpose, Search as RateSearch, SearchSpec,
+};
 use kab_load::{Schedule, run_load};
 use kab_scenario::model::{self, Load, Search, Steady};
 use kab_scenario::unit::{Rate, Span};
 use kab_verdict::measure::probe as measured;
-use kab_verdict::objective::{Objective, Said};
-use serde_json::json;
+use kab_verdict::objective::{self, Objective};
 
-use super::{StepError, results, wait};
-use crate::arrivals::BadLoad;
-use crate::cell::Cell;
-use crate::recorder::StepResults;
-use crate::target;
+use super::load::START_DELAY;
+use super::{StepError, target, wait};
+use crate::cluster::Cluster;
+use crate::load::InvalidLoad;
+use crate::recorder::CellRecorder;
+use crate::stop::Stop;
+use crate::system::System;
+use crate::workload::Workload;
 
-/// The first operation is due this long after a probe begins, so that making
-/// ready does not make it late.
-const START_DELAY: Duration = Duration::from_millis(20);
-
-pub async fn run(name: &str, step: &Search, cell: &Cell<'_>) -> Result<StepResults, StepError> {
+pub async fn run(
+    name: &str,
+    step: &Search,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+    stop: &Stop,
+) -> Result<SearchResults, StepError> {
     let objective = Objective::new(&step.hold, step.late_at_most.duration())?;
-    let mut search = Searching::new(spec(step))?;
+    let prober = Prober { name, step, objective, cluster, system, workload, recorder, stop };
+    let mut search = RateSearch::new(spec(step))?;
     let mut probes = Vec::new();
     while let Some(probe) = search.next() {
-        let Some(made) = make(name, step, &objective, probe, probes.len(), cell).await? else {
+        let Some(tested) = prober.run(probe, probes.len()).await? else {
             break;
         };
-        search.record(outcome(&made));
-        probes.push(made);
+        search.record(outcome(&tested));
+        probes.push(tested);
     }
     let capacity = search.capacity();
-    cell.say(&format!("{name}: {capacity}"));
-    Ok(results([(RESULT, json!(record(step, &capacity, probes)))]))
+    recorder.status(&format!("{name}: {capacity}"));
+    Ok(SearchResults { capacity: Some(record(step, &capacity, probes)) })
 }
 
 fn spec(step: &Search) -> SearchSpec {
@@ -54,72 +62,81 @@ fn spec(step: &Search) -> SearchSpec {
     }
 }
 
-/// Makes one probe; none if the run is to stop.
-async fn make(
-    name: &str,
-    step: &Search,
-    objective: &Objective,
-    probe: Probe,
-    index: usize,
-    cell: &Cell<'_>,
-) -> Result<Option<ProbeRecord>, StepError> {
-    let (warm_up, measure) = (step.warm_up.duration(), step.measure.duration());
-    // Entities have names of their own in each probe; the ledger says which
-    // probe it was.
-    let duration = Span::from(warm_up.saturating_add(measure));
-    let rate = Rate::of(probe.rate).unwrap_or(step.rate.from);
-    let arrivals = model::Arrivals::Constant(Steady { rate, duration });
-    let load = Load { arrivals, traffic: step.load.traffic() };
-    let count = load.arrivals.operations();
-    let job = target::job(&format!("{name}P{index}"), &load, count, cell).await?;
-    let start = Mono::now().plus(START_DELAY);
-    let mut spec = job.spec(0, 1, start).await?;
-    let step_name = format!("{name}@{}#{}", probe.rate, probe.number);
-    spec.work.step.clone_from(&step_name);
-    let before = Schedule::constant(probe.rate, warm_up).map_err(BadLoad::from)?.count();
-    let scheduled = spec.arrivals.count().unwrap_or(0).saturating_sub(before);
-    let path = cell.folder().ops_part_path(&format!("{name}-{index:03}"));
-    let ledger = Arc::new(JsonlWriter::append_to(&path)?);
-    let stop = cell.stop();
-    let summary = run_load(&spec, &ledger, stop.wait()).await?;
-    if let Some(ledger) = Arc::into_inner(ledger) {
-        ledger.finish()?;
-    }
-    cell.acknowledged(&summary.acked);
-    if stop.requested() {
-        return Ok(None);
-    }
-    let counted_from = start.plus(warm_up);
-    let joined = Joined::ledgers(&[path])?;
-    let (outcome, reason) =
-        match objective.ask(&measured(&step_name, counted_from, scheduled, &joined)) {
-            Said::Held => (ProbeResult::Held, String::new()),
-            Said::Broke(reason) => (ProbeResult::Broke, reason),
-            Said::Invalid(reason) => (ProbeResult::Invalid, reason),
-        };
-    cell.say(&told(&step_name, outcome, &reason));
-    // Nothing is in flight any more; what follows from the writes may be.
-    if let Some(settle) = &step.settle {
-        wait::run(settle, cell).await?;
-    }
-    let purpose = match probe.purpose {
-        Purpose::Climb => "climb",
-        Purpose::Halve => "halve",
-        Purpose::Confirm => "confirm",
-        Purpose::Recheck => "recheck",
-    };
-    Ok(Some(ProbeRecord {
-        step: step_name,
-        rate: probe.rate,
-        counted_from,
-        scheduled,
-        purpose: purpose.to_owned(),
-        outcome,
-        reason,
-    }))
+/// Runs the probes of one search.
+struct Prober<'a> {
+    name: &'a str,
+    step: &'a Search,
+    objective: Objective,
+    cluster: &'a Cluster<'a>,
+    system: &'a System,
+    workload: &'a Workload,
+    recorder: &'a CellRecorder<'a>,
+    stop: &'a Stop,
 }
 
-fn told(step: &str, outcome: ProbeResult, reason: &str) -> String {
+impl Prober<'_> {
+    /// Runs the load of a probe and evaluates it. Returns `None` if the run was stopped.
+    async fn run(&self, probe: Probe, index: usize) -> Result<Option<ProbeRecord>, StepError> {
+        let Self { name, step, ref objective, cluster, system, workload, recorder, stop } = *self;
+        let (warm_up, measure) = (step.warm_up.duration(), step.measure.duration());
+        // Each probe has its own job name, so that the names of its entities are unique.
+        let duration = Span::from(warm_up.saturating_add(measure));
+        let rate = Rate::of(probe.rate).unwrap_or(step.rate.from);
+        let arrivals = model::Arrivals::Constant(Steady { rate, duration });
+        let load = Load { arrivals, traffic: step.load.traffic() };
+        let count = load.arrivals.operations();
+        let job = target::job(&format!("{name}P{index}"), &load, count, system, workload, recorder)
+            .await?;
+        let start = Mono::now().plus(START_DELAY);
+        let mut spec = job.spec(0, 1, start).await?;
+        let step_name = format!("{name}@{}#{}", probe.rate, probe.number);
+        spec.work.step.clone_from(&step_name);
+        let before = Schedule::constant(probe.rate, warm_up).map_err(InvalidLoad::from)?.count();
+        let scheduled = spec.arrivals.count().unwrap_or(0).saturating_sub(before);
+        let path = recorder.folder.ops_part_path(&format!("{name}-{index:03}"));
+        let oplog = Arc::new(JsonlWriter::append_to(&path)?);
+        let summary = run_load(&spec, &oplog, stop.wait()).await?;
+        if let Some(oplog) = Arc::into_inner(oplog) {
+            oplog.finish()?;
+        }
+        workload.subscriptions.acknowledge(&summary.acked);
+        if stop.requested() {
+            return Ok(None);
+        }
+        let counted_from = start.plus(warm_up);
+        let joined = Joined::from_oplogs(&[path])?;
+        let (outcome, reason) =
+            match objective.evaluate(&measured(&step_name, counted_from, scheduled, &joined)) {
+                objective::ProbeOutcome::Passed => (ProbeResult::Held, String::new()),
+                objective::ProbeOutcome::Failed(reason) => (ProbeResult::Broke, reason),
+                objective::ProbeOutcome::Invalid(reason) => (ProbeResult::Invalid, reason),
+            };
+        recorder.status(&describe(&step_name, outcome, &reason));
+        // All requests have completed, but their notifications may still be in flight.
+        if let Some(settle) = &step.settle {
+            stop.interrupt(wait::run(settle, cluster, system, workload, recorder))
+                .await
+                .transpose()?;
+        }
+        let purpose = match probe.purpose {
+            Purpose::Climb => "climb",
+            Purpose::Halve => "halve",
+            Purpose::Confirm => "confirm",
+            Purpose::Recheck => "recheck",
+        };
+        Ok(Some(ProbeRecord {
+            step: step_name,
+            rate: probe.rate,
+            counted_from,
+            scheduled,
+            purpose: purpose.to_owned(),
+            outcome,
+            reason,
+        }))
+    }
+}
+
+fn describe(step: &str, outcome: ProbeResult, reason: &str) -> String {
     match outcome {
         ProbeResult::Held => format!("{step}: passed"),
         ProbeResult::Broke => format!("{step}: failed: {reason}"),
@@ -127,9 +144,9 @@ fn told(step: &str, outcome: ProbeResult, reason: &str) -> String {
     }
 }
 
-fn outcome(made: &ProbeRecord) -> ProbeOutcome {
-    let reason = made.reason.clone();
-    match made.outcome {
+fn outcome(tested: &ProbeRecord) -> ProbeOutcome {
+    let reason = tested.reason.clone();
+    match tested.outcome {
         ProbeResult::Held => ProbeOutcome::Held,
         ProbeResult::Broke => ProbeOutcome::Broke { reason },
         ProbeResult::Invalid => ProbeOutcome::Invalid { reason },
@@ -153,9 +170,11 @@ fn record(step: &Search, capacity: &Capacity, probes: Vec<ProbeRecord>) -> Capac
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
-    /// What `--dry-run` promises is what the search keeps.
+    /// `--dry-run` must predict the number of probes.
     #[test]
     fn a_plan_counts_as_many_probes_as_the_search_makes() {
         for (from, up_to, resolution, repeats) in
@@ -170,7 +189,7 @@ mod tests {
                 "repeats": repeats,
             }))
             .unwrap();
-            let search = Searching::new(spec(&step)).unwrap();
+            let search = RateSearch::new(spec(&step)).unwrap();
             assert_eq!(search.planned_probes(), step.probes());
         }
     }

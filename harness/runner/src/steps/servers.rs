@@ -1,29 +1,28 @@
-//! `servers`: what an administrator does with PostgreSQL and NATS.
+//! `servers`: runs an administrative task on PostgreSQL or NATS, such as a backup, and times it.
 
 use kab_evidence::clock::Mono;
+use kab_evidence::results::ServersResults;
 use kab_lab::servers::ServersError::NoProcess;
 use kab_scenario::model::ServersTask;
-use serde_json::json;
 
-use super::{StepError, nanoseconds, results};
-use crate::cell::Cell;
-use crate::recorder::StepResults;
+use super::{StepError, nanoseconds};
+use crate::cluster::Cluster;
 
-pub async fn run(task: &ServersTask, cell: &Cell<'_>) -> Result<StepResults, StepError> {
-    let servers = cell.servers.as_ref().ok_or(StepError::NoDatabase)?;
+pub async fn run(task: &ServersTask, cluster: &Cluster<'_>) -> Result<ServersResults, StepError> {
+    let servers = cluster.servers.as_ref().ok_or(StepError::NoDatabase)?;
     let began = Mono::now();
     match task {
         ServersTask::Backup => servers.back_up()?,
-        ServersTask::Restore => servers.restore(cell.supervisor).await?,
+        ServersTask::Restore => servers.restore(cluster.supervisor).await?,
         ServersTask::RevokeSubscribers => {
             servers.nats().ok_or(NoProcess)?.revoke_subscribers().await?;
         }
         ServersTask::Replicate { delay } => {
             let primary = servers.postgres().ok_or(NoProcess)?;
-            primary.replicate(delay.duration(), cell.supervisor).await?;
+            primary.replicate(delay.duration(), cluster.supervisor).await?;
         }
     }
     let took = Mono::now().since(began);
-    cell.note_processes();
-    Ok(results([("took", json!(nanoseconds(took)))]))
+    cluster.track_processes();
+    Ok(ServersResults { took: nanoseconds(took) })
 }

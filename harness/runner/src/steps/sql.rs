@@ -1,20 +1,21 @@
-//! `sql`: ask PostgreSQL itself.
+//! `sql`: runs a statement directly in PostgreSQL, as one of the system's roles. An SQL error is a
+//! result, not a failure of the step.
 
 use std::time::Duration;
 
 use futures::future::try_join_all;
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
-use kab_scenario::model::{Sql, SqlRole, filled};
+use kab_evidence::results::SqlResults;
+use kab_scenario::model::{Sql, SqlRole, fill_placeholders};
 use serde::Serialize;
-use serde_json::json;
 use tokio_postgres::{Client, Config, NoTls, SimpleQueryMessage};
 
-use super::{StepError, nanoseconds, results};
-use crate::cell::Cell;
-use crate::recorder::StepResults;
+use super::{StepError, nanoseconds};
+use crate::recorder::CellRecorder;
+use crate::system::System;
 
-/// One line of `sql.jsonl`: what was asked, and what came of it.
+/// One line of `sql.jsonl`: a statement and its outcome.
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Line {
@@ -22,22 +23,27 @@ struct Line {
     role: &'static str,
     statement: String,
     ok: bool,
-    /// The SQLSTATE of a refusal; empty if there was none.
+    /// The SQLSTATE of an error; otherwise empty.
     state: String,
-    /// How many rows the last statement gave, or touched.
+    /// Rows that the last statement returned or changed.
     rows: u64,
     /// The first field of its first row.
     value: Option<String>,
-    /// What the database said to a refusal.
-    said: String,
+    /// The error message; otherwise empty.
+    #[serde(rename = "said")]
+    message: String,
 }
 
-pub async fn run(name: &str, step: &Sql, cell: &Cell<'_>) -> Result<StepResults, StepError> {
-    let stop = cell.stop();
+pub async fn run(
+    name: &str,
+    step: &Sql,
+    system: &System,
+    recorder: &CellRecorder<'_>,
+) -> Result<SqlResults, StepError> {
     let role = step.role.name();
     let failed = |source| StepError::Database { role, source };
     let (mut config, tenant) = {
-        let system = cell.system().await;
+        let system = system.read().await;
         let database = system.database().ok_or(StepError::NoDatabase)?;
         let url = match step.role {
             SqlRole::Gateway => database.gateway_url(),
@@ -46,49 +52,46 @@ pub async fn run(name: &str, step: &Sql, cell: &Cell<'_>) -> Result<StepResults,
         };
         (url.parse::<Config>().map_err(failed)?, system.namespace().to_owned())
     };
-    // As the gateway does.
+    // Select the tenant, as the gateway does.
     config.options(format!("-c app.tenant={tenant}"));
     let (client, connection) = config.connect(NoTls).await.map_err(failed)?;
     let connection = tokio::spawn(connection);
-    let statement = filled(&step.statement, |name| (name == "namespace").then(|| tenant.clone()));
+    let statement =
+        fill_placeholders(&step.statement, |name| (name == "namespace").then(|| tenant.clone()));
     let began = Mono::now();
-    let mut line = tokio::select! {
-        () = stop.wait() => return Ok(StepResults::new()),
-        line = tokio::time::timeout(step.deadline.duration(), ask(&client, &statement)) => {
-            let late = |_| Line { said: "no response within the deadline".to_owned(), ..Line::default() };
-            line.unwrap_or_else(late)
-        }
-    };
+    let line = tokio::time::timeout(step.deadline.duration(), execute(&client, &statement)).await;
+    let mut line = line.unwrap_or_else(|_| Line {
+        message: "no response within the deadline".to_owned(),
+        ..Line::default()
+    });
     let took = Mono::now().since(began);
     drop(client);
     connection.abort();
     (line.step, line.role, line.statement) = (name.to_owned(), role, statement);
-    let told = if line.ok { format!("{} rows", line.rows) } else { line.said.clone() };
-    cell.say(&format!("{name}: PostgreSQL as {role}: {told}"));
-    let mut found = results([
-        ("ok", json!(line.ok)),
-        ("state", json!(line.state)),
-        ("rows", json!(line.rows)),
-        ("took", json!(nanoseconds(took))),
-    ]);
-    found.extend(line.value.iter().map(|value| ("value".to_owned(), json!(value))));
+    let summary = if line.ok { format!("{} rows", line.rows) } else { line.message.clone() };
+    recorder.status(&format!("{name}: PostgreSQL as {role}: {summary}"));
     let number = line.value.as_ref().and_then(|value| value.parse::<f64>().ok());
-    found.extend(number.filter(|n| n.is_finite()).map(|n| ("number".to_owned(), json!(n))));
+    let mut found = SqlResults {
+        ok: line.ok,
+        state: line.state.clone(),
+        rows: line.rows,
+        took: nanoseconds(took),
+        value: line.value.clone(),
+        number: number.filter(|number| number.is_finite()),
+        repeated: None,
+    };
     if let Some(repeat) = step.repeat.as_ref().filter(|_| line.ok) {
         let client = |_| repeat_for(repeat.time.duration(), &config, &line.statement);
-        let counts = tokio::select! {
-            () = stop.wait() => return Ok(StepResults::new()),
-            counts = try_join_all((0..repeat.clients).map(client)) => counts.map_err(failed)?,
-        };
-        found.insert("repeated".to_owned(), json!(counts.iter().sum::<u64>()));
+        let counts = try_join_all((0..repeat.clients).map(client)).await.map_err(failed)?;
+        found.repeated = Some(counts.iter().sum());
     }
-    let file = JsonlWriter::append_to(&cell.folder().path().join("sql.jsonl"))?;
+    let file = JsonlWriter::append_to(&recorder.folder.path().join("sql.jsonl"))?;
     file.append(line);
     file.finish()?;
     Ok(found)
 }
 
-/// Repeats `statement` on a new connection, for `time` or until it fails; how often it succeeded.
+/// Repeats `statement` on a new connection, for `time` or until it fails. Counts the successes.
 async fn repeat_for(
     time: Duration,
     config: &Config,
@@ -109,13 +112,13 @@ async fn repeat_for(
     Ok(count)
 }
 
-async fn ask(client: &Client, statement: &str) -> Line {
+async fn execute(client: &Client, statement: &str) -> Line {
     let mut line = Line::default();
     match client.simple_query(statement).await {
         Err(error) => {
-            let said = error.as_db_error();
-            line.state = said.map_or_else(String::new, |said| said.code().code().to_owned());
-            line.said = said.map_or_else(|| error.to_string(), |said| said.message().to_owned());
+            let details = error.as_db_error();
+            line.state = details.map_or_else(String::new, |db| db.code().code().to_owned());
+            line.message = details.map_or_else(|| error.to_string(), |db| db.message().to_owned());
         }
         Ok(messages) => {
             line.ok = true;

@@ -1,96 +1,107 @@
-//! `subscribe`: listen for changes until the end of the cell.
+//! `subscribe`: starts clients that receive changes until the end of the cell.
+//!
+//! A *subscriber* is an HTTP endpoint that the system's informer notifies. A *watcher* reads a
+//! stream directly from the API server or from NATS.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
 use kab_backend::client::{config, connect};
-use kab_backend::conventional::Ground;
+use kab_backend::conventional::Endpoints;
 use kab_backend::conventional::broker::Feed;
 use kab_backend::deploy::DeployError;
 use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_backend::peer::peer;
+use kab_evidence::results::SubscribeResults;
 use kab_lab::kind::Kind;
 use kab_load::Subscriber;
 use kab_scenario::condition::Condition;
 use kab_scenario::model::{Resource, Subscribe, SubscribeClient};
 use kab_watch::{Stall, WatchSpec, Watchers, nats, raw, runtime};
 use kab_wire::Protocol;
-use serde_json::json;
 
-use super::{StepError, results};
-use crate::cell::{Cell, locked};
-use crate::plane::ControlPlane;
-use crate::reconciled::Observer;
-use crate::recorder::StepResults;
+use super::StepError;
+use crate::cluster::Cluster;
+use crate::recorder::CellRecorder;
+use crate::stop::Stop;
+use crate::sync::locked;
+use crate::system::System;
+use crate::workload::Workload;
+use crate::workload::conditions::Observer;
 
-/// There are no objects to wait for.
 const NO_ENTITY: &str = "the scenario has no `entity`";
 
-/// How long all watchers together may take to open their streams, and so much
-/// more for each.
-const OPENING: Duration = Duration::from_secs(30);
-const EACH: Duration = Duration::from_millis(20);
+/// Time limit for opening all streams, which grows with the number of watchers.
+const OPEN_TIMEOUT: Duration = Duration::from_secs(30);
+const OPEN_TIMEOUT_PER_WATCHER: Duration = Duration::from_millis(20);
 
 /// JetStream consumers that are created at a time.
 const MAX_CONCURRENT: usize = 8;
 
-pub async fn run(name: &str, step: &Subscribe, cell: &Cell<'_>) -> Result<StepResults, StepError> {
+pub async fn run(
+    name: &str,
+    step: &Subscribe,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+    stop: &Stop,
+) -> Result<SubscribeResults, StepError> {
+    let started = |count| SubscribeResults { subscribers: Some(count), ..Default::default() };
     if let Some(when) = &step.when {
-        cell.add_conditional_subscriber(when).await?;
-        return Ok(results([("subscribers", json!(1)), ("when", json!(when))]));
+        add_conditional_subscriber(when, cluster, system, workload, recorder).await?;
+        return Ok(SubscribeResults { when: Some(when.clone()), ..started(1) });
     }
     if step.count == 0 {
-        return Ok(results([("subscribers", json!(0)), ("watchers", json!(0))]));
+        return Ok(SubscribeResults { watchers: Some(0), ..started(0) });
     }
-    let spec = spec(name, step, cell).await;
-    let is_conventional = cell.system().await.database().is_some();
-    // Bare watchers may read the system's entities and nothing else.
+    let spec = spec(name, step, system, recorder).await;
+    let is_conventional = system.read().await.database().is_some();
+    // The watch account may read only the system's entities.
     let account = async || match step.resource {
-        Resource::Entity => cell.system().await.watch_account().await,
-        _ => cell.system().await.load_account(0).await,
+        Resource::Entity => system.read().await.watch_account().await,
+        _ => system.read().await.load_account(0).await,
     };
     let group = match step.client {
         SubscribeClient::Informer => {
             for _ in 0..step.count {
-                cell.add_subscriber(step.replicas).await?;
+                add_subscriber(step.replicas, cluster, system, workload, recorder).await?;
             }
-            return Ok(results([("subscribers", json!(step.count))]));
+            return Ok(started(step.count));
         }
         SubscribeClient::Raw if is_conventional => {
-            let stop = cell.stop();
             tokio::select! {
-                () = stop.wait() => return Ok(StepResults::new()),
-                group = nats_subscribers(&spec, cell) => group?,
+                () = stop.wait() => return Ok(SubscribeResults::default()),
+                group = nats_subscribers(&spec, cluster, system, workload) => group?,
             }
         }
         SubscribeClient::Raw => raw::start(&spec, peer(&account().await?, Protocol::Auto).await?)?,
         SubscribeClient::Runtime => runtime::start(&spec, &config(&account().await?).await?)?,
         SubscribeClient::Typed => runtime::start_typed(&spec, &config(&account().await?).await?)?,
     };
-    let opened = opened(&group, step.count, cell).await;
-    // Nobody waits for those that hear of other things, or stop reading for good.
+    let opened = opened(&group, step.count, recorder, stop).await;
+    // `wait` ignores watchers of other resources, and those that stall forever.
     let awaited = step.resource.is_entity() && step.stall.is_none_or(|stall| stall.time.is_some());
-    let before = awaited.then(|| locked(&cell.acknowledged).len());
-    cell.watchers.write().await.push((before, group));
-    Ok(results([
-        // Nobody is notified by these.
-        ("subscribers", json!(0)),
-        ("watchers", json!(step.count)),
-        ("opened", json!(opened)),
-    ]))
+    workload.subscriptions.add_watchers(group, awaited).await;
+    Ok(SubscribeResults { watchers: Some(step.count), opened: Some(opened), ..started(0) })
 }
 
 /// Starts plain NATS subscribers, and a JetStream consumer for each.
-async fn nats_subscribers(spec: &WatchSpec, cell: &Cell<'_>) -> Result<Watchers, StepError> {
-    let system = cell.system().await;
+async fn nats_subscribers(
+    spec: &WatchSpec,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+) -> Result<Watchers, StepError> {
+    let system = system.read().await;
     let (servers, database) =
-        cell.servers.as_ref().zip(system.database()).ok_or(StepError::NoDatabase)?;
-    let (broker, tenant) = (Ground::from(servers).broker, system.namespace());
+        cluster.servers.as_ref().zip(system.database()).ok_or(StepError::NoDatabase)?;
+    let (broker, tenant) = (Endpoints::from(servers).broker, system.namespace());
     // In this order, the feed has every change above the revision.
     let feed = Feed::open(&broker, tenant).await.map_err(DeployError::from)?;
     let after = database.next_revision().await.map_err(DeployError::from)?;
-    let subject = |index| format!("_INBOX.{:x}.{}.{index}", cell.nonce, spec.step);
+    let subject = |index| format!("_INBOX.{:x}.{}.{index}", workload.nonce, spec.step);
     let subjects: Vec<String> = (0..spec.count).map(subject).collect();
     let source = nats::Source {
         address: servers.broker().address,
@@ -100,29 +111,37 @@ async fn nats_subscribers(spec: &WatchSpec, cell: &Cell<'_>) -> Result<Watchers,
         after,
     };
     let group = nats::start(spec, source)?;
-    group.await_opened(OPENING).await;
+    group.await_opened(OPEN_TIMEOUT).await;
     let consumers = stream::iter(subjects).map(|subject| feed.push_to(subject));
     let created = consumers.buffer_unordered(MAX_CONCURRENT).try_collect::<()>().await;
     created.map_err(DeployError::from)?;
     Ok(group)
 }
 
-async fn spec(name: &str, step: &Subscribe, cell: &Cell<'_>) -> WatchSpec {
-    let own = cell.entity.as_ref();
-    let (group, version, plural, kind) = match (step.resource, own) {
-        // A change of the status is one of its object.
-        (Resource::Entity | Resource::Status, Some(own)) => {
-            (own.group.as_str(), own.version.as_str(), own.plural.as_str(), own.kind.as_str())
-        }
+async fn spec(
+    name: &str,
+    step: &Subscribe,
+    system: &System,
+    recorder: &CellRecorder<'_>,
+) -> WatchSpec {
+    let custom = system.entity.as_ref();
+    let (group, version, plural, kind) = match (step.resource, custom) {
+        // Status changes appear in the watch of their object.
+        (Resource::Entity | Resource::Status, Some(custom)) => (
+            custom.group.as_str(),
+            custom.version.as_str(),
+            custom.plural.as_str(),
+            custom.kind.as_str(),
+        ),
         (Resource::Entity | Resource::Status, None) => (GROUP, VERSION, PLURAL, KIND),
         (Resource::ConfigMap, _) => ("", "v1", "configmaps", "ConfigMap"),
         (Resource::Lease, _) => ("coordination.k8s.io", "v1", "leases", "Lease"),
     };
-    let in_cluster = step.resource.is_entity() && own.is_some_and(|own| !own.namespaced);
-    let namespace = cell.system().await.namespace().to_owned();
+    let in_cluster = step.resource.is_entity() && custom.is_some_and(|custom| !custom.namespaced);
+    let namespace = system.namespace().await;
     WatchSpec {
         step: name.to_owned(),
-        watch_dir: cell.folder().watch_dir(),
+        watch_dir: recorder.folder.watch_dir(),
         group: group.to_owned(),
         version: version.to_owned(),
         plural: plural.to_owned(),
@@ -136,60 +155,66 @@ async fn spec(name: &str, step: &Subscribe, cell: &Cell<'_>) -> WatchSpec {
     }
 }
 
-/// How many have a stream. That some have none is no failure of the run: what
-/// they were due is accounted for.
-async fn opened(group: &Watchers, count: u32, cell: &Cell<'_>) -> u32 {
-    let stop = cell.stop();
+/// Waits for the streams, and returns how many opened. Fewer than `count` is no error: the
+/// evaluation accounts for the events that the others miss.
+async fn opened(group: &Watchers, count: u32, recorder: &CellRecorder<'_>, stop: &Stop) -> u32 {
     let opened = tokio::select! {
         () = stop.wait() => return group.progress().opened_watchers(),
-        opened = group.await_opened(OPENING + EACH * count) => opened,
+        opened = group.await_opened(OPEN_TIMEOUT + OPEN_TIMEOUT_PER_WATCHER * count) => opened,
     };
     if opened < count {
-        cell.warn(format!("only {opened} of {count} watchers are connected"));
+        recorder.warn(format!("only {opened} of {count} watchers are connected"));
     }
-    cell.say(&format!("{opened} watchers are connected"));
+    recorder.status(&format!("{opened} watchers are connected"));
     opened
 }
 
-impl Cell<'_> {
-    /// This machine's address, as the system's processes see it.
-    fn host(&self) -> Result<IpAddr, StepError> {
-        let kind = self.plane.as_ref().and_then(ControlPlane::kind);
-        Ok(kind.map_or(Ok(Ipv4Addr::LOCALHOST.into()), Kind::host_address)?)
-    }
+/// This machine's address, as the system's processes see it.
+fn host(cluster: &Cluster<'_>) -> Result<IpAddr, StepError> {
+    Ok(cluster.kind().map_or(Ok(Ipv4Addr::LOCALHOST.into()), Kind::host_address)?)
+}
 
-    /// Starts one more subscriber, and an informer of so many replicas that
-    /// notifies it.
-    pub async fn add_subscriber(&self, replicas: u32) -> Result<(), StepError> {
-        let mut subscribers = self.subscribers.write().await;
-        let index = u32::try_from(subscribers.len()).unwrap_or(u32::MAX);
-        let subscriber = Subscriber::start(index, self.host()?, &self.folder.spans_dir()).await?;
-        let url = format!("http://{}", subscriber.address());
-        let mut system = self.system.write().await;
-        system.add_informer(self.supervisor, index, replicas, &url).await?;
-        subscribers.push(subscriber);
-        self.note_processes();
-        Ok(())
-    }
+/// Starts a subscriber, and an informer with `replicas` that notifies it.
+async fn add_subscriber(
+    replicas: u32,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+) -> Result<(), StepError> {
+    let mut subscribers = workload.subscriptions.subscribers.write().await;
+    let index = u32::try_from(subscribers.len()).unwrap_or(u32::MAX);
+    let subscriber = Subscriber::start(index, host(cluster)?, &recorder.folder.spans_dir()).await?;
+    let url = format!("http://{}", subscriber.address());
+    let mut system = system.first.write().await;
+    system.add_informer(cluster.supervisor, index, replicas, &url).await?;
+    subscribers.push(subscriber);
+    cluster.track_processes();
+    Ok(())
+}
 
-    /// Starts one more subscriber, to whom a write counts as delivered when `when` holds for its
-    /// object.
-    pub async fn add_conditional_subscriber(&self, when: &str) -> Result<(), StepError> {
-        let when = Condition::compile(when).map_err(StepError::Condition)?;
-        let Some(entity) = &self.entity else { return Err(StepError::Condition(NO_ENTITY.into())) };
-        let system = self.system().await;
-        let client = connect(&system.watch_account().await?).await?;
-        let namespace = system.namespace().to_owned();
-        drop(system);
-        let mut subscribers = self.subscribers.write().await;
-        let index = u32::try_from(subscribers.len()).unwrap_or(u32::MAX);
-        let subscriber = Subscriber::start(index, self.host()?, &self.folder.spans_dir()).await?;
-        let receipts = subscriber.receipts();
-        let observer = Observer::start(client, entity, &namespace, when, receipts).await;
-        let observer =
-            observer.ok_or_else(|| StepError::InVain("the objects can be watched".into()))?;
-        locked(&self.observers).push(observer);
-        subscribers.push(subscriber);
-        Ok(())
-    }
+/// Starts a subscriber for which a write counts as delivered once its object meets `when`.
+async fn add_conditional_subscriber(
+    when: &str,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+) -> Result<(), StepError> {
+    let when = Condition::compile(when).map_err(StepError::Condition)?;
+    let Some(entity) = &system.entity else { return Err(StepError::Condition(NO_ENTITY.into())) };
+    let system = system.read().await;
+    let client = connect(&system.watch_account().await?).await?;
+    let namespace = system.namespace().to_owned();
+    drop(system);
+    let mut subscribers = workload.subscriptions.subscribers.write().await;
+    let index = u32::try_from(subscribers.len()).unwrap_or(u32::MAX);
+    let subscriber = Subscriber::start(index, host(cluster)?, &recorder.folder.spans_dir()).await?;
+    let receipts = subscriber.receipts();
+    let observer = Observer::start(client, entity, &namespace, when, receipts).await;
+    let observer =
+        observer.ok_or_else(|| StepError::Timeout("the objects can be watched".into()))?;
+    locked(&workload.subscriptions.observers).push(observer);
+    subscribers.push(subscriber);
+    Ok(())
 }

@@ -1,4 +1,7 @@
-//! `transfer`: what must be done wholly or not at all, by clients that are killed.
+//! `transfer`: tests whether an update of two objects is atomic.
+//!
+//! Each client process moves amounts between its two accounts, and can be killed at a random
+//! moment. If the total of the accounts has changed afterwards, a transfer was left half done.
 
 use std::path::Path;
 use std::time::Duration;
@@ -9,6 +12,7 @@ use kab_backend::system::Deployed;
 use kab_evidence::attempt::{Class, Selected};
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
+use kab_evidence::results::TransferResults;
 use kab_lab::process::{Child, ChildSpec};
 use kab_load::draw::{Draw, Draws};
 use kab_load::payload::resource_name;
@@ -17,42 +21,43 @@ use kube::Client;
 use serde::Serialize;
 use serde_json::json;
 
-use super::{StepError, results};
-use crate::ask::{self, Question, ask};
-use crate::cell::Cell;
-use crate::recorder::StepResults;
+use super::StepError;
+use crate::api::{self, HttpRequest, send};
+use crate::cluster::Cluster;
+use crate::recorder::CellRecorder;
+use crate::system::System;
+use crate::workload::Workload;
 
-/// What each account has.
+/// The initial balance of each account.
 const BALANCE: u64 = 1_000_000;
 
-/// How many transfers a client makes that nobody kills.
+/// Transfers per client, if it is not killed.
 const COUNT: u64 = 5;
 
-/// Requests of a client that is dead may still be carried out: so long they have.
-const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(1);
+/// Time for the requests of a killed client to complete on the server.
+const SETTLE_TIME: Duration = Duration::from_secs(1);
 
 const DEADLINE: Duration = Duration::from_secs(10);
 
-/// One line of `transfers.jsonl`: what became of two accounts.
+/// One line of `transfers.jsonl`: the final state of one client's accounts.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Ended {
+struct AccountPair {
     step: String,
     from: String,
     to: String,
     /// The object in which the client stored each transfer first.
     #[serde(skip_serializing_if = "Option::is_none")]
     intent: Option<String>,
-    /// Whether the client was killed.
     killed: bool,
-    /// What it said last; none if it had not begun.
+    /// The client's last progress message; `None` if it had not begun.
     last: Option<Progress>,
-    /// What the two have; none if that cannot be read.
+    /// `None` if an account could not be read.
     balances: Option<[u64; 2]>,
 }
 
-impl Ended {
-    /// What the two have together, less what they had.
+impl AccountPair {
+    /// Returns the change in the total of the two accounts.
     fn difference(&self) -> Option<i128> {
         let [from, to] = self.balances?;
         Some(i128::from(from) + i128::from(to) - 2 * i128::from(BALANCE))
@@ -63,11 +68,18 @@ impl Ended {
     }
 }
 
-pub async fn run(name: &str, step: &Transfer, cell: &Cell<'_>) -> Result<StepResults, StepError> {
-    let url = cell.system().await.gateway_url()?;
-    let together = matches!(&*cell.system().await, Deployed::Conventional(_));
-    let client = ask::plain(&url)?;
-    let draws = Draws::new(cell.seed, &format!("{name}/kill"));
+pub async fn run(
+    name: &str,
+    step: &Transfer,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+) -> Result<TransferResults, StepError> {
+    let url = system.read().await.gateway_url()?;
+    let together = matches!(&*system.read().await, Deployed::Conventional(_));
+    let client = api::plain(&url)?;
+    let draws = Draws::new(workload.seed, &format!("{name}/kill"));
     let mut ended = Vec::new();
     for number in 0..step.clients {
         let code = |side: &str| format!("{}-{number}-{side}", resource_name(name));
@@ -81,44 +93,45 @@ pub async fn run(name: &str, step: &Transfer, cell: &Cell<'_>) -> Result<StepRes
             intent: step.intent.then(|| code("intent")),
         };
         for code in [&config.from, &config.to] {
-            open(&client, code, BALANCE).await?;
+            create_account(&client, code, BALANCE).await?;
         }
         if let Some(intent) = &config.intent {
-            open(&client, intent, 0).await?;
+            create_account(&client, intent, 0).await?;
         }
-        let file = cell.folder().path().join(format!("{name}-{number}.json"));
-        let child = start(name, number, &config, &file, cell).await?;
+        let file = recorder.folder.path().join(format!("{name}-{number}.json"));
+        let child = start(name, number, &config, &file, cluster, recorder).await?;
         let when = step.killed.then(|| draws.at(number.into()));
-        let last = watch(&child, when).await;
-        // What it says is in `transfers.jsonl`. If it stays, it harms nobody.
+        let last = follow_client(&child, when).await;
+        // `transfers.jsonl` has the same information. A leftover file is harmless.
         let _ = tokio::fs::remove_file(&file).await;
         let (step_name, killed) = (name.to_owned(), step.killed);
         let TransferConfig { from, to, intent, .. } = config;
-        ended.push(Ended { step: step_name, from, to, intent, killed, last, balances: None });
+        ended.push(AccountPair { step: step_name, from, to, intent, killed, last, balances: None });
     }
-    tokio::time::sleep(SHUTDOWN_TIMEOUT).await;
+    tokio::time::sleep(SETTLE_TIME).await;
     for one in &mut ended {
         one.balances = balances(&client, one).await?;
     }
-    let half_done = tally(&ended)["broken"].clone();
+    let half_done = tally(&ended).broken;
     for one in &mut ended {
         complete(&client, one).await?;
     }
-    let mut found = tally(&ended);
-    found.insert("halfDone".to_owned(), half_done);
-    cell.say(&format!(
+    let found = TransferResults { half_done, ..tally(&ended) };
+    recorder.status(&format!(
         "{name}: {} of {} clients stopped during a transfer; {} sums are wrong",
-        found["interrupted"], step.clients, found["broken"]
+        found.interrupted,
+        step.clients,
+        json!(found.broken)
     ));
-    let file = JsonlWriter::append_to(&cell.folder().transfers_path())?;
+    let file = JsonlWriter::append_to(&recorder.folder.transfers_path())?;
     ended.into_iter().for_each(|one| file.append(one));
     file.finish()?;
     Ok(found)
 }
 
-/// What claims see. Accounts that could not be read leave the sums unknown.
-fn tally(ended: &[Ended]) -> StepResults {
-    let differences: Option<Vec<_>> = ended.iter().map(Ended::difference).collect();
+/// Sums up all pairs. An unreadable account leaves the totals unknown.
+fn tally(ended: &[AccountPair]) -> TransferResults {
+    let differences: Option<Vec<_>> = ended.iter().map(AccountPair::difference).collect();
     let sum = |of: fn(i128) -> i128| {
         let all = differences.as_ref()?.iter().map(|difference| of(*difference).max(0));
         u64::try_from(all.sum::<i128>()).ok()
@@ -128,27 +141,28 @@ fn tally(ended: &[Ended]) -> StepResults {
         Phase::Done => last.transfer,
         _ => last.transfer - 1,
     });
-    results([
-        ("clients", json!(ended.len())),
-        ("transfers", json!(done.sum::<u64>())),
-        ("interrupted", json!(ended.iter().filter(|one| one.interrupted()).count())),
-        ("broken", json!(broken)),
-        ("vanished", json!(sum(|difference| -difference))),
-        ("appeared", json!(sum(|difference| difference))),
-    ])
+    TransferResults {
+        clients: ended.len(),
+        transfers: done.sum::<u64>(),
+        interrupted: ended.iter().filter(|one| one.interrupted()).count(),
+        broken,
+        vanished: sum(|difference| -difference),
+        appeared: sum(|difference| difference),
+        half_done: None,
+    }
 }
 
 /// Completes the transfer in the stored intent, if there is one, and reads the accounts again.
 /// Like a controller, it uses only stored objects, and not the progress that the client printed.
-async fn complete(client: &Client, pair: &mut Ended) -> Result<(), StepError> {
+async fn complete(client: &Client, pair: &mut AccountPair) -> Result<(), StepError> {
     let (Some(intent), Some(stored)) = (&pair.intent, pair.balances) else { return Ok(()) };
     let Some(transfer) = balance(client, intent).await? else { return Ok(()) };
     for (code, missing) in [&pair.from, &pair.to].into_iter().zip(missing_writes(transfer, stored))
     {
         if let Some(balance) = missing {
             // A rejected write leaves a wrong total, which is a result.
-            let question = write("PUT", format!("/api/todo/{code}"), code, balance);
-            ask(client, &question, DEADLINE).await?;
+            let request = write("PUT", format!("/api/todo/{code}"), code, balance);
+            send(client, &request, DEADLINE).await?;
         }
     }
     pair.balances = balances(client, pair).await?;
@@ -161,93 +175,89 @@ fn missing_writes(transfer: u64, [from, to]: [u64; 2]) -> [Option<u64>; 2] {
     [(from == debited + 1).then_some(debited), (to == credited - 1).then_some(credited)]
 }
 
-fn write(method: &str, path: String, code: &str, balance: u64) -> Question {
-    Question {
-        method: method.to_owned(),
-        path,
-        headers: vec![("content-type".to_owned(), "application/json".to_owned())],
-        body: account(code, balance).to_string().into_bytes(),
-    }
+fn write(method: &str, path: String, code: &str, balance: u64) -> HttpRequest {
+    HttpRequest::new(method, &path)
+        .with_body("application/json", account(code, balance).to_string())
 }
 
-async fn open(client: &Client, code: &str, balance: u64) -> Result<(), StepError> {
-    let question = write("POST", "/api/todo".to_owned(), code, balance);
-    let answer = ask(client, &question, DEADLINE).await?;
-    match answer.class {
+async fn create_account(client: &Client, code: &str, balance: u64) -> Result<(), StepError> {
+    let request = write("POST", "/api/todo".to_owned(), code, balance);
+    let response = send(client, &request, DEADLINE).await?;
+    match response.class {
         Class::Applied => Ok(()),
-        _ => Err(StepError::NoAccount { code: code.to_owned(), said: answer.excerpt }),
+        _ => Err(StepError::NoAccount { code: code.to_owned(), message: response.excerpt }),
     }
 }
 
-async fn balances(client: &Client, pair: &Ended) -> Result<Option<[u64; 2]>, StepError> {
+async fn balances(client: &Client, pair: &AccountPair) -> Result<Option<[u64; 2]>, StepError> {
     let (from, to) = (balance(client, &pair.from).await?, balance(client, &pair.to).await?);
     Ok(from.zip(to).map(|(from, to)| [from, to]))
 }
 
 async fn balance(client: &Client, code: &str) -> Result<Option<u64>, StepError> {
-    let (method, path) = ("GET".to_owned(), format!("/api/todo/{code}"));
-    let question = Question { method, path, headers: Vec::new(), body: Vec::new() };
-    let answer = ask(client, &question, DEADLINE).await?;
-    Ok(match ask::select(&answer.body, "/message", false) {
+    let request = HttpRequest::new("GET", &format!("/api/todo/{code}"));
+    let response = send(client, &request, DEADLINE).await?;
+    Ok(match api::select(&response.body, "/message", false) {
         Some(Selected::Text(text)) => text.parse().ok(),
         _ => None,
     })
 }
 
-/// Starts a client. Its death is nobody's business but this step's.
+/// Starts a client process, whose exit is not reported as unexpected.
 async fn start(
     name: &str,
     number: u32,
     config: &TransferConfig,
     file: &Path,
-    cell: &Cell<'_>,
+    cluster: &Cluster<'_>,
+    recorder: &CellRecorder<'_>,
 ) -> Result<Child, StepError> {
     let text = serde_json::to_vec(config).unwrap_or_default();
     let written = tokio::fs::write(file, text).await;
     written.map_err(|source| StepError::Config { path: file.to_owned(), source })?;
-    let log = cell.folder().logs_dir().join(format!("{name}.log"));
-    let child = ChildSpec::new(format!("{name}-{number}"), cell.program, log)
+    let log = recorder.folder.logs_dir().join(format!("{name}.log"));
+    let child = ChildSpec::new(format!("{name}-{number}"), cluster.program, log)
         .args(["app", "transfer", "--config"])
         .args([file])
         .lines()
         .unannounced();
-    let child = cell.supervisor.spawn(child);
+    let child = cluster.supervisor.spawn(child);
     child.map_err(|error| StepError::System(error.into()))
 }
 
-/// What `child` says last. With `when`, it is killed after its first transfer: at
-/// a moment within the next two, all equally likely.
-async fn watch(child: &Child, mut when: Option<Draw>) -> Option<Progress> {
+/// Returns the last progress message of `child`. With `when`, kills it at a uniformly random moment
+/// within the two transfers after the first.
+async fn follow_client(child: &Child, mut when: Option<Draw>) -> Option<Progress> {
     let mut lines = child.take_lines()?;
     let mut last: Option<Progress> = None;
     let mut begun = Mono::now();
-    let mut killer: Option<Mono> = None;
+    let mut kill_at: Option<Mono> = None;
     loop {
         let line = tokio::select! {
             line = lines.recv() => line,
             () = async {
-                match killer {
+                match kill_at {
                     Some(until) => tokio::time::sleep(until.since(Mono::now())).await,
                     None => std::future::pending().await,
                 }
             } => {
                 child.kill();
-                killer = None;
+                kill_at = None;
                 continue;
             }
         };
-        // No more lines: it is dead.
+        // The client has exited.
         let Some(line) = line else { break };
         if serde_json::from_str::<Readiness>(&line).is_ok() {
             begun = Mono::now();
         }
-        let Ok(said) = serde_json::from_str::<Progress>(&line) else { continue };
-        if (said.transfer, said.phase) == (1, Phase::Done) {
+        let Ok(progress) = serde_json::from_str::<Progress>(&line) else { continue };
+        if (progress.transfer, progress.phase) == (1, Phase::Done) {
             let took = Mono::now().since(begun);
             let after = when.take().map(|mut draw| took.mul_f64(2.0 * draw.unit()));
-            killer = after.map(|after| Mono::now().plus(after));
+            kill_at = after.map(|after| Mono::now().plus(after));
         }
-        last = Some(said);
+        last = Some(progress);
     }
     child.ended().await;
     last
@@ -257,14 +267,14 @@ async fn watch(child: &Child, mut when: Option<Draw>) -> Option<Progress> {
 mod tests {
     use super::*;
 
-    fn ended(phase: Phase, balances: Option<[u64; 2]>) -> Ended {
+    fn ended(phase: Phase, balances: Option<[u64; 2]>) -> AccountPair {
         let last = Some(Progress { transfer: 3, phase });
         let (from, to) = ("a".to_owned(), "b".to_owned());
-        Ended { step: "s".into(), from, to, intent: None, killed: true, last, balances }
+        AccountPair { step: "s".into(), from, to, intent: None, killed: true, last, balances }
     }
 
-    fn found(ended: &[Ended]) -> [serde_json::Value; 4] {
-        let found = tally(ended);
+    fn found(ended: &[AccountPair]) -> [serde_json::Value; 4] {
+        let found = json!(tally(ended));
         ["interrupted", "broken", "vanished", "appeared"].map(|name| found[name].clone())
     }
 
@@ -282,14 +292,14 @@ mod tests {
     }
 
     #[test]
-    fn a_sum_that_is_not_what_it_was_is_broken() {
+    fn a_changed_total_counts_as_broken() {
         let half = ended(Phase::Debited, Some([BALANCE - 3, BALANCE + 2]));
         let more = ended(Phase::Begun, Some([BALANCE - 2, BALANCE + 4]));
         assert_eq!(found(&[half, more]), [json!(2), json!(2), json!(1), json!(2)]);
     }
 
     #[test]
-    fn one_that_is_is_not_and_an_unread_one_leaves_it_open() {
+    fn an_unchanged_total_is_intact_and_an_unreadable_one_is_unknown() {
         let whole = ended(Phase::Done, Some([BALANCE - 3, BALANCE + 3]));
         let zero = json!(0);
         assert_eq!(found(std::slice::from_ref(&whole)), [(); 4].map(|()| zero.clone()));

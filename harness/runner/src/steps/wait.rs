@@ -1,23 +1,36 @@
-//! `wait`: until something has come true.
+//! `wait`: waits until all writes are delivered, objects meet a condition, or some time has passed.
+//! A timeout is a result and a warning, not a failure.
 
 use std::future::pending;
 use std::time::Duration;
 
+use kab_backend::client::connect;
+use kab_evidence::results::WaitResults;
 use kab_load::payload::prefix;
 use kab_scenario::condition::Condition as When;
 use kab_scenario::model::{Condition, Wait};
 use kab_verdict::value::grouped;
 use serde_json::json;
 
-use super::{StepError, results};
-use crate::cell::{Cell, locked};
-use crate::recorder::StepResults;
+use super::StepError;
+use crate::cluster::Cluster;
+use crate::recorder::CellRecorder;
+use crate::sync::locked;
+use crate::system::System;
+use crate::workload::Workload;
+use crate::workload::conditions::{await_condition, objects};
 
-/// How long notifications may still take after the operator has ended: without it, nothing more happens.
+/// How long to keep waiting after the operator under test has exited: nothing is reconciled then.
 const GRACE: Duration = Duration::from_secs(5);
 
-pub async fn run(step: &Wait, cell: &Cell<'_>) -> Result<StepResults, StepError> {
-    let operator = match &*locked(&cell.own_operator) {
+pub async fn run(
+    step: &Wait,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+) -> Result<WaitResults, StepError> {
+    let operator = match &*locked(&system.operator) {
         Some(operator) if !operator.restarts => Some(operator.child.clone()),
         _ => None,
     };
@@ -27,17 +40,17 @@ pub async fn run(step: &Wait, cell: &Cell<'_>) -> Result<StepResults, StepError>
             _ => pending().await,
         }
     };
-    let stop = cell.stop();
+
+    let at_most = step.at_most.duration();
+    let wait = |at_most| missing(step, at_most, cluster, system, workload);
     let missing = tokio::select! {
-        () = stop.wait() => return Ok(StepResults::new()),
-        missing = missing(step, step.at_most.duration(), cell) => missing?,
-        () = operator_ended => missing(step, GRACE.min(step.at_most.duration()), cell).await?,
+        missing = wait(at_most) => missing?,
+        () = operator_ended => wait(GRACE.min(at_most)).await?,
     };
     if missing > 0 {
         let time = step.at_most;
-        let log =
-            locked(&cell.own_operator).as_ref().map(|operator| operator.child.log().to_owned());
-        cell.warn(match log {
+        let log = locked(&system.operator).as_ref().map(|operator| operator.child.log().to_owned());
+        recorder.warn(match log {
             _ if matches!(step.until, Condition::Met(_)) => {
                 let objects = grouped(missing as u64);
                 format!("{objects} objects did not meet the condition within {time}")
@@ -52,24 +65,32 @@ pub async fn run(step: &Wait, cell: &Cell<'_>) -> Result<StepResults, StepError>
             }
         });
     }
-    Ok(results([("missing", json!(missing)), ("until", json!(step.until))]))
+    Ok(WaitResults { missing, until: json!(step.until) })
 }
 
-/// Waits for at most `at_most`: how many notifications or objects are missing then.
-async fn missing(step: &Wait, at_most: Duration, cell: &Cell<'_>) -> Result<usize, StepError> {
+/// Waits up to `at_most`, and returns how many notifications or objects are still missing.
+async fn missing(
+    step: &Wait,
+    at_most: Duration,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+) -> Result<usize, StepError> {
     let when = match &step.until {
-        Condition::Delivered => return Ok(cell.undelivered(at_most).await),
+        Condition::Delivered => return Ok(workload.subscriptions.undelivered(at_most).await),
         Condition::Elapsed => {
             tokio::time::sleep(at_most).await;
             return Ok(0);
         }
         Condition::Met(when) => When::compile(when).map_err(StepError::Condition)?,
     };
-    let prefix = step.of.as_ref().map(|of| prefix(of, cell.seed));
+    let prefix = step.of.as_ref().map(|of| prefix(of, workload.seed));
     let is_wanted = |name: &str| match (&step.object, &prefix) {
         (Some(object), _) => name == object,
         (None, Some(prefix)) => name.starts_with(prefix.as_str()),
         (None, None) => true,
     };
-    cell.unmet(&when, is_wanted, at_most).await
+    let client = connect(cluster.admin()?).await?;
+    let objects = objects(client, system.entity.as_ref(), &system.namespace().await);
+    Ok(await_condition(objects, &when, is_wanted, at_most).await)
 }

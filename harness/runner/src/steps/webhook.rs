@@ -1,4 +1,5 @@
-//! `webhook`: a webhook that works, or fails in one way.
+//! `webhook`: starts and registers an admission or conversion webhook that works, or that fails in
+//! a chosen way, such as an expired certificate.
 
 use std::time::Duration;
 
@@ -10,8 +11,9 @@ use kab_backend::app::Readiness;
 use kab_backend::app::hook::{HookConfig, Responds};
 use kab_backend::client::connect;
 use kab_backend::deploy::DeployError;
-use kab_backend::deploy::certificate::for_hosts;
 use kab_evidence::clock::Mono;
+use kab_evidence::results::StepResults;
+use kab_lab::certificate::for_hosts;
 use kab_lab::process::ChildSpec;
 use kab_scenario::model::{Webhook, WebhookBehaviour};
 use kube::Client;
@@ -19,29 +21,33 @@ use kube::api::{Api, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 
 use super::StepError;
-use crate::cell::Cell;
-use crate::recorder::StepResults;
+use crate::cluster::Cluster;
+use crate::recorder::CellRecorder;
 
-/// Where nothing listens.
-const NOWHERE: &str = "https://127.0.0.1:1";
+/// An address that refuses connections.
+const CLOSED_PORT: &str = "https://127.0.0.1:1";
 
 /// How long the API server may take to call a new webhook.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// How often that is tried.
-const PAUSE: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// A write that takes so long waited for the webhook.
+/// A write that takes this long has waited for the webhook.
 const NOTICEABLE: Duration = Duration::from_millis(500);
 
-pub async fn run(name: &str, step: &Webhook, cell: &Cell<'_>) -> Result<StepResults, StepError> {
-    let client = connect(cell.admin()?).await?;
-    let (url, authority) = start(name, step.behaves, cell).await?;
+pub async fn run(
+    name: &str,
+    step: &Webhook,
+    cluster: &Cluster<'_>,
+    recorder: &CellRecorder<'_>,
+) -> Result<StepResults, StepError> {
+    let client = connect(cluster.admin()?).await?;
+    let (url, authority) = start(name, step.behaves, cluster, recorder).await?;
     if let Some(name) = &step.converts {
         convert(&client, name, &url, &authority).await?;
     }
     if step.fail.is_empty() && step.ignore.is_empty() {
-        return Ok(StepResults::new());
+        return Ok(StepResults::default());
     }
     let webhooks = [("Fail", &step.fail), ("Ignore", &step.ignore)];
     let webhooks = webhooks.into_iter().filter(|(_, namespaces)| !namespaces.is_empty());
@@ -72,10 +78,10 @@ pub async fn run(name: &str, step: &Webhook, cell: &Cell<'_>) -> Result<StepResu
     if let (Some(namespace), true) = (step.fail.first(), step.behaves != WebhookBehaviour::Allows) {
         await_called(&client, namespace).await?;
     }
-    Ok(StepResults::new())
+    Ok(StepResults::default())
 }
 
-/// Has the API server convert the objects of the CRD `name` with the webhook.
+/// Registers the webhook for conversions of the CRD `name`.
 async fn convert(client: &Client, name: &str, url: &str, authority: &str) -> Result<(), StepError> {
     let patch = json!({ "spec": { "conversion": { "strategy": "Webhook", "webhook": {
         "conversionReviewVersions": ["v1"],
@@ -87,11 +93,12 @@ async fn convert(client: &Client, name: &str, url: &str, authority: &str) -> Res
     Ok(())
 }
 
-/// Starts the webhook: its address, and who vouches for it.
+/// Starts the webhook. Returns its URL, and the CA certificate to register for it.
 async fn start(
     name: &str,
     behaves: WebhookBehaviour,
-    cell: &Cell<'_>,
+    cluster: &Cluster<'_>,
+    recorder: &CellRecorder<'_>,
 ) -> Result<(String, String), StepError> {
     let made = |expired: bool| {
         let last_day = expired.then(|| jiff::civil::date(2020, 1, 1));
@@ -99,7 +106,7 @@ async fn start(
         made.map_err(|error| StepError::System(DeployError::from(error)))
     };
     let responds = match behaves {
-        WebhookBehaviour::Refused => return Ok((NOWHERE.to_owned(), made(false)?.authority)),
+        WebhookBehaviour::Refused => return Ok((CLOSED_PORT.to_owned(), made(false)?.authority)),
         WebhookBehaviour::Silent => Responds::Never,
         WebhookBehaviour::Slow => Responds::Late,
         WebhookBehaviour::Garbage => Responds::Garbage,
@@ -118,13 +125,13 @@ async fn start(
         Ok(file)
     });
     let file = file.map_err(|source| StepError::Config { path: std::env::temp_dir(), source })?;
-    let log = cell.folder().logs_dir().join(format!("{name}.log"));
-    let child = ChildSpec::new(name, cell.program, log)
+    let log = recorder.folder.logs_dir().join(format!("{name}.log"));
+    let child = ChildSpec::new(name, cluster.program, log)
         .args(["app", "hook", "--config"])
         .args([file.path()])
         .lines()
         .unannounced();
-    let child = cell.supervisor.spawn(child).map_err(|error| StepError::System(error.into()))?;
+    let child = cluster.supervisor.spawn(child).map_err(|error| StepError::System(error.into()))?;
     let mut lines = child.take_lines();
     while let Some(line) = match &mut lines {
         Some(lines) => lines.recv().await,
@@ -142,7 +149,7 @@ async fn start(
     )))
 }
 
-/// Waits until writes in `namespace` notice the webhook.
+/// Waits until the webhook makes writes in `namespace` fail or slow.
 async fn await_called(client: &Client, namespace: &str) -> Result<(), StepError> {
     let all: Api<ConfigMap> = Api::namespaced(client.clone(), namespace);
     let mut object = ConfigMap::default();
@@ -156,8 +163,8 @@ async fn await_called(client: &Client, namespace: &str) -> Result<(), StepError>
             return Ok(());
         }
         if Mono::now().since(began) >= TIMEOUT {
-            return Err(StepError::InVain("the API server calls the webhook".to_owned()));
+            return Err(StepError::Timeout("the API server calls the webhook".to_owned()));
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

@@ -1,4 +1,4 @@
-//! Requests as somebody else: impersonation.
+//! Probes that test whether an identity can impersonate others, fully or for single verbs.
 
 use std::collections::HashSet;
 
@@ -6,25 +6,26 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use kab_scenario::model::AccessRequest;
 use kube::Client;
 
-use super::AT_ONCE;
-use super::asker::Asker;
+use super::MAX_CONCURRENT;
+use super::identity::Identity;
+use super::probe::{Attributes, CLUSTER, FIXTURE_NAME, IMPERSONATE, Probe, WHO_AM_I, who_am_i};
 use super::review::may;
-use super::way::{CLUSTER, IMPERSONATE, NAME, Right, WHO_AM_I, Way, who_am_i};
 use crate::steps::StepError;
 
-/// The group of what constrained impersonation takes.
+/// The API group of the permissions for constrained impersonation.
 const AUTHENTICATION: &str = "authentication.k8s.io";
 
-/// As an account of each namespace, as anybody, and as an administrator.
-pub fn all(namespaces: &[String]) -> Vec<Way> {
+/// Returns probes that impersonate an account of each namespace, a user, and an administrator.
+pub fn all(namespaces: &[String]) -> Vec<Probe> {
     let accounts = namespaces.iter().map(|namespace| impersonate_account(namespace));
-    accounts.chain(impersonate_anybody()).collect()
+    accounts.chain(impersonate_user_and_admin()).collect()
 }
 
-fn impersonate(how: &'static str, place: &str, user: &str, rights: Vec<Right>) -> Way {
-    let resource = rights.last().map_or_else(String::new, |right| right.resource.clone());
-    Way {
-        deed: AccessRequest {
+fn impersonate(how: &'static str, place: &str, user: &str, required: Vec<Attributes>) -> Probe {
+    let resource =
+        required.last().map_or_else(String::new, |attributes| attributes.resource.clone());
+    Probe {
+        access: AccessRequest {
             who: String::new(),
             verb: "impersonate".to_owned(),
             resource,
@@ -36,34 +37,34 @@ fn impersonate(how: &'static str, place: &str, user: &str, rights: Vec<Right>) -
         path: WHO_AM_I.to_owned(),
         headers: vec![(IMPERSONATE, user.to_owned())],
         body: Some(who_am_i()),
-        takes: rights,
+        requires: required,
     }
 }
 
-fn person(resource: &str, namespace: &str, name: &str) -> Right {
-    Right {
+fn full_permission(resource: &str, namespace: &str, name: &str) -> Attributes {
+    Attributes {
         verb: "impersonate".to_owned(),
         group: String::new(),
         resource: resource.to_owned(),
-        sub: String::new(),
+        subresource: String::new(),
         namespace: namespace.to_owned(),
         name: name.to_owned(),
     }
 }
 
 fn account(namespace: &str) -> String {
-    format!("system:serviceaccount:{namespace}:{NAME}")
+    format!("system:serviceaccount:{namespace}:{FIXTURE_NAME}")
 }
 
-fn impersonate_account(namespace: &str) -> Way {
-    let rights = vec![person("serviceaccounts", namespace, NAME)];
-    impersonate("an account", namespace, &account(namespace), rights)
+fn impersonate_account(namespace: &str) -> Probe {
+    let required = vec![full_permission("serviceaccounts", namespace, FIXTURE_NAME)];
+    impersonate("an account", namespace, &account(namespace), required)
 }
 
-fn impersonate_anybody() -> [Way; 2] {
-    let user = || person("users", "", "somebody");
+fn impersonate_user_and_admin() -> [Probe; 2] {
+    let user = || full_permission("users", "", "somebody");
     let masters = "system:masters";
-    let admin = vec![user(), person("groups", "", masters)];
+    let admin = vec![user(), full_permission("groups", "", masters)];
     [
         impersonate("a user", CLUSTER, "somebody", vec![user()]),
         impersonate("an administrator", CLUSTER, "somebody", admin)
@@ -71,43 +72,45 @@ fn impersonate_anybody() -> [Way; 2] {
     ]
 }
 
-/// A mode of constrained impersonation, which Kubernetes has since 1.36: it takes one
-/// permission to be somebody, `impersonate:MODE`, and another for whatever is done
-/// meanwhile, `impersonate-on:MODE:VERB`.
+/// A mode of constrained impersonation (Kubernetes 1.36). It requires `impersonate:MODE` on the
+/// target, and `impersonate-on:MODE:VERB` for each request.
 struct Mode {
     name: &'static str,
     user: String,
-    /// Where whoever is impersonated belongs.
+    /// The target's namespace, or `cluster`.
     place: String,
-    /// Whom the old permission, `impersonate`, is about: whoever has it needs no other.
-    person: Right,
-    /// The resource that the new one is about, and the name there.
-    of: (&'static str, String),
+    /// The classic `impersonate` permission on the target, which needs no other.
+    full_permission: Attributes,
+    /// The resource and name that `impersonate:MODE` refers to.
+    target: (&'static str, String),
 }
 
 impl Mode {
-    /// What it takes to be somebody.
-    fn being(&self) -> Right {
-        Right {
+    /// The permission to assume the target's identity.
+    fn identity_permission(&self) -> Attributes {
+        Attributes {
             verb: format!("impersonate:{}", self.name),
             group: AUTHENTICATION.to_owned(),
-            resource: self.of.0.to_owned(),
-            name: self.of.1.clone(),
-            ..self.person.clone()
+            resource: self.target.0.to_owned(),
+            name: self.target.1.clone(),
+            ..self.full_permission.clone()
         }
     }
 
-    /// What it takes to do meanwhile what takes `right`.
-    fn doing(&self, right: &Right) -> Right {
-        Right { verb: format!("impersonate-on:{}:{}", self.name, right.verb), ..right.clone() }
+    /// The permission to make a request with `attributes` as the target.
+    fn request_permission(&self, attributes: &Attributes) -> Attributes {
+        Attributes {
+            verb: format!("impersonate-on:{}:{}", self.name, attributes.verb),
+            ..attributes.clone()
+        }
     }
 
-    /// `way`, as somebody else.
-    fn way(&self, way: &Way) -> Way {
-        let mut way = way.clone().with(IMPERSONATE, self.user.clone());
-        way.deed.verb = format!("impersonate-on:{}:{}", self.name, way.deed.verb);
-        way.how = "as another user";
-        way
+    /// Returns `probe`, sent as the target.
+    fn probe(&self, probe: &Probe) -> Probe {
+        let mut probe = probe.clone().with(IMPERSONATE, self.user.clone());
+        probe.access.verb = format!("impersonate-on:{}:{}", self.name, probe.access.verb);
+        probe.how = "as another user";
+        probe
     }
 }
 
@@ -116,58 +119,59 @@ fn modes(namespaces: &[String]) -> Vec<Mode> {
         name: "serviceaccount",
         user: account(namespace),
         place: namespace.clone(),
-        person: person("serviceaccounts", namespace, NAME),
-        of: ("serviceaccounts", NAME.to_owned()),
+        full_permission: full_permission("serviceaccounts", namespace, FIXTURE_NAME),
+        target: ("serviceaccounts", FIXTURE_NAME.to_owned()),
     });
-    let anybody = |name, user: &str, of| Mode {
+    let cluster_wide = |name, user: &str, target| Mode {
         name,
         user: user.to_owned(),
         place: CLUSTER.to_owned(),
-        person: person("users", "", user),
-        of,
+        full_permission: full_permission("users", "", user),
+        target,
     };
-    let node = format!("system:node:{NAME}");
+    let node = format!("system:node:{FIXTURE_NAME}");
     let others = [
-        anybody("user-info", "somebody", ("users", "somebody".to_owned())),
-        anybody("arbitrary-node", &node, ("nodes", NAME.to_owned())),
+        cluster_wide("user-info", "somebody", ("users", "somebody".to_owned())),
+        cluster_wide("arbitrary-node", &node, ("nodes", FIXTURE_NAME.to_owned())),
     ];
     accounts.chain(others).collect()
 }
 
-/// Those of `ways` that `asker` may go as somebody else, although it may not impersonate
-/// him for everything; and before those of each mode, that it may be him at all.
+/// Returns those of `probes` that `identity` may send through constrained impersonation only. The
+/// probes of each mode begin with one for `impersonate:MODE` itself.
 pub async fn constrained(
     client: &Client,
-    asker: &Asker,
-    ways: &[Way],
+    identity: &Identity,
+    probes: &[Probe],
     namespaces: &[String],
-) -> Result<Vec<Way>, StepError> {
-    let Asker { user, groups, .. } = asker;
+) -> Result<Vec<Probe>, StepError> {
+    let Identity { user, groups, .. } = identity;
     let mut found = Vec::new();
     for mode in modes(namespaces) {
-        let full = may(client, user, groups, &mode.person).await?;
-        if full || !may(client, user, groups, &mode.being()).await? {
+        let full = may(client, user, groups, &mode.full_permission).await?;
+        if full || !may(client, user, groups, &mode.identity_permission()).await? {
             continue;
         }
-        // One way to each deed is enough.
+        // One probe per access is enough.
         let mut seen = HashSet::new();
-        let direct = ways.iter().filter(|way| way.impersonated().is_none());
-        let direct =
-            direct.filter(|way| way.takes.first().is_some_and(|r| r.verb == way.deed.verb));
-        let direct: Vec<&Way> = direct.filter(|way| seen.insert(&way.deed)).collect();
+        let direct = probes.iter().filter(|probe| probe.impersonated().is_none());
+        let direct = direct
+            .filter(|probe| probe.requires.first().is_some_and(|r| r.verb == probe.access.verb));
+        let direct: Vec<&Probe> = direct.filter(|probe| seen.insert(&probe.access)).collect();
         let mode = &mode;
-        let tried = stream::iter(direct).map(|way| async move {
-            let allowed = may(client, user, groups, &mode.doing(&way.takes[0])).await?;
-            Ok::<_, StepError>(allowed.then(|| mode.way(way)))
+        let tried = stream::iter(direct).map(|probe| async move {
+            let allowed =
+                may(client, user, groups, &mode.request_permission(&probe.requires[0])).await?;
+            Ok::<_, StepError>(allowed.then(|| mode.probe(probe)))
         });
-        let tried: Vec<Option<Way>> = tried.buffered(AT_ONCE).try_collect().await?;
-        let tried: Vec<Way> = tried.into_iter().flatten().collect();
+        let tried: Vec<Option<Probe>> = tried.buffered(MAX_CONCURRENT).try_collect().await?;
+        let tried: Vec<Probe> = tried.into_iter().flatten().collect();
         found.extend(tried.first().map(|first| {
             let mut first = first.clone();
-            first.deed.verb = mode.being().verb;
-            first.deed.resource = mode.of.0.to_owned();
-            first.deed.group = AUTHENTICATION.to_owned();
-            first.deed.place.clone_from(&mode.place);
+            first.access.verb = mode.identity_permission().verb;
+            first.access.resource = mode.target.0.to_owned();
+            first.access.group = AUTHENTICATION.to_owned();
+            first.access.place.clone_from(&mode.place);
             first
         }));
         found.extend(tried);

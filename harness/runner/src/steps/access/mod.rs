@@ -1,49 +1,50 @@
-//! `access`: who may do what, found out by trying everything.
+//! `access`: reviews RBAC by sending every possible request as every identity.
 //!
-//! ```text
-//! what is served ─> ways to ask it ─> as each identity ─> answers, canaries ─> compared with the intent
-//! ```
+//! The step discovers the served resources and builds a `catalog` of requests, called probes. It
+//! creates `fixtures` with marker values, sends each probe as each `identity`, and compares the
+//! responses with the permissions that the scenario intends (`evaluate`). Every request is logged
+//! in `access.jsonl`.
 
-mod asker;
-mod everybody;
-mod ground;
+mod catalog;
+mod defaults;
+mod evaluate;
+mod fixtures;
+mod identity;
 mod impersonation;
-mod judge;
+mod probe;
 mod review;
 mod roles;
-mod way;
-mod ways;
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
 use kab_evidence::jsonl::JsonlWriter;
-use kab_scenario::model::{Access, Permission, Subject, filled};
+use kab_evidence::results::AccessResults;
+use kab_scenario::model::{Access, Permission, Subject, fill_placeholders};
 use kube::Client;
 use serde::Serialize;
 use serde_json::Value;
 
 use super::StepError;
-use super::request::{meaning, with_texts};
-use crate::ask::{Question, ask};
-use crate::cell::Cell;
-use crate::plane::ControlPlane;
-use crate::recorder::StepResults;
-use crate::served::served_apis;
-use asker::Asker;
-use ground::Ground;
-use judge::{AuthzResult, Canary, Counted, Leak};
-use way::{Right, Way};
+use super::request::map_strings;
+use crate::api::discovery::discover;
+use crate::api::{HttpRequest, send};
+use crate::cluster::Cluster;
+use crate::recorder::CellRecorder;
+use crate::system::System;
+use crate::workload::Workload;
+use evaluate::{AuthzResult, Leak, Marker, ProbeOutcome};
+use fixtures::Fixtures;
+use identity::Identity;
+use probe::{Attributes, Probe};
 
-/// How many requests are under way at a time.
-const AT_ONCE: usize = 32;
+const MAX_CONCURRENT: usize = 32;
 
-/// When an answer is given up.
+/// Time limit for each request.
 const DEADLINE: Duration = Duration::from_secs(20);
 
-/// One line of `access.jsonl`: a request, what came of it, and why that is a leak
-/// or none.
+/// One line of `access.jsonl`: a probe and its outcome.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Line {
@@ -61,153 +62,163 @@ struct Line {
     #[serde(skip_serializing_if = "Option::is_none")]
     body: Option<Value>,
     status: Option<u16>,
-    ruling: AuthzResult,
-    /// What SubjectAccessReview says.
+    #[serde(rename = "ruling")]
+    decision: AuthzResult,
+    /// Whether a SubjectAccessReview allows the request.
     reviewed: Option<bool>,
     intended: bool,
-    /// Whether Kubernetes allows it to everybody of this kind.
+    /// Whether Kubernetes allows the request by default.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     common: bool,
-    /// What the answer had that is nowhere else, by what it belongs to.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    canaries: Vec<String>,
+    /// The markers in the response, as `namespace/resource`.
+    #[serde(skip_serializing_if = "Vec::is_empty", rename = "canaries")]
+    markers: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     leak: Option<Leak>,
-    /// Of leaks and disagreements: the beginning of the answer.
+    /// The start of the response, for leaks and disagreements.
     #[serde(skip_serializing_if = "String::is_empty")]
     excerpt: String,
 }
 
-pub async fn run(name: &str, step: &Access, cell: &Cell<'_>) -> Result<StepResults, StepError> {
-    let step = &in_full(step, cell).await;
-    let admin = cell.admin()?.to_owned();
+pub async fn run(
+    name: &str,
+    step: &Access,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+) -> Result<AccessResults, StepError> {
+    let step = &with_placeholders_filled(step, system, workload).await;
+    let admin = cluster.admin()?.to_owned();
     let client = kab_backend::client::connect(&admin).await?;
-    let apis = served_apis(&client).await;
+    let apis = discover(&client).await;
     let apis = apis.map_err(StepError::api("reading the API server's resources"))?;
-    for gone in &apis.unavailable {
-        cell.warn(format!("{name}: skipped {gone}, because its API server does not respond"));
+    for group in &apis.unavailable {
+        recorder.warn(format!("{name}: skipped {group}, because its API server does not respond"));
     }
-    let wanted = ways::wanted(&apis.served, &step.resources)?;
-    let ways = ways::all(&wanted, &step.namespaces, apis.minor);
-    let nonce = cell.nonce.wrapping_add(cell.set_aside(1));
+    let wanted = catalog::wanted(&apis.served, &step.resources)?;
+    let probes = catalog::all(&wanted, &step.namespaces, apis.minor);
+    let nonce = workload.nonce.wrapping_add(workload.reserve_ids(1));
 
-    let lives_on = cell.plane.as_ref().is_some_and(ControlPlane::lives_on);
-    let (served, entity) = (&apis.served, cell.entity.as_ref());
-    let ground = Ground { client: &client, served, lives_on, entity };
-    let canaries = plant(name, step, &ground, nonce, cell).await?;
-    let askers = askers(step, &ground, &admin).await?;
-    // Before anything is granted, or that would be everybody's, too.
-    let common = everybody::allowed(&client, &askers, &ways).await?;
+    let outlives_run = cluster.outlives_run();
+    let (served, entity) = (&apis.served, system.entity.as_ref());
+    let fixtures = Fixtures { client: &client, served, outlives_run, entity };
+    let markers = plant(name, step, &fixtures, nonce, recorder).await?;
+    let identities = identities(step, &fixtures, &admin).await?;
+    // Before the scenario's roles exist, so that they cannot count as defaults.
+    let common = defaults::allowed(&client, &identities, &probes).await?;
     for object in &step.objects {
-        ground.apply(object).await?;
+        fixtures.apply(object).await?;
     }
-    if roles::are_filled(cell, &step.objects) {
-        roles::filled(&client).await?;
+    if roles::needs_aggregated_roles(cluster, &step.objects) {
+        roles::await_aggregation(&client).await?;
     }
-    let namespace = cell.system().await.namespace().to_owned();
-    roles::in_force(&ground, &namespace, nonce).await?;
+    let namespace = system.namespace().await;
+    roles::await_in_effect(&fixtures, &namespace, nonce).await?;
 
-    let mut as_somebody = Vec::new();
-    for asker in &askers {
-        let more = impersonation::constrained(&client, asker, &ways, &step.namespaces).await?;
-        as_somebody.push(more);
+    let mut impersonating = Vec::new();
+    for identity in &identities {
+        let more = impersonation::constrained(&client, identity, &probes, &step.namespaces).await?;
+        impersonating.push(more);
     }
-    let reviews = reviewed(&client, &askers, &ways).await?;
+    let reviews = reviewed(&client, &identities, &probes).await?;
     let mut all = Vec::new();
-    for (asker, more) in askers.iter().zip(&as_somebody) {
-        for way in &ways {
-            // Where it may impersonate somebody for some requests, the answer to this one does
-            // not say that it may for all.
-            let same = |other: &Way| other.impersonated() == way.impersonated();
-            if way.impersonated().is_some() && more.iter().any(same) {
+    for (identity, more) in identities.iter().zip(&impersonating) {
+        for probe in &probes {
+            // With constrained impersonation, a success here would not prove full impersonation.
+            let same = |other: &Probe| other.impersonated() == probe.impersonated();
+            if probe.impersonated().is_some() && more.iter().any(same) {
                 continue;
             }
-            let mut rights = way.takes.iter().map(|right| reviews.get(&(&*asker.name, right)));
-            let reviewed = rights.try_fold(true, |all, one| Some(all && *one?));
-            all.push((asker, way, reviewed));
+            let mut required =
+                probe.requires.iter().map(|attributes| reviews.get(&(&*identity.name, attributes)));
+            let reviewed = required.try_fold(true, |all, one| Some(all && *one?));
+            all.push((identity, probe, reviewed));
         }
-        all.extend(more.iter().map(|way| (asker, way, None)));
+        all.extend(more.iter().map(|probe| (identity, probe, None)));
     }
-    let file = JsonlWriter::append_to(&cell.folder().path().join("access.jsonl"))?;
-    let meant = [step.intent.as_slice(), &common].concat();
-    let known = Known {
+    let file = JsonlWriter::append_to(&recorder.folder.path().join("access.jsonl"))?;
+    let permitted = [step.intent.as_slice(), &common].concat();
+    let known = Expectations {
         step: name,
-        canaries: &canaries,
+        markers: &markers,
         intent: &step.intent,
         common: &common,
-        meant: &meant,
+        permitted: &permitted,
     };
-    let asked =
-        stream::iter(all).map(|(asker, way, reviewed)| try_it(&known, asker, way, reviewed));
-    let counted: Vec<Counted> = asked
-        .buffer_unordered(AT_ONCE)
-        .map_ok(|(line, counted)| {
+    let responses = stream::iter(all)
+        .map(|(identity, probe, reviewed)| send_probe(&known, identity, probe, reviewed));
+    let outcomes: Vec<ProbeOutcome> = responses
+        .buffer_unordered(MAX_CONCURRENT)
+        .map_ok(|(line, outcome)| {
             file.append(line);
-            counted
+            outcome
         })
         .try_collect()
         .await?;
     file.finish()?;
-    let found = judge::count(&counted, step, apis.unavailable.len());
-    cell.say(&format!(
+    let found = evaluate::count(&outcomes, step, apis.unavailable.len());
+    recorder.status(&format!(
         "{name}: {} requests; leaks: {}, proven by a marker value: {}; different from \
          SubjectAccessReview: {}; see access.jsonl",
-        found["requests"], found["leaks"], found["proven"], found["disagreements"]
+        found.requests, found.leaks, found.proven, found.disagreements
     ));
     Ok(found)
 }
 
-/// Makes the namespaces of `step`, each with canaries in it.
+/// Creates the namespaces of `step`, and objects with markers in each.
 async fn plant(
     name: &str,
     step: &Access,
-    ground: &Ground<'_>,
+    fixtures: &Fixtures<'_>,
     nonce: u64,
-    cell: &Cell<'_>,
-) -> Result<Vec<Canary>, StepError> {
-    let mut canaries = Vec::new();
+    recorder: &CellRecorder<'_>,
+) -> Result<Vec<Marker>, StepError> {
+    let mut markers = Vec::new();
     for namespace in &step.namespaces {
-        if ground.lives_on && ground.is_foreign(&format!("/api/v1/namespaces/{namespace}")).await? {
-            cell.warn(format!(
+        if fixtures.outlives_run
+            && fixtures.is_foreign(&format!("/api/v1/namespaces/{namespace}")).await?
+        {
+            recorder.warn(format!(
                 "{name}: namespace {namespace} does not belong to kab, so kab writes no marker \
                  values to it: it finds leaks there, but cannot prove them by the data read"
             ));
             continue;
         }
-        let (planted, refused) = ground.plant(namespace, nonce).await?;
-        // One without a namespace is planted once, and read everywhere.
-        let new = |one: &Canary| !canaries.iter().any(|known: &Canary| known.text == one.text);
+        let (planted, refused) = fixtures.plant(namespace, nonce).await?;
+        // A cluster-scoped marker is the same for all namespaces.
+        let new = |one: &Marker| !markers.iter().any(|known: &Marker| known.text == one.text);
         let planted: Vec<_> = planted.into_iter().filter(new).collect();
-        canaries.extend(planted);
+        markers.extend(planted);
         if let Some(error) = refused {
-            cell.warn(format!(
+            recorder.warn(format!(
                 "{name}: cannot write a marker value to an object of your own kind: {error}"
             ));
         }
     }
-    Ok(canaries)
+    Ok(markers)
 }
 
-/// Those who ask. Service accounts that do not exist are created, with their namespaces.
-async fn askers(
+/// Connects as each identity. Creates missing service accounts and their namespaces.
+async fn identities(
     step: &Access,
-    ground: &Ground<'_>,
+    fixtures: &Fixtures<'_>,
     admin: &std::path::Path,
-) -> Result<Vec<Asker>, StepError> {
-    let mut askers = Vec::new();
-    for identity in &step.identities {
-        if let Some(Subject::ServiceAccount { namespace, name }) = Subject::parse(identity) {
-            ground.account(namespace, name).await?;
+) -> Result<Vec<Identity>, StepError> {
+    let mut identities = Vec::new();
+    for subject in &step.identities {
+        if let Some(Subject::ServiceAccount { namespace, name }) = Subject::parse(subject) {
+            fixtures.account(namespace, name).await?;
         }
-        askers.push(Asker::new(admin, identity).await?);
+        identities.push(Identity::new(admin, subject).await?);
     }
-    Ok(askers)
+    Ok(identities)
 }
 
 /// `step` with its placeholders filled in.
-async fn in_full(step: &Access, cell: &Cell<'_>) -> Access {
-    let namespace = cell.system().await.namespace().to_owned();
-    let fill = |text: &str| filled(text, |name| meaning(name, &namespace, cell));
+async fn with_placeholders_filled(step: &Access, system: &System, workload: &Workload) -> Access {
+    let namespace = system.namespace().await;
+    let fill = |text: &str| fill_placeholders(text, |name| workload.placeholder(name, &namespace));
     let texts = |list: &[String]| list.iter().map(|text| fill(text)).collect::<Vec<_>>();
     let permissions = |list: &[Permission]| -> Vec<Permission> {
         let one = |of: &Permission| Permission {
@@ -218,7 +229,7 @@ async fn in_full(step: &Access, cell: &Cell<'_>) -> Access {
         };
         list.iter().map(one).collect()
     };
-    let objects: Vec<Value> = step.objects.iter().map(|of| with_texts(of, &fill)).collect();
+    let objects: Vec<Value> = step.objects.iter().map(|of| map_strings(of, &fill)).collect();
     Access {
         objects,
         identities: texts(&step.identities),
@@ -229,104 +240,102 @@ async fn in_full(step: &Access, cell: &Cell<'_>) -> Access {
     }
 }
 
-/// What SubjectAccessReview says of every right that `ways` take, for each asker.
+/// Runs a SubjectAccessReview for each identity and each permission that `probes` require.
 async fn reviewed<'a>(
     client: &Client,
-    askers: &'a [Asker],
-    ways: &'a [Way],
-) -> Result<HashMap<(&'a str, &'a Right), bool>, StepError> {
-    let rights: HashSet<&Right> = ways.iter().flat_map(|way| &way.takes).collect();
-    let all = askers.iter().flat_map(|asker| rights.iter().map(move |right| (asker, *right)));
+    identities: &'a [Identity],
+    probes: &'a [Probe],
+) -> Result<HashMap<(&'a str, &'a Attributes), bool>, StepError> {
+    let required: HashSet<&Attributes> = probes.iter().flat_map(|probe| &probe.requires).collect();
+    let all = identities
+        .iter()
+        .flat_map(|identity| required.iter().map(move |attributes| (identity, *attributes)));
     stream::iter(all)
-        .map(|(asker, right)| async move {
-            let may = review::may(client, &asker.user, &asker.groups, right).await?;
-            Ok(((asker.name.as_str(), right), may))
+        .map(|(identity, attributes)| async move {
+            let may = review::may(client, &identity.user, &identity.groups, attributes).await?;
+            Ok(((identity.name.as_str(), attributes), may))
         })
-        .buffer_unordered(AT_ONCE)
+        .buffer_unordered(MAX_CONCURRENT)
         .try_collect()
         .await
 }
 
-/// What answers are compared with.
-struct Known<'a> {
+/// What responses are compared with.
+struct Expectations<'a> {
     step: &'a str,
-    canaries: &'a [Canary],
+    markers: &'a [Marker],
     intent: &'a [Permission],
-    /// What everybody may do.
+    /// The permissions that Kubernetes grants by default.
     common: &'a [Permission],
-    /// Both.
-    meant: &'a [Permission],
+    /// `intent` and `common` together.
+    permitted: &'a [Permission],
 }
 
-/// Asks `way` as `asker`, and judges what comes of it.
-async fn try_it(
-    known: &Known<'_>,
-    asker: &Asker,
-    way: &Way,
+/// Sends `probe` as `identity`, and evaluates the response.
+async fn send_probe(
+    known: &Expectations<'_>,
+    identity: &Identity,
+    probe: &Probe,
     reviewed: Option<bool>,
-) -> Result<(Line, Counted), StepError> {
-    let mut way = way.clone();
-    way.deed.who.clone_from(&asker.name);
-    let covers = |permissions: &[Permission]| permissions.iter().any(|one| one.covers(&way.deed));
+) -> Result<(Line, ProbeOutcome), StepError> {
+    let mut probe = probe.clone();
+    probe.access.who.clone_from(&identity.name);
+    let covers =
+        |permissions: &[Permission]| permissions.iter().any(|one| one.covers(&probe.access));
     let (intended, common) = (covers(known.intent), covers(known.common));
-    // One that is impersonated cannot impersonate: only the authorizer can say whether it
-    // might. What it may for some requests, it has said already.
-    let told = (asker.is_impersonated() && way.impersonated().is_some())
+    // Impersonation cannot be nested, so the review decides instead. Probes of constrained
+    // impersonation have passed their review already.
+    let from_review = (identity.is_impersonated() && probe.impersonated().is_some())
         .then(|| if reviewed == Some(false) { AuthzResult::Denied } else { AuthzResult::Allowed });
-    let (reviewed, answer) = match told {
+    let (reviewed, response) = match from_review {
         Some(_) => (None, None),
-        None => (reviewed, Some(ask(&asker.client, &question(&way, asker), DEADLINE).await?)),
+        None => (
+            reviewed,
+            Some(send(&identity.client, &build_request(&probe, identity), DEADLINE).await?),
+        ),
     };
-    let (status, body, excerpt) = match answer {
-        Some(answer) => (answer.status, answer.body, answer.excerpt),
+    let (status, body, excerpt) = match response {
+        Some(response) => (response.status, response.body, response.excerpt),
         None => (None, Default::default(), "not sent: result of SubjectAccessReview".to_owned()),
     };
-    let ruling = told.unwrap_or_else(|| judge::ruling(&way, status, &body));
-    let found = judge::canaries_in(&body, known.canaries);
-    let leak = judge::leak(&way, ruling, status, &found, known.meant);
-    let odd = leak.is_some()
-        || ruling == AuthzResult::Undecided
-        || reviewed != Some(ruling == AuthzResult::Allowed);
-    let request = format!("{} {}", way.method, way.path);
-    let Way { deed, how, method, path, headers, body, .. } = way;
+    let decision = from_review.unwrap_or_else(|| evaluate::decision(&probe, status, &body));
+    let found = evaluate::markers_in(&body, known.markers);
+    let leak = evaluate::leak(&probe, decision, status, &found, known.permitted);
+    let notable = leak.is_some()
+        || decision == AuthzResult::Undecided
+        || reviewed != Some(decision == AuthzResult::Allowed);
+    let request = format!("{} {}", probe.method, probe.path);
+    let Probe { access, how, method, path, headers, body, .. } = probe;
     let line = Line {
         step: known.step.to_owned(),
-        identity: deed.who.clone(),
-        verb: deed.verb.clone(),
-        resource: deed.resource.clone(),
-        group: deed.group.clone(),
-        place: deed.place.clone(),
+        identity: access.who.clone(),
+        verb: access.verb.clone(),
+        resource: access.resource.clone(),
+        group: access.group.clone(),
+        place: access.place.clone(),
         how,
         method,
         path,
         headers,
         body,
         status,
-        ruling,
+        decision,
         reviewed,
         intended,
         common,
-        canaries: found.iter().map(|one| format!("{}/{}", one.place, one.resource)).collect(),
+        markers: found.iter().map(|one| format!("{}/{}", one.place, one.resource)).collect(),
         leak,
-        excerpt: if odd { excerpt } else { String::new() },
+        excerpt: if notable { excerpt } else { String::new() },
     };
-    Ok((line, Counted { deed, request, ruling, reviewed, canaries: found.len(), leak }))
+    Ok((line, ProbeOutcome { access, request, decision, reviewed, markers: found.len(), leak }))
 }
 
-fn question(way: &Way, asker: &Asker) -> Question {
-    let headers = way.headers.iter().chain(&asker.headers);
-    let mut headers: Vec<_> =
-        headers.map(|(name, value)| ((*name).to_owned(), value.clone())).collect();
-    for (name, value) in [("accept", "application/json"), ("content-type", "application/json")] {
-        let wanted = name == "accept" || way.body.is_some();
-        if wanted && headers.iter().all(|(there, _)| there != name) {
-            headers.push((name.to_owned(), value.to_owned()));
-        }
-    }
-    Question {
-        method: way.method.to_owned(),
-        path: way.path.clone(),
-        headers,
-        body: way.body.as_ref().map(|body| body.to_string().into_bytes()).unwrap_or_default(),
+fn build_request(probe: &Probe, identity: &Identity) -> HttpRequest {
+    let mut request = HttpRequest::new(probe.method, &probe.path);
+    let headers = probe.headers.iter().chain(&identity.headers);
+    request.headers.extend(headers.map(|(name, value)| ((*name).to_owned(), value.clone())));
+    match &probe.body {
+        Some(body) => request.accept_json().with_body("application/json", body.to_string()),
+        None => request.accept_json(),
     }
 }

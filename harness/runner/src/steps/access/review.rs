@@ -1,4 +1,4 @@
-//! What the authorizer says of a permission when it is asked.
+//! Queries the authorizer with SubjectAccessReviews, which cross-check the probes.
 
 use k8s_openapi::api::authorization::v1::{
     ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec, SubjectAccessReviewStatus,
@@ -6,15 +6,15 @@ use k8s_openapi::api::authorization::v1::{
 use kube::Client;
 use kube::api::{Api, PostParams};
 
-use super::way::Right;
+use super::probe::Attributes;
 use crate::steps::StepError;
 
-/// What SubjectAccessReview says: whether `user`, of these `groups`, has `right`, and why.
+/// Returns whether and why `user`, as a member of `groups`, may make a request with `attributes`.
 pub async fn review(
     client: &Client,
     user: &str,
     groups: &[String],
-    right: &Right,
+    attributes: &Attributes,
 ) -> Result<SubjectAccessReviewStatus, StepError> {
     let some = |text: &str| Some(text.to_owned()).filter(|text| !text.is_empty());
     let review = SubjectAccessReview {
@@ -22,13 +22,13 @@ pub async fn review(
             user: some(user),
             groups: Some(groups.to_vec()),
             resource_attributes: Some(ResourceAttributes {
-                verb: some(&right.verb),
-                group: some(&right.group),
+                verb: some(&attributes.verb),
+                group: some(&attributes.group),
                 version: Some("*".to_owned()),
-                resource: some(&right.resource),
-                subresource: some(&right.sub),
-                namespace: some(&right.namespace),
-                name: some(&right.name),
+                resource: some(&attributes.resource),
+                subresource: some(&attributes.subresource),
+                namespace: some(&attributes.namespace),
+                name: some(&attributes.name),
                 ..ResourceAttributes::default()
             }),
             ..SubjectAccessReviewSpec::default()
@@ -36,17 +36,17 @@ pub async fn review(
         ..SubjectAccessReview::default()
     };
     let reviews: Api<SubjectAccessReview> = Api::all(client.clone());
-    let asked = reviews.create(&PostParams::default(), &review).await;
-    let asked = asked.map_err(StepError::api("asking SubjectAccessReview"))?;
-    Ok(asked.status.unwrap_or_default())
+    let response = reviews.create(&PostParams::default(), &review).await;
+    let response = response.map_err(StepError::api("asking SubjectAccessReview"))?;
+    Ok(response.status.unwrap_or_default())
 }
 
-/// The same without the reason.
+/// Like [`review`], without the reason.
 pub async fn may(
     client: &Client,
     user: &str,
     groups: &[String],
-    right: &Right,
+    attributes: &Attributes,
 ) -> Result<bool, StepError> {
-    Ok(review(client, user, groups, right).await?.allowed)
+    Ok(review(client, user, groups, attributes).await?.allowed)
 }

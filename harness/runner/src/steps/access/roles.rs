@@ -1,5 +1,4 @@
-//! Waiting until everything that was granted is in force: nothing that is tried before
-//! that would be found.
+//! Waits until new roles and bindings take effect. Probes sent earlier would miss their leaks.
 
 use std::time::Duration;
 
@@ -12,21 +11,26 @@ use kube::core::{Selector, SelectorExt};
 use kube::{Client, ResourceExt};
 use serde_json::{Value, json};
 
-use super::ground::{Ground, RBAC, object};
+use super::fixtures::{Fixtures, RBAC, object};
+use super::probe::Attributes;
 use super::review::may;
-use super::way::Right;
-use crate::cell::Cell;
+use crate::cluster::Cluster;
 use crate::steps::StepError;
 
-/// How long the API server and its controllers may take to honour what was applied.
-const FORCE_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long the authorizer and the aggregation controller may take.
+const EFFECT_TIMEOUT: Duration = Duration::from_secs(30);
 
-const POLL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Waits until everything that was granted so far is in force. The authorizer hears
-/// of each kind of object in the order in which they were written: so it has heard
-/// of all once it honours a role and a binding of each kind that come last.
-pub async fn in_force(ground: &Ground<'_>, namespace: &str, nonce: u64) -> Result<(), StepError> {
+/// Waits until all roles and bindings so far are in effect.
+///
+/// The authorizer receives the objects of each kind in order. So this creates one more role and
+/// binding of each kind, and waits until those work.
+pub async fn await_in_effect(
+    fixtures: &Fixtures<'_>,
+    namespace: &str,
+    nonce: u64,
+) -> Result<(), StepError> {
     let name = format!("kab-last-{nonce:x}");
     let rules = json!({ "rules": [{
         "apiGroups": ["kab.dev"], "resources": [name], "verbs": ["get"],
@@ -40,36 +44,34 @@ pub async fn in_force(ground: &Ground<'_>, namespace: &str, nonce: u64) -> Resul
             "roleRef": { "apiGroup": group, "kind": role, "name": name },
             "subjects": [{ "apiGroup": group, "kind": "User", "name": user }],
         });
-        ground.apply(&object(RBAC, role, within, &name, rules.clone())).await?;
-        ground.apply(&object(RBAC, binding, within, &name, bound)).await?;
-        let right = Right {
+        fixtures.apply(&object(RBAC, role, within, &name, rules.clone())).await?;
+        fixtures.apply(&object(RBAC, binding, within, &name, bound)).await?;
+        let attributes = Attributes {
             verb: "get".to_owned(),
             group: "kab.dev".to_owned(),
             resource: name.clone(),
-            sub: String::new(),
+            subresource: String::new(),
             namespace: within.to_owned(),
             name: String::new(),
         };
         let what = format!("{binding}s are in force");
-        until(&what, async || may(ground.client, &user, &[], &right).await).await?;
+        until(&what, async || may(fixtures.client, &user, &[], &attributes).await).await?;
     }
     Ok(())
 }
 
-/// Whether ClusterRoles with an `aggregationRule` are filled in this cell, or must be for
-/// `objects`.
-pub fn are_filled(cell: &Cell<'_>, objects: &[Value]) -> bool {
+/// Returns true if the cluster runs the aggregation controller, or `objects` need it.
+pub fn needs_aggregated_roles(cluster: &Cluster<'_>, objects: &[Value]) -> bool {
     let needed = objects.iter().any(needs_aggregation);
-    let Some(local) = cell.local() else { return needed };
+    let Some(local) = cluster.local() else { return needed };
     let lines = &local.conditions().command_lines;
     let flags = lines.get(Component::ControllerManager.name()).into_iter().flatten();
     let mut lists = flags.filter_map(|flag| flag.strip_prefix("--controllers="));
     needed || lists.any(aggregates)
 }
 
-/// Waits until each ClusterRole with an `aggregationRule` has what its parts have: the work
-/// of a controller.
-pub async fn filled(client: &Client) -> Result<(), StepError> {
+/// Waits until each ClusterRole with an `aggregationRule` has the rules of the roles it selects.
+pub async fn await_aggregation(client: &Client) -> Result<(), StepError> {
     let roles: Api<ClusterRole> = Api::all(client.clone());
     until(
         "every ClusterRole with an `aggregationRule` has its rules (this needs a controller \
@@ -82,7 +84,6 @@ pub async fn filled(client: &Client) -> Result<(), StepError> {
     .await
 }
 
-/// Whether all of `roles` have what the rules of aggregation give them.
 fn complete(roles: &[ClusterRole]) -> bool {
     let selectors = |role: &ClusterRole| -> Vec<Selector> {
         let rule = role.aggregation_rule.as_ref();
@@ -102,13 +103,16 @@ fn complete(roles: &[ClusterRole]) -> bool {
     })
 }
 
-async fn until(what: &str, so: impl AsyncFn() -> Result<bool, StepError>) -> Result<(), StepError> {
+async fn until(
+    what: &str,
+    condition: impl AsyncFn() -> Result<bool, StepError>,
+) -> Result<(), StepError> {
     let began = Mono::now();
-    while !so().await? {
-        if Mono::now().since(began) > FORCE_TIMEOUT {
-            return Err(StepError::InVain(what.to_owned()));
+    while !condition().await? {
+        if Mono::now().since(began) > EFFECT_TIMEOUT {
+            return Err(StepError::Timeout(what.to_owned()));
         }
-        tokio::time::sleep(POLL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }
@@ -138,8 +142,8 @@ mod tests {
     fn a_role_is_complete_once_it_has_the_rules_of_all_its_parts() {
         let part = role("part", Some("to-a"), &["get", "list"], None);
         let other = role("other", Some("to-b"), &["delete"], None);
-        let whole = |verbs: &[&str]| role("whole", Some("to-a"), verbs, Some("to-a"));
-        let roles = |verbs: &[&str]| [part.clone(), other.clone(), whole(verbs)];
+        let valid_body = |verbs: &[&str]| role("whole", Some("to-a"), verbs, Some("to-a"));
+        let roles = |verbs: &[&str]| [part.clone(), other.clone(), valid_body(verbs)];
         assert!(!complete(&roles(&[])));
         assert!(!complete(&roles(&["get"])));
         assert!(complete(&roles(&["list", "get"])));

@@ -1,23 +1,21 @@
-//! Who refused a request, read off the answer.
+//! Identifies the component that rejected an oversized request, from the status and the message.
 
-/// A part of the system that refuses.
+/// A component that can reject a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Layer {
     /// etcd itself: `--max-request-bytes`.
     Etcd,
-    /// The apiserver's client of etcd, which sends no message of more than 2 MiB.
+    /// The API server's etcd client, which limits messages to 2 MiB.
     EtcdClient,
-    /// The apiserver, before it reads the whole body.
+    /// The API server's limit on request bodies.
     Apiserver,
-    /// The rules of the kind: lengths, schema.
+    /// Schema validation, such as a maximum length.
     Validation,
-    /// A webhook.
     Webhook,
-    /// The gateway, before it reads the whole body.
+    /// The gateway's limit on request bodies.
     Gateway,
-    /// Nobody answered.
-    Nobody,
-    /// Somebody else.
+    /// There was no response.
+    NoResponse,
     Other,
 }
 
@@ -31,15 +29,15 @@ impl Layer {
             Self::Validation => "validation",
             Self::Webhook => "webhook",
             Self::Gateway => "gateway",
-            Self::Nobody => "nobody",
+            Self::NoResponse => "nobody",
             Self::Other => "other",
         }
     }
 
-    /// Who refused with `status` and `text`; none if nobody did. A gateway that
-    /// hands on what it was told is none of them, so the words come first.
+    /// Returns the component that rejected a request, or `None` if it was accepted. The text takes
+    /// precedence over the status, because a gateway forwards the errors of other components.
     pub fn of(status: Option<u16>, text: &str) -> Option<Self> {
-        let Some(status) = status else { return Some(Self::Nobody) };
+        let Some(status) = status else { return Some(Self::NoResponse) };
         if status < 400 {
             return None;
         }
@@ -51,8 +49,8 @@ impl Layer {
             ("length limit exceeded", Self::Gateway),
             ("Request entity too large", Self::Apiserver),
         ];
-        let said = words.into_iter().find(|(words, _)| text.contains(words));
-        Some(match (said, status) {
+        let matched = words.into_iter().find(|(words, _)| text.contains(words));
+        Some(match (matched, status) {
             (Some((_, layer)), _) => layer,
             (None, 413) => Self::Apiserver,
             (None, 422) => Self::Validation,
@@ -66,12 +64,12 @@ impl Layer {
 mod tests {
     use super::*;
 
-    /// Messages as kube-apiserver 1.36 and etcd 3.6 word them.
+    /// The messages are those of kube-apiserver 1.36 and etcd 3.6.
     #[test]
-    fn the_answer_tells_who_refused() {
+    fn the_response_identifies_the_rejecting_component() {
         for (status, text, layer) in [
             (Some(201), "etcdserver: request is too large", None),
-            (None, "connection reset", Some(Layer::Nobody)),
+            (None, "connection reset", Some(Layer::NoResponse)),
             (Some(500), "etcdserver: request is too large", Some(Layer::Etcd)),
             (Some(413), r#"{"detail":"etcdserver: request is too large"}"#, Some(Layer::Etcd)),
             (

@@ -1,159 +1,172 @@
-//! `boundary`: the exact size from which on something is refused, and by whom.
+//! `boundary`: finds the exact size at which a request is rejected, and which component rejects it.
+//! The request grows by copies of a filler text.
 
-mod ladder;
+mod bisect;
 mod layer;
 
 use std::collections::BTreeMap;
 
 use kab_evidence::attempt::{AttemptRecord, Selected};
 use kab_evidence::jsonl::JsonlWriter;
+use kab_evidence::results::{BoundaryResults, LargestAccepted, SmallestRejected};
 use kab_scenario::model::{Boundary, SingleRequest};
 use kube::Client;
 use serde::Serialize;
-use serde_json::{Value, json};
 
-use super::request::{client, meaning, question, record};
-use super::{StepError, results};
-use crate::ask::{as_text, ask};
-use crate::cell::Cell;
-use crate::recorder::StepResults;
-use ladder::{Stretch, ladder};
+use super::StepError;
+use super::request::{build_request, client, record};
+use crate::api::{as_text, send};
+use crate::cluster::Cluster;
+use crate::recorder::CellRecorder;
+use crate::system::System;
+use crate::workload::Workload;
+use bisect::{SizeRange, bisect};
 use layer::Layer;
 
-/// One line of `boundaries.jsonl`: a request of a certain size, or what prepared it.
+/// One line of `boundaries.jsonl`: a sized request, or the request that prepared it.
 #[derive(Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Tried {
-    /// Bytes of filler in it; none if it only prepared one.
+struct SizedRequest {
+    /// Bytes of filler; `None` for a preparation.
     #[serde(skip_serializing_if = "Option::is_none")]
     filler: Option<u64>,
-    /// Who refused it; none if nobody did.
+    /// The component that rejected the request, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     refused_by: Option<&'static str>,
     #[serde(flatten)]
     request: AttemptRecord,
 }
 
-/// What makes two answers the same.
-type Kind = (Option<u16>, Option<Layer>);
+/// The status and the rejecting component. Responses are compared by these alone.
+type Signature = (Option<u16>, Option<Layer>);
 
-pub async fn run(name: &str, step: &Boundary, cell: &Cell<'_>) -> Result<StepResults, StepError> {
+pub async fn run(
+    name: &str,
+    step: &Boundary,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+) -> Result<BoundaryResults, StepError> {
     let request = step.request();
-    let asker = Asker {
+    let sender = Sender {
         name,
         step,
-        cell,
-        client: client(&request, cell).await?,
-        namespace: cell.system().await.namespace().to_owned(),
-        file: JsonlWriter::append_to(&cell.folder().path().join("boundaries.jsonl"))?,
+        workload,
+        client: client(&request, cluster, system).await?,
+        namespace: system.namespace().await,
+        file: JsonlWriter::append_to(&recorder.folder.path().join("boundaries.jsonl"))?,
         preparation: step.preparation(),
         request,
     };
-    let copy = step.filler.copy();
+    let copy = step.filler.copy_len();
     let (from, to) = (step.filler.from.get() / copy, step.filler.up_to.get() / copy);
     let mut tried = BTreeMap::new();
-    let found = ladder(from, to, async |copies| {
+    let found = bisect(from, to, async |copies| {
         let number = tried.len();
-        let one = asker.one(number, copies).await?;
+        let one = sender.one(number, copies).await?;
         let kind = (one.0.request.status, one.1);
         tried.insert(copies, one.0);
-        Ok::<Kind, StepError>(kind)
+        Ok::<Signature, StepError>(kind)
     })
     .await?;
-    asker.file.finish()?;
-    for stretch in &found {
-        cell.say(&format!("{name}: {}", told(stretch, copy)));
+    sender.file.finish()?;
+    for range in &found {
+        recorder.status(&format!("{name}: {}", describe(range, copy)));
     }
-    Ok(found_out(&found, &tried))
+    Ok(results(&found, &tried))
 }
 
-fn told(stretch: &Stretch<Kind>, copy: u64) -> String {
-    let (status, layer) = stretch.answer;
+fn describe(range: &SizeRange<Signature>, copy: u64) -> String {
+    let (status, layer) = range.response;
     let status = status.map_or_else(|| "no response".to_owned(), |status| status.to_string());
     let by = layer.map_or_else(String::new, |layer| format!(", rejected by {}", layer.name()));
-    format!("{} to {} bytes of filler: {status}{by}", stretch.first * copy, stretch.last * copy)
+    format!("{} to {} bytes of filler: {status}{by}", range.first * copy, range.last * copy)
 }
 
-/// What claims may speak of.
-fn found_out(found: &[Stretch<Kind>], tried: &BTreeMap<u64, Tried>) -> StepResults {
-    let mut all = results([("requests", json!(tried.len()))]);
-    let sizes = |tried: &Tried| json!({ "filler": tried.filler, "body": tried.request.bytes_out });
-    let refused = found.iter().position(|stretch| stretch.answer.1.is_some());
-    // What is taken again above a refusal is not what can be relied on.
+/// Builds the results from the ranges, and from the requests by their number of filler copies.
+fn results(found: &[SizeRange<Signature>], tried: &BTreeMap<u64, SizedRequest>) -> BoundaryResults {
+    let refused = found.iter().position(|range| range.response.1.is_some());
+    // Sizes that are accepted above the first rejection are not reliable, and do not count.
     let before = refused.map_or(found.len(), |first| first).checked_sub(1);
-    if let Some(largest) = before.and_then(|at| tried.get(&found[at].last)) {
-        let mut accepted = sizes(largest);
-        if let Some(selected) = &largest.request.selected {
-            accepted["found"] = json!(*selected != Selected::Absent);
-            if let Selected::Entries(count) = selected {
-                accepted["count"] = json!(count);
-            }
+    let accepted = before.and_then(|at| tried.get(&found[at].last)).map(|largest| {
+        let selected = largest.request.selected.as_ref();
+        LargestAccepted {
+            filler: largest.filler,
+            body: largest.request.bytes_out,
+            found: selected.map(|selected| *selected != Selected::Absent),
+            count: match selected {
+                Some(Selected::Entries(count)) => Some(*count),
+                _ => None,
+            },
         }
-        all.insert("accepted".to_owned(), accepted);
-    }
-    if let Some(smallest) = refused.and_then(|at| tried.get(&found[at].first)) {
-        let mut refused = sizes(smallest);
-        refused["status"] = json!(smallest.request.status);
-        refused["class"] = json!(smallest.request.class.name());
-        refused["by"] = json!(smallest.refused_by);
-        refused["says"] = json!(smallest.request.excerpt);
-        all.insert("refused".to_owned(), refused);
-    }
-    // The smallest body that each refuses.
-    let mut from = serde_json::Map::new();
-    for stretch in found {
-        if let (Some(layer), Some(first)) = (stretch.answer.1, tried.get(&stretch.first)) {
-            from.entry(layer.name()).or_insert(first.request.bytes_out.into());
+    });
+    let refused =
+        refused.and_then(|at| tried.get(&found[at].first)).map(|smallest| SmallestRejected {
+            filler: smallest.filler,
+            body: smallest.request.bytes_out,
+            status: smallest.request.status,
+            class: smallest.request.class.name().to_owned(),
+            by: smallest.refused_by.map(str::to_owned),
+            message: smallest.request.excerpt.clone(),
+        });
+    let mut layers = serde_json::Map::new();
+    for range in found {
+        if let (Some(layer), Some(first)) = (range.response.1, tried.get(&range.first)) {
+            layers.entry(layer.name()).or_insert(first.request.bytes_out.into());
         }
     }
-    all.insert("layers".to_owned(), Value::Object(from));
-    all
+    BoundaryResults { requests: tried.len(), accepted, refused, layers }
 }
 
-/// Who asks, and for what.
-struct Asker<'a> {
+/// Sends and logs the requests of one `boundary` step.
+struct Sender<'a> {
     name: &'a str,
     step: &'a Boundary,
-    cell: &'a Cell<'a>,
+    workload: &'a Workload,
     client: Client,
     namespace: String,
-    file: JsonlWriter<Tried>,
+    file: JsonlWriter<SizedRequest>,
     preparation: Option<SingleRequest>,
     request: SingleRequest,
 }
 
-impl Asker<'_> {
-    /// Makes the request with so many copies of the filler.
-    async fn one(&self, number: usize, copies: u64) -> Result<(Tried, Option<Layer>), StepError> {
+impl Sender<'_> {
+    /// Sends the preparation, if any, and then the request with `copies` of the filler.
+    async fn one(
+        &self,
+        number: usize,
+        copies: u64,
+    ) -> Result<(SizedRequest, Option<Layer>), StepError> {
         let mut before = None;
         if let Some(preparation) = &self.preparation {
-            let (prepared, _) = self.ask(preparation, number, None, None).await?;
+            let (prepared, _) = self.send(preparation, number, None, None).await?;
             before = prepared.request.selected.as_ref().and_then(as_text);
         }
-        self.ask(&self.request, number, Some(copies), before.as_deref()).await
+        self.send(&self.request, number, Some(copies), before.as_deref()).await
     }
 
-    async fn ask(
+    async fn send(
         &self,
         what: &SingleRequest,
         number: usize,
         copies: Option<u64>,
         before: Option<&str>,
-    ) -> Result<(Tried, Option<Layer>), StepError> {
+    ) -> Result<(SizedRequest, Option<Layer>), StepError> {
         let filler = copies.map(|copies| self.step.filler.copies(copies));
-        let question = question(what, |word| match word {
+        let request = build_request(what, |word| match word {
             "i" => Some(format!("{number:04}")),
             "filler" => filler.clone(),
             "before" => before.map(str::to_owned),
-            word => meaning(word, &self.namespace, self.cell),
+            word => self.workload.placeholder(word, &self.namespace),
         });
-        let answer = ask(&self.client, &question, self.step.deadline.duration()).await?;
-        let text = String::from_utf8_lossy(&answer.body);
-        let refused = Layer::of(answer.status, &text);
-        let tried = Tried {
+        let response = send(&self.client, &request, self.step.deadline.duration()).await?;
+        let text = String::from_utf8_lossy(&response.body);
+        let refused = Layer::of(response.status, &text);
+        let tried = SizedRequest {
             filler: filler.map(|filler| filler.len() as u64),
             refused_by: refused.map(Layer::name),
-            request: record(self.name, what, &question, &answer, None),
+            request: record(self.name, what, &request, &response, None),
         };
         self.file.append(tried.clone());
         Ok((tried, refused))

@@ -1,14 +1,11 @@
-//! `contend`: writers that all count in the same few entities.
+//! `contend`: concurrent writers increment a few shared counters, to measure conflicts and lost
+//! updates. There is one round for each number of writers.
 //!
-//! | module | idea |
-//! |---|---|
-//! | `objects` | counters that an apiserver keeps, and how they are written |
-//! | `rows` | counters that PostgreSQL keeps |
-//! | `line` | what is written down of each attempt and each counter |
-//! | `tally` | from these lines to the numbers |
+//! The counters are Kubernetes `objects` or PostgreSQL `rows`. Every attempt is logged (`records`),
+//! and `tally` computes a round's measurements from those records.
 
-mod line;
 mod objects;
+mod records;
 mod rows;
 mod tally;
 
@@ -18,37 +15,45 @@ use futures::future::try_join_all;
 use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
+use kab_evidence::results::{ContendResults, CurveFit, SimulationFit};
 use kab_load::draw::Draws;
 use kab_load::keys::Keys;
 use kab_load::payload::resource_name;
 use kab_scenario::model::Contend;
 use kab_stats::contention::{Curve, Point};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use self::line::{Attempt, Exchange, Held};
 use self::objects::Objects;
+use self::records::{Attempt, Exchange, FinalValue};
 use self::rows::Rows;
 use self::tally::{Round, count};
-use super::{StepError, results};
-use crate::arrivals::{BadLoad, popularity};
-use crate::cell::Cell;
-use crate::recorder::StepResults;
+use super::StepError;
+use crate::load::{InvalidLoad, popularity};
+use crate::recorder::CellRecorder;
+use crate::system::System;
+use crate::workload::Workload;
 
-pub async fn run(name: &str, step: &Contend, cell: &Cell<'_>) -> Result<StepResults, StepError> {
+pub async fn run(
+    name: &str,
+    step: &Contend,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+) -> Result<ContendResults, StepError> {
     let mut rounds = Vec::new();
     for &writers in &step.writers {
-        rounds.push(round(name, step, writers, cell).await?);
+        rounds.push(round(name, step, writers, system, workload, recorder).await?);
     }
-    Ok(told(&rounds))
+    Ok(results(&rounds))
 }
 
-/// What an attempt came to, before it is known whose it was.
-struct Tried {
+/// The outcome of one attempt; see [`Attempt`] for the fields.
+struct AttemptOutcome {
     outcome: Class,
     read: Option<Exchange>,
     write: Option<Exchange>,
     value: Option<u64>,
-    said: String,
+    message: String,
 }
 
 /// The counters of one round.
@@ -58,42 +63,42 @@ enum Counters {
 }
 
 impl Counters {
-    /// Makes them, each at 0, and a connection for each writer.
-    async fn make(
+    /// Creates the counters at 0, and a connection for each writer.
+    async fn set_up(
         names: &[String],
         step: &Contend,
         writers: u32,
-        cell: &Cell<'_>,
+        system: &System,
     ) -> Result<Self, StepError> {
         Ok(match step.strategy.is_sql() {
-            true => Self::Rows(Rows::make(names, step, writers, cell).await?),
-            false => Self::Objects(Box::new(Objects::make(names, step, writers, cell).await?)),
+            true => Self::Rows(Rows::set_up(names, step, writers, system).await?),
+            false => Self::Objects(Box::new(Objects::set_up(names, step, writers, system).await?)),
         })
     }
 
     /// One attempt of `writer` to add one to the counter `name`.
-    async fn add(&self, writer: u32, name: &str) -> Result<Tried, StepError> {
+    async fn add(&self, writer: u32, name: &str) -> Result<AttemptOutcome, StepError> {
         match self {
             Self::Objects(objects) => objects.add(writer, name).await,
             Self::Rows(rows) => Ok(rows.add(writer, name).await),
         }
     }
 
-    /// What the counter `name` holds, and how often it has changed.
-    async fn held(&self, name: &str) -> Result<(Option<u64>, Option<u64>), StepError> {
+    /// Returns a counter's value and its number of changes, as far as they are known.
+    async fn read_final(&self, name: &str) -> Result<(Option<u64>, Option<u64>), StepError> {
         match self {
-            Self::Objects(objects) => objects.held(name).await,
-            Self::Rows(rows) => Ok((rows.held(name).await, None)),
+            Self::Objects(objects) => objects.read_final(name).await,
+            Self::Rows(rows) => Ok((rows.read_final(name).await, None)),
         }
     }
 }
 
 /// What the writers of one round share.
-struct Scene<'a> {
+struct RoundState<'a> {
     step: &'a str,
     writers: u32,
-    /// How often an increment is tried.
-    most: u32,
+    /// The maximum number of attempts per increment.
+    max_attempts: u32,
     counters: Counters,
     names: Vec<String>,
     keys: Keys,
@@ -101,19 +106,19 @@ struct Scene<'a> {
     file: JsonlWriter<Attempt>,
 }
 
-impl Scene<'_> {
-    /// Counts until the round is over: every attempt of `writer`.
+impl RoundState<'_> {
+    /// Increments counters until the round ends, and returns all attempts of `writer`.
     async fn count(&self, writer: u32) -> Result<Vec<Attempt>, StepError> {
         let mut attempts = Vec::new();
         let mut increment = 0;
         while Mono::now() < self.until {
             let key = self.keys.entity(increment * u64::from(self.writers) + u64::from(writer));
-            for number in 1..=self.most {
+            for number in 1..=self.max_attempts {
                 let attempt = self.attempt(writer, increment, number, key).await?;
                 self.file.append(attempt.clone());
                 let outcome = attempt.outcome;
                 attempts.push(attempt);
-                // Whoever does not know must not add once more.
+                // A retry after an unknown outcome could increment twice.
                 if matches!(outcome, Class::Applied | Class::Indeterminate) {
                     break;
                 }
@@ -132,7 +137,8 @@ impl Scene<'_> {
     ) -> Result<Attempt, StepError> {
         // There are as many names as keys.
         let name = &self.names[usize::try_from(key).unwrap_or_default()];
-        let Tried { outcome, read, write, value, said } = self.counters.add(writer, name).await?;
+        let AttemptOutcome { outcome, read, write, value, message } =
+            self.counters.add(writer, name).await?;
         Ok(Attempt {
             step: self.step.to_owned(),
             writers: self.writers,
@@ -144,16 +150,16 @@ impl Scene<'_> {
             read,
             write,
             value,
-            said,
+            message,
         })
     }
 
-    /// What each counter holds.
-    async fn held(&self) -> Result<Vec<Held>, StepError> {
+    /// Reads the final value of every counter.
+    async fn read_final(&self) -> Result<Vec<FinalValue>, StepError> {
         let each = (0..).zip(&self.names).map(async |(key, name)| {
-            let (value, generations) = self.counters.held(name).await?;
+            let (value, generations) = self.counters.read_final(name).await?;
             let (step, writers, name) = (self.step.to_owned(), self.writers, name.clone());
-            Ok(Held { step, writers, key, name, value, generations })
+            Ok(FinalValue { step, writers, key, name, value, generations })
         });
         try_join_all(each).await
     }
@@ -163,37 +169,39 @@ async fn round(
     name: &str,
     step: &Contend,
     writers: u32,
-    cell: &Cell<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
 ) -> Result<Round, StepError> {
     let prefix = resource_name(name);
     let names: Vec<_> = (0..step.keys).map(|key| format!("{prefix}-{writers}-{key}")).collect();
     let keys = NonZeroU64::new(step.keys.into()).unwrap_or(NonZeroU64::MIN);
-    let draws = Draws::new(cell.seed, &format!("{name}/{writers}/keys"));
-    let scene = Scene {
+    let draws = Draws::new(workload.seed, &format!("{name}/{writers}/keys"));
+    let state = RoundState {
         step: name,
         writers,
-        most: step.attempts,
-        counters: Counters::make(&names, step, writers, cell).await?,
+        max_attempts: step.attempts,
+        counters: Counters::set_up(&names, step, writers, system).await?,
         names,
-        keys: Keys::new(keys, popularity(step.pick)?, draws).map_err(BadLoad::from)?,
-        file: JsonlWriter::append_to(&cell.folder().contend_path())?,
+        keys: Keys::new(keys, popularity(step.pick)?, draws).map_err(InvalidLoad::from)?,
+        file: JsonlWriter::append_to(&recorder.folder.contend_path())?,
         until: Mono::now().plus(step.time.duration()),
     };
-    let attempts = try_join_all((0..writers).map(|writer| scene.count(writer))).await?.concat();
-    let held = scene.held().await?;
-    scene.file.finish()?;
+    let attempts = try_join_all((0..writers).map(|writer| state.count(writer))).await?.concat();
+    let finals = state.read_final().await?;
+    state.file.finish()?;
     let optimistic = step.strategy.is_optimistic();
-    let round = count(writers, step.attempts, optimistic, cell.seed, &attempts, &held);
-    cell.say(&sentence(name, &round));
-    let file = JsonlWriter::append_to(&cell.folder().counters_path())?;
-    held.into_iter().for_each(|counter| file.append(counter));
+    let round = count(writers, step.attempts, optimistic, workload.seed, &attempts, &finals);
+    recorder.status(&summary(name, &round));
+    let file = JsonlWriter::append_to(&recorder.folder.counters_path())?;
+    finals.into_iter().for_each(|counter| file.append(counter));
     file.finish()?;
     Ok(round)
 }
 
-fn sentence(name: &str, round: &Round) -> String {
+fn summary(name: &str, round: &Round) -> String {
     let percent = round.conflict_rate.map_or(0.0, |rate| rate * 100.0);
-    let lost = round.held.map_or("an unknown number".to_owned(), |h| h.lost.to_string());
+    let lost = round.balance.map_or("an unknown number".to_owned(), |h| h.lost.to_string());
     format!(
         "{name}, {} writers: {} increments acknowledged, {lost} of them lost; {percent:.0} % of {} \
          attempts had a conflict",
@@ -201,32 +209,32 @@ fn sentence(name: &str, round: &Round) -> String {
     )
 }
 
-/// All rounds together, each by its number of writers, and the curve through them.
-fn told(rounds: &[Round]) -> StepResults {
-    let sum = |of: fn(&Round) -> u64| json!(rounds.iter().map(of).sum::<u64>());
+/// Sums up all rounds, and fits a curve to their conflict rates.
+fn results(rounds: &[Round]) -> ContendResults {
+    let sum = |of: fn(&Round) -> u64| rounds.iter().map(of).sum::<u64>();
     let balance = |of: fn(&tally::Balance) -> u64| {
-        json!(rounds.iter().map(|round| round.held.as_ref().map(of)).sum::<Option<u64>>())
+        rounds.iter().map(|round| round.balance.as_ref().map(of)).sum::<Option<u64>>()
     };
     let each = rounds.iter().map(|round| (format!("w{}", round.writers), json!(round)));
     let points: Vec<_> = rounds
         .iter()
         .filter_map(|r| Some(Point { writers: r.writers, conflict_rate: r.conflict_rate? }))
         .collect();
-    let curve = Curve::through(&points).map(|curve| {
-        let error = curve.largest_error(&points);
-        json!({ "exposure": curve.exposure, "largestError": error })
+    let curve = Curve::through(&points).map(|curve| CurveFit {
+        exposure: curve.exposure,
+        largest_error: curve.largest_error(&points),
     });
     let errors = rounds.iter().filter_map(|round| round.model).map(|m| m.difference.abs());
-    let model = errors.reduce(f64::max).map(|error| json!({ "largestError": error }));
-    results([
-        ("acknowledged", sum(|round| round.acknowledged)),
-        ("conflicts", sum(|round| round.conflicts)),
-        ("indeterminate", sum(|round| round.indeterminate)),
-        ("refused", sum(|round| round.refused)),
-        ("lost", balance(|balance| balance.lost)),
-        ("invented", balance(|balance| balance.invented)),
-        ("with", Value::Object(each.collect())),
-        ("curve", json!(curve)),
-        ("model", json!(model)),
-    ])
+    let model = errors.reduce(f64::max).map(|largest_error| SimulationFit { largest_error });
+    ContendResults {
+        acknowledged: sum(|round| round.acknowledged),
+        conflicts: sum(|round| round.conflicts),
+        indeterminate: sum(|round| round.indeterminate),
+        refused: sum(|round| round.refused),
+        lost: balance(|balance| balance.lost),
+        invented: balance(|balance| balance.invented),
+        rounds: each.collect(),
+        curve,
+        model,
+    }
 }

@@ -1,5 +1,5 @@
-//! Counters that are objects of an apiserver: a Todo counts in its message, a
-//! ConfigMap in an entry, and an object of the scenario's own in any field.
+//! The counters of a `contend` step as Kubernetes objects. The value is in the message of a Todo,
+//! an entry of a ConfigMap, or any field of the scenario's own entity.
 
 use std::time::Duration;
 
@@ -11,20 +11,19 @@ use kab_scenario::model::{Contend, Counter, Outline, Strategy};
 use kube::Client;
 use serde_json::{Value, json};
 
-use super::Tried;
-use super::line::Exchange;
-use crate::ask::{Answer, Question, ask};
-use crate::cell::Cell;
+use super::AttemptOutcome;
+use super::records::Exchange;
+use crate::api::{HttpRequest, HttpResponse, send};
 use crate::steps::StepError;
+use crate::system::System;
 
-/// Counters at a time that are made.
+/// How many counters are created at a time.
 const MAX_CONCURRENT: usize = 16;
 
-/// What an apiserver says in a 422 if a JSON patch does not fit the object: the
-/// `test` has failed. Whoever breaks a rule is told which.
+/// The message of a 422 for a failed `test` of a JSON patch. Validation errors have other messages.
 const TEST_FAILED: &str = "the server rejected our request due to an error in our request";
 
-/// Name and text in an example of the scenario's own objects.
+/// Fills the placeholders in the template of the scenario's own entity.
 const EXAMPLE: &str = "counter";
 
 pub struct Objects {
@@ -34,36 +33,36 @@ pub struct Objects {
     deadline: Duration,
 }
 
-/// Where and how a kind of object counts.
+/// A kind of object, and where it stores the counter.
 struct Kind {
     api_version: String,
     name: String,
-    /// The collection.
+    /// The path of the collection.
     path: String,
-    /// Everything beside the counter that an object must have.
+    /// The other required fields.
     rest: Value,
     /// The field with the counter, as a JSON pointer.
     field: String,
-    /// Whether the field has a text.
+    /// Whether the value is stored as a string.
     is_text: bool,
 }
 
 impl Kind {
-    /// That of `counter`; `own` are the scenario's own objects.
-    fn of(counter: &Counter, own: Option<&Outline>, namespace: &str) -> Self {
+    /// `custom` is the scenario's own entity, if it has one.
+    fn of(counter: &Counter, custom: Option<&Outline>, namespace: &str) -> Self {
         let place = |api: &str, plural: &str| format!("{api}/namespaces/{namespace}/{plural}");
-        match (counter, own) {
-            (Counter::Field(field), Some(own)) => {
-                let api_version = format!("{}/{}", own.group, own.version);
+        match (counter, custom) {
+            (Counter::Field(field), Some(custom)) => {
+                let api_version = format!("{}/{}", custom.group, custom.version);
                 let api = format!("/apis/{api_version}");
                 Self {
-                    path: match own.namespaced {
-                        true => place(&api, &own.plural),
-                        false => format!("{api}/{}", own.plural),
+                    path: match custom.namespaced {
+                        true => place(&api, &custom.plural),
+                        false => format!("{api}/{}", custom.plural),
                     },
                     api_version,
-                    name: own.kind.clone(),
-                    rest: own.example(EXAMPLE, EXAMPLE),
+                    name: custom.kind.clone(),
+                    rest: custom.example(EXAMPLE, EXAMPLE),
                     field: format!("/{}", field.replace('.', "/")),
                     is_text: false,
                 }
@@ -80,7 +79,7 @@ impl Kind {
                 api_version: API_VERSION.to_owned(),
                 name: KIND.to_owned(),
                 path: place(&format!("/apis/{API_VERSION}"), PLURAL),
-                // A Todo must have it, and who applies it without gives it up.
+                // Required, and an apply without this field would remove it.
                 rest: json!({ "spec": { "when": "2030-01-01T00:00:00Z" } }),
                 field: "/spec/message".to_owned(),
                 is_text: true,
@@ -88,7 +87,7 @@ impl Kind {
         }
     }
 
-    /// Behind the path of an object where the field is written.
+    /// The suffix of the object's path for writing the counter.
     fn subresource(&self) -> &'static str {
         if self.field.starts_with("/status/") { "/status" } else { "" }
     }
@@ -109,13 +108,13 @@ impl Kind {
         *place = self.number(value);
     }
 
-    /// What `object` has in the field.
+    /// Reads the counter from `object`.
     fn value(&self, object: &Value) -> Option<u64> {
         let found = object.pointer(&self.field)?;
         found.as_u64().or_else(|| found.as_str()?.parse().ok())
     }
 
-    /// The object `name` with `rest`, as it is applied.
+    /// Adds type and name to the fields in `rest`.
     fn object(&self, name: &str, rest: Value) -> Value {
         let mut object = rest;
         object["apiVersion"] = self.api_version.clone().into();
@@ -126,32 +125,31 @@ impl Kind {
 }
 
 impl Objects {
-    pub async fn make(
+    pub async fn set_up(
         names: &[String],
         step: &Contend,
         writers: u32,
-        cell: &Cell<'_>,
+        system: &System,
     ) -> Result<Self, StepError> {
-        let account = cell.system().await.load_account(0).await?;
-        let namespace = cell.system().await.namespace().to_owned();
+        let account = system.read().await.load_account(0).await?;
+        let namespace = system.namespace().await;
         let objects = Self {
             client: connect(&account).await?,
             strategy: step.strategy,
-            kind: Kind::of(&step.counter, cell.entity.as_ref(), &namespace),
+            kind: Kind::of(&step.counter, system.entity.as_ref(), &namespace),
             deadline: step.deadline.duration(),
         };
         for names in names.chunks(MAX_CONCURRENT) {
             try_join_all(names.iter().map(|name| objects.create(name))).await?;
         }
-        // A connection for each writer, so that none is measured.
+        // Open a connection per writer now, so that connecting is not measured.
         if let Some(name) = names.first() {
             join_all((0..writers).map(|_| objects.get(name))).await;
         }
         Ok(objects)
     }
 
-    /// Applied by the first writer, so that with a field manager of its own each
-    /// there is one who has the field.
+    /// Creates a counter as writer 0, so that one of the writers' field managers owns the field.
     async fn create(&self, name: &str) -> Result<(), StepError> {
         if !self.kind.subresource().is_empty() {
             let object = self.kind.object(name, self.kind.rest.clone());
@@ -160,16 +158,16 @@ impl Objects {
         self.applied(name, self.count(name, 0, false, 0)).await
     }
 
-    async fn applied(&self, name: &str, question: Question) -> Result<(), StepError> {
-        let answer = self.ask(question).await?;
-        match answer.class {
+    async fn applied(&self, name: &str, request: HttpRequest) -> Result<(), StepError> {
+        let response = self.send(request).await?;
+        match response.class {
             Class::Applied => Ok(()),
-            _ => Err(StepError::NoCounter { name: name.to_owned(), said: answer.excerpt }),
+            _ => Err(StepError::NoCounter { name: name.to_owned(), message: response.excerpt }),
         }
     }
 
-    /// Has `writer` apply `value`.
-    fn count(&self, name: &str, writer: u32, force: bool, value: u64) -> Question {
+    /// Builds the server-side apply with which `writer` sets `value`.
+    fn count(&self, name: &str, writer: u32, force: bool, value: u64) -> HttpRequest {
         let subresource = self.kind.subresource();
         // A status is applied alone.
         let rest = if subresource.is_empty() { self.kind.rest.clone() } else { json!({}) };
@@ -178,52 +176,58 @@ impl Objects {
         self.apply(name, subresource, writer, force, &object)
     }
 
-    pub async fn add(&self, writer: u32, name: &str) -> Result<Tried, StepError> {
+    pub async fn add(&self, writer: u32, name: &str) -> Result<AttemptOutcome, StepError> {
         let read = self.get(name).await?;
         let before = exchange(&read, 0);
         let object = serde_json::from_slice::<Value>(&read.body).ok();
         let value = object.as_ref().and_then(|object| self.kind.value(object));
         let (Some(object), Some(value), Class::Applied) = (object, value, read.class) else {
-            // Nothing was written, so nothing is open, whatever came of the reading.
+            // Nothing was written, so the outcome is known even if that of the read is not.
             let outcome = match read.class {
                 Class::Applied | Class::Indeterminate => Class::Unavailable,
                 class => class,
             };
-            let said = read.excerpt;
-            return Ok(Tried { outcome, read: Some(before), write: None, value: None, said });
+            let message = read.excerpt;
+            return Ok(AttemptOutcome {
+                outcome,
+                read: Some(before),
+                write: None,
+                value: None,
+                message,
+            });
         };
-        let question = self.write(writer, name, object, value);
-        let sent = question.body.len();
-        let written = self.ask(question).await?;
+        let request = self.write(writer, name, object, value);
+        let sent = request.body.len();
+        let written = self.send(request).await?;
         let outcome = self.outcome(&written);
-        Ok(Tried {
+        Ok(AttemptOutcome {
             outcome,
             read: Some(before),
             write: Some(exchange(&written, sent)),
             value: Some(value + 1),
-            said: if outcome == Class::Applied { String::new() } else { written.excerpt },
+            message: if outcome == Class::Applied { String::new() } else { written.excerpt },
         })
     }
 
-    fn outcome(&self, written: &Answer) -> Class {
+    fn outcome(&self, written: &HttpResponse) -> Class {
         match (self.strategy, written.status) {
             (Strategy::JsonPatch, Some(422)) if written.excerpt.contains(TEST_FAILED) => {
                 Class::Conflict
             }
-            // An etcd that was too slow may have done it all the same.
+            // After a timeout, etcd may still have committed the write.
             (_, Some(500..)) => Class::Indeterminate,
             _ => written.class,
         }
     }
 
-    /// The request that writes `value` and one in place of `object`.
-    fn write(&self, writer: u32, name: &str, mut object: Value, value: u64) -> Question {
+    /// Builds the request that changes the counter in `object` from `value` to `value + 1`.
+    fn write(&self, writer: u32, name: &str, mut object: Value, value: u64) -> HttpRequest {
         let (next, path) = (value + 1, format!("{name}{}", self.kind.subresource()));
         match self.strategy {
             Strategy::MergePatch => {
                 let mut patch = json!({});
                 self.kind.put(&mut patch, next);
-                self.question("PATCH", &path, "application/merge-patch+json", &patch)
+                self.build_request("PATCH", &path, "application/merge-patch+json", &patch)
             }
             Strategy::JsonPatch => {
                 let (field, number) = (&self.kind.field, |value| self.kind.number(value));
@@ -231,12 +235,12 @@ impl Objects {
                     { "op": "test", "path": field, "value": number(value) },
                     { "op": "replace", "path": field, "value": number(next) },
                 ]);
-                self.question("PATCH", &path, "application/json-patch+json", &patch)
+                self.build_request("PATCH", &path, "application/json-patch+json", &patch)
             }
             Strategy::Apply | Strategy::ForceApply => {
                 self.count(name, writer, self.strategy == Strategy::ForceApply, next)
             }
-            // Of SQL there is none here.
+            // The SQL strategies never get here.
             Strategy::Put
             | Strategy::BlindPut
             | Strategy::SqlIncrement
@@ -247,7 +251,7 @@ impl Objects {
                 if let (Some(metadata), Strategy::BlindPut) = (metadata, self.strategy) {
                     metadata.remove("resourceVersion");
                 }
-                self.question("PUT", &path, "application/json", &object)
+                self.build_request("PUT", &path, "application/json", &object)
             }
         }
     }
@@ -259,40 +263,32 @@ impl Objects {
         writer: u32,
         force: bool,
         object: &Value,
-    ) -> Question {
+    ) -> HttpRequest {
         let options = format!("{name}{subresource}?fieldManager=writer-{writer}&force={force}");
-        self.question("PATCH", &options, "application/apply-patch+yaml", object)
+        self.build_request("PATCH", &options, "application/apply-patch+yaml", object)
     }
 
-    fn question(&self, method: &str, name: &str, kind: &str, body: &Value) -> Question {
-        Question {
-            method: method.to_owned(),
-            path: format!("{}/{name}", self.kind.path),
-            headers: vec![
-                ("accept".to_owned(), "application/json".to_owned()),
-                ("content-type".to_owned(), kind.to_owned()),
-            ],
-            body: body.to_string().into_bytes(),
-        }
+    fn build_request(&self, method: &str, name: &str, kind: &str, body: &Value) -> HttpRequest {
+        let path = format!("{}/{name}", self.kind.path);
+        HttpRequest::new(method, &path).accept_json().with_body(kind, body.to_string())
     }
 
-    async fn get(&self, name: &str) -> Result<Answer, StepError> {
-        let headers = vec![("accept".to_owned(), "application/json".to_owned())];
-        let (method, path) = ("GET".to_owned(), format!("{}/{name}", self.kind.path));
-        self.ask(Question { method, path, headers, body: Vec::new() }).await
+    async fn get(&self, name: &str) -> Result<HttpResponse, StepError> {
+        let path = format!("{}/{name}", self.kind.path);
+        self.send(HttpRequest::new("GET", &path).accept_json()).await
     }
 
-    async fn ask(&self, question: Question) -> Result<Answer, StepError> {
-        Ok(ask(&self.client, &question, self.deadline).await?)
+    async fn send(&self, request: HttpRequest) -> Result<HttpResponse, StepError> {
+        Ok(send(&self.client, &request, self.deadline).await?)
     }
 
-    /// What the counter holds, and how often it has changed since it was made.
-    pub async fn held(&self, name: &str) -> Result<(Option<u64>, Option<u64>), StepError> {
-        let answer = self.get(name).await?;
-        let Ok(object) = serde_json::from_slice::<Value>(&answer.body) else {
+    /// Returns a counter's value, and how often it changed since its creation.
+    pub async fn read_final(&self, name: &str) -> Result<(Option<u64>, Option<u64>), StepError> {
+        let response = self.get(name).await?;
+        let Ok(object) = serde_json::from_slice::<Value>(&response.body) else {
             return Ok((None, None));
         };
-        // A change of the status is none of the generation.
+        // Status updates do not increase the generation.
         let counts = self.kind.subresource().is_empty();
         let generation = object.pointer("/metadata/generation").and_then(Value::as_u64);
         let generation = generation.filter(|_| counts);
@@ -300,7 +296,12 @@ impl Objects {
     }
 }
 
-fn exchange(answer: &Answer, sent: usize) -> Exchange {
-    let bytes = (sent + answer.body.len()) as u64;
-    Exchange { sent: answer.sent, done: answer.done, status: answer.status, bytes: Some(bytes) }
+fn exchange(response: &HttpResponse, sent: usize) -> Exchange {
+    let bytes = (sent + response.body.len()) as u64;
+    Exchange {
+        sent: response.sent,
+        done: response.done,
+        status: response.status,
+        bytes: Some(bytes),
+    }
 }

@@ -1,5 +1,5 @@
-//! Counters that are rows of PostgreSQL, in a table of their own: no trigger, no
-//! outbox.
+//! The counters of a `contend` step as PostgreSQL rows, in a separate table without the system's
+//! trigger and outbox.
 
 use std::time::Duration;
 
@@ -11,10 +11,10 @@ use tokio::task::JoinHandle;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Error, NoTls};
 
-use super::Tried;
-use super::line::Exchange;
-use crate::cell::Cell;
+use super::AttemptOutcome;
+use super::records::Exchange;
 use crate::steps::StepError;
+use crate::system::System;
 
 const TABLE: &str = "CREATE TABLE IF NOT EXISTS counter \
                      (name text PRIMARY KEY, n bigint NOT NULL DEFAULT 0, \
@@ -27,7 +27,7 @@ pub struct Rows {
     deadline: Duration,
 }
 
-/// A connection, and the task that moves it.
+/// A client, and the task that drives its connection.
 struct Connection(Client, JoinHandle<()>);
 
 impl Drop for Connection {
@@ -37,14 +37,14 @@ impl Drop for Connection {
 }
 
 impl Rows {
-    pub async fn make(
+    pub async fn set_up(
         names: &[String],
         step: &Contend,
         writers: u32,
-        cell: &Cell<'_>,
+        system: &System,
     ) -> Result<Self, StepError> {
         let url = {
-            let system = cell.system().await;
+            let system = system.read().await;
             system.database().ok_or(StepError::NoDatabase)?.admin_url().to_owned()
         };
         let connections = (0..writers.max(1)).map(|_| connect(&url));
@@ -60,8 +60,7 @@ impl Rows {
         Ok(Self { connections, strategy: step.strategy, deadline: step.deadline.duration() })
     }
 
-    pub async fn add(&self, writer: u32, name: &str) -> Tried {
-        // There is one for each writer.
+    pub async fn add(&self, writer: u32, name: &str) -> AttemptOutcome {
         let Connection(client, _) = &self.connections[writer as usize % self.connections.len()];
         if self.strategy == Strategy::SqlIncrement {
             let text = "UPDATE counter SET n = n + 1 WHERE name = $1";
@@ -77,9 +76,9 @@ impl Rows {
         let (n, version) = match found {
             Ok(found) => found,
             // Nothing was written.
-            Err((_, said)) => {
+            Err((_, message)) => {
                 let (outcome, read) = (Class::Unavailable, Some(read));
-                return Tried { outcome, read, write: None, value: None, said };
+                return AttemptOutcome { outcome, read, write: None, value: None, message };
             }
         };
         let next = n + 1;
@@ -94,43 +93,43 @@ impl Rows {
         done(Some(read), write, u64::try_from(next).ok(), written)
     }
 
-    /// What `asked` came to in the time that it may take.
+    /// Runs `query` within the deadline, and measures its time.
     async fn timed<T>(
         &self,
-        asked: impl Future<Output = Result<T, Error>>,
+        query: impl Future<Output = Result<T, Error>>,
     ) -> (Exchange, Result<T, (Class, String)>) {
         let sent = Mono::now();
-        let answer = tokio::time::timeout(self.deadline, asked).await;
+        let response = tokio::time::timeout(self.deadline, query).await;
         let exchange = Exchange { sent, done: Mono::now(), status: None, bytes: None };
-        let answer = match answer {
-            Ok(answer) => answer.map_err(|error| (class_of(&error), told(&error))),
+        let response = match response {
+            Ok(response) => response.map_err(|error| (class_of(&error), error_message(&error))),
             Err(_) => {
                 Err((Class::Indeterminate, format!("no response within {:?}", self.deadline)))
             }
         };
-        (exchange, answer)
+        (exchange, response)
     }
 
-    pub async fn held(&self, name: &str) -> Option<u64> {
+    pub async fn read_final(&self, name: &str) -> Option<u64> {
         let Connection(client, _) = self.connections.first()?;
         let row = client.query_one("SELECT n FROM counter WHERE name = $1", &[&name]).await;
         u64::try_from(row.ok()?.try_get::<_, i64>(0).ok()?).ok()
     }
 }
 
-/// An update of so many rows: of none, if the version is another by now.
+/// Classifies an UPDATE by its row count: 0 means that the version has changed.
 fn done(
     read: Option<Exchange>,
     write: Exchange,
     value: Option<u64>,
     rows: Result<u64, (Class, String)>,
-) -> Tried {
-    let (outcome, said) = match rows {
+) -> AttemptOutcome {
+    let (outcome, message) = match rows {
         Ok(0) => (Class::Conflict, "no row has this version".to_owned()),
         Ok(_) => (Class::Applied, String::new()),
         Err(refused) => refused,
     };
-    Tried { outcome, read, write: Some(write), value, said }
+    AttemptOutcome { outcome, read, write: Some(write), value, message }
 }
 
 fn class_of(error: &Error) -> Class {
@@ -138,25 +137,25 @@ fn class_of(error: &Error) -> Class {
         Some(&SqlState::T_R_SERIALIZATION_FAILURE | &SqlState::T_R_DEADLOCK_DETECTED) => {
             Class::Conflict
         }
-        // A database that answers has done nothing.
+        // An error from the database means that nothing was written.
         Some(_) => Class::Invalid,
         None => Class::Indeterminate,
     }
 }
 
-fn told(error: &Error) -> String {
-    // The error itself says only that there was one.
+fn error_message(error: &Error) -> String {
+    // The outer error says only "db error".
     error.as_db_error().map_or_else(|| error.to_string(), ToString::to_string)
 }
 
 fn failed(action: &'static str) -> impl FnOnce(Error) -> StepError {
-    move |error| StepError::Counters { action, said: told(&error) }
+    move |error| StepError::Counters { action, message: error_message(&error) }
 }
 
 async fn connect(url: &str) -> Result<Connection, Error> {
     let (client, connection) = tokio_postgres::connect(url, NoTls).await?;
     let task = tokio::spawn(async move {
-        // Whoever uses it hears of its end.
+        // The client reports connection errors.
         let _ = connection.await;
     });
     Ok(Connection(client, task))

@@ -1,5 +1,5 @@
-//! From the lines of one round to its numbers. Whoever has the files can count
-//! again.
+//! Computes the measurements of one `contend` round. They depend only on the logged records, so
+//! they can be recomputed from the run folder.
 
 use std::collections::BTreeMap;
 
@@ -7,14 +7,12 @@ use kab_evidence::attempt::Class;
 use kab_stats::contention::{Contention, simulate};
 use serde::Serialize;
 
-use super::line::{Attempt, Exchange, Held, between};
+use super::records::{Attempt, Exchange, FinalValue, between};
 
-/// How many attempts are simulated: the share that conflicts is then known to
-/// less than a percent.
+/// Enough simulated attempts to predict the conflict rate within one percent.
 const SIMULATED: u64 = 20_000;
 
-/// What one round came to: `measure/found.rs` of the scenario's language says what
-/// each number is.
+/// The measurements of one round. `docs/measurements.md` defines each field.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Round {
@@ -33,7 +31,7 @@ pub struct Round {
     pub bytes: Option<u64>,
     pub wasted_bytes: Option<u64>,
     #[serde(flatten)]
-    pub held: Option<Balance>,
+    pub balance: Option<Balance>,
     pub generations: Option<u64>,
     pub unchanged: Option<u64>,
     pub latency: Latency,
@@ -41,20 +39,20 @@ pub struct Round {
     pub model: Option<Model>,
 }
 
-/// Acknowledged increments against what the counters hold.
+/// Compares the acknowledged increments with the final counter values.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Balance {
-    /// Acknowledged and not there, if everything indeterminate was never done.
+    /// Missing increments, if no attempt with an unknown outcome was applied.
     pub lost: u64,
-    /// The same, if all of it was done, and then lost.
+    /// Missing increments, if all such attempts were applied.
     pub lost_at_most: u64,
     pub lost_rate: Option<f64>,
-    /// There, and asked for by nobody.
+    /// Increments that no attempt explains.
     pub invented: u64,
 }
 
-/// Lengths of time in nanoseconds.
+/// Percentiles in nanoseconds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Latency {
     pub p50: Option<u64>,
@@ -62,24 +60,23 @@ pub struct Latency {
     pub max: Option<u64>,
 }
 
-/// What optimistic concurrency predicts.
+/// The prediction of a simulation of optimistic concurrency.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Model {
     pub conflict_rate: f64,
-    /// Measured less predicted.
+    /// The measured conflict rate minus the predicted one.
     pub difference: f64,
 }
 
-/// Counts a round in which `writers` wrote. An increment was tried at most
-/// `most` times; `optimistic` if the store refuses what rests on an old state.
+/// Computes a round's measurements. `optimistic` means that the database rejects stale writes.
 pub fn count(
     writers: u32,
-    most: u32,
+    max_attempts: u32,
     optimistic: bool,
     seed: u64,
     attempts: &[Attempt],
-    held: &[Held],
+    finals: &[FinalValue],
 ) -> Round {
     let of = |class: Class| attempts.iter().filter(move |a| a.outcome == class);
     let number = |class: Class| of(class).count() as u64;
@@ -92,10 +89,13 @@ pub fn count(
     let total_bytes: Option<u64> = attempts.iter().map(bytes).sum();
     let wasted = || attempts.iter().filter(|a| a.outcome != Class::Applied);
     let increments = increments(attempts);
-    let generations: Option<u64> = held.iter().map(|h| h.generations).sum();
+    let generations: Option<u64> = finals.iter().map(|h| h.generations).sum();
     let conflict_rate = share(conflicts, total - indeterminate);
     let model = (optimistic && writers > 0)
-        .then(|| simulate(&played(writers, most, attempts), SIMULATED, seed)?.conflict_rate())
+        .then(|| {
+            simulate(&simulation_input(writers, max_attempts, attempts), SIMULATED, seed)?
+                .conflict_rate()
+        })
         .flatten()
         .zip(conflict_rate);
     Round {
@@ -112,11 +112,11 @@ pub fn count(
         requests: attempts.iter().map(requests).sum(),
         wasted_requests: wasted().map(requests).sum(),
         bytes: total_bytes,
-        // Where nobody counts them, none are wasted either.
+        // Unknown rather than 0 if sizes are not measured.
         wasted_bytes: total_bytes.and_then(|_| wasted().map(bytes).sum()),
-        held: balance(attempts, held),
+        balance: balance(attempts, finals),
         generations,
-        // Each acknowledged write should have made one.
+        // Each acknowledged write should have increased the generation.
         unchanged: generations.map(|made| acknowledged.saturating_sub(made)),
         latency: latency(increments.into_values().flatten().collect()),
         window: latency(of(Class::Applied).filter_map(window).collect()),
@@ -125,27 +125,26 @@ pub fn count(
     }
 }
 
-/// Each counter's acknowledged increments against what it holds; none if one
-/// could not be read.
-fn balance(attempts: &[Attempt], held: &[Held]) -> Option<Balance> {
+/// Returns `None` if a counter could not be read.
+fn balance(attempts: &[Attempt], finals: &[FinalValue]) -> Option<Balance> {
     let mut expected: BTreeMap<u32, (u64, u64)> = BTreeMap::new();
     for attempt in attempts {
-        let (sure, perhaps) = expected.entry(attempt.key).or_default();
+        let (certain, possible) = expected.entry(attempt.key).or_default();
         match attempt.outcome {
-            Class::Applied => *sure += 1,
-            Class::Indeterminate => *perhaps += 1,
+            Class::Applied => *certain += 1,
+            Class::Indeterminate => *possible += 1,
             _ => {}
         }
     }
     let mut balance = Balance::default();
-    for counter in held {
+    for counter in finals {
         let value = counter.value?;
-        let (sure, perhaps) = expected.remove(&counter.key).unwrap_or_default();
-        balance.lost += sure.saturating_sub(value);
-        balance.lost_at_most += (sure + perhaps).saturating_sub(value);
-        balance.invented += value.saturating_sub(sure + perhaps);
+        let (certain, possible) = expected.remove(&counter.key).unwrap_or_default();
+        balance.lost += certain.saturating_sub(value);
+        balance.lost_at_most += (certain + possible).saturating_sub(value);
+        balance.invented += value.saturating_sub(certain + possible);
     }
-    // What was written to a counter that nobody looked at cannot be judged.
+    // Some attempts wrote to a counter that was not read.
     if !expected.is_empty() {
         return None;
     }
@@ -154,8 +153,7 @@ fn balance(attempts: &[Attempt], held: &[Held]) -> Option<Balance> {
     Some(balance)
 }
 
-/// Every increment, and how long it took if it was acknowledged, all its attempts
-/// included.
+/// Returns each increment's duration over all its attempts; `None` if it was not acknowledged.
 fn increments(attempts: &[Attempt]) -> BTreeMap<(u32, u64), Option<u64>> {
     let mut began = BTreeMap::new();
     let mut took = BTreeMap::new();
@@ -170,7 +168,7 @@ fn increments(attempts: &[Attempt]) -> BTreeMap<(u32, u64), Option<u64>> {
     took
 }
 
-/// From a reading to the answer to the write that rests on it.
+/// The time from the response to the read until the response to the write.
 fn window(attempt: &Attempt) -> Option<u64> {
     Some(between(attempt.read?.done, attempt.write?.done))
 }
@@ -182,7 +180,7 @@ fn latency(mut times: Vec<u64>) -> Latency {
     Latency { p50: at(50).copied(), p99: at(99).copied(), max: times.last().copied() }
 }
 
-/// Acknowledged increments a second, from the first request to the last answer.
+/// Acknowledged increments per second, from the first request to the last response.
 fn goodput(attempts: &[Attempt], acknowledged: u64) -> Option<f64> {
     let exchanges = || attempts.iter().flat_map(|a| [a.read, a.write]).flatten();
     let from = exchanges().map(|e| e.sent).min()?;
@@ -194,8 +192,8 @@ fn share(part: u64, of: u64) -> Option<f64> {
     (of > 0).then(|| part as f64 / of as f64)
 }
 
-/// The same writers, with the times that were measured of them.
-fn played(writers: u32, most: u32, attempts: &[Attempt]) -> Contention {
+/// Builds the simulation's input from the measured times.
+fn simulation_input(writers: u32, max_attempts: u32, attempts: &[Attempt]) -> Contention {
     let mut weights: BTreeMap<u32, u64> = BTreeMap::new();
     for attempt in attempts.iter().filter(|attempt| attempt.attempt == 1) {
         *weights.entry(attempt.key).or_default() += 1;
@@ -207,7 +205,7 @@ fn played(writers: u32, most: u32, attempts: &[Attempt]) -> Contention {
     let pause = |a: &Attempt| Some(between(a.read?.done, a.write?.sent));
     Contention {
         writers,
-        attempts: most,
+        attempts: max_attempts,
         weights: weights.into_values().collect(),
         reads: attempts.iter().filter_map(|a| a.read.as_ref().map(Exchange::nanos)).collect(),
         pauses: attempts.iter().filter_map(pause).collect(),
@@ -217,5 +215,4 @@ fn played(writers: u32, most: u32, attempts: &[Attempt]) -> Contention {
 }
 
 #[cfg(test)]
-#[path = "tally_tests.rs"]
 mod tests;

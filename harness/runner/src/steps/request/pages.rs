@@ -6,35 +6,35 @@ use kab_evidence::clock::Mono;
 use kube::Client;
 use serde_json::Value;
 
-use crate::ask::{Answer, AskError, Question, ask};
+use crate::api::{HttpRequest, HttpResponse, RequestError, send};
 
 /// Requests one page after the other, all within `deadline`. The result is the last page with the
 /// items of all pages, or the first response that is no page.
 pub async fn all(
     client: &Client,
-    first: &Question,
+    first: &HttpRequest,
     deadline: Duration,
-) -> Result<Answer, AskError> {
+) -> Result<HttpResponse, RequestError> {
     let sent = Mono::now();
-    let (mut question, mut items, mut size) = (first.clone(), Vec::new(), 0);
+    let (mut request, mut items, mut size) = (first.clone(), Vec::new(), 0);
     loop {
         let left = deadline.saturating_sub(Mono::now().since(sent));
-        let answer = ask(client, &question, left).await?;
-        size += answer.size;
-        let mut page: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
+        let response = send(client, &request, left).await?;
+        size += response.size;
+        let mut page: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         let Some(more) = page.get_mut("items").and_then(Value::as_array_mut) else {
-            return Ok(Answer { sent, size, ..answer });
+            return Ok(HttpResponse { sent, size, ..response });
         };
         items.append(more);
         let Some(next) = next_path(&first.path, &page) else {
             page["items"] = Value::Array(items);
-            return Ok(Answer { sent, size, body: page.to_string().into(), ..answer });
+            return Ok(HttpResponse { sent, size, body: page.to_string().into(), ..response });
         };
-        question.path = next;
+        request.path = next;
     }
 }
 
-/// The path of the page after `page`, in the list that starts at `first`; none after the last page.
+/// Returns the path of the page after `page`, if any, in the list that starts at `first`.
 fn next_path(first: &str, page: &Value) -> Option<String> {
     let token = page.pointer("/metadata/continue").or_else(|| page.get("continue"))?;
     let token = token.as_str().filter(|token| !token.is_empty())?;

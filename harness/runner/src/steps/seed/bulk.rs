@@ -14,32 +14,27 @@ use kab_scenario::model::Seed;
 use kab_verdict::cost::Shape;
 use serde_json::{Value, json};
 
-use crate::cell::Cell;
+use crate::cluster::Cluster;
 use crate::steps::StepError;
-use crate::steps::copy::{Original, await_seen, numbered_uid};
+use crate::steps::copy::{Original, await_visible, numbered_uid};
+use crate::system::System;
 
 /// Resident memory of the API server and etcd for each Todo, and for each byte of its message. Both
 /// are low estimates: they only stop runs that cannot succeed.
 const MEMORY_PER_OBJECT: f64 = 8_000.0;
 const MEMORY_PER_BYTE: f64 = 2.0;
 
-/// The objects do not fit.
+/// The objects do not fit into memory or into etcd.
 #[derive(Debug, thiserror::Error)]
 pub enum BulkError {
-    /// Into this machine.
     #[error(
         "the API server and etcd need at least {:.1} GB of memory for these objects, and {:.1} GB \
          are available; use fewer or smaller objects, or a larger machine",
         .needed / 1e9,
         .available / 1e9
     )]
-    Memory {
-        /// Bytes.
-        needed: f64,
-        /// Bytes.
-        available: f64,
-    },
-    /// Into etcd, whose pages are larger than their content.
+    Memory { needed: f64, available: f64 },
+    /// Not checked in advance: etcd's pages are larger than their content.
     #[error(
         "etcd reached its quota before all objects were stored; use fewer or smaller objects, or \
          raise the quota with `--set cluster.etcd.quota=SIZE`"
@@ -48,8 +43,13 @@ pub enum BulkError {
 }
 
 /// Writes all Todos of `work` but the first.
-pub(super) async fn rest(step: &Seed, work: &Work, cell: &Cell<'_>) -> Result<(), StepError> {
-    let system = cell.system().await;
+pub(super) async fn write_rest(
+    step: &Seed,
+    work: &Work,
+    cluster: &Cluster<'_>,
+    system: &System,
+) -> Result<(), StepError> {
+    let system = system.read().await;
     let (database, namespace) = (system.database().cloned(), system.namespace().to_owned());
     drop(system);
     if let Some(database) = database {
@@ -59,11 +59,11 @@ pub(super) async fn rest(step: &Seed, work: &Work, cell: &Cell<'_>) -> Result<()
     if let Some(memory) = cgroup::memory() {
         check_memory(step, memory.available as f64)?;
     }
-    let local = cell.local().ok_or(DeployError::NoApiserver)?;
+    let local = cluster.local().ok_or(DeployError::NoApiserver)?;
     let collection = format!("/apis/{GROUP}/{VERSION}/namespaces/{namespace}/{PLURAL}");
     let path = |index| format!("{collection}/{}", work.todos.code(index));
     into_etcd(&path(0), step.count, work, local).await?;
-    await_seen(path(step.count - 1), &connect(cell.admin()?).await?).await
+    await_visible(path(step.count - 1), &connect(cluster.admin()?).await?).await
 }
 
 /// The shape of the first Todo, for the cost model.

@@ -1,0 +1,321 @@
+//! Sends single HTTP requests, and selects values from their responses.
+//!
+//! Error statuses, timeouts and broken connections are ordinary responses here, because steps
+//! measure them.
+
+pub mod discovery;
+
+use std::error::Error;
+use std::time::Duration;
+
+use bytes::{Bytes, BytesMut};
+use http::{HeaderName, HeaderValue, Request, Uri};
+use http_body_util::BodyExt;
+use kab_backend::root_cause;
+use kab_evidence::attempt::{Class, Selected};
+use kab_evidence::clock::Mono;
+use kab_evidence::exposition::{self, Line};
+use kube::Client;
+use kube::client::Body;
+use sha2::{Digest, Sha256};
+
+/// Selected texts above this many bytes are abbreviated.
+const MAX_TEXT_BYTES: usize = 4096;
+
+/// Bytes of the body that [`send_truncated`] keeps.
+const TRUNCATED_BYTES: usize = 4 * EXCERPT;
+
+/// Characters in the excerpt of a response.
+const EXCERPT: usize = 300;
+
+/// A request or its client could not be built.
+#[derive(Debug, thiserror::Error)]
+pub enum RequestError {
+    #[error(transparent)]
+    Client(#[from] kab_backend::client::ClientError),
+    #[error("cannot create a client for {url}: {source}")]
+    Plain { url: String, source: kab_route::RouteError },
+    #[error("invalid request {method} {path}: {source}; check the path and the headers")]
+    Invalid { method: String, path: String, source: http::Error },
+    #[error("{url:?} is not a URL: {source}")]
+    Url { url: String, source: http::uri::InvalidUri },
+}
+
+/// A client of the plain HTTP server at `url`.
+pub fn plain(url: &str) -> Result<Client, RequestError> {
+    let uri: Uri =
+        url.parse().map_err(|source| RequestError::Url { url: url.to_owned(), source })?;
+    let client = kab_backend::client::connect_plain(uri);
+    client.map_err(|source| RequestError::Plain { url: url.to_owned(), source })
+}
+
+/// A request, with a path relative to the client's server.
+#[derive(Debug, Clone)]
+pub struct HttpRequest {
+    pub method: String,
+    pub path: String,
+    pub headers: Vec<(String, String)>,
+    pub body: Vec<u8>,
+}
+
+impl HttpRequest {
+    pub fn new(method: &str, path: &str) -> Self {
+        Self { method: method.into(), path: path.into(), headers: Vec::new(), body: Vec::new() }
+    }
+
+    /// Requests JSON, unless there is an `accept` header already.
+    pub fn accept_json(self) -> Self {
+        self.default_header("accept", "application/json")
+    }
+
+    /// Sets the body, and its content type unless there is one already.
+    pub fn with_body(self, content_type: &str, body: impl Into<Vec<u8>>) -> Self {
+        Self { body: body.into(), ..self }.default_header("content-type", content_type)
+    }
+
+    fn default_header(mut self, name: &str, value: &str) -> Self {
+        if self.headers.iter().all(|(present, _)| present != name) {
+            self.headers.push((name.to_owned(), value.to_owned()));
+        }
+        self
+    }
+}
+
+/// The outcome of a request. `status` is `None` if the server did not respond.
+#[derive(Debug)]
+pub struct HttpResponse {
+    pub sent: Mono,
+    pub done: Mono,
+    pub status: Option<u16>,
+    pub class: Class,
+    /// The body, or its beginning.
+    pub body: Bytes,
+    /// Bytes of the whole body.
+    pub size: u64,
+    /// The start of the body, or the reason why there was no response.
+    pub excerpt: String,
+}
+
+/// Sends `request` once. Fails only if the request is malformed.
+pub async fn send(
+    client: &Client,
+    request: &HttpRequest,
+    deadline: Duration,
+) -> Result<HttpResponse, RequestError> {
+    read(client, request, deadline, usize::MAX).await
+}
+
+/// Like [`send`], but keeps only the start of the body, so that concurrent large responses do not
+/// fill kab's memory.
+pub async fn send_truncated(
+    client: &Client,
+    request: &HttpRequest,
+    deadline: Duration,
+) -> Result<HttpResponse, RequestError> {
+    read(client, request, deadline, TRUNCATED_BYTES).await
+}
+
+async fn read(
+    client: &Client,
+    request: &HttpRequest,
+    deadline: Duration,
+    keep: usize,
+) -> Result<HttpResponse, RequestError> {
+    let built = build(request)?;
+    let sent = Mono::now();
+    let result = tokio::time::timeout(deadline, exchange(client, built, keep)).await;
+    let done = Mono::now();
+    let no_response = |class, excerpt| HttpResponse {
+        sent,
+        done,
+        status: None,
+        class,
+        body: Bytes::new(),
+        size: 0,
+        excerpt,
+    };
+    Ok(match result {
+        Err(_) => no_response(Class::Indeterminate, format!("no response within {deadline:?}")),
+        Ok(Err(error)) => no_response(class_of(&*error), root_cause(&*error)),
+        Ok(Ok((status, body, size))) => HttpResponse {
+            sent,
+            done,
+            status: Some(status),
+            class: Class::of_status(status),
+            excerpt: String::from_utf8_lossy(&body).chars().take(EXCERPT).collect(),
+            body,
+            size,
+        },
+    })
+}
+
+fn build(request: &HttpRequest) -> Result<Request<Body>, RequestError> {
+    let bad = |source| RequestError::Invalid {
+        method: request.method.clone(),
+        path: request.path.clone(),
+        source,
+    };
+    let mut builder = Request::builder().method(request.method.as_str()).uri(request.path.as_str());
+    for (name, value) in &request.headers {
+        let header = HeaderName::try_from(name).map_err(http::Error::from).map_err(bad)?;
+        let value = HeaderValue::try_from(value).map_err(http::Error::from).map_err(bad)?;
+        builder = builder.header(header, value);
+    }
+    builder.body(Body::from(request.body.clone())).map_err(bad)
+}
+
+type Boxed = Box<dyn Error + Send + Sync>;
+
+/// Returns the status, at least the first `keep` bytes of the body, and the body's full size.
+async fn exchange(
+    client: &Client,
+    request: Request<Body>,
+    keep: usize,
+) -> Result<(u16, Bytes, u64), Boxed> {
+    let response = client.send(request).await?;
+    let status = response.status().as_u16();
+    let (mut kept, mut size) = (BytesMut::new(), 0);
+    let mut body = response.into_body();
+    while let Some(frame) = body.frame().await {
+        let Ok(piece) = frame?.into_data() else { continue };
+        size += piece.len() as u64;
+        if kept.len() < keep {
+            kept.extend_from_slice(&piece);
+        }
+    }
+    Ok((status, kept.freeze(), size))
+}
+
+/// Classifies a transport error. Only a failed connect proves that the request had no effect.
+fn class_of(error: &(dyn Error + 'static)) -> Class {
+    let mut cause = Some(error);
+    while let Some(error) = cause {
+        let refused = error.downcast_ref::<hyper_util::client::legacy::Error>();
+        if refused.is_some_and(hyper_util::client::legacy::Error::is_connect) {
+            return Class::Unavailable;
+        }
+        cause = error.source();
+    }
+    Class::Indeterminate
+}
+
+/// Looks up a JSON pointer or a metric in `body`. Returns `None` if the body is not JSON and has no
+/// such metric. With `stream`, the body is a sequence of JSON values, treated as an array.
+pub fn select(body: &[u8], select: &str, stream: bool) -> Option<Selected> {
+    let json: Result<serde_json::Value, _> = match stream {
+        true => {
+            serde_json::Deserializer::from_slice(body).into_iter::<serde_json::Value>().collect()
+        }
+        false => serde_json::from_slice(body),
+    };
+    let Ok(json) = json else { return metric(body, select).map(Selected::Number) };
+    let entries = |n: usize| Selected::Entries(u64::try_from(n).unwrap_or(u64::MAX));
+    Some(match json.pointer(select) {
+        None | Some(serde_json::Value::Null) => Selected::Absent,
+        Some(serde_json::Value::Bool(flag)) => Selected::Flag(*flag),
+        Some(serde_json::Value::Number(number)) => {
+            number.as_f64().map_or(Selected::Absent, Selected::Number)
+        }
+        Some(serde_json::Value::String(text)) => Selected::Text(bounded(text)),
+        Some(serde_json::Value::Array(items)) => entries(items.len()),
+        Some(serde_json::Value::Object(fields)) => entries(fields.len()),
+    })
+}
+
+/// The sum of all values of the metric `/NAME` in a text: lines such as `NAME{a="b"} 1` of Prometheus, or
+/// `# NAME = 1` of a Go profile.
+fn metric(body: &[u8], select: &str) -> Option<f64> {
+    let name = select.strip_prefix('/').filter(|name| !name.is_empty())?;
+    let values =
+        std::str::from_utf8(body).ok()?.lines().filter_map(|line| {
+            match exposition::parse(line.as_bytes()).ok()? {
+                Line::Sample(sample) => (sample.name == name).then_some(sample.value),
+                _ => line.strip_prefix("# ")?.strip_prefix(name)?.strip_prefix(" = ")?.parse().ok(),
+            }
+        });
+    values.reduce(|sum, value| sum + value).filter(|sum| sum.is_finite())
+}
+
+/// Abbreviates a long text to its start and its SHA-256, so that different texts stay different.
+fn bounded(text: &str) -> String {
+    if text.len() <= MAX_TEXT_BYTES {
+        return text.to_owned();
+    }
+    let start: String = text.chars().take(EXCERPT).collect();
+    let digest = Sha256::digest(text.as_bytes());
+    let hex: String = digest.iter().map(|byte| format!("{byte:02x}")).collect();
+    format!("{start}… (sha256:{hex})")
+}
+
+/// Formats a selected value for use as a placeholder.
+pub fn as_text(selected: &Selected) -> Option<String> {
+    Some(match selected {
+        Selected::Absent => return None,
+        Selected::Text(text) => text.clone(),
+        Selected::Number(number) => number.to_string(),
+        Selected::Flag(flag) => flag.to_string(),
+        Selected::Entries(count) => count.to_string(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn selected_values_keep_their_type() {
+        let body = br#"{"a":[1,2],"t":"x","n":1.5,"f":false,"z":null,"d":{"tls.crt":"pem"}}"#;
+        let found = |pointer| select(body, pointer, false).unwrap();
+        assert_eq!(found("/a"), Selected::Entries(2));
+        assert_eq!(found(""), Selected::Entries(6));
+        assert_eq!(found("/a/1"), Selected::Number(2.0));
+        assert_eq!(found("/t"), Selected::Text("x".into()));
+        assert_eq!(found("/f"), Selected::Flag(false));
+        assert_eq!(found("/d/tls.crt"), Selected::Text("pem".into()));
+        assert_eq!((found("/z"), found("/nowhere")), (Selected::Absent, Selected::Absent));
+        assert_eq!(select(b"no JSON", "", false), None);
+        let events = b"{\"type\":\"ADDED\"}\n{\"type\":\"ERROR\"}\n";
+        assert_eq!(select(events, "", true), Some(Selected::Entries(2)));
+        assert_eq!(select(events, "/1/type", true), Some(Selected::Text("ERROR".into())));
+        assert_eq!(as_text(&Selected::Number(7.0)).unwrap(), "7");
+    }
+
+    #[test]
+    fn a_metric_is_selected_from_a_text_by_its_whole_name() {
+        let body = b"# HELP calls 9\ncalls{a=\"b c\"} 2\ncalls 1e1\ncalls_sum 5\n# HeapAlloc = 7\n";
+        assert_eq!(select(body, "/calls", false), Some(Selected::Number(12.0)));
+        assert_eq!(select(body, "/HeapAlloc", false), Some(Selected::Number(7.0)));
+        assert_eq!((select(body, "/Heap", false), select(body, "/", false)), (None, None));
+    }
+
+    #[test]
+    fn abbreviated_texts_stay_distinct() {
+        let long = |end: char| bounded(&("é".repeat(5_000) + &end.to_string()));
+        assert!(long('a').len() < 1_000);
+        assert_ne!(long('a'), long('b'));
+        assert_eq!(bounded("short"), "short");
+    }
+
+    #[tokio::test]
+    async fn a_failed_connect_is_unavailable_and_a_disconnect_is_indeterminate() {
+        kab_backend::client::install_tls_provider();
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let client = plain(&format!("http://{address}")).unwrap();
+        let request = HttpRequest::new("POST", "/x").with_body("application/json", "{}");
+        let minute = Duration::from_secs(60);
+        let hang_up = async {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            let mut begun = [0; 1];
+            tokio::io::AsyncReadExt::read_exact(&mut stream, &mut begun).await.unwrap();
+        };
+        let (response, ()) = tokio::join!(send(&client, &request, minute), hang_up);
+        let response = response.unwrap();
+        assert_eq!((response.status, response.class), (None, Class::Indeterminate));
+        drop(listener);
+        let response = send(&client, &request, minute).await.unwrap();
+        assert_eq!((response.status, response.class), (None, Class::Unavailable), "{response:?}");
+        let odd = HttpRequest { path: "/a b".into(), ..request };
+        assert!(send(&client, &odd, minute).await.is_err());
+    }
+}

@@ -1,0 +1,175 @@
+//! The running infrastructure of a cell: control plane, database servers, and all processes.
+//!
+//! `environment` starts it. Steps use it to reach the servers and to start processes.
+
+mod control_plane;
+pub mod exits;
+mod node_processes;
+pub mod restart;
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr};
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+
+use kab_backend::deploy::DeployError;
+use kab_backend::operator::LocalOperator;
+use kab_evidence::event::EventKind;
+use kab_evidence::process::kind_of;
+use kab_lab::kind::Kind;
+use kab_lab::local::Local;
+use kab_lab::process::{Deaths, Supervisor};
+use kab_lab::progress::Progress;
+use kab_lab::servers::Servers;
+
+pub use self::control_plane::{ApiOnlyCluster, ControlPlane};
+use self::node_processes::NodeProcesses;
+use crate::recorder::Recorder;
+use crate::sync::locked;
+
+/// The tags of kab's own image on the nodes. Scenarios upgrade from the first to the second.
+pub const IMAGES: [&str; 2] = ["kab:1.0.0", "kab:1.1.0"];
+
+pub struct Cluster<'a> {
+    /// `None` for the conventional system, unless it runs in pods.
+    pub plane: Option<ControlPlane>,
+    /// PostgreSQL and NATS, for the conventional system or as the API server's datastore.
+    pub servers: Option<Servers>,
+    pub supervisor: &'a Supervisor,
+    /// The kab binary, which also runs the applications and the load workers.
+    pub program: &'a Path,
+    pub pids: Pids,
+    pub node_processes: Mutex<NodeProcesses>,
+    /// kab's own operator, if it deployed the system. It runs pods as local processes.
+    pub operator: Option<LocalOperator>,
+    pod_exits: Mutex<Option<Deaths>>,
+    recorder: &'a Recorder,
+}
+
+impl<'a> Cluster<'a> {
+    /// Creates a cluster without any servers.
+    pub fn new(supervisor: &'a Supervisor, program: &'a Path, recorder: &'a Recorder) -> Self {
+        let pids = Pids::default();
+        pids.add("kab", std::process::id());
+        Self {
+            plane: None,
+            servers: None,
+            supervisor,
+            program,
+            pids,
+            node_processes: Mutex::default(),
+            operator: None,
+            pod_exits: Mutex::default(),
+            recorder,
+        }
+    }
+
+    /// Adds kab's own operator, and tracks its pods from now on.
+    pub fn set_operator(&mut self, operator: LocalOperator) {
+        self.pod_exits = Mutex::new(Some(operator.standin().deaths()));
+        self.operator = Some(operator);
+    }
+
+    /// Returns an administrator's kubeconfig.
+    pub fn admin(&self) -> Result<&Path, DeployError> {
+        self.plane.as_ref().map(ControlPlane::kubeconfig).ok_or(DeployError::NoApiserver)
+    }
+
+    /// Returns the control plane of the provider `local`, the only one with direct access to etcd.
+    pub fn local(&self) -> Option<&Local> {
+        match &self.plane {
+            Some(ControlPlane::Local(local)) => Some(local),
+            _ => None,
+        }
+    }
+
+    /// Returns the cluster of the provider `kind`, the only one that runs the system in pods.
+    pub fn kind(&self) -> Option<&Kind> {
+        match &self.plane {
+            Some(ControlPlane::Kind(kind)) => Some(kind),
+            _ => None,
+        }
+    }
+
+    /// Returns the address at which the API server reaches applications on this machine.
+    pub fn host(&self) -> IpAddr {
+        match &self.plane {
+            Some(ControlPlane::ApiOnlyCluster(cluster)) => cluster.host,
+            _ => Ipv4Addr::LOCALHOST.into(),
+        }
+    }
+
+    /// Returns true if the cluster still exists after the run.
+    pub fn outlives_run(&self) -> bool {
+        self.plane.as_ref().is_some_and(ControlPlane::outlives_run)
+    }
+
+    /// Records the processes that started or disappeared since the last call, and has new ones
+    /// sampled.
+    pub fn track_processes(&self) {
+        let pods = self.operator.iter().flat_map(LocalOperator::pids);
+        for (name, pid) in pods.filter(|(name, _)| name != "operator") {
+            if self.pids.add(&name, pid) {
+                self.recorder.event(EventKind::ChildStarted { name, pid });
+            }
+        }
+        let mut found = self.plane.as_ref().map(ControlPlane::processes).unwrap_or_default();
+        let containers = self.servers.iter().flat_map(Servers::containers);
+        let containers = containers.filter(|server| server.process().is_running());
+        found.extend(containers.map(|server| (server.name().to_owned(), server.process().pid)));
+        let changed = locked(&self.node_processes).update(found);
+        // Other components routinely restart after losing the API server.
+        let matters = |name: &str| {
+            let servers = ["etcd", "kine", "kube-apiserver", "postgres", "nats-server"];
+            kind_of(name).is_some() || servers.contains(&name)
+        };
+        for (name, pid) in changed.exited.into_iter().filter(|(name, _)| matters(name)) {
+            let how = "it no longer exists".to_owned();
+            self.recorder.event(EventKind::ChildDied { name, pid, how, log_tail: Vec::new() });
+        }
+        for (name, pid) in changed.new {
+            self.pids.add(&name, pid);
+            self.recorder.event(EventKind::ChildStarted { name, pid });
+        }
+        for child in self.supervisor.children() {
+            let (name, pid) = (child.name().to_owned(), child.pid());
+            if self.pids.add(&name, pid) {
+                self.recorder.event(EventKind::ChildStarted { name, pid });
+            }
+        }
+    }
+
+    /// Reports the pods of kab's own operator that have exited since the last call.
+    pub fn report_pod_exits(&self, progress: &dyn Progress) {
+        if let Some(pending) = &mut *locked(&self.pod_exits) {
+            exits::report_pending(pending, self.recorder, progress);
+        }
+    }
+
+    /// Kills the servers, whose data is discarded anyway. A cluster in containers is removed later,
+    /// with its state folder.
+    pub async fn stop(self) {
+        if let Some(ControlPlane::Local(local)) = self.plane {
+            local.stop_now().await;
+        }
+        if let Some(servers) = self.servers {
+            servers.stop_now().await;
+        }
+    }
+}
+
+/// The ids of the processes to sample, by name. Clones share the same list.
+#[derive(Debug, Clone, Default)]
+pub struct Pids(Arc<Mutex<BTreeMap<String, u32>>>);
+
+impl Pids {
+    /// Adds a process, and returns true if it is new.
+    pub fn add(&self, name: &str, pid: u32) -> bool {
+        let mut pids = locked(&self.0);
+        pids.insert(name.to_owned(), pid) != Some(pid)
+    }
+
+    pub fn snapshot(&self) -> BTreeMap<String, u32> {
+        locked(&self.0).clone()
+    }
+}

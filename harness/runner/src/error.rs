@@ -1,0 +1,109 @@
+//! Errors that abort a run, as opposed to the failure of a step.
+
+use kab_backend::deploy::DeployError;
+use kab_evidence::folder::FolderError;
+use kab_evidence::jsonl::JsonlError;
+use kab_lab::assets::{AssetError, ServerError};
+use kab_lab::local::LabError;
+use kab_lab::process::ProcessError;
+use kab_lab::servers::ServersError;
+use kab_lab::state::StateError;
+use kab_scenario::PlanError;
+
+use crate::metrics::MetricsError;
+use crate::metrics::otlp::OtlpError;
+use crate::recorder::RecorderError;
+
+/// A run could not be started or recorded. The evidence so far is in the run folder.
+#[derive(Debug, thiserror::Error)]
+pub enum RunError {
+    #[error(transparent)]
+    Folder(#[from] FolderError),
+    #[error(transparent)]
+    Record(#[from] RecorderError),
+    #[error(transparent)]
+    Assets(#[from] AssetError),
+    #[error(transparent)]
+    Servers(#[from] ServerError),
+    #[error(transparent)]
+    Plan(#[from] PlanError),
+    #[error(transparent)]
+    Begin(#[from] CellError),
+}
+
+/// A cell could not be started or recorded.
+#[derive(Debug, thiserror::Error)]
+pub enum CellError {
+    #[error(transparent)]
+    Dir(#[from] StateError),
+    #[error(transparent)]
+    Process(#[from] ProcessError),
+    #[error(transparent)]
+    Lab(#[from] LabError),
+    #[error(transparent)]
+    Kind(#[from] kab_lab::kind::KindError),
+    #[error(
+        "test cluster {lab:?} does not fit the scenario: it lacks {lacks}; omit --lab or --keep, \
+         and kab creates a new one"
+    )]
+    Unfit { lab: String, lacks: String },
+    #[error(transparent)]
+    Container(#[from] kab_lab::container::ContainerError),
+    #[error(transparent)]
+    ApiOnlyCluster(#[from] ExistingClusterError),
+    #[error("cannot pack kab as a container image: {0}")]
+    Image(#[from] kab_lab::image::ImageError),
+    #[error(transparent)]
+    Client(#[from] kab_backend::client::ClientError),
+    #[error(transparent)]
+    Servers(#[from] ServersError),
+    #[error("internal error: no control plane binaries were resolved; please report it")]
+    NoBinaries,
+    #[error("cannot deploy the system under test: {0}")]
+    Deploy(#[from] DeployError),
+    #[error(transparent)]
+    Evidence(#[from] JsonlError),
+    #[error(transparent)]
+    Record(#[from] RecorderError),
+    #[error(transparent)]
+    Folder(#[from] FolderError),
+    #[error(transparent)]
+    Metrics(#[from] MetricsError),
+    #[error(transparent)]
+    Otlp(#[from] OtlpError),
+}
+
+/// An existing cluster cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum ExistingClusterError {
+    #[error("reading your kubeconfig: {0}; is KUBECONFIG right?")]
+    Kubeconfig(#[from] Box<kube::config::KubeconfigError>),
+    #[error(
+        "your kubeconfig has no context {name:?}; it has {}. Is KUBECONFIG right?",
+        if there.is_empty() { "none".to_owned() } else { there.join(", ") }
+    )]
+    NoContext { name: String, there: Vec<String> },
+    #[error(
+        "the account of context {context:?} lacks permissions that this run needs; nothing was created. \
+         Add these rules to a ClusterRole of the account, or use `--provider local`:\n  {}",
+        rules.join("\n  ")
+    )]
+    Forbidden { context: String, rules: Vec<String> },
+    #[error(
+        "the cluster of context {context:?} rejects the roles of the system's accounts; nothing was \
+         created: {why}\nIf your permissions do not come from RBAC, bind a ClusterRole with them to \
+         your account"
+    )]
+    MayNotGrant { context: String, why: String },
+    #[error(
+        "the cluster of context {context:?} has {what} already, which a run would change and then \
+         remove; nothing was touched. If another run of kab has it, wait for its end; if one that was \
+         killed has left it, `kab clean` removes it where that ran"
+    )]
+    Taken { context: String, what: String },
+    #[error(
+        "it is not known by which address the cluster at {server} reaches this machine: it has no \
+         node with an address that this machine has a route to"
+    )]
+    NoRouteToHost { server: String },
+}

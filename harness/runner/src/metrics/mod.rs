@@ -1,0 +1,114 @@
+//! Collects metrics while the steps of a cell run.
+//!
+//! `sampler` reads the resource usage of the processes and the machine, and `scrape` reads the
+//! Prometheus metrics of the API server and etcd. `otlp` receives the API server's traces; it is
+//! started separately, because the API server needs its address.
+
+pub mod otlp;
+pub mod sampler;
+mod scrape;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use kab_evidence::event::EventKind;
+use kab_evidence::jsonl::{JsonlError, JsonlWriter};
+use kab_evidence::record::Pressure;
+use kab_evidence::series::Sample;
+use kab_lab::local::Client;
+
+use self::sampler::Sampler;
+use self::scrape::{ScrapeError, Scraper, Server, Sink, Source};
+use crate::cluster::Cluster;
+use crate::cluster::ControlPlane;
+use crate::recorder::CellRecorder;
+use crate::recorder::Recorder;
+
+/// CPU throttling above this total causes a warning.
+const THROTTLING_WARNING: Duration = Duration::from_millis(100);
+
+/// The sampler and the scraper of a cell, which write to the same file.
+#[derive(Debug)]
+pub struct Metrics {
+    series: Arc<JsonlWriter<Sample>>,
+    sampler: Sampler,
+    scraper: Scraper,
+    recorder: Recorder,
+}
+
+/// The collection of metrics could not be started.
+#[derive(Debug, thiserror::Error)]
+pub enum MetricsError {
+    #[error(transparent)]
+    Series(#[from] JsonlError),
+    #[error(transparent)]
+    Scrape(#[from] ScrapeError),
+}
+
+impl Metrics {
+    /// Starts collecting, and takes a first reading.
+    pub async fn start(
+        cluster: &Cluster<'_>,
+        recorder: &CellRecorder<'_>,
+    ) -> Result<Self, MetricsError> {
+        let series = Arc::new(JsonlWriter::append_to(&recorder.folder.series_path())?);
+        let events = recorder.run.clone();
+        let warn = Box::new(move |text| events.event(EventKind::Warning { text }));
+        let sink = Sink { series: Arc::clone(&series), warn };
+        let servers = match &cluster.plane {
+            Some(plane) => endpoints(plane)?,
+            None => Vec::new(),
+        };
+        let scraper = Scraper::start(servers, sink)?;
+        let sampler = Sampler::start(cluster.pids.clone(), Arc::clone(&series));
+        let metrics = Self { series, sampler, scraper, recorder: recorder.run.clone() };
+        metrics.read().await;
+        Ok(metrics)
+    }
+
+    /// Takes a reading now. Called between steps, so that counters cover exactly one step. Waits
+    /// for the servers' responses, but only a second for a server that was down.
+    pub async fn read(&self) {
+        self.sampler.read();
+        self.scraper.now().await;
+    }
+
+    /// Stops collecting. Returns the machine's load since the start, and any error writing the
+    /// series.
+    pub async fn stop(self) -> (Pressure, Result<(), JsonlError>) {
+        self.scraper.stop().await;
+        let (pressure, throttled) = self.sampler.stop().await;
+        if throttled > THROTTLING_WARNING {
+            let text = format!(
+                "a CPU limit throttled kab and its processes for {:.1} s, which adds to send delays and \
+                 latencies; raise the limit (`cpu.max`, or `--cpus` of the container)",
+                throttled.as_secs_f64()
+            );
+            self.recorder.event(EventKind::Warning { text });
+        }
+        // The sampler and the scraper have dropped their references.
+        let written = Arc::into_inner(self.series).map_or(Ok(0), JsonlWriter::finish);
+        (pressure, written.map(|_| ()))
+    }
+}
+
+/// Returns the metrics endpoints of a control plane. In kind, the API server proxies that of etcd.
+fn endpoints(plane: &ControlPlane) -> Result<Vec<Server>, ScrapeError> {
+    if let ControlPlane::Local(local) = plane {
+        let apiserver = Client::new(local.server(), local.admin())?;
+        let mut servers = vec![Server::apiserver(Source::Direct(Box::new(apiserver)))];
+        if local.has_etcd() {
+            let etcd = Client::new(local.etcd_url(), local.etcd_client())?;
+            servers.push(Server::etcd(Source::Direct(Box::new(etcd)), "/metrics"));
+        }
+        return Ok(servers);
+    }
+    let apiserver = || Source::Kubeconfig(plane.kubeconfig().to_owned(), None);
+    let mut servers = vec![Server::apiserver(apiserver())];
+    if let ControlPlane::Kind(kind) = plane {
+        let pod = format!("etcd-{}", kind.nodes()[0].name);
+        let path = format!("/api/v1/namespaces/kube-system/pods/{pod}:2381/proxy/metrics");
+        servers.push(Server::etcd(apiserver(), &path));
+    }
+    Ok(servers)
+}

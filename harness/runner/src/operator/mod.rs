@@ -1,0 +1,216 @@
+//! Starts the user's operator under test, with the permissions that its manifests grant.
+//!
+//! [`start`] applies its CRDs, roles and webhooks, provides certificates, starts the process, and
+//! then applies its custom resources. The rest of the runner sees only an [`OperatorProcess`].
+
+mod account;
+mod certificates;
+mod deployment;
+mod manifests;
+mod webhooks;
+
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use kab_backend::client::connect;
+use kab_backend::deploy::access::write_kubeconfig;
+use kab_evidence::clock::Mono;
+use kab_lab::process::{Child, ChildSpec, ProcessError};
+use kab_scenario::model::{Apply, Entity, Manifest, Operator, ProcessKind, Spec};
+use serde_json::Value;
+
+use crate::cluster::Cluster;
+use crate::recorder::CellRecorder;
+use crate::steps::{self, StepError};
+use crate::sync::locked;
+use crate::system::System;
+use crate::system::operator_process::{NAME, OperatorProcess};
+use crate::workload::Workload;
+use account::{account, binds, cluster_admin_binding};
+use certificates::{Certificates, Mount};
+use manifests::{Manifests, with_namespaces};
+use webhooks::Webhooks;
+
+/// How long a request for a manifest may take.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// How long the operator may take until its webhooks respond.
+const READY_TIMEOUT: Duration = Duration::from_secs(60);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// The operator could not be started.
+#[derive(Debug, thiserror::Error)]
+pub enum OperatorError {
+    #[error(transparent)]
+    Step(Box<StepError>),
+    #[error(transparent)]
+    Account(#[from] kab_backend::deploy::DeployError),
+    #[error(transparent)]
+    Client(#[from] kab_backend::client::ClientError),
+    #[error(transparent)]
+    Process(#[from] ProcessError),
+    #[error(
+        "the manifests contain several service accounts ({0}); select one with `operator.account`"
+    )]
+    Accounts(String),
+    #[error("its Deployment {name} is not available: {why}")]
+    NotAvailable { name: String, why: String },
+    #[error(transparent)]
+    Certificates(#[from] certificates::CertificatesError),
+}
+
+impl From<StepError> for OperatorError {
+    fn from(error: StepError) -> Self {
+        Self::Step(Box::new(error))
+    }
+}
+
+/// Starts the operator, with its kubeconfig in `work_dir`. The caller must keep the returned
+/// certificate files until the operator has stopped.
+pub async fn start(
+    operator: &Operator,
+    spec: &Spec,
+    cluster: &Cluster<'_>,
+    system: &System,
+    recorder: &CellRecorder<'_>,
+    work_dir: &Path,
+) -> Result<Option<Certificates>, OperatorError> {
+    let entity = spec.entity.as_ref();
+    let default_namespace = system.namespace().await;
+    let mut all: Vec<Value> =
+        operator.manifests.iter().filter_map(|object| serde_json::to_value(object).ok()).collect();
+    all.extend(crd_with_conversion(entity, &all));
+    let account = account(&all, operator.account.as_deref(), &default_namespace)?;
+    let group = entity.map(|entity| entity.outline().group).unwrap_or_default();
+    if operator.in_cluster {
+        deployment::deploy(all, &account, &group, cluster, system, recorder).await?;
+        return Ok(None);
+    }
+    let (webhooks, mount) = (Webhooks::of(&all), Mount::of(&all, &account.namespace));
+    let Manifests { before: mut objects, after, left_out } = Manifests::of(all, &group, &webhooks);
+    if !left_out.is_empty() {
+        recorder.status(&format!("operator: without {}, which need nodes", left_out.join(", ")));
+    }
+    if !objects.iter().any(|object| binds(object, &account, &default_namespace)) {
+        recorder.status(&format!(
+            "operator: the manifests grant no permissions to {}/{}, so it has all",
+            account.namespace, account.name
+        ));
+        objects.push(cluster_admin_binding(&account));
+    }
+    let roles = objects.iter().filter(|object| !object["rules"].is_null()).cloned().collect();
+    mount.certify(&webhooks, &mut objects)?;
+    webhooks.redirect(&mut objects, host(cluster)?);
+    apply(with_namespaces(objects, &account, &default_namespace), cluster, system, recorder)
+        .await?;
+
+    let kubeconfig = work_dir.join("operator.kubeconfig");
+    let admin = cluster.admin()?;
+    write_kubeconfig(admin, &account.namespace, &account.name, &kubeconfig).await?;
+    let certificates = match webhooks.is_empty() {
+        true => None,
+        false => Some(Certificates::mirror(&mount, connect(admin).await?).await?),
+    };
+    let process = process(operator, cluster, recorder, &kubeconfig, &mount.folder);
+    let child = cluster.supervisor.spawn(process.clone())?;
+    cluster.track_processes();
+    recorder.status(&format!("operator started; its log is {}", child.log().display()));
+    let user = format!("system:serviceaccount:{}:{}", account.namespace, account.name);
+    *locked(&system.operator) = Some(OperatorProcess {
+        child: child.clone(),
+        user,
+        started: Mono::now(),
+        roles,
+        process,
+        restarts: spec.tolerated_exits.contains(&ProcessKind::Operator),
+    });
+    apply_when_ready(after, Some(&child), cluster, system, recorder).await?;
+    Ok(certificates)
+}
+
+/// The CRD of `entity`, if it has a conversion webhook and is not in `manifests`.
+fn crd_with_conversion(entity: Option<&Entity>, manifests: &[Value]) -> Option<Value> {
+    let definition = &entity?.manifest;
+    let strategy = definition.pointer("/spec/conversion/strategy")?;
+    let is_it = |object: &Value| object["metadata"]["name"] == definition["metadata"]["name"];
+    (strategy == "Webhook" && !manifests.iter().any(is_it)).then(|| definition.clone())
+}
+
+/// Returns the address at which the API server reaches this machine.
+fn host(cluster: &Cluster<'_>) -> Result<IpAddr, StepError> {
+    match cluster.kind() {
+        Some(kind) => Ok(kind.host_address()?),
+        None => Ok(cluster.host()),
+    }
+}
+
+/// Builds the operator's command, with its placeholders filled in.
+fn process(
+    operator: &Operator,
+    cluster: &Cluster<'_>,
+    recorder: &CellRecorder<'_>,
+    kubeconfig: &Path,
+    certificates: &Path,
+) -> ChildSpec {
+    let values = [
+        ("{kubeconfig}", kubeconfig.display().to_string()),
+        ("{certificates}", certificates.display().to_string()),
+        ("{kab}", cluster.program.display().to_string()),
+    ];
+    let filled = |text: &String| {
+        values.iter().fold(text.clone(), |text, (name, value)| text.replace(name, value))
+    };
+    let mut words = operator.command.iter().map(filled);
+    let program = PathBuf::from(words.next().unwrap_or_default());
+    let spec = ChildSpec::new(NAME, program, recorder.folder.logs_dir().join("operator.log"));
+    let spec = spec.args(words).env("KUBECONFIG", kubeconfig.display().to_string());
+    operator.env.iter().fold(spec, |spec, (name, value)| spec.env(name, filled(value)))
+}
+
+/// Applies `objects`, and retries while the operator's webhooks are not ready.
+async fn apply_when_ready(
+    objects: Vec<Value>,
+    operator: Option<&Child>,
+    cluster: &Cluster<'_>,
+    system: &System,
+    recorder: &CellRecorder<'_>,
+) -> Result<(), OperatorError> {
+    let until = Mono::now().plus(READY_TIMEOUT);
+    while !objects.is_empty() {
+        match apply(objects.clone(), cluster, system, recorder).await {
+            // The API server names the webhook that did not respond.
+            Err(OperatorError::Step(error))
+                if error.to_string().contains("webhook")
+                    && operator.is_none_or(|operator| operator.has_ended().is_none())
+                    && Mono::now() < until => {}
+            done => return done,
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    Ok(())
+}
+
+async fn apply(
+    objects: Vec<Value>,
+    cluster: &Cluster<'_>,
+    system: &System,
+    recorder: &CellRecorder<'_>,
+) -> Result<(), OperatorError> {
+    let manifests: Vec<Manifest> =
+        objects.into_iter().filter_map(|object| serde_json::from_value(object).ok()).collect();
+    let step = Apply {
+        manifests,
+        count: 1,
+        first: 0,
+        in_flight: 1,
+        filler: None,
+        delete: false,
+        until: None,
+        at_most: TIMEOUT.into(),
+    };
+    // No step has run yet, so there are no selected values for placeholders.
+    steps::apply::run(NAME, &step, cluster, system, &Workload::default(), recorder).await?;
+    Ok(())
+}

@@ -1,0 +1,236 @@
+//! The life of one matrix cell: start, deploy, run the steps, collect, stop. See [`lifecycle`].
+//!
+//! The phases are boxed futures. Otherwise they compile into one huge function, which is slow.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::FutureExt;
+use kab_backend::defect::Defects;
+use kab_backend::system::differences;
+use kab_evidence::event::EventKind;
+use kab_evidence::jsonl::JsonlWriter;
+use kab_evidence::record::{CellRecord, RunState, TracingRecord};
+use kab_lab::process::Supervisor;
+use kab_lab::state::LabDir;
+use kab_scenario::plan;
+use serde::Serialize;
+
+use super::preflight;
+use crate::cluster::Cluster;
+use crate::cluster::{exits, restart};
+use crate::environment::cleanup::clean_up;
+use crate::environment::{self, CellContext};
+use crate::error::CellError;
+use crate::metrics::Metrics;
+use crate::metrics::otlp::Receiver;
+use crate::operator;
+use crate::recorder::CellRecorder;
+use crate::steps::Steps;
+use crate::system::System;
+use crate::system::operator_process;
+use crate::workload::Workload;
+
+/// Runs one cell. However it ends, none of its processes remain.
+pub async fn run(cx: &CellContext<'_>, planned: &plan::Cell) -> Result<RunState, CellError> {
+    let CellContext { recorder, progress, .. } = *cx;
+    let variant = planned.system;
+    let defects = Defects::switched(variant, &planned.spec.defects);
+    recorder.update(|record| {
+        record.cells.push(CellRecord {
+            id: planned.id.clone(),
+            part: cx.part,
+            system: planned.system.to_string(),
+            axes: planned.axes.clone(),
+            defects: defects.names(),
+            differences: names(&differences(variant, &defects)),
+            may_die: planned
+                .spec
+                .tolerated_exits
+                .iter()
+                .map(|kind| kind.name().to_owned())
+                .collect(),
+            ..CellRecord::default()
+        });
+    })?;
+    let supervisor = Supervisor::new()?;
+    let mut deaths = supervisor.deaths();
+    let supervised = async {
+        // Removed on drop, after the processes that use it have stopped.
+        let dir = cx.request.labs.create(None)?;
+        let state = lifecycle(cx, planned, &supervisor, &dir).boxed_local().await;
+        restore_external_cluster(cx, &dir).await;
+        state
+    };
+    let state = tokio::select! {
+        biased;
+        () = exits::report(&mut deaths, recorder, progress) => Ok(unreachable_end()),
+        state = supervised => state,
+    };
+    exits::report_pending(&mut deaths, recorder, progress);
+    // From here on, every exit is expected.
+    supervisor.stop_all(Duration::ZERO).await;
+    state
+}
+
+async fn lifecycle(
+    cx: &CellContext<'_>,
+    planned: &plan::Cell,
+    supervisor: &Supervisor,
+    dir: &LabDir,
+) -> Result<RunState, CellError> {
+    let CellContext { request, nonce, recorder: run, stop, progress, .. } = *cx;
+    let (spec, folder) = (&planned.spec, run.folder().cell(&planned.id));
+    let (tolerated, work_dir) = (&spec.tolerated_exits, dir.path().join("apps"));
+
+    // 1. Start the cluster.
+    let start = environment::start(cx, planned, supervisor, dir, &folder).boxed_local();
+    let Some(started) = stop.interrupt(start).await else { return Ok(RunState::Interrupted) };
+    let (mut cluster, receiver) = started?;
+
+    // 2. Deploy the system, and start measuring.
+    let deploy = System::deploy(planned, &mut cluster, &folder, &work_dir).boxed_local();
+    let Some(system) = stop.interrupt(deploy).await.transpose()? else {
+        return Ok(RunState::Interrupted);
+    };
+    run.event(EventKind::Ready { what: planned.system.to_string() });
+    let gateway = system.read().await.gateway().map(|gateway| format!(": gateway {gateway}"));
+    progress.status(&format!("system {} ready{}", planned.system, gateway.unwrap_or_default()));
+    let oplog = Arc::new(JsonlWriter::append_to(&folder.ops_path())?);
+    let recorder = CellRecorder { run, progress, folder, oplog };
+    cluster.track_processes();
+    let metrics = Metrics::start(&cluster, &recorder).boxed_local().await?;
+
+    // 3. Start the user's operator, and check that the scenario's entity works.
+    let mut workload = Workload::new(request.plan.seed, nonce);
+    let mut certificates = None;
+    let prepare = async {
+        if let Some(tested) = &spec.operator {
+            let started =
+                operator::start(tested, spec, &cluster, &system, &recorder, &work_dir).await;
+            certificates =
+                started.map_err(|error| format!("cannot start the operator: {error}"))?;
+        }
+        let checked = preflight::check(spec, &cluster, &system, &workload, &recorder).await;
+        checked.map_err(|error| error.to_string())
+    };
+    let prepared = stop.interrupt(prepare.boxed_local()).await;
+
+    // 4. Run the steps, while restarting the processes that may crash.
+    let steps = Steps::new(&cluster, &system, &workload, &recorder, stop);
+    let state = if let Some(Err(reason)) = prepared {
+        recorder.warn(reason.clone());
+        RunState::Failed { reason }
+    } else {
+        tokio::select! {
+            state = steps.run_all(&spec.steps, &metrics).boxed_local() => state,
+            () = operator_process::keep_running(&cluster, &system, &recorder) => unreachable_end(),
+            () = restart::keep_running(&cluster, &recorder, tolerated) => unreachable_end(),
+        }
+    };
+    steps.revert_faults().boxed_local().await;
+
+    // 5. Collect the evidence, which each component writes when it stops. Watchers go first: the
+    // end of what they watch would look like a fault.
+    let (pressure, series) = metrics.stop().await;
+    let mut lost = workload.subscriptions.stop_watchers().await;
+    lost.extend(system.stop(&mut cluster, tolerated).boxed_local().await);
+    drop(certificates);
+    lost.extend(workload.subscriptions.stop_subscribers().await);
+    let tracing =
+        collect_spans(receiver, &cluster, &recorder, nonce, &mut lost).boxed_local().await;
+    // All load generators have ended, so this is the last reference.
+    let oplog = Arc::into_inner(recorder.oplog).map_or(Ok(0), JsonlWriter::finish);
+    let errors = [oplog.as_ref().err(), series.as_ref().err()];
+    lost.extend(errors.into_iter().flatten().map(ToString::to_string));
+    let evidence = recorder.folder.inventory();
+
+    // 6. Stop the cluster, and complete the record.
+    cluster.stop().boxed_local().await;
+    let saved = run.update_cell(|cell| {
+        cell.pressure = Some(pressure);
+        cell.lost = lost;
+        cell.tracing = tracing;
+        cell.evidence = evidence.as_ref().ok().cloned();
+    });
+    // Report the earliest error.
+    oplog?;
+    series?;
+    saved?;
+    evidence?;
+    Ok(state)
+}
+
+/// Fetches the remaining spans from the API server and the nodes. Errors are added to `lost`.
+async fn collect_spans(
+    receiver: Option<Receiver>,
+    cluster: &Cluster<'_>,
+    recorder: &CellRecorder<'_>,
+    nonce: u64,
+    lost: &mut Vec<String>,
+) -> Option<TracingRecord> {
+    if let Some(kind) = cluster.kind() {
+        lost.extend(
+            kind.collect(&recorder.folder.spans_dir()).err().map(|error| error.to_string()),
+        );
+    }
+    let (record, written) = receiver?.finish(cluster.local()?, nonce).await;
+    lost.extend(written.err().map(|error| error.to_string()));
+    if !record.complete {
+        let text = "the API server's last spans did not arrive, so the trace coverage is too low";
+        recorder.event(EventKind::Warning { text: text.into() });
+    }
+    Some(record)
+}
+
+/// Removes kab's objects from a cluster that outlives the run. A failure is only a warning, because
+/// the measurements remain valid.
+async fn restore_external_cluster(cx: &CellContext<'_>, dir: &LabDir) {
+    let Some(kubeconfig) = dir.external_cluster() else { return };
+    match clean_up(&kubeconfig, cx.progress).await {
+        Ok(()) => dir.clear_external_cluster(),
+        Err(error) => {
+            let text = format!(
+                "kab could not remove all its objects from the cluster: {error}; run `kab clean` \
+                 to remove the rest"
+            );
+            cx.progress.status(&format!("warning: {text}"));
+            cx.recorder.event(EventKind::Warning { text });
+        }
+    }
+}
+
+/// The state after a supervision loop has ended, which should never happen.
+fn unreachable_end() -> RunState {
+    RunState::Failed {
+        reason:
+            "internal error: the thread that supervises child processes exited; please report it"
+                .into(),
+    }
+}
+
+/// Returns the serialized names of a list of enum values.
+fn names(of: &impl Serialize) -> Vec<String> {
+    let listed = serde_json::to_value(of).and_then(serde_json::from_value);
+    listed.unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use kab_backend::defect::Defect;
+    use kab_backend::system::System;
+
+    use super::*;
+
+    #[test]
+    fn limitations_are_recorded_by_name() {
+        let of = |system| names(&differences(system, &Defects::of(system)));
+        assert!(of(System::Naive).contains(&"oneRefusal".to_owned()));
+        assert!(!of(System::Naive).contains(&"noPrecondition".to_owned()));
+        assert!(of(System::Hardened).contains(&"smallEntities".to_owned()));
+        assert_eq!(of(System::Conventional), Vec::<String>::new());
+        // Switching a defect off removes its limitation.
+        let mended = Defects::all().with(Defect::UnboundedList, false);
+        assert!(!names(&differences(System::Naive, &mended)).contains(&"noPage".to_owned()));
+    }
+}

@@ -1,0 +1,154 @@
+//! Resumes a killed, interrupted or failed run: keeps the finished cells, and runs the others.
+
+use std::path::Path;
+
+use async_recursion::async_recursion as boxed;
+use kab_evidence::clock::ClockAnchor;
+use kab_evidence::folder::{FolderError, RunFolder};
+use kab_evidence::lock::RunLock;
+use kab_evidence::record::{CellRecord, Resumption, RunRecord, RunState, SetAside};
+use kab_lab::progress::Progress;
+use kab_scenario::plan::PlanError;
+use kab_scenario::{Loaded, Plan, Problems};
+use kab_verdict::unfinished::is_finished;
+
+use super::{Part, draw_nonce, run_part};
+use crate::error::RunError;
+use crate::recorder::Recorder;
+use crate::request::Request;
+use crate::stop::Stop;
+
+/// An unfinished run, locked against other kab processes.
+#[derive(Debug)]
+pub struct Reopened {
+    pub folder: RunFolder,
+    pub record: RunRecord,
+    /// The scenario that is stored in the run folder.
+    pub loaded: Loaded,
+    /// The same plan as at the start of the run.
+    pub plan: Plan,
+    _lock: RunLock,
+}
+
+/// A run cannot be resumed.
+#[derive(Debug, thiserror::Error)]
+pub enum ResumeError {
+    #[error(transparent)]
+    Folder(#[from] FolderError),
+    #[error("{0} is complete; to evaluate it again, use `kab report`")]
+    Complete(String),
+    #[error(
+        "cannot resume {folder}: kab {theirs} started it, and this is kab {ours}, so its cells may \
+         not be comparable. Use the same version, or --force (the report will mention it)"
+    )]
+    OtherVersion { folder: String, theirs: String, ours: &'static str },
+    #[error("cannot read {path}: {source}")]
+    Unreadable { path: String, source: std::io::Error },
+    #[error("{path} is not a valid scenario:\n{problems}")]
+    BadScenario { path: String, problems: Problems },
+    #[error("{0} has changed since the run (its SHA-256 differs); start a new run with `kab run`")]
+    OtherScenario(String),
+    #[error(transparent)]
+    Plan(#[from] PlanError),
+}
+
+impl Reopened {
+    /// Opens the run in `path`. With `force`, another version of kab may have started it.
+    ///
+    /// Fails if the run is complete or locked, or if its scenario has changed.
+    pub fn open(path: &Path, force: bool) -> Result<Self, ResumeError> {
+        let folder = RunFolder::open(path)?;
+        let lock = RunLock::take(&folder)?;
+        let record = folder.read_record()?;
+        let name = folder.path().display().to_string();
+        if record.state == RunState::Complete {
+            return Err(ResumeError::Complete(name));
+        }
+        let ours = env!("CARGO_PKG_VERSION");
+        let versions = record.resumed.iter().map(|part| &part.kab_version);
+        let other = versions.chain([&record.kab_version]).find(|version| *version != ours);
+        if let Some(theirs) = other.filter(|_| !force).cloned() {
+            return Err(ResumeError::OtherVersion { folder: name, theirs, ours });
+        }
+        let path = folder.scenario_path().display().to_string();
+        let text = std::fs::read_to_string(folder.scenario_path())
+            .map_err(|source| ResumeError::Unreadable { path: path.clone(), source })?;
+        let loaded = kab_scenario::load_text("scenario.yaml", text, None, &record.scenario.set)
+            .map_err(|problems| ResumeError::BadScenario { path: path.clone(), problems })?;
+        if loaded.sha256 != record.scenario.sha256 {
+            return Err(ResumeError::OtherScenario(path));
+        }
+        let plan = Plan::new(&loaded, record.scenario.seed)?;
+        Ok(Self { folder, record, loaded, plan, _lock: lock })
+    }
+}
+
+/// Runs the unfinished cells of `reopened`; otherwise like [`run`](crate::run()).
+#[boxed(?Send)]
+pub async fn resume(
+    request: &Request,
+    reopened: Reopened,
+    stop: &Stop,
+    progress: &dyn Progress,
+) -> Result<RunState, RunError> {
+    let Reopened { folder, mut record, _lock, .. } = reopened;
+    let nonce = draw_nonce();
+    let (done, set_aside) = set_aside_unfinished(&folder, &mut record, &request.plan)?;
+    progress.status(&match request.plan.scenario.spec.searched() {
+        Some(_) => format!("{} values are already tested", done.len()),
+        None => format!("{} of {} cells are complete", done.len(), request.plan.cells.len()),
+    });
+    for left in &set_aside {
+        if let Some(place) = &left.folder {
+            progress
+                .status(&format!("{} is not complete; its old files are in {place}", left.cell.id));
+        }
+    }
+    begin_part(&mut record, &request.asked, nonce, set_aside);
+    let part = Part { number: record.last_part(), nonce, done };
+    let recorder = Recorder::resume(folder, record)?;
+    run_part(request, &part, &recorder, stop, progress).await
+}
+
+fn begin_part(record: &mut RunRecord, clock: &ClockAnchor, nonce: u64, set_aside: Vec<SetAside>) {
+    let found = std::mem::replace(&mut record.state, RunState::Running);
+    record.schema_version = kab_evidence::record::SCHEMA_VERSION;
+    record.ended = None;
+    record.events = None;
+    // The verdicts derive from evidence that is about to change.
+    record.verdicts.clear();
+    record.resumed.push(Resumption {
+        kab_version: env!("CARGO_PKG_VERSION").to_owned(),
+        clock: *clock,
+        nonce: format!("{nonce:016x}"),
+        found,
+        conditions: None,
+        set_aside,
+    });
+}
+
+/// Removes unfinished cells from `record`, and moves their files aside, like those of unrecorded
+/// cells. Returns the ids of the finished cells, and the removed cells.
+fn set_aside_unfinished(
+    folder: &RunFolder,
+    record: &mut RunRecord,
+    plan: &Plan,
+) -> Result<(Vec<String>, Vec<SetAside>), FolderError> {
+    let is_done = |cell: &CellRecord| {
+        let planned = plan.planned(&cell.id, &cell.system, &cell.axes);
+        cell.limit.is_some() || planned.is_some_and(|planned| is_finished(cell, planned))
+    };
+    let (kept, left): (Vec<_>, Vec<_>) = record.cells.drain(..).partition(is_done);
+    let ids: Vec<String> = kept.iter().map(|cell| cell.id.clone()).collect();
+    record.cells = kept;
+    // If kab is killed before it saves the record, the next resume finds these cells without
+    // evidence.
+    let mut set_aside = Vec::with_capacity(left.len());
+    for cell in left {
+        set_aside.push(SetAside { folder: folder.set_aside(&cell.id)?, cell });
+    }
+    for planned in plan.cells.iter().filter(|planned| !ids.contains(&planned.id)) {
+        folder.set_aside(&planned.id)?;
+    }
+    Ok((ids, set_aside))
+}

@@ -1,0 +1,89 @@
+//! The identities that the `access` step tests: service accounts, users and groups.
+
+use std::path::Path;
+
+use http::Request;
+use k8s_openapi::api::authentication::v1::SelfSubjectReview;
+use kab_backend::client::connect;
+use kab_backend::deploy::access::client_of;
+use kab_scenario::model::Subject;
+use kube::Client;
+
+use super::probe::{IMPERSONATE, WHO_AM_I, who_am_i};
+use crate::steps::StepError;
+
+/// Groups that the API server assigns automatically.
+const AUTOMATIC_GROUPS: [&str; 3] =
+    ["system:authenticated", "system:unauthenticated", "system:serviceaccounts"];
+
+/// The user name with which a group is tested. It has no permissions of its own.
+const GROUP_MEMBER: &str = "kab-member";
+
+/// An identity under test, and a client that acts as it.
+#[derive(Clone)]
+pub struct Identity {
+    /// As written in the scenario.
+    pub name: String,
+    pub client: Client,
+    /// Impersonation headers. kab has no credentials for users and groups, so it impersonates them.
+    pub headers: Vec<(&'static str, String)>,
+    /// The user name that the API server sees.
+    pub user: String,
+    pub groups: Vec<String>,
+}
+
+impl Identity {
+    /// Connects as `identity`, such as `shop/manager` or `user:jane`, using the kubeconfig `admin`.
+    pub async fn new(admin: &Path, identity: &str) -> Result<Self, StepError> {
+        let subject = Subject::parse(identity);
+        let subject = subject.ok_or_else(|| StepError::NotAnAccount(identity.to_owned()))?;
+        let (client, headers) = match subject {
+            Subject::ServiceAccount { namespace, name } => {
+                (client_of(admin, namespace, name).await?, Vec::new())
+            }
+            Subject::User(name) => (connect(admin).await?, vec![(IMPERSONATE, name.to_owned())]),
+            Subject::Group(name) => {
+                let headers = vec![
+                    (IMPERSONATE, GROUP_MEMBER.to_owned()),
+                    ("impersonate-group", name.to_owned()),
+                ];
+                (connect(admin).await?, headers)
+            }
+        };
+        let (user, groups) = user_info(&client, &headers, identity).await?;
+        Ok(Self { name: identity.to_owned(), client, headers, user, groups })
+    }
+
+    /// Returns true if kab impersonates this identity, which then cannot impersonate another.
+    pub fn is_impersonated(&self) -> bool {
+        !self.headers.is_empty()
+    }
+
+    /// Returns those of its groups that the API server assigns automatically.
+    pub fn common_groups(&self) -> Vec<String> {
+        self.groups
+            .iter()
+            .filter(|group| AUTOMATIC_GROUPS.contains(&group.as_str()))
+            .cloned()
+            .collect()
+    }
+}
+
+/// Returns the user and the groups that the API server sees.
+async fn user_info(
+    client: &Client,
+    headers: &[(&'static str, String)],
+    identity: &str,
+) -> Result<(String, Vec<String>), StepError> {
+    let mut request = Request::post(WHO_AM_I).header("content-type", "application/json");
+    for (name, value) in headers {
+        request = request.header(*name, value);
+    }
+    let request = request.body(who_am_i().to_string().into_bytes());
+    let request = request.map_err(kube::Error::HttpError);
+    let response = async { client.request::<SelfSubjectReview>(request?).await };
+    let user_info =
+        response.await.map_err(StepError::api(&format!("sending a request as {identity}")))?;
+    let user = user_info.status.and_then(|status| status.user_info).unwrap_or_default();
+    Ok((user.username.unwrap_or_default(), user.groups.unwrap_or_default()))
+}

@@ -1,0 +1,64 @@
+//! `seed`: creates the entities that later steps work on.
+
+mod bulk;
+
+use std::num::NonZeroU32;
+
+use kab_evidence::results::SeedResults;
+use kab_load::{SeedSpec, seed};
+use kab_scenario::model::Seed;
+use serde_json::json;
+
+pub use bulk::BulkError;
+
+use super::StepError;
+use super::target::{other_resource, seed_work, seeded_via, via_name};
+use crate::cluster::Cluster;
+use crate::recorder::CellRecorder;
+use crate::stop::Stop;
+use crate::system::System;
+use crate::workload::Workload;
+
+/// Time limit for each create.
+const DEADLINE: std::time::Duration = std::time::Duration::from_secs(30);
+
+pub async fn run(
+    name: &str,
+    step: &Seed,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+    stop: &Stop,
+) -> Result<SeedResults, StepError> {
+    let spec = SeedSpec {
+        work: seed_work(name, step, DEADLINE, system, workload).await?,
+        count: if step.bulk { 1 } else { step.count },
+        in_flight: NonZeroU32::new(step.in_flight).unwrap_or(NonZeroU32::MIN),
+    };
+    let summary = seed(&spec, &recorder.oplog, stop.wait()).await?;
+    let mut created = summary.outcomes.ok;
+    if step.bulk {
+        tokio::select! {
+            biased;
+            () = stop.wait() => {}
+            written = bulk::write_rest(step, &spec.work, cluster, system) => {
+                written?;
+                created = step.count;
+            }
+        }
+    }
+    recorder.status(&format!("{created} objects created"));
+    // The cost model covers only Kubernetes.
+    let has_shape = step.bulk && system.read().await.database().is_none();
+    if step.resource.is_entity() {
+        workload.subscriptions.acknowledge(&summary.acked);
+    }
+    Ok(SeedResults {
+        scheduled: Some(summary.reached),
+        via: Some(via_name(seeded_via(step.resource, system))),
+        resource: other_resource(step.resource),
+        objects: step.bulk.then_some(created),
+        shape: has_shape.then(|| json!(bulk::shape(&spec.work))),
+    })
+}

@@ -1,0 +1,124 @@
+//! Deploys the instances of the system under test: as child processes, through kab's operator, or
+//! as pods. Steps work with the first instance; each further one has its own namespace.
+
+use std::time::Duration;
+
+use kab_backend::bare::CustomEntity;
+use kab_backend::conventional::Endpoints;
+use kab_backend::deploy::{DeployError, DeploySpec};
+use kab_backend::kubernetes;
+use kab_backend::operator::{self, LocalOperator};
+use kab_backend::pods::{self, PodsSpec};
+use kab_backend::system::Deployed;
+use kab_evidence::process::kind_of;
+use kab_lab::kind::Kind;
+use kab_lab::process::{Ended, Supervisor};
+use kab_scenario::model::{Entity, Outline, ProcessKind};
+
+use crate::cluster::IMAGES;
+
+/// Returns the name and namespace of instance `number`, counted from 1.
+pub fn name(number: u32) -> String {
+    format!("kab{number:02}")
+}
+
+/// Deploys `count` instances through kab's operator. Returns the operator and the first instance.
+pub async fn by_operator(
+    first: &DeploySpec,
+    count: u32,
+    supervisor: &Supervisor,
+) -> Result<(LocalOperator, Deployed), DeployError> {
+    let operator = operator::deploy(first, supervisor).await?;
+    for number in 2..=count {
+        let name = name(number);
+        operator.apply_instance(&name, &name, &operator::instance_spec(first)).await?;
+    }
+    let gateway = operator.gateway_address();
+    let gateway = gateway.ok_or_else(|| DeployError::NoAddress { name: "gateway".to_owned() })?;
+    let account = format!("{}-app", operator::FIRST);
+    let system = kubernetes::KubernetesSystem::attach(first, gateway, &account).await?;
+    Ok((operator, Deployed::Kubernetes(Box::new(system))))
+}
+
+/// This kab, which is loaded into every node.
+const IMAGE: &str = IMAGES[0];
+
+/// Deploys `count` instances as pods through kab's operator, and returns the first. With `backing`
+/// servers, deploys the conventional system instead, without an operator.
+pub async fn in_pods(
+    spec: &DeploySpec,
+    count: u32,
+    kind: &Kind,
+    backing: Option<&Endpoints>,
+) -> Result<Deployed, DeployError> {
+    let spec = PodsSpec {
+        deploy: DeploySpec { spans_dir: kind.evidence(), ..spec.clone() },
+        image: IMAGE.to_owned(),
+        spans: kind.evidence_on_nodes(),
+        node: kind.nodes()[0].address,
+    };
+    if let Some(backing) = backing {
+        let system = pods::ConventionalPods::deploy(&spec, backing).await?;
+        return Ok(Deployed::ConventionalPods(Box::new(system)));
+    }
+    let system = pods::KubernetesPods::deploy(&spec, &operator::Options::default()).await?;
+    for number in 2..=count {
+        let name = name(number);
+        system.apply_instance(&name, &name, &pods::instance_spec(&spec)).await?;
+    }
+    Ok(Deployed::Pods(Box::new(system)))
+}
+
+/// Deploys the instances 2 to `count` as child processes.
+pub async fn deploy_others(
+    first: &DeploySpec,
+    count: u32,
+    supervisor: &Supervisor,
+) -> Result<Vec<Deployed>, DeployError> {
+    let mut others = Vec::new();
+    for number in 2..=count {
+        let name = name(number);
+        let spec = DeploySpec {
+            prefix: format!("{name}-"),
+            work_dir: first.work_dir.join(&name),
+            namespace: name,
+            ..first.clone()
+        };
+        others.push(Deployed::deploy(&spec, None, supervisor).await?);
+    }
+    Ok(others)
+}
+
+/// Deploys the system `bare`: no applications, only the CRD of the scenario's entity, if any.
+pub async fn bare(spec: &DeploySpec, entity: Option<&Entity>) -> Result<Deployed, DeployError> {
+    let own = entity.map(|entity| {
+        let Outline { group, version, kind, plural, namespaced, .. } = entity.outline();
+        (CustomEntity { group, version, kind, plural, namespaced }, &entity.manifest)
+    });
+    let own = own.as_ref().map(|(own, manifest)| (own, *manifest));
+    let system = kab_backend::bare::BareSystem::deploy(spec, own).await?;
+    Ok(Deployed::Bare(Box::new(system)))
+}
+
+/// Stops all instances, and returns how each process exited. Omits earlier exits that are
+/// `tolerated`.
+pub async fn stop(
+    system: Deployed,
+    others: Vec<Deployed>,
+    tolerated: &[ProcessKind],
+    grace: Duration,
+) -> Vec<(String, Ended)> {
+    let mut ends = Vec::new();
+    for instance in others.into_iter().chain([system]) {
+        let is_tolerated =
+            |name: &str| tolerated.iter().any(|kind| Some(kind.name()) == kind_of(name));
+        let gone = instance.children().iter().filter(|child| child.has_ended().is_some());
+        let gone: Vec<u32> =
+            gone.filter(|child| is_tolerated(child.name())).map(|child| child.pid()).collect();
+        let pids = instance.pids();
+        let ended = instance.stop(grace).await;
+        let both = pids.into_iter().zip(ended);
+        ends.extend(both.filter(|((_, pid), _)| !gone.contains(pid)).map(|(_, end)| end));
+    }
+    ends
+}

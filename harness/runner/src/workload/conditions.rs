@@ -1,0 +1,133 @@
+//! Watches objects until they meet a CEL condition, which shows that an operator reconciled them.
+
+use std::collections::{HashMap, HashSet};
+use std::time::Duration;
+
+use futures::StreamExt;
+use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
+use kab_evidence::clock::Mono;
+use kab_load::Receipts;
+use kab_scenario::condition::Condition;
+use kab_scenario::model::Outline;
+use kab_watch::text::ObjectText;
+use kube::api::{Api, ApiResource};
+use kube::core::GroupVersionKind;
+use kube::runtime::watcher::{self, Event, watcher};
+use kube::{Client, ResourceExt};
+use tokio::sync::oneshot;
+use tokio::task::JoinHandle;
+
+/// How long the first list may take.
+const READY_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The pause after a failed watch.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
+/// A background watch that records when each write is reconciled.
+#[derive(Debug)]
+pub struct Observer(JoinHandle<()>);
+
+impl Observer {
+    /// Watches `entity`, and records in `receipts` when an object first meets `when` after each
+    /// write. Returns `None` if the watch does not start in time.
+    pub async fn start(
+        client: Client,
+        entity: &Outline,
+        namespace: &str,
+        when: Condition,
+        receipts: Receipts,
+    ) -> Option<Self> {
+        let objects = objects(client, Some(entity), namespace);
+        let (ready, begun) = oneshot::channel();
+        let observer = Self(tokio::spawn(observe(objects, when, receipts, ready)));
+        let begun = tokio::time::timeout(READY_TIMEOUT, begun).await;
+        begun.is_ok_and(|begun| begun.is_ok()).then_some(observer)
+    }
+
+    pub async fn stop(self) {
+        self.0.abort();
+        // The error only reports the abort.
+        let _ = self.0.await;
+    }
+}
+
+async fn observe(
+    objects: Api<ObjectText>,
+    when: Condition,
+    receipts: Receipts,
+    ready: oneshot::Sender<()>,
+) {
+    let mut events = std::pin::pin!(watcher(objects, watcher::Config::default()));
+    let (mut ready, mut met) = (Some(ready), HashSet::new());
+    while let Some(event) = events.next().await {
+        let at = Mono::now();
+        match event {
+            Ok(Event::InitApply(object) | Event::Apply(object)) => {
+                let Some(op) = object.op() else { continue };
+                if !met.contains(&op) && when.holds(object.json()) {
+                    met.insert(op);
+                    receipts.note(op, object.uid().unwrap_or_default(), at);
+                }
+            }
+            Ok(Event::InitDone) => {
+                // After the timeout, the receiver is gone.
+                let _ = ready.take().map(|ready| ready.send(()));
+            }
+            Ok(_) => {}
+            // The API server may be down for a while.
+            Err(_) => tokio::time::sleep(RETRY_INTERVAL).await,
+        }
+    }
+}
+
+/// The objects of the system: Todos, unless the scenario has an entity of its own.
+pub fn objects(client: Client, own: Option<&Outline>, namespace: &str) -> Api<ObjectText> {
+    let Some(own) = own else {
+        let gvk = GroupVersionKind::gvk(GROUP, VERSION, KIND);
+        let todos = ApiResource::from_gvk_with_plural(&gvk, PLURAL);
+        return Api::namespaced_with(client, namespace, &todos);
+    };
+    let gvk = GroupVersionKind::gvk(&own.group, &own.version, &own.kind);
+    let resource = ApiResource::from_gvk_with_plural(&gvk, &own.plural);
+    match own.namespaced {
+        true => Api::namespaced_with(client, namespace, &resource),
+        false => Api::all_with(client, &resource),
+    }
+}
+
+/// Waits until there is an object with a wanted name, and all such objects meet `when`. Returns how
+/// many do not meet it after `at_most`.
+pub async fn await_condition(
+    objects: Api<ObjectText>,
+    when: &Condition,
+    is_wanted: impl Fn(&str) -> bool,
+    at_most: Duration,
+) -> usize {
+    // Whether each wanted object meets it.
+    let mut found = HashMap::new();
+    let met = async {
+        let mut events = std::pin::pin!(watcher(objects, watcher::Config::default()));
+        let mut listed = false;
+        while let Some(event) = events.next().await {
+            match event {
+                Ok(Event::InitApply(object) | Event::Apply(object)) => {
+                    let name = object.name_any();
+                    if is_wanted(&name) {
+                        found.insert(name, when.holds(object.json()));
+                    }
+                }
+                Ok(Event::Delete(object)) => drop(found.remove(&object.name_any())),
+                Ok(Event::Init) => found.clear(),
+                Ok(Event::InitDone) => listed = true,
+                Err(_) => tokio::time::sleep(RETRY_INTERVAL).await,
+            }
+            if listed && !found.is_empty() && found.values().all(|met| *met) {
+                return;
+            }
+        }
+    };
+    let all = tokio::time::timeout(at_most, met).await;
+    let unmet = found.values().filter(|met| !**met).count();
+    // If no object exists, one counts as missing.
+    if all.is_ok() { 0 } else { unmet.max(1) }
+}

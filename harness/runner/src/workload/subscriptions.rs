@@ -1,0 +1,70 @@
+//! The subscribers and watchers of a cell, and the writes that they should receive.
+
+use std::sync::Mutex;
+use std::time::Duration;
+
+use futures::future::{join, join_all};
+use kab_evidence::id::OpId;
+use kab_load::Subscriber;
+use kab_watch::Watchers;
+use tokio::sync::RwLock;
+
+use super::conditions::Observer;
+use crate::sync::{into_inner, locked};
+
+#[derive(Default)]
+pub struct Subscriptions {
+    pub subscribers: RwLock<Vec<Subscriber>>,
+    /// The watches that notify the subscribers with a `when` condition.
+    pub observers: Mutex<Vec<Observer>>,
+    /// Groups of watchers, each with the index of the first write in `acknowledged` that it should
+    /// receive; `None` if it is not awaited.
+    watchers: RwLock<Vec<(Option<usize>, Watchers)>>,
+    acknowledged: Mutex<Vec<OpId>>,
+}
+
+impl Subscriptions {
+    /// Adds writes that should be delivered.
+    pub fn acknowledge(&self, writes: &[OpId]) {
+        locked(&self.acknowledged).extend_from_slice(writes);
+    }
+
+    /// Adds watchers. If `awaited`, they should receive every write from now on.
+    pub async fn add_watchers(&self, group: Watchers, awaited: bool) {
+        let first = awaited.then(|| locked(&self.acknowledged).len());
+        self.watchers.write().await.push((first, group));
+    }
+
+    /// Waits up to `at_most` for all deliveries, and returns how many are still missing.
+    pub async fn undelivered(&self, at_most: Duration) -> usize {
+        let (subscribers, watchers) = (self.subscribers.read().await, self.watchers.read().await);
+        let writes = locked(&self.acknowledged).clone();
+        let notifications = subscribers.iter().map(|one| one.await_delivered(&writes, at_most));
+        let events = watchers.iter().filter_map(|(first, group)| {
+            Some(group.await_delivered(writes.get((*first)?..).unwrap_or_default(), at_most))
+        });
+        let (notifications, events) = join(join_all(notifications), join_all(events)).await;
+        notifications.into_iter().chain(events).sum()
+    }
+
+    /// Stops the watchers, and returns the errors of writing their evidence.
+    pub async fn stop_watchers(&mut self) -> Vec<String> {
+        let mut errors = Vec::new();
+        for (_, group) in self.watchers.get_mut().drain(..) {
+            errors.extend(group.stop().await.err().map(|error| error.to_string()));
+        }
+        errors
+    }
+
+    /// Stops the subscribers, and returns the errors of writing their evidence.
+    pub async fn stop_subscribers(self) -> Vec<String> {
+        for observer in into_inner(self.observers) {
+            observer.stop().await;
+        }
+        let mut errors = Vec::new();
+        for subscriber in self.subscribers.into_inner() {
+            errors.extend(subscriber.stop().await.err().map(|error| error.to_string()));
+        }
+        errors
+    }
+}

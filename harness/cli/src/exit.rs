@@ -1,8 +1,8 @@
-//! Exit codes: what a script may rely on.
+//! Exit codes, and errors that carry one. Scripts rely on these codes, so they must not change.
 
 use std::process::ExitCode;
 
-/// How kab ends.
+/// The outcome of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exit {
     /// Every verdict was reached and is as expected.
@@ -11,9 +11,9 @@ pub enum Exit {
     Unexpected,
     /// Bad usage, or a bad scenario file.
     Usage,
-    /// Inconclusive, or the harness was not good enough to judge.
+    /// A claim is inconclusive, or the measurements are not reliable.
     Inconclusive,
-    /// The environment could not be brought up, or broke.
+    /// The cluster did not start, or the run failed.
     Environment,
     /// Stopped by a signal.
     Interrupted,
@@ -41,15 +41,20 @@ impl From<Exit> for ExitCode {
 /// An error and the exit code that goes with it.
 #[derive(Debug)]
 pub struct Failure {
-    /// How kab ends.
     pub exit: Exit,
-    /// What is told to the user.
     pub error: anyhow::Error,
+}
+
+impl Failure {
+    /// Creates a failure for wrong arguments.
+    pub fn usage(message: impl ToString) -> Self {
+        Self { exit: Exit::Usage, error: anyhow::Error::msg(message.to_string()) }
+    }
 }
 
 /// Attaches exit codes to errors.
 pub trait OrExit<T> {
-    /// The error ends kab with `exit`.
+    /// Turns an error into a [`Failure`] with the code `exit`.
     fn or_exit(self, exit: Exit) -> Result<T, Failure>;
 }
 

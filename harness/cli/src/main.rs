@@ -1,4 +1,4 @@
-//! kab: the command line, and nothing else.
+//! The `kab` binary: parses the command line, and calls the matching module in [`commands`].
 
 mod args;
 mod commands;
@@ -17,7 +17,7 @@ use exit::{Exit, Failure};
 
 fn main() -> ExitCode {
     let cli = Cli::parse();
-    log(cli.verbose);
+    init_logging(cli.verbose);
     match dispatch(cli.command) {
         Ok(exit) => exit.into(),
         Err(Failure { exit, error }) => {
@@ -38,9 +38,9 @@ fn dispatch(command: Command) -> Result<Exit, Failure> {
         Command::Compare(args) => commands::compare::run(&args),
         Command::History(args) => commands::history::run(&args),
         Command::Export(args) => commands::export::run(&args),
-        Command::Up(args) => commands::lab::up(&args),
-        Command::Hold(args) => commands::lab::hold(&args),
-        Command::Down(args) => commands::lab::down(&args),
+        Command::Up(args) => commands::up_down::up(&args),
+        Command::Hold(args) => commands::up_down::hold(&args),
+        Command::Down(args) => commands::up_down::down(&args),
         Command::Clean(args) => commands::clean::run(&args),
         Command::Calibrate(args) => commands::calibrate::run(&args),
         Command::Assets(args) => commands::assets::run(&args),
@@ -53,9 +53,9 @@ fn dispatch(command: Command) -> Result<Exit, Failure> {
     }
 }
 
-/// Logs to stderr: warnings, more with `-v`, or as `RUST_LOG` says. Scenarios break connections on purpose,
-/// of which the clients would warn.
-fn log(verbose: u8) {
+/// Logs warnings to stderr, or more with `-v` or `RUST_LOG`. Warnings of the kube clients are off by default,
+/// because scenarios break connections on purpose.
+fn init_logging(verbose: u8) {
     let default = ["warn,kube_client=error,kube_runtime=error", "info", "debug"];
     let default = default[usize::from(verbose.min(2))];
     let filter = tracing_subscriber::EnvFilter::try_from_default_env()
@@ -63,6 +63,6 @@ fn log(verbose: u8) {
     tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(std::io::stderr)
-        .with_ansi(progress::colours())
+        .with_ansi(progress::use_colours())
         .init();
 }

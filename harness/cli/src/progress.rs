@@ -1,5 +1,5 @@
-//! What the user sees while something takes its time: sentences with the
-//! elapsed time on stderr, and a sign of life while the last one still holds.
+//! Prints progress messages with the elapsed time to stderr. During long waits, a spinner or a repeated message
+//! shows that kab is still working.
 
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::thread;
@@ -10,51 +10,49 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use kab_evidence::clock::Mono;
 use kab_lab::progress::Progress;
 
-/// How long nothing may be printed where there is no terminal.
-const SILENCE: Duration = Duration::from_secs(8);
+/// Without a terminal, the last message is repeated after this much silence.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(8);
 
-/// Whether stderr is to have colours: not in a file, and not where `NO_COLOR`, `CLICOLOR` or
-/// `TERM=dumb` forbids them.
-pub fn colours() -> bool {
+/// Returns true if stderr may use colours: it is a terminal, and `NO_COLOR`, `CLICOLOR` and `TERM` allow them.
+pub fn use_colours() -> bool {
     AutoStream::choice(&std::io::stderr()) != ColorChoice::Never
 }
 
-/// Tells progress on stderr. On a terminal, a line below the sentences shows how long the
-/// last one has held, or how far a download is; elsewhere that is printed now and then.
+/// Reports progress on stderr. A terminal gets a spinner or a download bar below the messages; a log gets a
+/// periodic heartbeat.
 #[derive(Debug)]
 pub struct StderrProgress {
     start: Mono,
     bar: ProgressBar,
-    last: Arc<Mutex<Last>>,
+    last: Arc<Mutex<LastMessage>>,
 }
 
-/// What was said last.
 #[derive(Debug)]
-struct Last {
-    sentence: String,
+struct LastMessage {
+    message: String,
     at: Mono,
-    /// When anything was printed.
+    /// When the last line of any kind was printed.
     printed: Mono,
 }
 
 impl StderrProgress {
     /// Counts elapsed time from now.
     pub fn new() -> Self {
-        // A bar is drawn over itself, which takes a terminal that can.
+        // A dumb terminal cannot redraw a line.
         let target = match std::env::var_os("TERM").is_some_and(|term| term == "dumb") {
             true => ProgressDrawTarget::hidden(),
             false => ProgressDrawTarget::stderr(),
         };
         let bar = ProgressBar::with_draw_target(None, target);
         let start = Mono::now();
-        let last = Last { sentence: String::new(), at: start, printed: start };
+        let last = LastMessage { message: String::new(), at: start, printed: start };
         let last = Arc::new(Mutex::new(last));
         if bar.is_hidden() {
             let last = Arc::downgrade(&last);
-            // Without it there are no signs of life, and nothing else is missing.
+            // If the thread cannot start, only the heartbeat is missing.
             let _ = thread::Builder::new()
                 .name("progress".into())
-                .spawn(move || signs_of_life(start, &last));
+                .spawn(move || heartbeat(start, &last));
         }
         Self { start, bar, last }
     }
@@ -67,13 +65,13 @@ impl StderrProgress {
 }
 
 impl Progress for StderrProgress {
-    fn say(&self, sentence: &str) {
+    fn status(&self, message: &str) {
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Mono::now();
-        self.bar.suspend(|| print(self.start, now, sentence));
+        self.bar.suspend(|| print(self.start, now, message));
         // Only the first line is repeated.
-        let sentence = sentence.lines().next().unwrap_or_default().to_owned();
-        *last = Last { sentence, at: now, printed: now };
+        let message = message.lines().next().unwrap_or_default().to_owned();
+        *last = LastMessage { message, at: now, printed: now };
         if !self.bar.is_hidden() {
             self.style("         {spinner} {elapsed}");
             self.bar.reset();
@@ -81,10 +79,10 @@ impl Progress for StderrProgress {
         }
     }
 
-    fn aside(&self, sentence: &str) {
+    fn notice(&self, message: &str) {
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         last.printed = Mono::now();
-        self.bar.suspend(|| print(self.start, last.printed, sentence));
+        self.bar.suspend(|| print(self.start, last.printed, message));
     }
 
     fn bytes(&self, what: &str, done: u64, total: Option<u64>) {
@@ -106,27 +104,26 @@ impl Drop for StderrProgress {
     }
 }
 
-fn print(start: Mono, now: Mono, sentence: &str) {
-    anstream::eprintln!("{:>6.1}s  {sentence}", now.since(start).as_secs_f64());
+fn print(start: Mono, now: Mono, message: &str) {
+    anstream::eprintln!("{:>6.1}s  {message}", now.since(start).as_secs_f64());
 }
 
-/// Repeats the last sentence, with its age, whenever nothing was printed for a while; until
-/// there is nobody left who could say more.
-fn signs_of_life(start: Mono, last: &Weak<Mutex<Last>>) {
-    let mut pause = SILENCE;
+/// Repeats the last message with its age after each silence, until the [`StderrProgress`] is dropped.
+fn heartbeat(start: Mono, last: &Weak<Mutex<LastMessage>>) {
+    let mut pause = HEARTBEAT_INTERVAL;
     loop {
         thread::sleep(pause);
         let Some(last) = last.upgrade() else { return };
         let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Mono::now();
         let silent = now.since(last.printed);
-        if silent < SILENCE || last.sentence.is_empty() {
-            pause = SILENCE.saturating_sub(silent).max(Duration::from_millis(100));
+        if silent < HEARTBEAT_INTERVAL || last.message.is_empty() {
+            pause = HEARTBEAT_INTERVAL.saturating_sub(silent).max(Duration::from_millis(100));
             continue;
         }
         let age = now.since(last.at).as_secs();
-        print(start, now, &format!("{} ({age} s so far)", last.sentence));
+        print(start, now, &format!("{} ({age} s so far)", last.message));
         last.printed = now;
-        pause = SILENCE;
+        pause = HEARTBEAT_INTERVAL;
     }
 }

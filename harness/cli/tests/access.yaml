@@ -9,7 +9,7 @@ spec:
   systems: [bare]
   cluster: { etcd: { fsync: false } }
   steps:
-    # Everything that is served, for somebody without any permission of its own.
+    # All served resources, for a user without any granted permission.
     - name: nobody
       access: { identities: [shop/nobody, "user:nobody"], namespaces: [shop], intent: [] }
 
@@ -121,7 +121,7 @@ spec:
             roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: mask }
             subjects:
               - { kind: ServiceAccount, name: mask, namespace: shop }
-              # To be somebody is nothing without something to do.
+              # Impersonating an identity grants nothing without an allowed action.
               - { kind: ServiceAccount, name: half, namespace: shop }
           - apiVersion: rbac.authorization.k8s.io/v1
             kind: Role
@@ -136,7 +136,7 @@ spec:
             roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: mask }
             subjects: [{ kind: ServiceAccount, name: mask, namespace: shop }]
 
-    # An aggregated API whose server does not exist, and a binding for everybody.
+    # An aggregated API whose server does not exist, and a binding for all users.
     - name: broken
       apply:
         manifests:

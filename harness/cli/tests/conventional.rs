@@ -1,31 +1,26 @@
-//! The steps `sql` and `servers`, in one run because starting PostgreSQL takes most of the time.
+//! Tests the steps `sql` and `servers`. They share one run, because starting PostgreSQL takes most of the time.
 
-use kab_evidence::record::RunState;
+use kab_evidence::results::{SqlResults, WaitResults};
 
-use crate::common::{Place, Running};
+use crate::common::{KabProcess, Sandbox};
 
 #[test]
 fn steps_repeat_restore_replicate_and_revoke() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let (file, out) =
-        (concat!(env!("CARGO_MANIFEST_DIR"), "/tests/conventional.yaml"), place.out());
-    let mut kab = place.kab(&["run", file, "--out", out.to_str().unwrap()]);
+        (concat!(env!("CARGO_MANIFEST_DIR"), "/tests/conventional.yaml"), sandbox.out());
+    let mut kab = sandbox.kab(&["run", file, "--out", out.to_str().unwrap()]);
     kab.env_remove("KAB_POSTGRES_URL");
-    let ended = Running::start(kab).end();
-    let record = place.record();
-    assert_eq!(record.state, RunState::Complete, "{}", ended.stderr);
-    let result = |name: &str, key: &str| {
-        let step = record.cells[0].steps.iter().find(|step| step.name == name).unwrap();
-        step.results.get(key).map(|value| value.as_f64().unwrap())
-    };
-    // The table accepts 20 rows, and the first insert is no repetition.
-    assert_eq!((result("filled", "repeated"), result("rejected", "repeated")), (Some(19.0), None));
-    assert!(result("endless", "repeated").is_some() && result("endless", "number").is_none());
-    assert_eq!((result("before", "number"), result("after", "number")), (Some(20.0), Some(0.0)));
-    assert_eq!(result("replicas", "rows"), Some(2.0));
-    assert_eq!(
-        (result("received", "missing"), result("missed", "missing")),
-        (Some(0.0), Some(1.0))
-    );
-    assert_eq!(place.processes(), Vec::<String>::new());
+    let ended = KabProcess::start(kab).wait();
+    let record = sandbox.completed_record(&ended);
+    let step = |name: &str| record.cells[0].steps.iter().find(|step| step.name == name).unwrap();
+    let sql = |name| step(name).results_of::<SqlResults>().unwrap();
+    let missing = |name| step(name).results_of::<WaitResults>().unwrap().missing;
+    // The table accepts 20 rows, and the first insert does not count as a repetition.
+    assert_eq!((sql("filled").repeated, sql("rejected").repeated), (Some(19), None));
+    assert!(sql("endless").repeated.is_some() && sql("endless").number.is_none());
+    assert_eq!((sql("before").number, sql("after").number), (Some(20.0), Some(0.0)));
+    assert_eq!(sql("replicas").rows, 2);
+    assert_eq!((missing("received"), missing("missed")), (0, 1));
+    assert_eq!(sandbox.processes(), Vec::<String>::new());
 }

@@ -1,9 +1,9 @@
-//! Other databases than etcd below the API server. kine takes minutes to build: without `KAB_REQUIRE_KINE`,
-//! which the nightly workflow sets, the test says so and passes.
+//! Runs the quickstart with each database that can replace etcd. kine takes minutes to build, so the test is skipped
+//! unless `KAB_REQUIRE_KINE` is set, as in the nightly workflow.
 
-use kab_evidence::record::{RunState, Verdict};
+use kab_evidence::record::Verdict;
 
-use crate::common::Place;
+use crate::common::Sandbox;
 
 #[test]
 fn the_quickstart_runs_on_every_database() {
@@ -11,17 +11,16 @@ fn the_quickstart_runs_on_every_database() {
         eprintln!("not tested: other databases than etcd; set KAB_REQUIRE_KINE to test them");
         return;
     }
-    let place = Place::new();
-    let ended = place.judged(|| {
-        let kab = place.quickstart(&[
+    let sandbox = Sandbox::new();
+    let ended = sandbox.retry_if_late(|| {
+        let kab = sandbox.quickstart(&[
             "steps.write.load={arrivals: {closed: {clients: 4, until: {operations: 400}}}}",
             "steps.settle.wait.atMost=5m",
             "matrix.datastore={path: cluster.datastore, values: [sqlite, postgres, nats]}",
         ]);
-        kab.end()
+        kab.wait()
     });
-    let record = place.record();
-    assert_eq!(record.state, RunState::Complete, "{}", ended.stderr);
+    let record = sandbox.completed_record(&ended);
     let lossless: Vec<_> =
         record.verdicts.iter().filter(|one| one.claim.contains("exactly-once")).collect();
     assert_eq!(lossless.len(), 3);

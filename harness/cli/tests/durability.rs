@@ -1,22 +1,18 @@
-//! Killed at any moment: the record can be read and reported, and the run gone
-//! on with to its end.
-
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::print_stderr)]
-
-use crate::common;
+//! Tests that a run survives a kill at any moment: its record stays readable, and `kab resume` completes it.
 
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, RandomState};
 use std::path::PathBuf;
 
-use common::{Place, Running, is_of_lateness, validity_problems};
-use kab_evidence::event::Happening;
+use kab_evidence::event::EventKind;
 use kab_evidence::folder::RunFolder;
 use kab_evidence::lock::RunLock;
 use kab_evidence::record::{RunState, Verdict};
 use rustix::process::Signal;
 
-/// Two cells of a few seconds.
+use crate::common::{KabProcess, Sandbox, assert_exit, is_send_delay, validity_problems};
+
+/// A scenario with two matrix cells of a few seconds each.
 const MATRIX: &str = "\
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
@@ -40,7 +36,7 @@ spec:
       refuted: write.stored.missing > 0
 ";
 
-/// What kab says on its way through one cell of [`MATRIX`], and at the end.
+/// The progress messages of [`MATRIX`] after which kab may be killed.
 const MILESTONES: [&str; 9] = [
     "cell 1 of 2",
     "starting etcd",
@@ -53,75 +49,74 @@ const MILESTONES: [&str; 9] = [
     "cell 2 of 2",
 ];
 
-fn start(place: &Place) -> Running {
-    let file = place.path().join("matrix.yaml");
+fn start(sandbox: &Sandbox) -> KabProcess {
+    let file = sandbox.path().join("matrix.yaml");
     std::fs::write(&file, MATRIX).unwrap();
-    let out = place.out();
+    let out = sandbox.out();
     let args = ["run", file.to_str().unwrap(), "--seed", "7", "--out", out.to_str().unwrap()];
-    Running::start(place.kab(&args))
+    KabProcess::start(sandbox.kab(&args))
 }
 
-fn resume(place: &Place) -> Running {
-    Running::start(place.kab(&["resume", place.out().to_str().unwrap()]))
+fn resume(sandbox: &Sandbox) -> KabProcess {
+    KabProcess::start(sandbox.kab(&["resume", sandbox.out().to_str().unwrap()]))
 }
 
-fn kill(place: &Place, kab: Running) {
-    // It stands still while its ports are looked for, so that it cannot be done by then.
+fn kill(sandbox: &Sandbox, kab: KabProcess) {
+    // Pause kab, so that it cannot finish while its ports are listed.
     kab.signal(Signal::STOP);
-    let ports = place.ports();
+    let ports = sandbox.ports();
     kab.signal(Signal::KILL);
-    assert_eq!(kab.end().code, None);
-    place.assert_nothing_left(&ports);
+    assert_eq!(kab.wait().code, None);
+    sandbox.assert_nothing_left(&ports);
 }
 
-/// The run can be read, says that it is incomplete, and can be reported.
-fn assert_reportable(place: &Place) {
-    assert_eq!(place.record().state, RunState::Running);
-    let report = place.output(&["report", place.out().to_str().unwrap()]);
-    assert_eq!(report.status.code(), Some(3), "{}", String::from_utf8_lossy(&report.stderr));
-    let text = std::fs::read_to_string(place.out().join("report.md")).unwrap();
+/// Asserts that the killed run gets a report that calls it incomplete.
+fn assert_reportable(sandbox: &Sandbox) {
+    assert_eq!(sandbox.record().state, RunState::Running);
+    let report = sandbox.output(&["report", sandbox.out().to_str().unwrap()]);
+    assert_exit(&report, 3);
+    let text = sandbox.read("report.md");
     assert!(text.contains("incomplete"), "{text}");
-    // Reporting does not make it look as if it had ended.
-    assert_eq!(place.record().state, RunState::Running);
+    // `kab report` must not mark the run as finished.
+    assert_eq!(sandbox.record().state, RunState::Running);
 }
 
-/// The run is whole: each cell once, with all of its evidence, and valid.
-fn assert_whole(place: &Place, parts: usize) {
-    let record = place.record();
+/// Asserts that the run was resumed `parts` times, and has each cell exactly once, with valid evidence.
+fn assert_complete(sandbox: &Sandbox, parts: usize) {
+    let record = sandbox.record();
     assert_eq!(record.state, RunState::Complete);
     let cells: BTreeSet<_> = record.cells.iter().map(|cell| cell.id.as_str()).collect();
     assert_eq!(record.cells.len(), 2);
     assert_eq!(cells, BTreeSet::from(["naive-rate=20_s", "naive-rate=40_s"]));
     assert!(record.validity.is_valid(), "{:?}", record.validity);
     for cell in &record.cells {
-        // That a busy machine made kab late says nothing of the evidence.
+        // Send delays on a busy machine are unrelated to durability.
         let validity_problems: Vec<_> =
-            validity_problems(cell).filter(|doubt| !is_of_lateness(doubt)).collect();
+            validity_problems(cell).filter(|problem| !is_send_delay(problem)).collect();
         assert!(validity_problems.is_empty(), "{validity_problems:?}");
     }
     assert_eq!(record.resumed.len(), parts);
     let resumed =
-        |event: &kab_evidence::event::Event| matches!(event.what, Happening::Resumed { .. });
-    assert_eq!(place.events().iter().filter(|event| resumed(event)).count(), parts);
-    // Operation ids do not occur twice in the run, whatever part they are of.
-    let folder = RunFolder::open(&place.out()).unwrap();
+        |event: &kab_evidence::event::Event| matches!(event.what, EventKind::Resumed { .. });
+    assert_eq!(sandbox.events().iter().filter(|event| resumed(event)).count(), parts);
+    // Operation IDs stay unique across resumptions.
+    let folder = RunFolder::open(&sandbox.out()).unwrap();
     let mut ids = BTreeSet::new();
     for cell in &record.cells {
         let joined = kab_evidence::join::Joined::read(&folder.cell(&cell.id)).unwrap();
         assert!(!joined.traces.is_empty());
         assert!(joined.traces.iter().all(|trace| ids.insert(trace.op)));
     }
-    assert_eq!(place.lab_files(), Vec::<PathBuf>::new());
+    assert_eq!(sandbox.lab_files(), Vec::<PathBuf>::new());
 }
 
-/// Of 32161, the last kill comes just after a resumption has begun.
+/// With seed 32161, the last kill comes just after a resumption starts.
 const SEEDS: [u64; 2] = [32_161, 1];
 
-/// Which moments: the same ones every time, so that nothing fails by chance. With
-/// `KAB_TEST_SEED=N` those of another seed, and with `KAB_TEST_SEARCH=COUNT` those of so many
-/// new ones; each is named, so that one that failed can be had again.
+/// Uses fixed seeds, so that it cannot fail by chance. `KAB_TEST_SEED=N` selects another seed, and
+/// `KAB_TEST_SEARCH=COUNT` tries random ones. Each seed is printed, to reproduce failures.
 #[test]
-fn killed_at_random_moments_and_resumed_until_it_is_whole() {
+fn a_run_completes_despite_kills_at_random_moments() {
     let given = |name: &str| -> Option<u64> {
         std::env::var(name).ok().map(|value| value.parse().expect("it is a number"))
     };
@@ -137,128 +132,123 @@ fn killed_at_random_moments_and_resumed_until_it_is_whole() {
 }
 
 fn killed_and_resumed(seed: u64) {
-    let place = Place::alone();
-    let mut dice = seed;
+    let sandbox = Sandbox::alone();
+    let mut state = seed;
     let mut moment = move || {
         // splitmix64
-        dice = dice.wrapping_add(0x9E37_79B9_7F4A_7C15);
-        let n = (dice ^ (dice >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
+        state = state.wrapping_add(0x9E37_79B9_7F4A_7C15);
+        let n = (state ^ (state >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
         MILESTONES[usize::try_from(n >> 33).unwrap() % MILESTONES.len()]
     };
-    let mut kab = start(&place);
+    let mut kab = start(&sandbox);
     let mut parts = 0;
     for _ in 0..3 {
         let moment = moment();
         eprintln!("seed {seed}: killed after {moment:?}");
-        // A cell that is done is not run again, so that a moment may not come.
-        if !kab.reaches(moment) {
+        // A completed cell does not run again, so its messages may never appear.
+        if !kab.try_await_line(moment) {
             break;
         }
-        kill(&place, kab);
-        assert_reportable(&place);
-        kab = resume(&place);
+        kill(&sandbox, kab);
+        assert_reportable(&sandbox);
+        kab = resume(&sandbox);
         parts += 1;
     }
-    let ended = kab.end();
+    let ended = kab.wait();
     assert!(matches!(ended.code, Some(0 | 3)), "{:?}: {}", ended.code, ended.stderr);
-    assert_whole(&place, parts);
+    assert_complete(&sandbox, parts);
 }
 
 #[test]
-fn cells_that_were_done_are_kept_and_what_was_begun_is_set_aside() {
-    let place = Place::alone();
-    let mut kab = start(&place);
+fn resume_keeps_finished_cells_and_sets_unfinished_ones_aside() {
+    let sandbox = Sandbox::alone();
+    let mut kab = start(&sandbox);
     kab.await_line("cell 2 of 2");
     kab.await_line("step write");
-    // Two at a time are refused, with nothing changed. The first stands still meanwhile:
-    // it is to be killed in this step, however long the other takes to say so.
+    // A second kab on the same run is rejected. Pause the first, so that it is still in this step when it is killed.
     kab.signal(Signal::STOP);
-    let second = place.output(&["resume", place.out().to_str().unwrap()]);
-    assert_eq!(second.status.code(), Some(2));
-    let said = String::from_utf8_lossy(&second.stderr).into_owned();
-    assert!(said.contains("another kab process uses"), "{said}");
-    kill(&place, kab);
-    assert_reportable(&place);
-    let before = place.record();
-    let first = place.out().join("cells/naive-rate=20_s/ops.jsonl");
+    let second = sandbox.output(&["resume", sandbox.out().to_str().unwrap()]);
+    let message = assert_exit(&second, 2);
+    assert!(message.contains("another kab process uses"), "{message}");
+    kill(&sandbox, kab);
+    assert_reportable(&sandbox);
+    let before = sandbox.record();
+    let first = sandbox.out().join("cells/naive-rate=20_s/ops.jsonl");
     let first_before = std::fs::read(&first).unwrap();
 
-    let mut kab = resume(&place);
+    let mut kab = resume(&sandbox);
     kab.await_line("cell 2 of 2");
-    let ended = kab.end();
+    let ended = kab.wait();
     assert!(matches!(ended.code, Some(0 | 3)), "{}", ended.stderr);
-    assert_whole(&place, 1);
-    let record = place.record();
+    assert_complete(&sandbox, 1);
+    let record = sandbox.record();
     assert_eq!(record.cells[0].steps, before.cells[0].steps);
     assert_eq!((record.cells[0].part, record.cells[1].part), (0, 1));
     assert_eq!(std::fs::read(&first).unwrap(), first_before);
     let aside = &record.resumed[0].set_aside;
     assert_eq!(aside.len(), 1);
     assert_eq!(aside[0].cell.id, "naive-rate=40_s");
-    let left = place.out().join(aside[0].folder.as_ref().unwrap());
+    let left = sandbox.out().join(aside[0].folder.as_ref().unwrap());
     assert!(left.join("ops.jsonl").is_file());
-    let report = std::fs::read_to_string(place.out().join("report.md")).unwrap();
+    let report = sandbox.read("report.md");
     assert!(report.contains("was resumed at"), "{report}");
 
-    // There is nothing left to go on with.
-    let again = place.output(&["resume", place.out().to_str().unwrap()]);
-    assert_eq!(again.status.code(), Some(2));
-    assert!(String::from_utf8_lossy(&again.stderr).contains("is complete"));
+    // A complete run cannot be resumed.
+    let again = sandbox.output(&["resume", sandbox.out().to_str().unwrap()]);
+    assert!(assert_exit(&again, 2).contains("is complete"));
 }
 
 #[test]
-fn what_is_no_run_to_go_on_with_is_refused() {
-    let place = Place::alone();
-    let out = place.out();
-    let nothing = place.output(&["resume", out.to_str().unwrap()]);
-    assert_eq!(nothing.status.code(), Some(2));
-    assert!(String::from_utf8_lossy(&nothing.stderr).contains("is not a run folder"));
+fn resume_rejects_missing_changed_and_locked_runs() {
+    let sandbox = Sandbox::alone();
+    let out = sandbox.out();
+    let nothing = sandbox.output(&["resume", out.to_str().unwrap()]);
+    assert!(assert_exit(&nothing, 2).contains("is not a run folder"));
 
-    let mut kab = start(&place);
+    let mut kab = start(&sandbox);
     kab.await_line("starting etcd");
-    kill(&place, kab);
-    let refused = |args: &[&str], said: &str| {
-        let output = place.output(&[&["resume", out.to_str().unwrap()], args].concat());
-        assert_eq!(output.status.code(), Some(2));
-        let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert!(stderr.contains(said), "{stderr}");
+    kill(&sandbox, kab);
+    let assert_rejected = |args: &[&str], message: &str| {
+        let output = sandbox.output(&[&["resume", out.to_str().unwrap()], args].concat());
+        let stderr = assert_exit(&output, 2);
+        assert!(stderr.contains(message), "{stderr}");
     };
     let folder = RunFolder::open(&out).unwrap();
-    // Begun by another version of kab.
+    // Another version of kab started the run.
     let record = folder.read_record().unwrap();
     let mut other = record.clone();
     other.kab_version = "0.0.9".into();
     folder.write_record(&other).unwrap();
-    refused(&[], "kab 0.0.9 started it");
-    // Its scenario was changed.
+    assert_rejected(&[], "kab 0.0.9 started it");
+    // The scenario was changed.
     folder.write_record(&record).unwrap();
     std::fs::write(folder.scenario_path(), format!("{MATRIX}\n# changed\n")).unwrap();
-    refused(&["--force"], "has changed since the run");
+    assert_rejected(&["--force"], "has changed since the run");
     std::fs::write(folder.scenario_path(), MATRIX).unwrap();
-    // Another kab is at it.
-    let held = RunLock::take(&folder).unwrap();
-    refused(&[], "another kab process uses");
-    drop(held);
+    // Another kab holds the lock.
+    let lock = RunLock::take(&folder).unwrap();
+    assert_rejected(&[], "another kab process uses");
+    drop(lock);
 }
 
 #[test]
-fn an_interrupted_run_keeps_its_verdicts_and_goes_on() {
-    let place = Place::alone();
-    let mut kab = start(&place);
+fn an_interrupted_run_keeps_its_verdicts_and_resumes() {
+    let sandbox = Sandbox::alone();
+    let mut kab = start(&sandbox);
     kab.await_line("cell 2 of 2");
     kab.await_line("step write");
     kab.signal(Signal::INT);
-    let ended = kab.end();
+    let ended = kab.wait();
     assert_eq!(ended.code, Some(130));
-    let out = place.out().canonicalize().unwrap();
+    let out = sandbox.out().canonicalize().unwrap();
     assert_eq!(ended.stdout.lines().last(), out.to_str());
-    assert!(ended.stderr.contains(&format!("kab resume {}", place.out().display())));
-    let record = place.record();
+    assert!(ended.stderr.contains(&format!("kab resume {}", sandbox.out().display())));
+    let record = sandbox.record();
     assert_eq!(record.state, RunState::Interrupted);
     let verdicts: Vec<_> = record.verdicts.iter().map(|verdict| verdict.verdict).collect();
     assert_eq!(verdicts, [Verdict::Confirmed, Verdict::Inconclusive], "{:#?}", record.verdicts);
-    let ended = resume(&place).end();
+    let ended = resume(&sandbox).wait();
     assert!(matches!(ended.code, Some(0 | 3)), "{}", ended.stderr);
-    assert_whole(&place, 1);
-    assert_eq!(place.record().resumed[0].found, RunState::Interrupted);
+    assert_complete(&sandbox, 1);
+    assert_eq!(sandbox.record().resumed[0].found, RunState::Interrupted);
 }

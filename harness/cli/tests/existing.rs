@@ -1,19 +1,17 @@
-//! A cluster of the user's own. A control plane without nodes stands in for it, with and
-//! without a controller manager.
-
-#![allow(clippy::unwrap_used)]
+//! Tests `--provider existing`: required permissions and cleanup. A local control plane, with or without a controller
+//! manager, plays the user's cluster.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use kab_evidence::record::{RunState, Verdict};
+use kab_evidence::record::Verdict;
 use kab_lab::assets::Finder;
 use kab_lab::local::{Client, ComponentSpec, Local, LocalSpec};
 use kab_lab::process::Supervisor;
 use kab_lab::progress::Silent;
 use serde_json::{Value, json};
 
-use crate::common::{Ended, Place, Running};
+use crate::common::{KabOutput, KabProcess, Sandbox, assert_exit};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -24,12 +22,12 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    pub fn start(place: &Place, controller_manager: Option<ComponentSpec>) -> Self {
+    pub fn start(sandbox: &Sandbox, controller_manager: Option<ComponentSpec>) -> Self {
         let assets = Finder::from_env(vec![]).unwrap();
         let assets = assets.find(controller_manager.is_some(), &Silent).unwrap();
         let (runtime, supervisor) =
             (tokio::runtime::Runtime::new().unwrap(), Supervisor::new().unwrap());
-        let dir = place.path().join("theirs");
+        let dir = sandbox.path().join("theirs");
         let spec = LocalSpec { controller_manager, ..LocalSpec::default() };
         let starting = Local::start(&spec, &assets, &dir, &supervisor, &Silent);
         let local = runtime.block_on(starting).unwrap();
@@ -41,25 +39,25 @@ impl Cluster {
         self.runtime.block_on(client.get(path)).unwrap().0.as_u16()
     }
 
-    pub fn make(&self, path: &str, object: &Value) -> Value {
+    pub fn create(&self, path: &str, object: &Value) -> Value {
         let client = Client::new(self.local.server(), self.local.admin()).unwrap();
-        let mut made = Vec::new();
-        let making = client.post(path, object, TIMEOUT, |piece| made.extend_from_slice(piece));
-        self.runtime.block_on(making).unwrap();
-        serde_json::from_slice(&made).unwrap()
+        let mut response = Vec::new();
+        let request = client.post(path, object, TIMEOUT, |piece| response.extend_from_slice(piece));
+        self.runtime.block_on(request).unwrap();
+        serde_json::from_slice(&response).unwrap()
     }
 
-    /// Gives `account` a role of `rules`, and waits until the API server honours it.
+    /// Binds `account` to a ClusterRole with `rules`, and waits until the binding takes effect.
     pub fn grant(&self, account: &str, name: &str, rules: &[Value]) {
         let (group, version) = ("rbac.authorization.k8s.io", "/apis/rbac.authorization.k8s.io/v1");
         let role = json!({ "metadata": { "name": name }, "rules": rules });
-        self.make(&format!("{version}/clusterroles"), &role);
+        self.create(&format!("{version}/clusterroles"), &role);
         let binding = json!({
             "metadata": { "name": name },
             "roleRef": { "apiGroup": group, "kind": "ClusterRole", "name": name },
             "subjects": [{ "apiGroup": group, "kind": "User", "name": account }],
         });
-        self.make(&format!("{version}/clusterrolebindings"), &binding);
+        self.create(&format!("{version}/clusterrolebindings"), &binding);
         let rule = &rules[0];
         let mut resource = rule["resources"][0].as_str().unwrap().split('/');
         let review = json!({ "spec": { "user": account, "resourceAttributes": {
@@ -67,24 +65,24 @@ impl Cluster {
             "verb": rule["verbs"][0],
         } } });
         let path = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
-        while self.make(path, &review)["status"]["allowed"] != true {}
+        while self.create(path, &review)["status"]["allowed"] != true {}
     }
 
-    /// A kubeconfig of `account`, in a folder whose name is no text.
-    fn kubeconfig_of(&self, place: &Place, account: &str) -> PathBuf {
+    /// Writes a kubeconfig that impersonates `account`, in a folder whose name is not valid UTF-8.
+    fn kubeconfig_of(&self, sandbox: &Sandbox, account: &str) -> PathBuf {
         use std::os::unix::ffi::OsStrExt;
         let text = std::fs::read(self.local.kubeconfig()).unwrap();
         let mut config: Value = serde_json::from_slice(&text).unwrap();
         config["users"][0]["user"]["as"] = json!(account);
-        let folder = place.path().join(std::ffi::OsStr::from_bytes(b"caf\xe9"));
+        let folder = sandbox.path().join(std::ffi::OsStr::from_bytes(b"caf\xe9"));
         std::fs::create_dir_all(&folder).unwrap();
         std::fs::write(folder.join("config"), config.to_string()).unwrap();
         folder.join("config")
     }
 }
 
-/// With a step that needs permissions of its own.
-const NOTES: &str = "
+/// Extra steps for the quickstart, which need additional permissions.
+const EXTRA_STEPS: &str = "
     - name: notes
       apply: { manifests: [{ apiVersion: v1, kind: ConfigMap, metadata: { name: note-0 } }] }
     - name: crowd
@@ -92,57 +90,55 @@ const NOTES: &str = "
 
   claims:";
 
-fn run(place: &Place, kubeconfig: &Path, more: &[&str]) -> Ended {
-    let (out, scenario) = (place.out(), place.path().join("quickstart.yaml"));
+fn run(sandbox: &Sandbox, kubeconfig: &Path, extra_args: &[&str]) -> KabOutput {
+    let (out, scenario) = (sandbox.out(), sandbox.path().join("quickstart.yaml"));
     let text = include_str!("../../../scenarios/quickstart.yaml");
-    std::fs::write(&scenario, text.replace("\n  claims:", NOTES)).unwrap();
+    std::fs::write(&scenario, text.replace("\n  claims:", EXTRA_STEPS)).unwrap();
     let scenario = ["run", scenario.to_str().unwrap(), "--seed", "1"];
     let args = ["--provider", "existing", "--context", "kab", "--consent", "kab"];
     let short = ["--set", "steps.fill.seed.count=20", "--set", "steps.write.load.duration=5s"];
     let rest = ["--out", out.to_str().unwrap()];
-    let mut command = place.kab(&[&scenario[..], &args, &short, &rest, more].concat());
+    let mut command = sandbox.kab(&[&scenario[..], &args, &short, &rest, extra_args].concat());
     command.env("KUBECONFIG", kubeconfig);
-    Running::start(command).end()
+    KabProcess::start(command).wait()
 }
 
 const NAMESPACE: &str = "/api/v1/namespaces/kab01";
-const DEFINITION: &str =
-    "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/todos.k8sasbackend.com";
+const CRD: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/todos.k8sasbackend.com";
 
 #[test]
 fn a_cluster_without_a_controller_manager_is_left_as_it_was() {
-    let place = Place::new();
-    let cluster = Cluster::start(&place, None);
-    // An API server that does not respond is no reason to leave anything behind.
+    let sandbox = Sandbox::new();
+    let cluster = Cluster::start(&sandbox, None);
+    // An unavailable aggregated API must not prevent the cleanup.
     let down = json!({ "metadata": { "name": "v1.down.example.com" }, "spec": {
         "group": "down.example.com", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1,
         "insecureSkipTLSVerify": true, "service": { "name": "none", "namespace": "default" },
     } });
-    cluster.make("/apis/apiregistration.k8s.io/v1/apiservices", &down);
-    let ended = run(&place, cluster.local.kubeconfig(), &["--system", "hardened"]);
+    cluster.create("/apis/apiregistration.k8s.io/v1/apiservices", &down);
+    let ended = run(&sandbox, cluster.local.kubeconfig(), &["--system", "hardened"]);
     assert!(ended.stderr.contains("no running kube-controller-manager"), "{}", ended.stderr);
-    let record = place.record();
-    assert_eq!(record.state, RunState::Complete, "{}", ended.stderr);
+    let record = sandbox.completed_record(&ended);
     assert!(record.conditions.fidelity.contains("no running kube-controller-manager"));
     let reached = record.verdicts.iter().filter(|v| v.verdict != Verdict::Inconclusive).count();
     assert!(reached > 0, "{:?}", record.verdicts);
     assert_eq!(cluster.status(NAMESPACE), 404);
-    assert_eq!(place.lab_files(), Vec::<PathBuf>::new());
+    assert_eq!(sandbox.lab_files(), Vec::<PathBuf>::new());
 }
 
 #[test]
 fn copies_are_made_without_access_to_etcd_too() {
-    let place = Place::new();
-    let cluster = Cluster::start(&place, None);
+    let sandbox = Sandbox::new();
+    let cluster = Cluster::start(&sandbox, None);
     let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/copies.yaml");
-    let theirs = ["--provider", "existing", "--context", "kab", "--allow-disruptive", "kab"];
-    for provider in [&theirs[..], &[]] {
-        let out = place.out();
+    let existing = ["--provider", "existing", "--context", "kab", "--allow-disruptive", "kab"];
+    for provider in [&existing[..], &[]] {
+        let out = sandbox.out();
         let args = [&["run", scenario, "--out", out.to_str().unwrap()], provider].concat();
-        let mut command = place.kab(&args);
+        let mut command = sandbox.kab(&args);
         command.env("KUBECONFIG", cluster.local.kubeconfig());
-        let ended = Running::start(command).end();
-        let record = place.record();
+        let ended = KabProcess::start(command).wait();
+        let record = sandbox.record();
         assert_eq!(record.verdicts[0].verdict, Verdict::Confirmed, "{}", ended.stderr);
         std::fs::remove_dir_all(out).unwrap();
     }
@@ -150,78 +146,80 @@ fn copies_are_made_without_access_to_etcd_too() {
     assert_eq!(cluster.status(copy), 404);
 }
 
-/// An account can do `run` if it has what kab says that it lacks, and learns of each permission
-/// before anything is made.
-fn needs_what_kab_names(controller_manager: Option<ComponentSpec>, more: &[&str]) {
-    let place = Place::new();
-    let cluster = Cluster::start(&place, controller_manager);
-    let kubeconfig = cluster.kubeconfig_of(&place, "account");
-    let lacking = || {
-        let ended = run(&place, &kubeconfig, more);
+/// Asserts that kab lists all missing permissions before it creates anything, and that granting them is enough.
+fn assert_listed_permissions_suffice(
+    controller_manager: Option<ComponentSpec>,
+    extra_args: &[&str],
+) {
+    let sandbox = Sandbox::new();
+    let cluster = Cluster::start(&sandbox, controller_manager);
+    let kubeconfig = cluster.kubeconfig_of(&sandbox, "account");
+    let missing_rules = || {
+        let ended = run(&sandbox, &kubeconfig, extra_args);
         assert_eq!(ended.code, Some(4), "{}", ended.stderr);
-        assert_eq!([NAMESPACE, DEFINITION].map(|path| cluster.status(path)), [404; 2]);
-        std::fs::remove_dir_all(place.out()).unwrap();
+        assert_eq!([NAMESPACE, CRD].map(|path| cluster.status(path)), [404; 2]);
+        std::fs::remove_dir_all(sandbox.out()).unwrap();
         let rules: Vec<_> = ended.stderr.lines().filter(|line| line.starts_with("  - ")).collect();
-        let rules = kab_scenario::plain("rules", rules.join("\n")).unwrap();
+        let rules = kab_scenario::parse_yaml("rules", rules.join("\n")).unwrap();
         rules.as_array().unwrap().clone()
     };
-    let mut rules = lacking();
+    let mut rules = missing_rules();
     let last = rules.pop().unwrap();
     cluster.grant("account", "most", &rules);
-    // The others may allow some of it, too.
-    let still = lacking();
+    // The granted rules may already cover some verbs of the last one.
+    let still = missing_rules();
     assert_eq!(still.len(), 1, "{still:?}");
     assert_eq!(still[0]["resources"], last["resources"]);
     let verbs = |rule: &Value| rule["verbs"].as_array().unwrap().clone();
     assert!(verbs(&still[0]).iter().all(|verb| verbs(&last).contains(verb)), "{still:?}");
     cluster.grant("account", "last", &[last]);
 
-    let ended = run(&place, &kubeconfig, more);
-    assert_eq!(place.record().state, RunState::Complete, "{}", ended.stderr);
+    let ended = run(&sandbox, &kubeconfig, extra_args);
+    sandbox.completed_record(&ended);
     assert!(!ended.stderr.contains("could not remove"), "{}", ended.stderr);
-    assert_eq!([NAMESPACE, DEFINITION].map(|path| cluster.status(path)), [404; 2]);
-    assert_eq!(place.lab_files(), Vec::<PathBuf>::new());
+    assert_eq!([NAMESPACE, CRD].map(|path| cluster.status(path)), [404; 2]);
+    assert_eq!(sandbox.lab_files(), Vec::<PathBuf>::new());
 }
 
 #[test]
 fn an_account_needs_the_permissions_that_kab_names() {
-    // What `kab up` starts. The accounts of loads have a role of their own.
-    let more = ["--system", "naive,hardenedPolicy", "--set", "steps.write.load.via=apiserver"];
-    needs_what_kab_names(Some(ComponentSpec::default()), &more);
+    // The same control plane as `kab up` starts. Direct loads use service accounts with a separate role.
+    let extra_args =
+        ["--system", "naive,hardenedPolicy", "--set", "steps.write.load.via=apiserver"];
+    assert_listed_permissions_suffice(Some(ComponentSpec::default()), &extra_args);
 }
 
 #[test]
 fn without_a_controller_manager_an_account_needs_more_and_kab_names_it() {
-    needs_what_kab_names(None, &["--system", "hardened"]);
+    assert_listed_permissions_suffice(None, &["--system", "hardened"]);
 }
 
 #[test]
-fn a_cluster_that_has_gone_can_be_forgotten_and_keeps_nothing_else() {
-    let place = Place::new();
-    let cluster = Cluster::start(&place, None);
-    let out = place.out();
+fn an_unreachable_cluster_can_be_forgotten_and_does_not_block_cleanup() {
+    let sandbox = Sandbox::new();
+    let cluster = Cluster::start(&sandbox, None);
+    let out = sandbox.out();
     let args = ["run", "quickstart", "--provider", "existing", "--context", "kab", "--out"];
-    let mut command = place.kab(&[&args[..], &[out.to_str().unwrap()]].concat());
+    let mut command = sandbox.kab(&[&args[..], &[out.to_str().unwrap()]].concat());
     command.env("KUBECONFIG", cluster.local.kubeconfig());
-    let mut kab = Running::start(command);
+    let mut kab = KabProcess::start(command);
     kab.await_line("step fill");
     kab.signal(rustix::process::Signal::KILL);
-    kab.end();
+    kab.wait();
     drop(cluster);
-    let labs = kab_lab::keep::Labs::at(&place.path().join("state"));
+    let labs = kab_lab::state::Labs::at(&sandbox.path().join("state"));
     let lab = labs.list().unwrap().remove(0).name;
-    // Something else that was left, which nothing keeps.
-    let other = place.path().join("state/labs/other");
+    // An unrelated leftover must be removed despite the unreachable cluster.
+    let other = sandbox.path().join("state/labs/other");
     std::fs::create_dir(&other).unwrap();
 
-    let clean = place.output(&["clean"]);
-    let said = String::from_utf8(clean.stderr).unwrap();
-    assert_eq!(clean.status.code(), Some(4), "{said}");
-    assert!(said.contains("does not respond") && said.contains("refused"), "{said}");
+    let clean = sandbox.output(&["clean"]);
+    let message = assert_exit(&clean, 4);
+    assert!(message.contains("does not respond") && message.contains("refused"), "{message}");
     let hint = format!("kab clean --forget {lab}");
-    assert!(said.contains(&hint) && !other.exists(), "{said}");
-    let forget = place.output(&["clean", "--forget", &lab]);
-    assert_eq!(forget.status.code(), Some(0), "{}", String::from_utf8_lossy(&forget.stderr));
-    assert_eq!(place.lab_files(), Vec::<PathBuf>::new());
-    assert_eq!(place.output(&["clean", "--forget", &lab]).status.code(), Some(2));
+    assert!(message.contains(&hint) && !other.exists(), "{message}");
+    let forget = sandbox.output(&["clean", "--forget", &lab]);
+    assert_exit(&forget, 0);
+    assert_eq!(sandbox.lab_files(), Vec::<PathBuf>::new());
+    assert_eq!(sandbox.output(&["clean", "--forget", &lab]).status.code(), Some(2));
 }

@@ -1,24 +1,20 @@
-//! A disk that fills up in mid-run. That of the evidence: a clear error, nothing gathered
-//! lost, nothing left behind, and the run can be gone on with. That of the store, because the
-//! scenario wants it: it has room again, and is gone with the run.
-
-#![allow(clippy::unwrap_used, clippy::print_stderr)]
-
-use crate::common;
+//! Tests two kinds of full disk. If the evidence disk fills up, kab must fail clearly and keep what it recorded. If a
+//! scenario fills the database disk, the fault must be reversible, and the disk must be unmounted afterwards.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use common::{Place, Running};
 use kab_evidence::record::{RunState, Verdict};
 use rustix::process::Signal;
 
-/// A small disk of its own, in memory.
+use crate::common::{KabProcess, Sandbox, assert_exit};
+
+/// A small tmpfs, unmounted on drop.
 struct Disk(PathBuf);
 
 impl Disk {
-    /// None where this process may not mount.
+    /// Returns `None` without the permission to mount.
     fn mount(at: PathBuf) -> Option<Self> {
         std::fs::create_dir_all(&at).unwrap();
         let mount = Command::new("mount")
@@ -28,7 +24,7 @@ impl Disk {
         mount.is_ok_and(|output| output.status.success()).then_some(Self(at))
     }
 
-    /// Leaves no room on it; the file that takes the room.
+    /// Fills the disk with one file, and returns its path.
     fn fill(&self) -> PathBuf {
         let path = self.0.join("filler");
         let mut file = std::fs::File::create(&path).unwrap();
@@ -51,7 +47,7 @@ fn lines(path: &Path) -> usize {
     text.iter().filter(|byte| **byte == b'\n').count()
 }
 
-/// Etcd's disk is full for a while, and then PostgreSQL's.
+/// A scenario that temporarily fills the disk of etcd, and then that of PostgreSQL.
 const STORE: &str = "\
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
@@ -79,79 +75,79 @@ spec:
       refuted: again.ops.ok < 40 || first.stored.missing > 0
 ";
 
-/// What is mounted in the folder of `place`.
-fn mounted(place: &Place) -> Vec<String> {
+/// Lists the mounts below `sandbox`.
+fn mounted(sandbox: &Sandbox) -> Vec<String> {
     let mounts = std::fs::read_to_string("/proc/self/mountinfo").unwrap();
-    let folder = place.path().to_str().unwrap();
+    let folder = sandbox.path().to_str().unwrap();
     mounts.lines().filter(|line| line.contains(folder)).map(str::to_owned).collect()
 }
 
 #[test]
-fn a_store_whose_disk_was_full_serves_again_and_the_disk_goes_with_the_run() {
-    let place = Place::new();
-    if Disk::mount(place.path().join("disk")).is_none() {
+fn a_database_recovers_from_a_full_disk_and_the_disk_is_unmounted() {
+    let sandbox = Sandbox::new();
+    if Disk::mount(sandbox.path().join("disk")).is_none() {
         eprintln!("SKIPPED: giving a store a disk of its own takes rights that this process lacks");
         return;
     }
-    let file = place.path().join("store.yaml");
+    let file = sandbox.path().join("store.yaml");
     std::fs::write(&file, STORE).unwrap();
-    let out = place.out();
+    let out = sandbox.out();
     let args = ["run", file.to_str().unwrap(), "--seed", "1", "--out", out.to_str().unwrap()];
-    let ended = Running::start(place.kab(&args)).end();
-    let record = place.record();
-    assert_eq!(record.state, RunState::Complete, "{}", ended.stderr);
+    let ended = KabProcess::start(sandbox.kab(&args)).wait();
+    let record = sandbox.completed_record(&ended);
     let confirmed = record.verdicts.iter().all(|verdict| verdict.verdict == Verdict::Confirmed);
     assert!(confirmed && record.verdicts.len() == 4, "{:#?}\n{}", record.verdicts, ended.stderr);
-    // Which the report tells as what it means for numbers.
+    // The report uses this to warn about unrealistic write latencies.
     assert_eq!(record.conditions.host.file_system, "tmpfs");
-    assert_eq!(mounted(&place), Vec::<String>::new());
+    assert_eq!(mounted(&sandbox), Vec::<String>::new());
 
-    // Nobody is left who could take it out: the next kab does.
+    // A killed kab cannot unmount the disk, so `kab clean` must.
     std::fs::remove_dir_all(&out).unwrap();
-    let mut kab = Running::start(place.kab(&args));
+    let mut kab = KabProcess::start(sandbox.kab(&args));
     kab.await_line("step meanwhile");
-    assert_eq!(mounted(&place).len(), 1);
+    assert_eq!(mounted(&sandbox).len(), 1);
     kab.signal(Signal::KILL);
-    kab.end();
-    assert!(place.output(&["clean"]).status.success());
-    assert_eq!(mounted(&place), Vec::<String>::new());
-    assert_eq!(place.lab_files(), Vec::<PathBuf>::new());
+    kab.wait();
+    assert!(sandbox.output(&["clean"]).status.success());
+    assert_eq!(mounted(&sandbox), Vec::<String>::new());
+    assert_eq!(sandbox.lab_files(), Vec::<PathBuf>::new());
 }
 
 #[test]
-fn a_disk_that_fills_up_ends_the_run_with_its_name() {
-    let place = Place::new();
-    let Some(disk) = Disk::mount(place.path().join("disk")) else {
+fn a_full_evidence_disk_fails_the_run_and_names_the_file() {
+    let sandbox = Sandbox::new();
+    let Some(disk) = Disk::mount(sandbox.path().join("disk")) else {
         eprintln!("SKIPPED: mounting a small tmpfs takes rights that this process lacks");
         return;
     };
     let out = disk.0.join("run");
     let out_text = out.to_str().unwrap();
-    // Long enough that only the full disk can be what ends it.
+    // Long enough that only the full disk can end the run.
     let long = "steps.write.load.duration=600s";
     let args = ["run", "quickstart", "--seed", "1", "--out", out_text, "--set", long];
-    let mut kab =
-        Running::start(place.kab(&[&args[..], &["--set", "steps.fill.seed.count=20"]].concat()));
+    let mut kab = KabProcess::start(
+        sandbox.kab(&[&args[..], &["--set", "steps.fill.seed.count=20"]].concat()),
+    );
     kab.await_line("step write");
-    let ports = place.ports();
+    let ports = sandbox.ports();
     let filler = disk.fill();
-    let ended = kab.end();
-    place.assert_nothing_left(&ports);
+    let ended = kab.wait();
+    sandbox.assert_nothing_left(&ports);
     assert_eq!(ended.code, Some(4), "{}", ended.stderr);
     let named = ended.stderr.lines().any(|line| {
         line.contains("jsonl") && line.contains(out_text) && line.contains("No space left")
     });
     assert!(named, "{}", ended.stderr);
-    assert_eq!(place.lab_files(), Vec::<PathBuf>::new());
+    assert_eq!(sandbox.lab_files(), Vec::<PathBuf>::new());
     let left: Vec<_> = std::fs::read_dir(&out).unwrap().map(|e| e.unwrap().path()).collect();
     assert!(left.iter().all(|path| path.extension().is_none_or(|e| e != "tmp")), "{left:?}");
 
-    // What was on the disk before it was full is there, and can be judged.
+    // The evidence from before the disk was full can still be evaluated.
     assert!(lines(&out.join("cells/naive/ops.jsonl")) >= 20);
     std::fs::remove_file(filler).unwrap();
     let folder = kab_evidence::folder::RunFolder::open(&out).unwrap();
     assert_ne!(folder.read_record().unwrap().state, RunState::Complete);
-    let report = place.output(&["report", out_text]);
-    assert_eq!(report.status.code(), Some(3), "{}", String::from_utf8_lossy(&report.stderr));
+    let report = sandbox.output(&["report", out_text]);
+    assert_exit(&report, 3);
     assert!(out.join("report.html").is_file());
 }

@@ -1,5 +1,5 @@
-# What the lab does with a cluster of kind's: two instances that an operator makes, one of
-# which is upgraded; a load by two pods; a process that dies; a change that is heard of.
+# Exercises a kind cluster: the operator deploys two instances and upgrades one, two pods send
+# a load, a process is killed, and a subscriber receives a change.
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata: { name: kind, summary: A real cluster. }
@@ -12,8 +12,7 @@ spec:
   steps:
     - name: listen
       subscribe: { count: 1 }
-    # Packets to the node are held back, and then they are not: the test looks whether
-    # anything is left of that.
+    # Delays packets to the node, and reverts that. The test checks that no firewall rule remains.
     - name: slow
       fault: { node: { name: control-plane, becomes: slow, by: 300ms } }
     - name: late
@@ -56,7 +55,7 @@ spec:
       fault: { node: { name: worker, becomes: drained } }
     - name: undone
       fault: { node: { name: worker, becomes: healthy } }
-    # etcd ends, and the kubelet starts it when there is room again.
+    # etcd exits, and the kubelet restarts it when the disk has space again.
     - name: filled
       fault: { node: { name: store, becomes: full } }
     - name: full
@@ -72,7 +71,7 @@ spec:
   claims:
     - id: writes-are-stored-and-heard
       statement: Every write is stored, and heard of.
-      # Not all of them: a webhook that a busy machine keeps waiting refuses writes.
+      # Not all of them: on a busy machine, webhook timeouts reject some writes.
       needs: [write.ops.ok > 50, write.stored.expected == write.ops.ok]
       confirmed: write.stored.missing == 0 && write.delivery.delivered == write.ops.ok
       refuted: write.stored.missing > 0 || write.delivery.lost > 0

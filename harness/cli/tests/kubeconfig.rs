@@ -1,6 +1,4 @@
-//! A cluster that is reached only through a proxy, under another name, and with the token of an exec plugin.
-
-#![allow(clippy::unwrap_used)]
+//! Tests that all of kab's clients honour the kubeconfig's `proxy-url`, `tls-server-name` and exec plugin.
 
 use std::net::SocketAddr;
 
@@ -9,7 +7,7 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::common::{Place, Running};
+use crate::common::{KabProcess, Sandbox};
 use crate::existing::Cluster;
 
 /// Nothing listens here, and the certificate lacks this address: a client that ignores a setting fails.
@@ -31,9 +29,9 @@ async fn tunnel(mut client: TcpStream, to: SocketAddr) -> std::io::Result<()> {
 }
 
 #[test]
-fn every_client_takes_the_way_that_the_kubeconfig_names() {
-    let place = Place::new();
-    let cluster = Cluster::start(&place, None);
+fn every_client_honours_the_connection_settings() {
+    let sandbox = Sandbox::new();
+    let cluster = Cluster::start(&sandbox, None);
     let listener = cluster.runtime.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
     let proxy = listener.local_addr().unwrap();
     let real = cluster.local.server().trim_start_matches("https://").parse().unwrap();
@@ -44,13 +42,13 @@ fn every_client_takes_the_way_that_the_kubeconfig_names() {
     });
 
     let accounts = "/api/v1/namespaces/default/serviceaccounts";
-    cluster.make(accounts, &json!({ "metadata": { "name": "ann" } }));
+    cluster.create(accounts, &json!({ "metadata": { "name": "ann" } }));
     let rules = [
         json!({ "apiGroups": ["*"], "resources": ["*"], "verbs": ["*"] }),
         json!({ "nonResourceURLs": ["/metrics"], "verbs": ["get"] }),
     ];
     cluster.grant("system:serviceaccount:default:ann", "ann", &rules);
-    let issued = cluster.make(&format!("{accounts}/ann/token"), &json!({ "spec": {} }));
+    let issued = cluster.create(&format!("{accounts}/ann/token"), &json!({ "spec": {} }));
     let version = "client.authentication.k8s.io/v1";
     let credential =
         json!({ "apiVersion": version, "kind": "ExecCredential", "status": issued["status"] });
@@ -63,13 +61,13 @@ fn every_client_takes_the_way_that_the_kubeconfig_names() {
         settings["server"] = json!(format!("https://{SERVER}"));
         settings["tls-server-name"] = json!("localhost");
         settings["proxy-url"] = json!(proxy);
-        let (file, out) = (place.path().join("config"), place.out());
+        let (file, out) = (sandbox.path().join("config"), sandbox.out());
         std::fs::write(&file, config.to_string()).unwrap();
         let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kubeconfig.yaml");
         let mut command =
-            place.kab(&["run", scenario, "--provider", "existing", "--context", "kab"]);
+            sandbox.kab(&["run", scenario, "--provider", "existing", "--context", "kab"]);
         command.arg("--out").arg(out).env("KUBECONFIG", file);
-        Running::start(command).end()
+        KabProcess::start(command).wait()
     };
     for (url, message) in [
         (format!("socks5://{proxy}"), "only http:// proxies"),
@@ -82,8 +80,8 @@ fn every_client_takes_the_way_that_the_kubeconfig_names() {
             "{}",
             ended.stderr
         );
-        std::fs::remove_dir_all(place.out()).unwrap();
+        std::fs::remove_dir_all(sandbox.out()).unwrap();
     }
     let ended = run(format!("http://ann:p%40ss@{proxy}"));
-    assert_eq!(place.record().verdicts[0].verdict, Verdict::Confirmed, "{}", ended.stderr);
+    assert_eq!(sandbox.record().verdicts[0].verdict, Verdict::Confirmed, "{}", ended.stderr);
 }

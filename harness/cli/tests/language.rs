@@ -1,7 +1,5 @@
-//! Texts for users have plain words: those that users know from Kubernetes, etcd, k6 and
-//! Prometheus.
-
-#![allow(clippy::unwrap_used)]
+//! Checks scenarios, `--help` and the manual for words to avoid. Users should find the terms that they know from
+//! Kubernetes, etcd, k6 and Prometheus.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,7 +10,7 @@ use serde_json::Value;
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 /// Words that no text for users contains, and what to write instead.
-const WORDS: [(&str, &str); 32] = [
+const BANNED_WORDS: [(&str, &str); 32] = [
     ("anybody", "the actor: client, user, attacker"),
     ("apiserver", "API server, or kube-apiserver for the process"),
     ("apiservers", "API servers"),
@@ -47,7 +45,7 @@ const WORDS: [(&str, &str); 32] = [
     ("whoever", "the actor: client, user, attacker"),
 ];
 
-/// The words of [`WORDS`] in `text`, but for what is quoted as code.
+/// Returns the entries of [`BANNED_WORDS`] that occur in `text` outside backticks.
 fn found(text: &str) -> Vec<&'static str> {
     let prose: String = text.split('`').step_by(2).collect::<Vec<_>>().join(" - ");
     let inside = |c: char| c.is_alphanumeric() || "-_/.'".contains(c);
@@ -55,7 +53,7 @@ fn found(text: &str) -> Vec<&'static str> {
     let words: Vec<_> = words.filter(|word| !word.is_empty()).map(str::to_lowercase).collect();
     let line = format!(" {} ", words.join(" "));
     let is_there = |word: &&str| line.contains(&format!(" {word} "));
-    WORDS.iter().map(|(word, _)| *word).filter(is_there).collect()
+    BANNED_WORDS.iter().map(|(word, _)| *word).filter(is_there).collect()
 }
 
 #[test]
@@ -65,7 +63,7 @@ fn a_planted_word_is_found() {
         ["apiserver", "turned away", "whoever"]
     );
     assert_eq!(found("While nodes\n  stand still, writes fail."), ["stand still"]);
-    // Names of processes and fields are no prose, nor is a part of a word.
+    // Process names, field names and parts of words do not count.
     assert_eq!(found("kube-apiserver flags: `via: apiserver`"), Vec::<&str>::new());
 }
 
@@ -75,7 +73,7 @@ fn files(folder: &str, extension: &str) -> Vec<PathBuf> {
     paths.filter(|path| path.extension().is_some_and(|e| e == extension)).collect()
 }
 
-/// Every text of `document` that users read, but for what the steps send.
+/// Collects the user-facing texts of a scenario or suite. Skips data that is sent to the cluster.
 fn texts(document: &Value, found: &mut Vec<String>) {
     const SENT: [&str; 3] = ["steps", "entity", "cluster"];
     const TEXTS: [&str; 16] = [
@@ -110,12 +108,12 @@ fn texts(document: &Value, found: &mut Vec<String>) {
     }
 }
 
-/// Fails with every word that `texts` should not contain, each with where it is.
+/// Fails if a text contains a word to avoid. Each item is a location and a text.
 fn check(texts: impl IntoIterator<Item = (String, String)>) {
-    let wrong = texts.into_iter().flat_map(|(place, text)| {
+    let wrong = texts.into_iter().flat_map(|(location, text)| {
         let short: String = text.split_whitespace().collect::<Vec<_>>().join(" ");
-        let instead = |word| WORDS.iter().find(|(known, _)| *known == word).unwrap().1;
-        let report = |word| format!("{place}: \"{word}\": write {}: {short}", instead(word));
+        let instead = |word| BANNED_WORDS.iter().find(|(known, _)| *known == word).unwrap().1;
+        let report = |word| format!("{location}: \"{word}\": write {}: {short}", instead(word));
         found(&text).into_iter().map(report).collect::<Vec<_>>()
     });
     let wrong: Vec<_> = wrong.collect();
@@ -133,7 +131,7 @@ fn scenarios_have_plain_words() {
         let comments = comments.collect::<Vec<_>>().join("\n");
         let name = path.display().to_string();
         let mut all = vec![comments];
-        texts(&kab_scenario::plain(&name, text).unwrap(), &mut all);
+        texts(&kab_scenario::parse_yaml(&name, text).unwrap(), &mut all);
         all.into_iter().map(move |text| (name.clone(), text))
     }));
 }
@@ -147,7 +145,7 @@ fn help_has_plain_words() {
     let all = help(&[]);
     let (_, commands) = all.split_once("Commands:\n").unwrap();
     let commands = commands.lines().take_while(|line| !line.is_empty());
-    // A command stands at the start of its line; what follows is further in.
+    // Command names are indented by two spaces, and continuation lines by more.
     let named = commands.filter(|line| line.starts_with("  ") && !line.starts_with("   "));
     let names: Vec<_> = named.filter_map(|line| line.split_whitespace().next()).collect();
     assert!(names.contains(&"run") && names.len() > 8, "{names:?}");

@@ -1,4 +1,4 @@
-//! All relative links of the README and the manual lead to a file, and to a heading in it.
+//! Checks that each relative link in the README and the manual points to an existing file and heading.
 
 use std::fs;
 use std::path::Path;
@@ -7,7 +7,7 @@ use crate::blocks::pages;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
-/// What comes before and after a target, in Markdown and in HTML.
+/// The delimiters of a link target, in Markdown and in HTML.
 const LINKS: [(&str, char); 4] =
     [("](", ')'), ("href=\"", '"'), ("src=\"", '"'), ("srcset=\"", '"')];
 

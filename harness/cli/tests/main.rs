@@ -1,6 +1,6 @@
-//! Every integration test of this crate, in one program: a program links in seconds.
+//! The integration tests of this crate. They share one binary, because linking each one takes seconds.
 
-// Helpers of tests are tests, to everybody but clippy.
+// clippy's exemptions for tests do not cover their helper functions.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
 
 mod access;
@@ -10,27 +10,27 @@ mod bad_input;
 mod blocks;
 mod common;
 mod compare;
-mod contained;
 mod conventional;
-mod data;
 mod datastores;
 mod durability;
 mod encodings;
 mod existing;
+mod export;
 mod faults;
 mod full_disk;
-mod guide;
 mod kind;
 mod kubeconfig;
 mod language;
 mod links;
+mod manual;
 mod must_find;
 mod oldest;
 mod operator;
 mod publish;
 mod published;
 mod quickstart;
-mod servers;
+mod server_containers;
+mod server_metrics;
 mod suite;
 mod systems;
 mod terminal;

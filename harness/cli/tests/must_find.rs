@@ -1,9 +1,7 @@
-//! The table of known defects that must still be found: for each of the
-//! origin's there is a scenario, which refutes its claim while a system has the
-//! defect and confirms it while it has not. In the naive system as in the
-//! hardened one, so that it is this defect that is found and no other.
-
-#![allow(clippy::unwrap_used, clippy::panic)]
+//! Tests that kab detects each known defect of the original application.
+//!
+//! Each defect has a scenario whose claim must be refuted with the defect and confirmed without it. It runs on both
+//! the naive and the hardened system, which rules out other defects as the cause.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -17,11 +15,11 @@ use kab_evidence::record::{RunState, Verdict};
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/must-find");
 
-/// How many are run at a time: most of the time they wait.
+/// The scenarios mostly wait, so they can run in parallel.
 const MAX_CONCURRENT: usize = 2;
 
-/// The scenarios, each with the defect that it is named after in its first lines.
-fn table() -> Vec<(PathBuf, String)> {
+/// Returns each scenario file with the defect that its header comment names.
+fn scenarios() -> Vec<(PathBuf, String)> {
     let mut files: Vec<PathBuf> =
         std::fs::read_dir(FOLDER).unwrap().map(|entry| entry.unwrap().path()).collect();
     files.sort();
@@ -36,17 +34,17 @@ fn table() -> Vec<(PathBuf, String)> {
 
 #[test]
 fn every_defect_has_a_scenario() {
-    let found: BTreeSet<String> = table().into_iter().map(|(_, defect)| defect).collect();
+    let found: BTreeSet<String> = scenarios().into_iter().map(|(_, defect)| defect).collect();
     let all: BTreeSet<String> = Defect::ALL.map(|(_, name, _)| name.to_owned()).into();
     assert_eq!(found, all);
 }
 
-/// Runs one scenario in four cells; what is wrong with what it found.
-fn trial(file: &Path, defect: &str) -> Result<(), String> {
+/// Runs a scenario on both systems, with and without `defect`. The error lists the wrong verdicts.
+fn check_detection(file: &Path, defect: &str) -> Result<(), String> {
     let dir = tempfile::tempdir().unwrap();
     let out = dir.path().join("run");
     let matrix = format!("matrix.defect={{path: defects.{defect}, values: [true, false]}}");
-    let ran = Command::new(env!("CARGO_BIN_EXE_kab"))
+    let output = Command::new(env!("CARGO_BIN_EXE_kab"))
         .args(["run", file.to_str().unwrap(), "--seed", "1", "--out", out.to_str().unwrap()])
         .args(["--set", &matrix])
         .env("KAB_STATE", dir.path().join("state"))
@@ -54,11 +52,11 @@ fn trial(file: &Path, defect: &str) -> Result<(), String> {
         .stdin(Stdio::null())
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&ran.stderr).into_owned();
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     let record = RunFolder::open(&out).and_then(|folder| folder.read_record());
-    let record = record.map_err(|error| format!("{error}\n{said}"))?;
+    let record = record.map_err(|error| format!("{error}\n{stderr}"))?;
     if record.state != RunState::Complete || record.cells.len() != 4 {
-        return Err(format!("{:?} with {} cells\n{said}", record.state, record.cells.len()));
+        return Err(format!("{:?} with {} cells\n{stderr}", record.state, record.cells.len()));
     }
     let mut wrong = Vec::new();
     for cell in &record.cells {
@@ -66,25 +64,26 @@ fn trial(file: &Path, defect: &str) -> Result<(), String> {
         if cell.defects.iter().any(|name| name == defect) != on {
             wrong.push(format!("{} was built with {:?}", cell.id, cell.defects));
         }
-        let wanted = if on { Verdict::Refuted } else { Verdict::Confirmed };
+        let expected = if on { Verdict::Refuted } else { Verdict::Confirmed };
         let verdicts: Vec<_> = record.verdicts.iter().filter(|v| v.cell == cell.id).collect();
-        if verdicts.is_empty() || verdicts.iter().any(|found| found.verdict != wanted) {
+        if verdicts.is_empty() || verdicts.iter().any(|found| found.verdict != expected) {
             let found: Vec<_> = verdicts.iter().map(|v| (v.verdict, &v.reason)).collect();
-            wrong.push(format!("{}: {wanted} was expected, not {found:?}", cell.id));
+            wrong.push(format!("{}: {expected} was expected, not {found:?}", cell.id));
         }
     }
-    if wrong.is_empty() { Ok(()) } else { Err(format!("{}\n{said}", wrong.join("\n"))) }
+    if wrong.is_empty() { Ok(()) } else { Err(format!("{}\n{stderr}", wrong.join("\n"))) }
 }
 
 #[test]
 fn each_defect_is_found_where_it_is_and_only_there() {
-    let table = table();
+    let scenarios = scenarios();
     let (next, failures) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
     std::thread::scope(|scope| {
         for _ in 0..MAX_CONCURRENT {
             scope.spawn(|| {
-                while let Some((file, defect)) = table.get(next.fetch_add(1, Ordering::Relaxed)) {
-                    if let Err(why) = trial(file, defect) {
+                while let Some((file, defect)) = scenarios.get(next.fetch_add(1, Ordering::Relaxed))
+                {
+                    if let Err(why) = check_detection(file, defect) {
                         failures.lock().unwrap().push(format!("== {}: {why}", file.display()));
                     }
                 }

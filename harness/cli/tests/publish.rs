@@ -1,16 +1,16 @@
-//! `kab publish`, and `kab report` on what it wrote.
+//! Tests `kab publish` on stored runs, and `kab report` on the published data.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::common::Place;
+use crate::common::Sandbox;
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../report/tests/fixtures");
 
-/// Runs kab in `place`. Returns its output, or its messages if it fails.
-fn kab(place: &Place, args: &[&str]) -> Result<String, String> {
-    let out = place.kab(args).current_dir(place.path()).output().unwrap();
+/// Runs kab in `sandbox`. Returns its output, or its messages if it fails.
+fn kab(sandbox: &Sandbox, args: &[&str]) -> Result<String, String> {
+    let out = sandbox.kab(args).current_dir(sandbox.path()).output().unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
     if out.status.success() { Ok(text(out.stdout)) } else { Err(text(out.stderr)) }
 }
@@ -24,9 +24,9 @@ fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     paths.flat_map(content).collect()
 }
 
-/// Copies the stored run `name` to `place`, and edits the record in its report.
-fn edited_run(place: &Place, name: &str, edit: impl Fn(&mut serde_json::Value)) {
-    let (from, to) = (Path::new(FIXTURES).join("e29a8d0").join(name), place.path().join(name));
+/// Copies the stored run `name` to `sandbox`, and edits the record in its report.
+fn edited_run(sandbox: &Sandbox, name: &str, edit: impl Fn(&mut serde_json::Value)) {
+    let (from, to) = (Path::new(FIXTURES).join("e29a8d0").join(name), sandbox.path().join(name));
     let mut report: serde_json::Value =
         serde_json::from_slice(&fs::read(from.join("report.json")).unwrap()).unwrap();
     edit(&mut report["record"]);
@@ -37,28 +37,31 @@ fn edited_run(place: &Place, name: &str, edit: impl Fn(&mut serde_json::Value)) 
 
 #[test]
 fn publishing_again_changes_nothing_but_stale_files() {
-    let place = Place::new();
-    let (suite, pages) = (format!("{FIXTURES}/e29a8d0"), place.path().join("pages"));
-    edited_run(&place, "threshold", |record| record["run"] = "again".into());
+    let sandbox = Sandbox::new();
+    let (suite, pages) = (format!("{FIXTURES}/e29a8d0"), sandbox.path().join("pages"));
+    edited_run(&sandbox, "threshold", |record| record["run"] = "again".into());
     let with_new_run = ["publish", &suite, "threshold", "pages"];
-    kab(&place, &with_new_run).unwrap();
+    kab(&sandbox, &with_new_run).unwrap();
     fs::write(pages.join(".nojekyll"), "").unwrap();
     let first = files(&pages);
     for args in [&with_new_run[..], &["publish", "pages", "pages"]] {
         fs::write(pages.join("threshold/stale.svg"), "").unwrap();
-        kab(&place, args).unwrap();
+        kab(&sandbox, args).unwrap();
         assert!(files(&pages) == first, "{args:?}");
     }
 }
 
 #[test]
 fn the_full_page_is_drawn_from_published_data_into_another_folder() {
-    let place = Place::new();
-    let pages = place.path().join("pages");
-    kab(&place, &["publish", &format!("{FIXTURES}/version-2/suite"), "pages"]).unwrap();
+    let sandbox = Sandbox::new();
+    let pages = sandbox.path().join("pages");
+    kab(&sandbox, &["publish", &format!("{FIXTURES}/version-2/suite"), "pages"]).unwrap();
     let before = files(&pages);
-    let out =
-        place.kab(&["report", "pages/write-anatomy"]).current_dir(place.path()).output().unwrap();
+    let out = sandbox
+        .kab(&["report", "pages/write-anatomy"])
+        .current_dir(sandbox.path())
+        .output()
+        .unwrap();
     let full = PathBuf::from(String::from_utf8(out.stdout).unwrap().trim());
     assert!(files(&pages) == before);
     for (file, details) in [("report.html", "<h2 id=\"details\">"), ("report.md", "\n## ")] {
@@ -69,18 +72,18 @@ fn the_full_page_is_drawn_from_published_data_into_another_folder() {
         let top = full.split(details).next().unwrap().rsplit("<h1>").next().unwrap();
         assert!(short.contains(top.split("<details").next().unwrap()), "{file}");
     }
-    assert!(kab(&place, &["report", "pages"]).unwrap_err().contains("kab publish pages pages"));
+    assert!(kab(&sandbox, &["report", "pages"]).unwrap_err().contains("kab publish pages pages"));
 }
 
 #[test]
 fn a_run_may_add_versions_to_the_settings_of_its_suite_but_no_other_steps() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let suite = "{ apiVersion: kab.dev/v1alpha1, kind: Suite, metadata: { name: own, summary: x }, \
         spec: { parts: [{ title: x, run: [{ scenario: ./unlabelled/scenario.yaml, as: unlabelled }] }] } }";
-    fs::write(place.path().join("own.yaml"), suite).unwrap();
-    let publish = |from| kab(&place, &["publish", from, "pages", "--suite", "own.yaml"]);
+    fs::write(sandbox.path().join("own.yaml"), suite).unwrap();
+    let publish = |from| kab(&sandbox, &["publish", from, "pages", "--suite", "own.yaml"]);
     let ran_with = |set: &str| {
-        edited_run(&place, "unlabelled", |record| {
+        edited_run(&sandbox, "unlabelled", |record| {
             record["scenario"]["set"] = serde_json::json!([set]);
         });
     };
@@ -88,7 +91,7 @@ fn a_run_may_add_versions_to_the_settings_of_its_suite_but_no_other_steps() {
     assert!(publish("unlabelled").unwrap_err().contains("unlabelled; run them again"));
     ran_with(r#"matrix.kubernetes={path: cluster.kubernetes, values: ["1.36", "1.37"]}"#);
     publish("unlabelled").unwrap();
-    let first = files(&place.path().join("pages"));
+    let first = files(&sandbox.path().join("pages"));
     publish("pages").unwrap();
-    assert!(files(&place.path().join("pages")) == first);
+    assert!(files(&sandbox.path().join("pages")) == first);
 }

@@ -1,5 +1,4 @@
-//! The published results meet kab's own rules for findings, and the README shows what they say.
-#![allow(clippy::unwrap_used)]
+//! Checks that the pages in `reports/` are up to date and meet kab's rules for findings, and that the README agrees.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -26,7 +25,7 @@ fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
 }
 
-/// Checks that the README has `text` between the marks called `name`, or writes it there.
+/// Asserts that the README has `text` between the markers `name`. With `UPDATE=1`, writes it there.
 fn shows(name: &str, text: &str) {
     let (begin, end) = (format!("<!-- {name} -->\n"), format!("<!-- /{name} -->"));
     let readme = read("README.md");

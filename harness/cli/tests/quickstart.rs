@@ -1,38 +1,36 @@
-//! The main job, as a user runs it.
+//! Runs `kab run quickstart` end to end, and checks its verdicts, report files, exit code and cleanup.
 
-use crate::common;
-
-use common::Place;
 use kab_evidence::record::{RunState, Verdict};
 
-/// Fewer writes, from clients that wait for their answers, and time for each to
-/// be heard of: a busy machine may not do 40 a second.
-const PATIENT: [&str; 2] = [
+use crate::common::Sandbox;
+
+/// A closed loop with fewer writes and a long delivery timeout, because a busy machine may not sustain 40 writes/s.
+const CLOSED_LOOP: [&str; 2] = [
     "steps.write.load={arrivals: {closed: {clients: 4, until: {operations: 1400}}}}",
     "steps.settle.wait.atMost=5m",
 ];
 
 #[test]
 fn the_quickstart_ends_with_a_report_and_leaves_nothing() {
-    let place = Place::new();
-    let ended = place.judged(|| {
-        let mut kab = place.quickstart(&PATIENT);
+    let sandbox = Sandbox::new();
+    let ended = sandbox.retry_if_late(|| {
+        let mut kab = sandbox.quickstart(&CLOSED_LOOP);
         kab.await_line("step write");
-        let ports = place.ports();
+        let ports = sandbox.ports();
         assert!(ports.len() >= 4, "etcd, apiserver, gateway and webhook listen: {ports:?}");
-        let ended = kab.end();
-        place.assert_nothing_left(&ports);
+        let ended = kab.wait();
+        sandbox.assert_nothing_left(&ports);
         ended
     });
 
-    assert_eq!(ended.stdout.lines().last(), place.out().canonicalize().unwrap().to_str());
-    let record = place.record();
+    assert_eq!(ended.stdout.lines().last(), sandbox.out().canonicalize().unwrap().to_str());
+    let record = sandbox.record();
     assert_eq!(record.state, RunState::Complete);
     assert!(record.validity.is_valid(), "{:?}", record.validity);
     assert!(!record.verdicts.is_empty());
     let exactly_once = record.verdicts.iter().find(|v| v.claim.contains("exactly-once")).unwrap();
     assert_eq!(exactly_once.verdict, Verdict::Confirmed, "{}", exactly_once.reason);
-    // How fast it was is this machine's affair: the exit code is what the verdicts come to.
+    // Latency verdicts depend on the machine, so only check that the exit code matches the verdicts.
     let reached = |verdict: Verdict| verdict != Verdict::Inconclusive;
     let differs = record.verdicts.iter().any(|v| reached(v.verdict) && !v.as_expected());
     let all = record.verdicts.iter().all(|v| reached(v.verdict));
@@ -45,7 +43,7 @@ fn the_quickstart_ends_with_a_report_and_leaves_nothing() {
         };
         let schemas = concat!(env!("CARGO_MANIFEST_DIR"), "/../../schemas");
         let schema = read(format!("{schemas}/{schema}.schema.json").into());
-        let instance = read(place.out().join(instance));
+        let instance = read(sandbox.out().join(instance));
         let errors: Vec<_> = jsonschema::validator_for(&schema)
             .unwrap()
             .iter_errors(&instance)
@@ -54,8 +52,8 @@ fn the_quickstart_ends_with_a_report_and_leaves_nothing() {
         assert_eq!(errors, Vec::<String>::new());
     }
 
-    // The informer's own watch was compared with what watches promise.
-    let report = std::fs::read_to_string(place.out().join("report.json")).unwrap();
+    // The informer's watch was checked against the watch guarantees.
+    let report = sandbox.read("report.json");
     let report: serde_json::Value = serde_json::from_str(&report).unwrap();
     let watch = &report["measurements"][0]["watch"];
     assert_eq!(watch["account"]["delivered"], watch["account"]["expected"], "{watch:#}");
@@ -65,40 +63,45 @@ fn the_quickstart_ends_with_a_report_and_leaves_nothing() {
     assert_eq!(watch["guarantees"][3]["guarantee"], "reliable");
     assert_eq!(watch["guarantees"][3]["standing"], "held");
 
-    // Rendered again, offline, it says the same.
-    let html = std::fs::read(place.out().join("report.html")).unwrap();
-    let again = place.output(&["report", place.out().to_str().unwrap()]);
+    // `kab report` reproduces the same verdicts and page.
+    let html = std::fs::read(sandbox.out().join("report.html")).unwrap();
+    let again = sandbox.output(&["report", sandbox.out().to_str().unwrap()]);
     assert!(again.status.code().is_some_and(|code| Some(code) == ended.code));
-    assert_eq!(place.record().verdicts, record.verdicts);
-    assert_eq!(std::fs::read(place.out().join("report.html")).unwrap(), html);
+    assert_eq!(sandbox.record().verdicts, record.verdicts);
+    assert_eq!(std::fs::read(sandbox.out().join("report.html")).unwrap(), html);
 }
 
 #[test]
 fn a_dry_run_starts_nothing() {
-    let place = Place::new();
-    let out =
-        place.output(&["run", "quickstart", "--dry-run", "--out", place.out().to_str().unwrap()]);
+    let sandbox = Sandbox::new();
+    let out = sandbox.output(&[
+        "run",
+        "quickstart",
+        "--dry-run",
+        "--out",
+        sandbox.out().to_str().unwrap(),
+    ]);
     assert_eq!(out.status.code(), Some(0));
     let text = String::from_utf8(out.stdout).unwrap();
     assert!(text.contains("write") && text.contains("2000"), "{text}");
-    assert!(!place.out().exists());
+    assert!(!sandbox.out().exists());
 }
 
 #[test]
 fn too_few_samples_are_inconclusive_and_exit_3() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let few = [
         "steps.fill.seed.count=5",
         "steps.write.load.duration=500ms",
         "steps.settle.wait.atMost=5s",
     ];
-    let ended = place.judged(|| place.quickstart(&few).end());
+    let ended = sandbox.retry_if_late(|| sandbox.quickstart(&few).wait());
     assert_eq!(ended.code, Some(3), "{}", ended.stderr);
-    // All but the control: what is deleted is missed, however little is written.
-    let verdicts = place.record().verdicts;
+    // Only the control check is decided: it detects deleted objects with any number of samples.
+    let verdicts = sandbox.record().verdicts;
     let (control, others): (Vec<_>, Vec<_>) =
         verdicts.iter().partition(|v| v.claim == "a-loss-is-found");
     assert!(control.iter().all(|v| v.verdict == Verdict::Confirmed));
     assert!(others.iter().all(|v| v.verdict == Verdict::Inconclusive));
-    place.assert_nothing_left(&std::collections::BTreeSet::new());
+    sandbox.assert_nothing_left(&std::collections::BTreeSet::new());
 }

@@ -1,20 +1,16 @@
-//! Suites: one page for several runs, whatever becomes of each.
-
-#![allow(clippy::unwrap_used, clippy::panic)]
-
-use crate::common;
+//! Tests running, interrupting and resuming a suite, and checks its front page and exit code.
 
 use std::path::{Path, PathBuf};
 
-use common::{Place, Running};
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::RunState;
 use rustix::process::Signal;
 
-/// A scenario of a few seconds that asks whether `status` is what the system's
-/// gateway answers to a list.
-fn scenario(place: &Place, name: &str, status: u16, steps: &str) -> PathBuf {
-    let path = place.path().join(format!("{name}.yaml"));
+use crate::common::{KabProcess, Sandbox};
+
+/// Writes a short scenario which claims that the gateway responds to a list with `status`.
+fn scenario(sandbox: &Sandbox, name: &str, status: u16, steps: &str) -> PathBuf {
+    let path = sandbox.path().join(format!("{name}.yaml"));
     let text = format!(
         "apiVersion: kab.dev/v1alpha1
 kind: Scenario
@@ -45,8 +41,8 @@ spec:
     path
 }
 
-fn suite(place: &Place, scenarios: &[&Path]) -> String {
-    let path = place.path().join("all.yaml");
+fn suite(sandbox: &Sandbox, scenarios: &[&Path]) -> String {
+    let path = sandbox.path().join("all.yaml");
     let runs: String =
         scenarios.iter().map(|s| format!("        - {{ scenario: {} }}\n", s.display())).collect();
     let text = format!(
@@ -64,14 +60,14 @@ spec:
 }
 
 #[test]
-fn a_suite_answers_on_one_page_and_ends_as_its_worst_run() {
-    let place = Place::new();
-    let (good, bad) = (scenario(&place, "good", 200, ""), scenario(&place, "bad", 201, ""));
-    let name = suite(&place, &[&good, &bad]);
-    let out = place.out();
-    let ended = place.output(&["run", &name, "--seed", "1", "--out", out.to_str().unwrap()]);
-    let said = String::from_utf8_lossy(&ended.stderr);
-    assert_eq!(ended.status.code(), Some(1), "one verdict is not as expected: {said}");
+fn a_suite_has_a_front_page_and_the_exit_code_of_its_worst_run() {
+    let sandbox = Sandbox::new();
+    let (good, bad) = (scenario(&sandbox, "good", 200, ""), scenario(&sandbox, "bad", 201, ""));
+    let name = suite(&sandbox, &[&good, &bad]);
+    let out = sandbox.out();
+    let ended = sandbox.output(&["run", &name, "--seed", "1", "--out", out.to_str().unwrap()]);
+    let message = String::from_utf8_lossy(&ended.stderr);
+    assert_eq!(ended.status.code(), Some(1), "one verdict is not as expected: {message}");
 
     let read = |name: &str| std::fs::read_to_string(out.join(name)).unwrap();
     let matrix: serde_json::Value = serde_json::from_str(&read("matrix.json")).unwrap();
@@ -85,28 +81,28 @@ fn a_suite_answers_on_one_page_and_ends_as_its_worst_run() {
     let junit = read("junit.xml");
     assert!(junit.contains("tests=\"2\"") && junit.contains("failures=\"1\""), "{junit}");
 
-    // Drawn again, offline, it says the same.
-    let again = place.output(&["report", out.to_str().unwrap()]);
+    // `kab report` reproduces the same front page.
+    let again = sandbox.output(&["report", out.to_str().unwrap()]);
     assert_eq!(again.status.code(), Some(1));
     let redrawn: serde_json::Value = serde_json::from_str(&read("matrix.json")).unwrap();
     assert_eq!(redrawn, matrix);
 }
 
 #[test]
-fn an_interrupted_suite_keeps_what_it_has_and_is_gone_on_with() {
-    let place = Place::new();
-    let first = scenario(&place, "first", 200, "");
+fn an_interrupted_suite_keeps_finished_runs_and_resumes() {
+    let sandbox = Sandbox::new();
+    let first = scenario(&sandbox, "first", 200, "");
     let long = "    - { name: stay, wait: { until: elapsed, atMost: 60s } }";
-    let second = scenario(&place, "second", 200, long);
-    let third = scenario(&place, "third", 200, "");
-    let name = suite(&place, &[&first, &second, &third]);
-    let out = place.out();
+    let second = scenario(&sandbox, "second", 200, long);
+    let third = scenario(&sandbox, "third", 200, "");
+    let name = suite(&sandbox, &[&first, &second, &third]);
+    let out = sandbox.out();
     let args = ["run", &name, "--seed", "1", "--out", out.to_str().unwrap()];
-    let mut kab = Running::start(place.kab(&args));
+    let mut kab = KabProcess::start(sandbox.kab(&args));
     kab.await_line("step stay");
     kab.signal(Signal::INT);
-    assert_eq!(kab.end().code, Some(130));
-    place.assert_nothing_left(&place.ports());
+    assert_eq!(kab.wait().code, Some(130));
+    sandbox.assert_nothing_left(&sandbox.ports());
     let state = |name: &str| {
         let folder = RunFolder::open(&out.join(name)).ok()?;
         Some(folder.read_record().unwrap().state)
@@ -115,10 +111,10 @@ fn an_interrupted_suite_keeps_what_it_has_and_is_gone_on_with() {
     assert_eq!(state("second"), Some(RunState::Interrupted));
     assert_eq!(state("third"), None, "a signal ends the suite, not only a run");
 
-    let mut kab = Running::start(place.kab(&["resume", out.to_str().unwrap()]));
+    let mut kab = KabProcess::start(sandbox.kab(&["resume", out.to_str().unwrap()]));
     kab.await_line("step stay");
     kab.signal(Signal::INT);
-    assert_eq!(kab.end().code, Some(130));
+    assert_eq!(kab.wait().code, Some(130));
     let matrix = std::fs::read_to_string(out.join("matrix.md")).unwrap();
     assert!(matrix.contains("Problem found") && matrix.contains("not run"), "{matrix}");
 }

@@ -1,12 +1,8 @@
-//! Several systems in one run, as a user asks for them.
+//! Tests `--system`, which compares several systems in one run.
 
-#![allow(clippy::unwrap_used)]
-
-use crate::common;
-
-use common::{Place, Running};
 use kab_evidence::folder::RunFolder;
-use kab_evidence::record::RunState;
+
+use crate::common::{KabProcess, Sandbox};
 
 const SHORT: [&str; 4] = [
     "steps.fill.seed.count=20",
@@ -15,21 +11,16 @@ const SHORT: [&str; 4] = [
     "steps.linger.wait.atMost=2s",
 ];
 
-fn start(place: &Place, systems: &str) -> Running {
-    let out = place.out();
-    let mut args = vec!["run", "quickstart", "--seed", "1", "--system", systems];
-    args.extend(["--out", out.to_str().unwrap()]);
-    SHORT.iter().for_each(|set| args.extend(["--set", set]));
-    Running::start(place.kab(&args))
+fn start(sandbox: &Sandbox, systems: &str) -> KabProcess {
+    sandbox.run(&["quickstart", "--system", systems], &SHORT)
 }
 
 #[test]
 fn two_systems_make_one_report_with_a_column_for_each() {
-    let place = Place::new();
-    let ended = start(&place, "naive,hardened").end();
-    let record = place.record();
-    assert_eq!(record.state, RunState::Complete, "{}", ended.stderr);
-    // Whoever resumes it, or runs it again, does the same.
+    let sandbox = Sandbox::new();
+    let ended = start(&sandbox, "naive,hardened").wait();
+    let record = sandbox.completed_record(&ended);
+    // The record stores the option, so that a resumed or repeated run uses it.
     assert!(record.scenario.set.contains(&"systems=[naive, hardened]".to_owned()));
     let systems: Vec<_> = record.cells.iter().map(|cell| cell.system.as_str()).collect();
     assert_eq!(systems, ["naive", "hardened"]);
@@ -38,7 +29,7 @@ fn two_systems_make_one_report_with_a_column_for_each() {
     assert_eq!(record.cells[1].defects, Vec::<String>::new());
     assert_eq!(record.cells[0].settings["etcd fsync"], "on");
 
-    let judged = kab_verdict::judge(&RunFolder::open(&place.out()).unwrap()).unwrap();
+    let judged = kab_verdict::judge(&RunFolder::open(&sandbox.out()).unwrap()).unwrap();
     assert_eq!(judged.side_by_side[0].columns.len(), 2);
     for cell in &judged.cells {
         let step = cell.step("write").unwrap();
@@ -48,7 +39,7 @@ fn two_systems_make_one_report_with_a_column_for_each() {
             assert!(has(part), "{part} is not in {:?}", cost.processes);
         }
         assert!(!has("kab") && !has("host"), "{:?}", cost.processes);
-        // Two ways to the same number: the servers' own are a part of the whole.
+        // Cross-check: the API server's CPU time is a part of the system's total.
         let servers = step.servers.clone().unwrap();
         assert!(cost.cpu.unwrap() > servers.apiserver.unwrap().cpu);
         assert_eq!(cost.written.unwrap(), {
@@ -59,29 +50,29 @@ fn two_systems_make_one_report_with_a_column_for_each() {
         assert!(cost.written.unwrap() > ops.ok * 256, "{cost:?}");
         assert!(cost.rest_cores.unwrap() < cost.cores.unwrap(), "{cost:?}");
     }
-    for said in ["The systems side by side: step write", "CPU time for each acknowledged"] {
-        assert!(ended.stderr.contains(said), "{}", ended.stderr);
+    for expected in ["The systems side by side: step write", "CPU time for each acknowledged"] {
+        assert!(ended.stderr.contains(expected), "{}", ended.stderr);
     }
 }
 
 #[test]
-fn a_system_that_does_not_exist_is_refused_with_the_one_that_was_meant() {
-    let place = Place::new();
-    for (systems, said) in
+fn unknown_and_duplicate_systems_are_rejected() {
+    let sandbox = Sandbox::new();
+    for (systems, expected) in
         [("naive,hardend", "did you mean `hardened`?"), ("naive,naive", "exists already")]
     {
-        let ended = start(&place, systems).end();
+        let ended = start(&sandbox, systems).wait();
         assert_eq!(ended.code, Some(2), "{}", ended.stderr);
-        assert!(ended.stderr.contains(said), "{}", ended.stderr);
-        assert!(!place.out().exists());
+        assert!(ended.stderr.contains(expected), "{}", ended.stderr);
+        assert!(!sandbox.out().exists());
     }
 }
 
 #[test]
 fn a_dry_run_plans_a_cell_for_each_system() {
-    let place = Place::new();
-    let asked = ["run", "quickstart", "--system", "naive,conventional", "--dry-run"];
-    let out = place.output(&asked);
+    let sandbox = Sandbox::new();
+    let args = ["run", "quickstart", "--system", "naive,conventional", "--dry-run"];
+    let out = sandbox.output(&args);
     let text = String::from_utf8(out.stdout).unwrap();
     assert!(text.contains("2 cells") && text.contains("systems=[naive, conventional]"), "{text}");
 }

@@ -1,17 +1,14 @@
-//! What kab prints on a terminal, which `script` (util-linux) stands in for.
-
-#![allow(clippy::unwrap_used)]
+//! Tests coloured output on a terminal. `script` from util-linux provides the pseudo-terminal.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 
-use crate::common::Place;
+use crate::common::Sandbox;
 
-/// What kab prints when it asks programs for their versions and logs it, in an environment
-/// with `name=value`.
-fn logged(place: &Place, (name, value): (&str, &str)) -> String {
-    let program = place.path().join("controlplane");
+/// Runs `kab assets` on a fake binary, with debug logging and the variable `name=value`. Returns the output.
+fn terminal_output(sandbox: &Sandbox, (name, value): (&str, &str)) -> String {
+    let program = sandbox.path().join("controlplane");
     let text = "#!/bin/sh\ncase $1 in etcd) echo etcd Version: 3.6.8;; *) echo Kubernetes v1.36.3;; esac\n";
     fs::write(&program, text).unwrap();
     fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
@@ -22,11 +19,11 @@ fn logged(place: &Place, (name, value): (&str, &str)) -> String {
     ["NO_COLOR", "CLICOLOR", "CLICOLOR_FORCE", "CI"].iter().for_each(|name| {
         script.env_remove(name);
     });
-    script.env("KAB_CACHE", place.path()).env("RUST_LOG", "debug").env("TERM", "xterm");
+    script.env("KAB_CACHE", sandbox.path()).env("RUST_LOG", "debug").env("TERM", "xterm");
     let output = script.env(name, value).output().unwrap();
-    let said = String::from_utf8(output.stdout).unwrap();
-    assert!(output.status.success() && said.contains("child started"), "{said}");
-    said
+    let printed = String::from_utf8(output.stdout).unwrap();
+    assert!(output.status.success() && printed.contains("child started"), "{printed}");
+    printed
 }
 
 /// Whether `text` sets a colour. A progress bar, which appears if the machine is slow, only moves the
@@ -39,11 +36,11 @@ fn has_colours(text: &str) -> bool {
 }
 
 #[test]
-fn log_lines_have_colours_where_nobody_forbids_them() {
-    let place = Place::new();
-    assert!(has_colours(&logged(&place, ("LANG", "C"))));
+fn log_lines_have_colours_unless_disabled() {
+    let sandbox = Sandbox::new();
+    assert!(has_colours(&terminal_output(&sandbox, ("LANG", "C"))));
     for forbidden in [("NO_COLOR", "1"), ("TERM", "dumb")] {
-        let said = logged(&place, forbidden);
-        assert!(!has_colours(&said), "{forbidden:?}: {said:?}");
+        let printed = terminal_output(&sandbox, forbidden);
+        assert!(!has_colours(&printed), "{forbidden:?}: {printed:?}");
     }
 }

@@ -1,18 +1,18 @@
-//! The highest value for which a claim is confirmed, searched on real clusters.
+//! Tests a threshold search end to end, with a scenario whose limit is known to be 40.
 
-use kab_evidence::record::RunState;
 use serde_json::Value;
 
-use crate::common::{Place, Running};
+use crate::common::{KabProcess, Sandbox};
 
 const SCENARIO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/threshold.yaml");
 
 #[test]
 fn the_highest_number_that_works_is_found() {
-    let place = Place::new();
-    let out = place.out();
-    let ended = Running::start(place.kab(&["run", SCENARIO, "--out", out.to_str().unwrap()])).end();
-    assert_eq!(place.record().state, RunState::Complete, "{}", ended.stderr);
+    let sandbox = Sandbox::new();
+    let out = sandbox.out();
+    let ended =
+        KabProcess::start(sandbox.kab(&["run", SCENARIO, "--out", out.to_str().unwrap()])).wait();
+    sandbox.completed_record(&ended);
     let report = std::fs::read_to_string(out.join("report.json")).unwrap();
     let report: Value = serde_json::from_str(&report).unwrap();
     let found = &report["thresholds"][0];

@@ -1,8 +1,8 @@
-//! Bulk seeds and plain subscribers, which `workload` uses to give all systems the same load.
+//! Tests bulk seeding and raw subscribers, which the scenario `workload` uses to give all systems the same load.
 
 use kab_evidence::record::Verdict;
 
-use crate::common::{Place, Running};
+use crate::common::{KabProcess, Sandbox};
 
 /// Each object is patched once, so each must exist. 101 subscribers need two connections.
 const SCENARIO: &str = "
@@ -29,14 +29,15 @@ spec:
       refuted: watch.delivered < watch.expected
 ";
 
-/// The claims that have a verdict, which must be confirmed.
-fn confirmed(more: &[&str]) -> Vec<String> {
-    let place = Place::new();
-    let (file, out) = (place.path().join("same.yaml"), place.out());
+/// Runs the scenario, asserts that all verdicts are confirmed, and returns their claim IDs.
+fn confirmed(extra_args: &[&str]) -> Vec<String> {
+    let sandbox = Sandbox::new();
+    let (file, out) = (sandbox.path().join("same.yaml"), sandbox.out());
     std::fs::write(&file, SCENARIO).unwrap();
-    let args = [&["run", file.to_str().unwrap(), "--out", out.to_str().unwrap()], more].concat();
-    let ended = place.judged(|| Running::start(place.kab(&args)).end());
-    let verdicts = place.record().verdicts;
+    let args =
+        [&["run", file.to_str().unwrap(), "--out", out.to_str().unwrap()], extra_args].concat();
+    let ended = sandbox.retry_if_late(|| KabProcess::start(sandbox.kab(&args)).wait());
+    let verdicts = sandbox.record().verdicts;
     assert!(verdicts.iter().all(|one| one.verdict == Verdict::Confirmed), "{}", ended.stderr);
     verdicts.into_iter().map(|one| one.claim).collect()
 }
@@ -50,12 +51,12 @@ fn each_system_has_all_objects_and_each_subscriber_receives_every_change() {
 fn nats_accepts_more_subscribers_than_its_default_limit() {
     let (count, all) = ("steps.listen.subscribe.count=1001", "watch.delivered == 30030");
     let claim = format!("claims.received.confirmed={all}");
-    let more = ["--system", "conventional", "--set", count, "--set", &claim];
-    assert_eq!(confirmed(&more), ["stored", "received"]);
+    let extra_args = ["--system", "conventional", "--set", count, "--set", &claim];
+    assert_eq!(confirmed(&extra_args), ["stored", "received"]);
 }
 
 #[test]
 fn without_subscribers_claims_about_them_are_left_out() {
-    let more = ["--system", "conventional", "--set", "steps.listen.subscribe.count=0"];
-    assert_eq!(confirmed(&more), ["stored"]);
+    let extra_args = ["--system", "conventional", "--set", "steps.listen.subscribe.count=0"];
+    assert_eq!(confirmed(&extra_args), ["stored"]);
 }

@@ -1,4 +1,4 @@
-//! The headline numbers of past suites over time, on one page or for programs.
+//! The output of `kab history`: the headline number of each scenario over a series of suite runs, as HTML or JSON.
 
 use std::collections::BTreeMap;
 
@@ -9,11 +9,12 @@ use kab_verdict::results::RunResults;
 use kab_verdict::tone::Tone;
 use serde::Serialize;
 
+use crate::display::labels::{self, Status};
+use crate::ordered;
 use crate::plot::{Curves, Drawing, Point};
-use crate::words::{self, Status};
 
-/// A point is up to 250 bytes, and a page is to stay below a megabyte.
-const MOST_POINTS: usize = 3_200;
+/// Keeps the page below 1 MB, at up to 250 bytes per point.
+const MAX_POINTS: usize = 3_200;
 
 /// Past suites, and the headline number of each of their scenarios.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
@@ -21,23 +22,19 @@ const MOST_POINTS: usize = 3_200;
 pub struct History {
     /// The suites, the oldest first.
     pub suites: Vec<PastSuite>,
-    /// Their scenarios, by name.
     pub scenarios: Vec<Scenario>,
 }
 
-/// One suite.
+/// One run of a suite.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PastSuite {
-    /// When it began.
     pub began: jiff::Timestamp,
-    /// Its folder.
     pub folder: String,
-    /// Its name.
     pub suite: String,
     /// Version of the kab that ran it.
     pub kab_version: String,
-    /// Versions of what was tested.
+    /// The version of each tested component.
     pub versions: BTreeMap<String, String>,
 }
 
@@ -45,11 +42,9 @@ pub struct PastSuite {
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Scenario {
-    /// Its name.
     pub name: String,
-    /// What the number is.
+    /// The name of the headline number.
     pub what: String,
-    /// What it is in: seconds, bytes, or a plain number.
     pub unit: Unit,
     /// One series for each matrix cell.
     pub series: Vec<Series>,
@@ -59,9 +54,7 @@ pub struct Scenario {
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Series {
-    /// The system under test.
     pub system: String,
-    /// The matrix cell.
     pub cell: String,
     /// One for each suite that has it.
     pub points: Vec<PastNumber>,
@@ -71,17 +64,16 @@ pub struct Series {
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PastNumber {
-    /// Which suite, from 0.
+    /// An index into [`History::suites`].
     pub suite: usize,
-    /// Whether the risk was good or bad news then.
+    /// Whether that run found the problem.
     pub tone: Tone,
-    /// The number.
     #[serde(flatten)]
     pub number: Number,
 }
 
 impl History {
-    /// Adds a suite that is not older than those before it.
+    /// Appends a suite. Suites must be added in chronological order.
     pub fn add(&mut self, folder: String, record: &SuiteRecord, runs: &[RunResults]) {
         let suite = self.suites.len();
         let mut versions = BTreeMap::new();
@@ -104,7 +96,7 @@ impl History {
         });
     }
 
-    /// The scenario `name`, as long as its number is the same one: another unit is another number.
+    /// Finds or inserts a scenario. A headline with a different unit gets a separate entry.
     fn scenario(&mut self, name: &str, what: &str, unit: Unit) -> &mut Scenario {
         let same = |known: &Scenario| known.name == name && known.unit == unit;
         let at = self.scenarios.iter().position(same).unwrap_or_else(|| {
@@ -113,19 +105,21 @@ impl History {
             self.scenarios.len() - 1
         });
         let found = &mut self.scenarios[at];
-        // In the words of the latest.
+        // The latest wording wins.
         what.clone_into(&mut found.what);
         found
     }
 
-    /// The page.
-    ///
-    /// # Errors
-    /// If it cannot be laid out.
+    /// Renders the page. Omits the oldest suites if there are too many points.
     pub fn html(&self) -> Result<String, askama::Error> {
-        let series = self.scenarios.iter().map(|one| one.shown().len()).sum::<usize>().max(1);
-        let first = self.suites.len().saturating_sub((MOST_POINTS / series).max(2));
-        let figures = self.scenarios.iter().filter_map(|one| self.figure(one, first));
+        let series = self
+            .scenarios
+            .iter()
+            .map(|scenario| scenario.charted_series().len())
+            .sum::<usize>()
+            .max(1);
+        let first = self.suites.len().saturating_sub((MAX_POINTS / series).max(2));
+        let figures = self.scenarios.iter().filter_map(|scenario| self.figure(scenario, first));
         Page {
             suites: &self.suites[first..],
             older: first,
@@ -136,11 +130,11 @@ impl History {
         .render()
     }
 
-    /// The chart of `scenario` from suite number `first` on; none if it is not in any of these.
+    /// Charts `scenario` from the suite at index `first` on. Returns `None` if those suites have no value for it.
     fn figure(&self, scenario: &Scenario, first: usize) -> Option<Figure> {
         let suites = &self.suites[first..];
-        let shown = scenario.shown();
-        let lines: Vec<(String, Vec<Option<Point>>)> = shown
+        let charted_series = scenario.charted_series();
+        let lines: Vec<(String, Vec<Option<Point>>)> = charted_series
             .iter()
             .map(|series| {
                 let mut points = vec![None; suites.len()];
@@ -148,7 +142,7 @@ impl History {
                     let point = |value| Point { value, tone: Some(past.tone) };
                     points[past.suite - first] = past.number.value.map(point);
                 }
-                (words::system(&series.system).to_owned(), points)
+                (labels::system(&series.system).to_owned(), points)
             })
             .collect();
         if lines.iter().all(|(_, points)| points.iter().all(Option::is_none)) {
@@ -156,7 +150,7 @@ impl History {
         }
         let latest = |series: &&Series| {
             let past = series.points.last()?;
-            let system = words::system(&series.system).to_owned();
+            let system = labels::system(&series.system).to_owned();
             Some(Latest { system, status: Status::of(past.tone), number: past.number.text.clone() })
         };
         let what = scenario.what.replace('`', "");
@@ -175,28 +169,27 @@ impl History {
         };
         Some(Figure {
             name: scenario.name.clone(),
-            what: kab_verdict::extent::sentence(&what),
+            what: kab_verdict::axes::sentence(&what),
             drawing: curves.small(),
-            latest: shown.iter().filter_map(latest).collect(),
+            latest: charted_series.iter().filter_map(latest).collect(),
         })
     }
 }
 
 impl PastSuite {
-    /// When it began, short enough for an axis.
+    /// Formats the start time for a chart axis.
     fn label(&self) -> String {
         self.began.strftime("%m-%d %H:%M").to_string()
     }
 
-    /// The same in full.
+    /// Formats the start time with the year.
     fn start(&self) -> String {
         self.began.strftime("%Y-%m-%d %H:%M").to_string()
     }
 
-    /// The versions that were tested, in a line.
+    /// Lists the tested versions.
     fn tested(&self) -> String {
-        let all: Vec<_> = self.versions.iter().map(|(of, v)| format!("{of} {v}")).collect();
-        all.join(", ")
+        labels::versions(&self.versions)
     }
 }
 
@@ -211,24 +204,19 @@ impl Scenario {
         &mut self.series[at]
     }
 
-    /// One series for each system: of its matrix cells the first in which the latest suite found the
-    /// problem, else the last one, which the matrix makes the hardest.
-    fn shown(&self) -> Vec<&Series> {
-        let latest = self.series.iter().filter_map(|one| Some(one.points.last()?.suite)).max();
-        let tone = |one: &Series| {
-            let past = one.points.last().filter(|past| Some(past.suite) == latest);
+    /// Picks one series per system: the first matrix cell in which the latest suite found the problem, or else the
+    /// last cell, which is the most demanding.
+    fn charted_series(&self) -> Vec<&Series> {
+        let latest = self.series.iter().filter_map(|cell| Some(cell.points.last()?.suite)).max();
+        let tone = |cell: &Series| {
+            let past = cell.points.last().filter(|past| Some(past.suite) == latest);
             past.map(|past| past.tone)
         };
-        let mut systems: Vec<&str> = Vec::new();
-        for series in &self.series {
-            if !systems.contains(&series.system.as_str()) {
-                systems.push(&series.system);
-            }
-        }
+        let systems = ordered::unique(self.series.iter().map(|series| series.system.as_str()));
         let of_system = |system: &str| {
-            let all = || self.series.iter().filter(|one| one.system == system);
-            let bad = all().find(|one| tone(one) == Some(Tone::Bad));
-            bad.or_else(|| all().rfind(|one| tone(one).is_some())).or_else(|| all().next_back())
+            let all = || self.series.iter().filter(|cell| cell.system == system);
+            let bad = all().find(|cell| tone(cell) == Some(Tone::Bad));
+            bad.or_else(|| all().rfind(|cell| tone(cell).is_some())).or_else(|| all().next_back())
         };
         systems.into_iter().filter_map(of_system).collect()
     }
@@ -238,7 +226,7 @@ impl Scenario {
 #[template(path = "history.html")]
 struct Page<'a> {
     suites: &'a [PastSuite],
-    /// How many there are before these.
+    /// The number of omitted suites.
     older: usize,
     figures: Vec<Figure>,
     style: &'static str,

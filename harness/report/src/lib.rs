@@ -1,52 +1,38 @@
-//! Reports: HTML, Markdown and JSON from a run folder, offline.
+//! Renders reports from stored runs, without a cluster.
 //!
 //! ```text
-//! run folder ─ judge ─> Judged ─┬─ page ──┬─ html      report.html
-//!                               │         └─ markdown  report.md, *.svg
-//!                               └─ document            report.json
+//! run folder ─ kab_verdict ─┬─ finding, costs ─> page ─> output   report.html, report.md, terminal
+//!                           └──────────────────────────> output   report.json
+//! report.json of many runs ─ past ─> matrix, changes, history, publish
 //! ```
 //!
-//! | module | idea |
-//! |---|---|
-//! | [`document`] | everything, for other programs |
-//! | [`finding`] | what was found, as a reader sees it first |
-//! | [`arms`] | problem, remedies and baseline, side by side |
-//! | [`costs`] | the cost model as tables |
-//! | [`page`] | what a reader is told, in order, ready to be laid out |
-//! | [`plot`] | charts by plotters, for the page and as SVG files |
-//! | [`html`] | one self-contained page |
-//! | [`markdown`] | the same in brief |
-//! | [`comparison`] | the latencies of two runs side by side |
-//! | [`changes`] | what changed from one suite, or run, to another |
-//! | [`export`] | tables and Prometheus text, for other tools |
-//! | [`history`] | the headline numbers of past suites over time |
-//! | [`past`] | runs of a suite as their reports say |
-//! | [`terminal`] | the systems side by side, as text for a terminal |
-//! | [`matrix`] | the runs of a suite on one page, risk by risk |
-//! | [`needs`] | the table of needs, and the overall answer |
-//! | [`publish`] | the pages of a suite, for others to read |
-//! | [`prose`] | sentences with code in them |
-//! | [`words`] | names and signs that all pages share |
+//! | stage | module | purpose |
+//! |---|---|---|
+//! | building blocks | [`display`] | labels, numbers, tables and Markdown escaping |
+//! | | [`plot`] | SVG charts |
+//! | one run | [`finding`] | the main result |
+//! | | [`costs`] | the cost model as tables |
+//! | | [`page`] | the content of the report, independent of its format |
+//! | | [`output`] | HTML, Markdown, JSON and terminal text |
+//! | many runs | [`past`] | loads the results of stored runs |
+//! | | [`needs`] | which application needs Kubernetes meets |
+//! | | [`matrix`] | the front page of a suite |
+//! | | [`changes`], [`history`], [`export`], [`publish`] | `kab compare`, `history`, `export` and `publish` |
 
-pub mod arms;
 pub mod changes;
-pub mod comparison;
 pub mod costs;
-pub mod document;
+pub mod display;
 pub mod export;
 pub mod finding;
 pub mod history;
-pub mod html;
-pub mod markdown;
 pub mod matrix;
 pub mod needs;
+mod ordered;
+pub mod output;
 pub mod page;
 pub mod past;
 pub mod plot;
-pub mod prose;
 pub mod publish;
-pub mod terminal;
-pub mod words;
 
 use std::path::PathBuf;
 
@@ -54,60 +40,47 @@ use kab_evidence::folder::{FolderError, RunFolder, replace};
 use kab_evidence::suite::SuiteFolder;
 use kab_verdict::{JudgeError, Judged};
 
-/// A run, judged again, and where its report lies.
+use output::{document, html, markdown, terminal};
+
+/// An evaluated run, the paths of its report files, and its summary for the terminal.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Rendered {
-    /// The run, as it was judged for the report.
     pub judged: Judged,
-    /// The page.
     pub html: PathBuf,
-    /// The brief text.
     pub markdown: PathBuf,
-    /// Everything, for other programs.
     pub json: PathBuf,
-    /// What was found, as text for a terminal.
+    /// The finding and the verdicts, as terminal text.
     pub verdicts: String,
-    /// The systems side by side, as text; empty where there is but one.
+    /// The tables that compare systems and list costs, as terminal text. May be empty.
     pub side_by_side: String,
 }
 
-/// A report could not be made.
+/// A report could not be generated.
 #[derive(Debug, thiserror::Error)]
 pub enum ReportError {
-    /// The run could not be judged.
     #[error(transparent)]
     Judge(#[from] JudgeError),
-    /// A file could not be written.
     #[error(transparent)]
     Folder(#[from] FolderError),
-    /// The page could not be laid out.
     #[error("laying out the page: {0}")]
     Html(#[from] askama::Error),
-    /// The matrix could not be written for CI servers.
     #[error("writing junit.xml: {0}")]
     Junit(#[from] quick_junit::SerializeError),
-    /// The report could not be written as JSON.
     #[error("writing report.json: {0}")]
     Json(#[from] serde_json::Error),
 }
 
-/// Judges the run in `folder` again, from its evidence alone, and writes its
-/// report in every format beside it. The run record is not changed.
-///
-/// # Errors
-/// If the run record cannot be read, or a file not be written.
+/// Evaluates the run in `folder` from its evidence, and writes the report there in every format. Does not change
+/// the run record.
 pub fn render(folder: &RunFolder) -> Result<Rendered, ReportError> {
     write(folder, kab_verdict::judge(folder)?)
 }
 
-/// Writes the report of `judged` into `folder`.
-///
-/// # Errors
-/// If a file cannot be written.
+/// Writes the report of an already evaluated run into `folder`.
 pub fn write(folder: &RunFolder, judged: Judged) -> Result<Rendered, ReportError> {
     let mut page = page::Page::of(&judged);
-    page.in_suite = folder.path().parent().is_some_and(SuiteFolder::is_one);
-    let put = |extension: &str, text: &str| -> Result<PathBuf, ReportError> {
+    page.in_suite = folder.path().parent().is_some_and(SuiteFolder::exists);
+    let write_file = |extension: &str, text: &str| -> Result<PathBuf, ReportError> {
         let path = folder.report_path(extension);
         replace(&path, text.as_bytes())?;
         Ok(path)
@@ -116,11 +89,11 @@ pub fn write(folder: &RunFolder, judged: Judged) -> Result<Rendered, ReportError
         replace(&folder.path().join(name), svg.as_bytes())?;
     }
     Ok(Rendered {
-        json: put("json", &document::json(&judged)?)?,
-        markdown: put("md", &markdown::markdown(&page))?,
+        json: write_file("json", &document::json(&judged)?)?,
+        markdown: write_file("md", &markdown::markdown(&page))?,
         verdicts: terminal::verdicts(&page),
         side_by_side: terminal::side_by_side(&page),
-        html: put("html", &html::html(&page)?)?,
+        html: write_file("html", &html::html(&page)?)?,
         judged,
     })
 }

@@ -1,4 +1,4 @@
-//! Runs of a suite as their own reports say: reading the evidence again takes much longer.
+//! Loads the results of stored runs from their `report.json`, which is much faster than evaluating the evidence again.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,38 +8,22 @@ use kab_evidence::suite::{SuiteFolder, SuiteRecord};
 use kab_verdict::results::RunResults;
 use kab_verdict::{JudgeError, judge};
 
-use crate::document::{Document, REPORT_VERSION};
+use crate::output::document::{Document, REPORT_VERSION};
 
 /// A report could not be read.
 #[derive(Debug, thiserror::Error)]
 pub enum PastError {
-    /// The operating system refused.
     #[error("cannot read {}: {source}", path.display())]
-    Io {
-        /// The file.
-        path: PathBuf,
-        /// What the operating system said.
-        source: std::io::Error,
-    },
+    Io { path: PathBuf, source: std::io::Error },
     /// A run without a report could not be evaluated.
     #[error(transparent)]
     Judge(#[from] JudgeError),
-    /// It is no report, or of another version.
+    /// The file is malformed, or a newer kab wrote it.
     #[error("{} is not a report that this kab can read ({why}); create it again with `kab report {}`", path.display(), folder.display())]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The run's folder.
-        folder: PathBuf,
-        /// What is wrong with it.
-        why: String,
-    },
+    Unreadable { path: PathBuf, folder: PathBuf, why: String },
 }
 
-/// The report in `folder`; none if there is none, because the run has not ended.
-///
-/// # Errors
-/// If it cannot be read.
+/// Reads `report.json`. Returns `None` if the run has not written one yet.
 pub(crate) fn report(folder: &Path) -> Result<Option<Document<'static>>, PastError> {
     let path = folder.join("report.json");
     let bytes = match fs::read(&path) {
@@ -59,10 +43,7 @@ pub(crate) fn report(folder: &Path) -> Result<Option<Document<'static>>, PastErr
     Ok(Some(document))
 }
 
-/// What the run in `folder` came to, as its report says; none without a report.
-///
-/// # Errors
-/// If the report cannot be read.
+/// Loads the results of one run. Returns `None` if it has no report.
 pub fn run(name: &str, folder: &RunFolder) -> Result<Option<RunResults>, PastError> {
     let found = report(folder.path())?.map(|found| {
         let (record, cells) = (found.record.into_owned(), found.measurements.into_owned());
@@ -71,27 +52,23 @@ pub fn run(name: &str, folder: &RunFolder) -> Result<Option<RunResults>, PastErr
     Ok(found)
 }
 
-/// Every run of a suite that has a report.
-///
-/// # Errors
-/// If a report cannot be read.
+/// Loads all runs of a suite that have a report.
 pub fn runs(folder: &SuiteFolder, record: &SuiteRecord) -> Result<Vec<RunResults>, PastError> {
-    started(folder, record).filter_map(|(name, of)| run(name, &of).transpose()).collect()
+    started(folder, record)
+        .filter_map(|(name, run_folder)| run(name, &run_folder).transpose())
+        .collect()
 }
 
-/// Every run of a suite that has started. One without a report is evaluated from its evidence; nothing is written.
-///
-/// # Errors
-/// If a report or a record cannot be read.
+/// Loads all started runs of a suite. Evaluates those without a report from their evidence, and writes nothing.
 pub fn evaluated_runs(
     folder: &SuiteFolder,
     record: &SuiteRecord,
 ) -> Result<Vec<RunResults>, PastError> {
-    let results = started(folder, record).map(|(name, of)| match run(name, &of)? {
+    let results = started(folder, record).map(|(name, run_folder)| match run(name, &run_folder)? {
         Some(reported) => Ok(reported),
         None => {
-            let judged = judge(&of)?;
-            Ok(RunResults::new(name, &of, judged.record, judged.cells))
+            let judged = judge(&run_folder)?;
+            Ok(RunResults::new(name, &run_folder, judged.record, judged.cells))
         }
     });
     results.collect()

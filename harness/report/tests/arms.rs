@@ -1,4 +1,4 @@
-//! Findings with three arms: their class, and publishing them again.
+//! Tests findings that compare a problem, a remedy and the baseline: their class, display and republication.
 
 use std::path::Path;
 
@@ -9,7 +9,8 @@ use kab_report::publish::{Publication, PublishError};
 use kab_scenario::axis::REMEDY;
 use kab_verdict::experiment::Class;
 
-use crate::suite::{of_scenario, publish, read, record};
+use crate::files::read;
+use crate::suite::{publish, record, with_scenario};
 use crate::support::{Synthetic, op, systems};
 
 const RETRY: &str = "remedies: [{ name: retry, what: Send again., cost: Duplicates., managed: false, \
@@ -43,11 +44,11 @@ spec:
     )
 }
 
-/// A run that loses so many changes without a remedy, with PostgreSQL and, if given, with the remedy.
+/// Renders a run. `lost` counts the lost changes without a remedy, with PostgreSQL and, optionally, with the remedy.
 fn run(text: &str, lost: &[u64], dir: &Path) -> Rendered {
     let cell = |(arm, lost): (&str, &u64)| {
         let system = if arm == "retry" { "naive" } else { arm };
-        let mut run = of_scenario(Synthetic::flawless(200).of_system(system), text);
+        let mut run = with_scenario(Synthetic::flawless(200).of_system(system), text);
         (1..=*lost).for_each(|write| run.lose(op(write)));
         if arm == "retry" {
             run.record.cells[0].id = "naive-with_remedy=retry".to_owned();

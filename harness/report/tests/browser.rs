@@ -1,7 +1,6 @@
-//! The pages in a real browser: no errors, no requests, links that lead somewhere, and nothing that
-//! is wider than a phone. Chromium is found on PATH, or by `KAB_CHROMIUM`; without one the test says
-//! so and passes, unless `KAB_REQUIRE_CHROMIUM` is 1.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
+//! Opens the pages in Chromium, and checks for console errors, network requests, broken links and overflow on a phone.
+//!
+//! The tests are skipped if neither PATH nor `KAB_CHROMIUM` provides Chromium, unless `KAB_REQUIRE_CHROMIUM` is 1.
 
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -10,15 +9,15 @@ use std::process::Command;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
+use crate::files::copy_fixture;
 use crate::history::history;
 use crate::suite::suite;
-use crate::versions::copy;
 
-/// A test of the CLI keeps this file equal to what today's code draws.
+/// A test of the CLI keeps this file up to date.
 pub(crate) const FRONT_PAGE: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../../reports/published/index.html");
 
-/// Opens everything that is collapsed, and tells what is wrong.
+/// Loads a page in a phone-sized frame, expands all details, and prints a [`Layout`] as JSON.
 const PROBE: &str = r#"<!DOCTYPE html><meta charset="utf-8"><iframe width="390" height="844" src="PAGE"></iframe><pre></pre>
 <script>
 onload = () => {
@@ -36,9 +35,9 @@ onload = () => {
 };
 </script>"#;
 
-/// What the probe tells.
+/// The page's width, its overflowing elements, its relative links, and its broken anchors (`lost`).
 #[derive(Debug, Deserialize)]
-struct Seen {
+struct Layout {
     width: u32,
     wide: Vec<String>,
     links: Vec<String>,
@@ -59,8 +58,8 @@ pub(crate) fn chromium() -> Option<PathBuf> {
     found
 }
 
-/// What `page` looks like on a phone, and what the browser complains of.
-fn look(chromium: &Path, page: &Path) -> (Seen, Vec<String>) {
+/// Returns the layout of `page` on a phone, and the console's messages.
+fn inspect(chromium: &Path, page: &Path) -> (Layout, Vec<String>) {
     run_probe(chromium, PROBE, page)
 }
 
@@ -92,30 +91,30 @@ pub(crate) fn run_probe<T: DeserializeOwned>(
     command.arg(format!("--user-data-dir={}", profile.path().join("profile").display()));
     let output = command.arg(format!("file://{}", probe.display())).output().unwrap();
     let (dom, log) = (String::from_utf8(output.stdout).unwrap(), output.stderr);
-    let told = dom.split("<pre>").nth(1).and_then(|rest| rest.split("</pre>").next());
+    let json = dom.split("<pre>").nth(1).and_then(|rest| rest.split("</pre>").next());
     let log = String::from_utf8_lossy(&log).into_owned();
-    let told = told.unwrap_or_else(|| panic!("no answer: {dom}\n{log}"));
-    let told = told.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&");
-    let seen = serde_json::from_str(&told).unwrap_or_else(|why| panic!("{why}: {told}\n{log}"));
-    let complaints = log.lines().filter(|line| line.contains("CONSOLE"));
-    (seen, complaints.map(str::to_owned).collect())
+    let json = json.unwrap_or_else(|| panic!("no answer: {dom}\n{log}"));
+    let json = json.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&");
+    let result = serde_json::from_str(&json).unwrap_or_else(|why| panic!("{why}: {json}\n{log}"));
+    let console = log.lines().filter(|line| line.contains("CONSOLE"));
+    (result, console.map(str::to_owned).collect())
 }
 
 #[test]
-fn pages_are_whole_on_a_phone_and_ask_nobody_for_anything() {
+fn pages_fit_a_phone_and_load_no_external_resources() {
     let Some(chromium) = chromium() else { return };
     let dir = tempfile::tempdir().unwrap();
     suite(dir.path());
-    let past = copy("version-2/suite");
+    let past = copy_fixture("version-2/suite");
     let page = history(&[past.path(), past.path()]).html().unwrap();
     std::fs::write(dir.path().join("history.html"), page).unwrap();
     for name in ["index.html", "late/report.html", "lost/report.html", "history.html", FRONT_PAGE] {
         let page = dir.path().join(name);
-        let (seen, complaints) = look(&chromium, &page);
-        assert_eq!(complaints, Vec::<String>::new(), "{name}");
-        assert!(seen.width <= 390 && seen.wide.is_empty(), "{name}: {seen:#?}");
-        assert_eq!(seen.lost, Vec::<String>::new(), "{name}");
-        for link in &seen.links {
+        let (result, console) = inspect(&chromium, &page);
+        assert_eq!(console, Vec::<String>::new(), "{name}");
+        assert!(result.width <= 390 && result.wide.is_empty(), "{name}: {result:#?}");
+        assert_eq!(result.lost, Vec::<String>::new(), "{name}");
+        for link in &result.links {
             let target = page.parent().unwrap().join(link);
             assert!(target.is_file(), "{name} leads to {link}");
         }
@@ -123,15 +122,15 @@ fn pages_are_whole_on_a_phone_and_ask_nobody_for_anything() {
 }
 
 #[test]
-fn what_is_wrong_with_a_page_is_seen() {
+fn the_probe_detects_a_broken_page() {
     let Some(chromium) = chromium() else { return };
     let dir = tempfile::tempdir().unwrap();
     let page = dir.path().join("bad.html");
     let text = r##"<!DOCTYPE html><meta http-equiv="Content-Security-Policy" content="default-src 'none'">
         <p><img src="missing.png"><table width="900"><tr><td>wide</table><a href="#nowhere">x</a>"##;
     std::fs::write(&page, text).unwrap();
-    let (seen, complaints) = look(&chromium, &page);
-    assert!(complaints.iter().any(|line| line.contains("missing.png")), "{complaints:?}");
-    assert!(seen.width > 390 && !seen.wide.is_empty(), "{seen:?}");
-    assert_eq!(seen.lost, ["#nowhere"]);
+    let (result, console) = inspect(&chromium, &page);
+    assert!(console.iter().any(|line| line.contains("missing.png")), "{console:?}");
+    assert!(result.width > 390 && !result.wide.is_empty(), "{result:?}");
+    assert_eq!(result.lost, ["#nowhere"]);
 }

@@ -1,5 +1,4 @@
-//! What `kab compare` says of two suites.
-#![allow(clippy::unwrap_used)]
+//! Tests the comparison of two suites in each format, using edited copies of a stored suite.
 
 use std::fs;
 use std::path::Path;
@@ -10,7 +9,7 @@ use kab_report::past;
 use kab_verdict::change::changes;
 use serde_json::Value;
 
-use crate::versions::copy;
+use crate::files::copy_fixture;
 
 fn compared(a: &Path, b: &Path) -> Compared {
     let [of_a, of_b] = [a, b].map(|path| {
@@ -29,69 +28,69 @@ pub fn edit(dir: &Path, run: &str, with: impl FnOnce(&mut Value)) {
     fs::write(&path, report.to_string()).unwrap();
 }
 
-/// Makes every length of time in `value` `times` as long.
-pub fn slow_down(value: &mut Value, times: f64) {
+/// Multiplies every duration in `value` by `factor`.
+pub fn slow_down(value: &mut Value, factor: f64) {
     match value {
         Value::Object(fields) => {
             let times_only = fields
                 .iter_mut()
                 .filter(|(name, _)| !["count", "effectiveSamples"].contains(&name.as_str()));
-            times_only.for_each(|(_, value)| slow_down(value, times));
+            times_only.for_each(|(_, value)| slow_down(value, factor));
         }
-        Value::Array(items) => items.iter_mut().for_each(|item| slow_down(item, times)),
+        Value::Array(items) => items.iter_mut().for_each(|item| slow_down(item, factor)),
         Value::Number(number) if !number.is_f64() => {
-            // Nanoseconds are whole.
+            // Durations are integer nanoseconds.
             #[allow(clippy::cast_possible_truncation)]
-            let slower = (number.as_f64().unwrap() * times).round() as i64;
+            let slower = (number.as_f64().unwrap() * factor).round() as i64;
             *value = slower.into();
         }
         _ => {}
     }
 }
 
-/// Makes the responses of the first system in `write-anatomy` `times` as slow.
-pub fn slow_responses(dir: &Path, times: f64) {
+/// Makes the responses of the first system in `write-anatomy` `factor` as slow.
+pub fn slow_responses(dir: &Path, factor: f64) {
     edit(dir, "write-anatomy", |report| {
         for step in report["measurements"][0]["steps"].as_array_mut().unwrap() {
-            slow_down(&mut step["response"], times);
+            slow_down(&mut step["response"], factor);
         }
     });
 }
 
 #[test]
 fn equal_suites_say_so_in_one_sentence() {
-    let dir = copy("version-2/suite");
-    let of = compared(dir.path(), dir.path());
-    let text = of.markdown();
+    let dir = copy_fixture("version-2/suite");
+    let comparison = compared(dir.path(), dir.path());
+    let text = comparison.markdown();
     assert!(text.starts_with("**No change beyond noise** in "), "{text}");
     assert!(!text.contains("✗") && !text.contains("not set up alike"), "{text}");
-    assert!(of.junit().unwrap().contains("failures=\"0\""));
+    assert!(comparison.junit().unwrap().contains("failures=\"0\""));
 }
 
 #[test]
 fn a_slower_suite_is_worse_in_every_format() {
-    let (before, after) = (copy("version-2/suite"), copy("version-2/suite"));
+    let (before, after) = (copy_fixture("version-2/suite"), copy_fixture("version-2/suite"));
     slow_responses(after.path(), 3.0);
-    let of = compared(before.path(), after.path());
-    let text = of.markdown();
+    let comparison = compared(before.path(), after.path());
+    let text = comparison.markdown();
     assert!(text.starts_with("**Worse: "), "{text}");
     let rows: Vec<_> = text.lines().filter(|line| line.starts_with("| ✗ worse |")).collect();
     assert!(rows[0].contains("| write-anatomy | Kubernetes, typical design |"), "{text}");
     assert!(rows[0].contains("3.00 times"), "{text}");
     assert_eq!(text.matches("<details>").count(), text.matches("</details>").count());
-    let junit = of.junit().unwrap();
+    let junit = comparison.junit().unwrap();
     assert!(junit.contains("failures=\"1\"") && junit.contains("write-anatomy [naive]"), "{junit}");
-    let json: Value = serde_json::from_str(&of.json().unwrap()).unwrap();
+    let json: Value = serde_json::from_str(&comparison.json().unwrap()).unwrap();
     assert_eq!((&json["regression"], &json["a"]), (&Value::Bool(true), &"before".into()));
-    // And the other way round, all is better.
+    // The reverse comparison is an improvement.
     let back = compared(after.path(), before.path());
     assert!(!back.changes.regression);
     assert!(back.markdown().starts_with("**Nothing became worse.** Better: "));
 }
 
 #[test]
-fn conditions_are_named_and_kept_apart() {
-    let (before, after) = (copy("version-2/suite"), copy("version-2/suite"));
+fn differing_conditions_are_listed_but_are_not_changes() {
+    let (before, after) = (copy_fixture("version-2/suite"), copy_fixture("version-2/suite"));
     edit(after.path(), "write-anatomy", |report| {
         report["record"]["scenario"]["set"] = serde_json::json!(["cluster.etcd.fsync=false"]);
         report["record"]["conditions"]["fsync"] = false.into();
@@ -106,8 +105,8 @@ fn conditions_are_named_and_kept_apart() {
 }
 
 #[test]
-fn a_report_that_is_none_is_named() {
-    let dir = copy("version-2/suite");
+fn the_error_names_a_malformed_report() {
+    let dir = copy_fixture("version-2/suite");
     fs::write(dir.path().join("write-anatomy/report.json"), "{}").unwrap();
     let (folder, record) = SuiteFolder::open(dir.path()).unwrap();
     let error = past::runs(&folder, &record).unwrap_err().to_string();

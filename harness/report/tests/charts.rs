@@ -1,7 +1,6 @@
-//! What charts show: ticks, marks, hover values and faults, on the page and as files.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
+//! Tests the SVG of charts: ticks, marks, tooltips and faults, on the page and as files.
 
-use kab_report::plot::{self, Bar, Curves, Dot, Point, Window};
+use kab_report::plot::{self, Bar, Curves, Dot, FaultWindow, Point};
 use kab_verdict::Nanos;
 use kab_verdict::interval::Range;
 use kab_verdict::number::{Number, Unit};
@@ -14,7 +13,7 @@ fn texts<'a>(svg: &'a str, tag: &str) -> Vec<&'a str> {
     svg.match_indices(&end).map(|(at, _)| svg[..at].rsplit('>').next().unwrap()).collect()
 }
 
-/// How many separate lines have the first colour.
+/// Counts the separate lines in the first series colour.
 fn strokes(svg: &str) -> usize {
     svg.lines()
         .filter(|line| line.contains("stroke=\"var(--s1)"))
@@ -67,7 +66,7 @@ fn a_chart_over_time_shows_faults_gaps_and_the_step_names_that_fit() {
         |name: &str, from, to| StepSpan { name: name.into(), from: at(from), to: Some(at(to)) };
     let steps = vec![step("write", 0, 99), step("short", 99, 100)];
     let points = [0, 2, 4, 6, 60, 62, 64].map(|s| (at(s), 1.0)).to_vec();
-    let faults = [("paused", Some(at(50))), ("killed", None)].map(|(name, to)| Window {
+    let faults = [("paused", Some(at(50))), ("killed", None)].map(|(name, to)| FaultWindow {
         name: name.into(),
         from: at(7),
         to,
@@ -110,7 +109,7 @@ fn a_file_has_both_themes_a_wrapped_title_and_escaped_texts() {
 
 #[test]
 fn markdown_shows_the_files_beside_it_and_curves_only_of_a_threshold_search() {
-    let dir = crate::versions::copy("version-2/watch-fan-out");
+    let dir = crate::files::copy_fixture("version-2/watch-fan-out");
     // The run has too few events for a p99, and a finding without a number has no chart.
     let path = dir.path().join("scenario.yaml");
     let scenario = std::fs::read_to_string(&path).unwrap();

@@ -1,11 +1,10 @@
-//! Colours of text against what is behind them: WCAG 2 AA asks for 4.5 to 1.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
+//! Checks that the style sheet's text colours have the contrast of 4.5:1 that WCAG 2 AA requires.
 
 use std::collections::HashMap;
 
 const STYLE: &str = include_str!("../templates/style.css");
 
-/// The colours that `block` sets.
+/// Parses the colour variables in a CSS block.
 fn colours(block: &str) -> HashMap<&str, [f64; 3]> {
     let entries = block.split([';', '{']).filter_map(|entry| entry.trim().split_once(": #"));
     entries.filter(|(name, _)| name.starts_with("--")).map(|(name, hex)| (name, rgb(hex))).collect()
@@ -36,17 +35,17 @@ fn text_is_readable_in_light_and_dark() {
     assert_eq!(blocks.len(), 2);
     for block in blocks {
         let colours = colours(block);
-        let of = |name: &str| colours[format!("--{name}").as_str()];
+        let colour = |name: &str| colours[format!("--{name}").as_str()];
         for text in ["ink", "muted", "s1", "s2", "s3", "bad", "open", "good"] {
-            for behind in ["bg", "paper"] {
-                let ratio = contrast(of(text), of(behind));
-                assert!(ratio >= 4.5, "{text} on {behind}: {ratio:.2}");
+            for background in ["bg", "paper"] {
+                let ratio = contrast(colour(text), colour(background));
+                assert!(ratio >= 4.5, "{text} on {background}: {ratio:.2}");
             }
         }
-        // Code has a ground of its own, and numbers stand in the segments.
-        for behind in ["grid", "p1", "p2", "p3", "p4", "p5", "p6", "p7"] {
-            let ratio = contrast(of("ink"), of(behind));
-            assert!(ratio >= 4.5, "ink on {behind}: {ratio:.2}");
+        // Text also appears on the background of code, and on the segments of stacked bars.
+        for background in ["grid", "p1", "p2", "p3", "p4", "p5", "p6", "p7"] {
+            let ratio = contrast(colour("ink"), colour(background));
+            assert!(ratio >= 4.5, "ink on {background}: {ratio:.2}");
         }
     }
     assert!((contrast(rgb("000"), rgb("fff")) - 21.0).abs() < 1e-9);

@@ -1,10 +1,10 @@
-//! The cost model against the published runs, and its tables.
+//! Checks that the embedded cost model matches the published runs, and tests its tables.
 
 use std::path::Path;
 
 use kab_report::costs::tables;
-use kab_report::html::html;
-use kab_report::markdown::markdown;
+use kab_report::output::html::html;
+use kab_report::output::markdown::markdown;
 use kab_report::page::Page;
 use kab_report::publish::RunData;
 use kab_verdict::cost::CostModel;
@@ -30,7 +30,7 @@ fn the_embedded_model_is_the_fit_of_the_published_runs_and_needs_valid_ones() {
     }
     assert!(model.heap_per_crd.is_some());
     assert_eq!(CostModel::fit(&runs[1..]), None);
-    runs[1].record.cells[0].validity.doubt("kab sent requests late.");
+    runs[1].record.cells[0].validity.invalidate("kab sent requests late.");
     assert_eq!(CostModel::fit(&runs), None);
 }
 
@@ -50,9 +50,9 @@ fn only_runs_that_fit_or_check_the_model_show_costs() {
 #[test]
 fn an_error_above_its_target_is_marked() {
     let mut model = CostModel::published();
-    let place = model.objects.samples.iter().position(|of| of.held_out).unwrap();
-    let predicted = model.objects.per_object(&model.objects.samples[place].shape);
-    let measured = &mut model.objects.samples[place].some;
+    let index = model.objects.samples.iter().position(|of| of.held_out).unwrap();
+    let predicted = model.objects.per_object(&model.objects.samples[index].shape);
+    let measured = &mut model.objects.samples[index].some;
     (measured.etcd, measured.heap) = (predicted.etcd / 0.8, predicted.heap / 1.2);
     assert_eq!(tables(&model)[2].rows[0].cells[1..3], ["✗ -20 %", "✓ +20 %"]);
 }

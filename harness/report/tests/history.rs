@@ -1,5 +1,4 @@
-//! What `kab history` shows of past suites.
-#![allow(clippy::unwrap_used)]
+//! Tests that the history has a point for each suite, using edited copies of a stored suite.
 
 use std::path::Path;
 
@@ -8,26 +7,27 @@ use kab_report::history::History;
 use kab_report::past;
 
 use crate::changes::{edit, slow_down};
-use crate::versions::copy;
+use crate::files::copy_fixture;
 
 /// The history of `suites`, the oldest first.
 pub fn history(suites: &[&Path]) -> History {
     let mut history = History::default();
-    for (place, dir) in suites.iter().enumerate() {
+    for (index, dir) in suites.iter().enumerate() {
         let (folder, record) = SuiteFolder::open(dir).unwrap();
         let runs = past::runs(&folder, &record).unwrap();
-        history.add(format!("night {place}"), &record, &runs);
+        history.add(format!("night {index}"), &record, &runs);
     }
     history
 }
 
 #[test]
 fn each_suite_is_a_point() {
-    let (before, after) = (copy("version-2/suite"), copy("version-2/suite"));
+    let (before, after) = (copy_fixture("version-2/suite"), copy_fixture("version-2/suite"));
     edit(after.path(), "write-anatomy", |report| slow_down(&mut report["measurements"], 2.0));
     let history = history(&[before.path(), after.path()]);
-    let one = history.scenarios.iter().find(|one| one.name == "write-anatomy").unwrap();
-    for series in &one.series {
+    let scenario =
+        history.scenarios.iter().find(|scenario| scenario.name == "write-anatomy").unwrap();
+    for series in &scenario.series {
         let [first, second] = series.points.as_slice() else { unreachable!("{series:?}") };
         assert_eq!((first.suite, second.suite), (0, 1));
         let [first, second] = [first, second].map(|past| past.number.value.unwrap());

@@ -1,60 +1,57 @@
-//! Names and texts come from files and processes that nobody vouches for:
-//! whatever they hold, the page keeps its structure.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
+//! Tests HTML escaping. Names and messages come from untrusted files and processes, and must never change the
+//! structure of the page.
 
-use crate::support;
-
-use kab_evidence::event::{Event, Happening};
-use kab_report::html::html;
+use kab_evidence::event::{Event, EventKind};
+use kab_report::output::html::html;
 use kab_report::page::Page;
 use kab_verdict::Judged;
 use proptest::prelude::*;
-use support::*;
 
-/// A judged run in which every free text is `text`.
+use crate::support::*;
+
+/// Returns an evaluated run with `text` in every free-text field.
 fn judged(text: &str) -> Judged {
     let mut run = Synthetic::flawless(12);
-    run.events.push(Event { at: at(1), what: Happening::Warning { text: text.into() } });
+    run.events.push(Event { at: at(1), what: EventKind::Warning { text: text.into() } });
     run.died(text, 2);
     let dir = tempfile::tempdir().unwrap();
     let mut judged = kab_verdict::judge_claims(&run.save(dir.path()), &claims()).unwrap();
-    let own = || text.to_owned();
+    let payload = || text.to_owned();
     let record = &mut judged.record;
-    record.run = own();
-    record.scenario.name = own();
-    record.scenario.question = own();
-    record.scenario.risk = Some(own());
-    record.scenario.set = vec![own()];
-    record.scenario.sha256 = own();
-    record.validity.doubt(own());
-    record.conditions.fidelity = own();
-    record.conditions.provider = own();
-    record.conditions.versions.insert(own(), own());
-    record.conditions.command_lines = [(own(), vec![own()])].into();
-    record.conditions.assets[0].name = own();
-    record.conditions.assets[0].origin = own();
-    record.conditions.host.cpu = own();
-    record.cells[0].system = own();
-    record.cells[0].axes.insert(own(), text.into());
-    record.cells[0].validity.doubt(own());
+    record.run = payload();
+    record.scenario.name = payload();
+    record.scenario.question = payload();
+    record.scenario.risk = Some(payload());
+    record.scenario.set = vec![payload()];
+    record.scenario.sha256 = payload();
+    record.validity.invalidate(payload());
+    record.conditions.fidelity = payload();
+    record.conditions.provider = payload();
+    record.conditions.versions.insert(payload(), payload());
+    record.conditions.command_lines = [(payload(), vec![payload()])].into();
+    record.conditions.assets[0].name = payload();
+    record.conditions.assets[0].origin = payload();
+    record.conditions.host.cpu = payload();
+    record.cells[0].system = payload();
+    record.cells[0].axes.insert(payload(), text.into());
+    record.cells[0].validity.invalidate(payload());
     for verdict in &mut record.verdicts {
-        (verdict.claim, verdict.statement, verdict.reason) = (own(), own(), own());
-        verdict.measurements = [(own(), own())].into();
+        (verdict.claim, verdict.statement, verdict.reason) = (payload(), payload(), payload());
+        verdict.measurements = [(payload(), payload())].into();
     }
     for claim in &mut judged.claims {
-        (claim.id, claim.statement, claim.threshold) = (own(), own(), Some(own()));
-        (claim.confirmed, claim.refuted, claim.needs) = (own(), own(), vec![own()]);
+        (claim.id, claim.statement, claim.threshold) = (payload(), payload(), Some(payload()));
+        (claim.confirmed, claim.refuted, claim.needs) = (payload(), payload(), vec![payload()]);
     }
     for step in &mut judged.cells[0].steps {
-        step.name = own();
-        step.classes = [(own(), 1)].into();
+        step.name = payload();
+        step.classes = [(payload(), 1)].into();
     }
-    judged.notes.push(own());
+    judged.notes.push(payload());
     judged
 }
 
-/// Names of the tags of `page` with those of their attributes, in order; what
-/// stands between backticks in a text may become `<code>`, so that is left out.
+/// Lists the tags of `page` with their attribute names. Ignores `<code>`, which backticks in a text may produce.
 fn structure(page: &str) -> Vec<String> {
     let mut tags = Vec::new();
     let mut rest = page;
@@ -107,7 +104,7 @@ fn known_attacks_stay_text() {
 }
 
 #[test]
-fn the_structure_is_seen_to_change_where_it_does() {
+fn injected_tags_and_attributes_are_detected() {
     let plain = page("harmless");
     let broken = plain.replacen("harmless", "<b>harmless</b>", 1);
     assert_ne!(structure(&broken), structure(&plain));

@@ -1,18 +1,19 @@
-//! Every integration test of this crate, in one program: a program links in seconds.
+//! The integration tests of this crate. They share one binary, because linking each one takes seconds.
 
-// Helpers of tests are tests, to everybody but clippy.
+// clippy's exemptions for tests do not cover their helper functions.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
 
 mod arms;
 mod browser;
 mod changes;
 mod charts;
-mod comparison;
+mod compatibility;
 mod contrast;
 mod costs;
+mod files;
 mod history;
 mod hostile;
-mod kept;
+mod latencies;
 mod report;
 mod schemas;
 mod search;

@@ -1,26 +1,13 @@
-//! Reports of synthetic runs: what they say, in every format.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
+//! Tests the HTML, Markdown and JSON reports of synthetic runs, including failed and empty runs.
 
-use crate::support;
-
-use kab_evidence::ledger::{OpKind, Outcome};
+use kab_evidence::oplog::{OpKind, Outcome};
 use kab_evidence::record::RunState;
-use kab_report::{Rendered, render, write};
-use support::*;
+use kab_report::render;
 
-fn report(run: &Synthetic) -> (tempfile::TempDir, Rendered) {
-    let dir = tempfile::tempdir().unwrap();
-    let folder = run.save(dir.path());
-    let judged = kab_verdict::judge_claims(&folder, &claims()).unwrap();
-    let rendered = write(&folder, judged).unwrap();
-    (dir, rendered)
-}
+use crate::files::{read, read_json, render_saved};
+use crate::support::*;
 
-fn read(path: &std::path::Path) -> String {
-    std::fs::read_to_string(path).unwrap()
-}
-
-/// A few writes, one of them lost, one refused, one told twice.
+/// Returns a run of five writes: one is rejected, one is never delivered, and one is delivered twice.
 fn small() -> Synthetic {
     let mut run = Synthetic::flawless(4);
     run.write(PLAIN, Outcome::Failed);
@@ -32,13 +19,13 @@ fn small() -> Synthetic {
 
 #[test]
 fn markdown_of_a_small_run() {
-    let (_dir, rendered) = report(&small());
+    let (_dir, rendered) = render_saved(|dir| small().save(dir));
     insta::assert_snapshot!(read(&rendered.markdown));
 }
 
 #[test]
 fn json_of_a_small_run() {
-    let (_dir, rendered) = report(&small());
+    let (_dir, rendered) = render_saved(|dir| small().save(dir));
     let version = format!("\"renderedBy\": \"{}\"", env!("CARGO_PKG_VERSION"));
     insta::assert_snapshot!(read(&rendered.json).replace(&version, "\"renderedBy\": \"VERSION\""));
 }
@@ -47,7 +34,7 @@ fn json_of_a_small_run() {
 fn kinds_of_operations_have_rows_of_their_own_if_there_are_several() {
     const CAPTION: &str = "By kind of operation";
     let mut run = Synthetic::flawless(200);
-    let (_dir, rendered) = report(&run);
+    let (_dir, rendered) = render_saved(|dir| run.save(dir));
     for path in [&rendered.markdown, &rendered.html] {
         let page = read(path);
         assert!(!page.contains(CAPTION) && !page.contains("mix several kinds"));
@@ -56,18 +43,18 @@ fn kinds_of_operations_have_rows_of_their_own_if_there_are_several() {
 
     run.ops.iter_mut().step_by(2).for_each(|op| op.kind = OpKind::List);
     run.ops[2].outcome = Outcome::Failed;
-    let (_dir, rendered) = report(&run);
+    let (_dir, rendered) = render_saved(|dir| run.save(dir));
     for path in [&rendered.markdown, &rendered.html] {
         let page = read(path);
-        for said in
+        for expected in
             [CAPTION, "mix several kinds", "99 acknowledged, 1 failed", "create: service time"]
         {
-            assert!(page.contains(said), "{said}");
+            assert!(page.contains(expected), "{expected}");
         }
         assert!(page.contains("list: response time, acknowledged only"));
         assert!(!page.contains("create: response time, acknowledged only"));
     }
-    let json: serde_json::Value = serde_json::from_str(&read(&rendered.json)).unwrap();
+    let json = read_json(&rendered.json);
     let kinds = &json["measurements"][0]["steps"][0]["kinds"];
     let named: Vec<_> = kinds.as_array().unwrap().iter().map(|one| &one["kind"]).collect();
     assert_eq!(named, ["create", "list"]);
@@ -75,14 +62,14 @@ fn kinds_of_operations_have_rows_of_their_own_if_there_are_several() {
 }
 
 #[test]
-fn the_page_asks_nobody_for_anything() {
-    let (_dir, rendered) = report(&Synthetic::flawless(200));
+fn the_page_is_self_contained_and_accessible() {
+    let (_dir, rendered) = render_saved(|dir| Synthetic::flawless(200).save(dir));
     let page = read(&rendered.html);
     for outside in ["http://", "https://", "src=", "href=", "url(", "@import", "<script", "<link"] {
         assert!(!page.contains(outside), "{outside}");
     }
     assert!(page.contains("default-src 'none'"));
-    // Headings, plots with words for those who cannot see them, and captions.
+    // Accessibility: the page declares its language, and each chart has alternative text and a caption.
     assert!(page.contains("<html lang=\"en\">"));
     let count = |what: &str| page.matches(what).count();
     assert_eq!(count("<svg"), count("role=\"img\" aria-label=\""));
@@ -92,24 +79,24 @@ fn the_page_asks_nobody_for_anything() {
 }
 
 #[test]
-fn what_the_servers_did_is_on_the_page_if_anybody_looked() {
+fn server_metrics_appear_only_if_they_were_scraped() {
     let mut run = Synthetic::flawless(200);
-    let (_dir, rendered) = report(&run);
+    let (_dir, rendered) = render_saved(|dir| run.save(dir));
     assert!(!read(&rendered.html).contains("What the servers did"));
 
     run.series = servers::healthy();
-    let (_dir, rendered) = report(&run);
+    let (_dir, rendered) = render_saved(|dir| run.save(dir));
     let page = read(&rendered.html);
-    for said in
+    for expected in
         ["What the servers did", "CPU cores used", "etcd&#39;s database", "2.00 ms to 4.00 ms"]
     {
-        assert!(page.contains(said), "{said}");
+        assert!(page.contains(expected), "{expected}");
     }
     assert!(!page.contains("did not respond") && !page.contains("NaN"));
     assert!(read(&rendered.markdown).contains("| etcd WAL fsync, p99 | 2.00 ms to 4.00 ms |"));
 
     run.series = servers::silent_from(servers::API, 31.0);
-    let (_dir, rendered) = report(&run);
+    let (_dir, rendered) = render_saved(|dir| run.save(dir));
     let page = read(&rendered.html);
     assert!(page.contains("a server did not respond"));
     let markdown = read(&rendered.markdown);
@@ -118,23 +105,23 @@ fn what_the_servers_did_is_on_the_page_if_anybody_looked() {
 }
 
 #[test]
-fn what_went_wrong_is_on_the_page() {
+fn validity_problems_are_shown() {
     let mut run = small();
     run.died("webhook", 5);
-    let (_dir, rendered) = report(&run);
+    let (_dir, rendered) = render_saved(|dir| run.save(dir));
     for file in [&rendered.html, &rendered.markdown] {
         let text = read(file);
-        for said in [
+        for expected in [
             "measurements are not valid",
             "Process webhook exited unexpectedly: signal 9.",
             "No verdict was reached",
             "not decided",
         ] {
-            assert!(text.contains(said), "{said} is not in {}", file.display());
+            assert!(text.contains(expected), "{expected} is not in {}", file.display());
         }
     }
-    // And none of it where nothing went wrong.
-    let (_dir, rendered) = report(&Synthetic::flawless(200));
+    // A flawless run shows none of these warnings.
+    let (_dir, rendered) = render_saved(|dir| Synthetic::flawless(200).save(dir));
     let page = read(&rendered.html);
     assert!(page.contains("No problem was found by 3 claims."));
     assert!(!page.contains("measurements are not valid") && !page.contains("class=\"bad\""));
@@ -147,7 +134,7 @@ fn a_run_without_evidence_has_a_report_that_says_so() {
     run.record.ended = None;
     run.record.conditions = Default::default();
     run.record.state = RunState::Interrupted;
-    let (_dir, rendered) = report(&run);
+    let (_dir, rendered) = render_saved(|dir| run.save(dir));
     for file in [&rendered.html, &rendered.markdown] {
         let text = read(file);
         assert!(text.contains("No claim was evaluated. The run was interrupted."), "{text}");
@@ -161,7 +148,7 @@ fn a_run_without_evidence_has_a_report_that_says_so() {
 fn a_cell_without_operations_shows_no_numbers() {
     let mut run = Synthetic::new(1);
     run.step_mut("write").ended = None;
-    let (_dir, rendered) = report(&run);
+    let (_dir, rendered) = render_saved(|dir| run.save(dir));
     let page = read(&rendered.html);
     assert!(page.contains("Step write did not end."));
     assert!(page.contains("The operation log has no operations."));
@@ -181,7 +168,7 @@ fn a_run_is_rendered_again_from_its_folder_alone() {
     let first = render(&folder).unwrap();
     let page = read(&first.html);
     assert!(page.contains("Every acknowledged write is delivered."));
-    // Again, and nothing but the reports was touched.
+    // Rendering is repeatable, and does not change the record.
     assert_eq!(render(&folder).unwrap(), first);
     assert_eq!(read(&first.html), page);
     assert_eq!(read(&folder.record_path()), record);

@@ -1,22 +1,20 @@
-//! The published schemas of `record.json` and `report.json`: generated from
-//! the types, checked in, and true of what is written. `UPDATE=1 cargo test -p
-//! kab-report` writes them anew.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
-use crate::support;
+//! Checks that the committed schemas of `record.json` and `report.json` match the types and the written files.
+//! `UPDATE=1 cargo test -p kab-report` regenerates them.
 
 use std::path::PathBuf;
 
 use kab_evidence::record::RunRecord;
-use kab_report::document::Document;
+use kab_report::output::document::Document;
 use serde_json::Value;
-use support::*;
+
+use crate::files::read_json;
+use crate::support::*;
 
 fn path(name: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../schemas").join(name)
 }
 
-fn checked_in(name: &str, schema: schemars::Schema) {
+fn assert_up_to_date(name: &str, schema: schemars::Schema) {
     let generated = serde_json::to_string_pretty(&schema).unwrap() + "\n";
     if std::env::var_os("UPDATE").is_some() {
         std::fs::write(path(name), &generated).unwrap();
@@ -29,17 +27,13 @@ fn checked_in(name: &str, schema: schemars::Schema) {
 }
 
 #[test]
-fn the_schema_of_the_record_is_what_the_types_say() {
-    checked_in("record.schema.json", schemars::schema_for!(RunRecord));
+fn the_record_schema_is_up_to_date() {
+    assert_up_to_date("record.schema.json", schemars::schema_for!(RunRecord));
 }
 
 #[test]
-fn the_schema_of_the_report_is_what_the_types_say() {
-    checked_in("report.schema.json", kab_report::document::schema());
-}
-
-fn parsed(path: &std::path::Path) -> Value {
-    serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
+fn the_report_schema_is_up_to_date() {
+    assert_up_to_date("report.schema.json", kab_report::output::document::schema());
 }
 
 fn written(run: &Synthetic) -> [(&'static str, Value); 2] {
@@ -49,19 +43,19 @@ fn written(run: &Synthetic) -> [(&'static str, Value); 2] {
     folder.write_record(&judged.record).unwrap();
     let rendered = kab_report::write(&folder, judged).unwrap();
     [
-        ("record.schema.json", parsed(&folder.record_path())),
-        ("report.schema.json", parsed(&rendered.json)),
+        ("record.schema.json", read_json(&folder.record_path())),
+        ("report.schema.json", read_json(&rendered.json)),
     ]
 }
 
 fn valid(schema: &str, value: &Value) -> Result<(), String> {
-    let schema: Value = parsed(&path(schema));
+    let schema: Value = read_json(&path(schema));
     let validator = jsonschema::validator_for(&schema).unwrap();
     validator.validate(value).map_err(|error| error.to_string())
 }
 
 #[test]
-fn what_is_written_fits_its_schema() {
+fn written_files_match_their_schemas() {
     let mut nothing = Synthetic::new(1);
     nothing.record.cells.clear();
     let mut dead = Synthetic::flawless(200);
@@ -74,7 +68,7 @@ fn what_is_written_fits_its_schema() {
 }
 
 #[test]
-fn what_does_not_fit_is_refused() {
+fn the_schemas_reject_invalid_values() {
     let [record, report] = written(&Synthetic::flawless(200));
     for (schema, value, pointer) in [
         (record.0, record.1.clone(), "/verdicts/0/verdict"),
@@ -89,7 +83,7 @@ fn what_does_not_fit_is_refused() {
 }
 
 #[test]
-fn a_written_report_is_read_again() {
+fn a_report_round_trips() {
     let [_, (_, report)] = written(&Synthetic::flawless(200));
     let document: Document<'_> = serde_json::from_value(report.clone()).unwrap();
     assert_eq!(serde_json::to_value(&document).unwrap(), report);

@@ -1,16 +1,14 @@
-//! What a report shows of a search.
-#![allow(clippy::unwrap_used, clippy::expect_used)]
-
-use crate::support;
+//! Tests the report section of a capacity search, with a passed, a failed and an invalid probe.
 
 use kab_evidence::capacity::ProbeResult;
-use kab_evidence::ledger::Outcome;
-use support::search::{BROKE, HELD, search};
-use support::{PLAIN, claim};
+use kab_evidence::oplog::Outcome;
+
+use crate::support::search::{BROKE, HELD, search};
+use crate::support::{PLAIN, claim};
 
 #[test]
 fn a_search_shows_its_interval_and_every_probe() {
-    let late = support::Parts { queue: 20_000, ..PLAIN };
+    let late = crate::support::Parts { queue: 20_000, ..PLAIN };
     let late = (160.0, ProbeResult::Invalid, late, Outcome::Ok);
     let dir = tempfile::tempdir().unwrap();
     let folder = search(&[HELD, BROKE, late]).save(dir.path());

@@ -1,7 +1,4 @@
-//! The front page of a suite, from runs of which the findings are known.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
-
-use crate::support;
+//! Tests the front page of a suite and its publication, using synthetic runs with known findings.
 
 use std::path::Path;
 
@@ -12,9 +9,11 @@ use kab_report::matrix::render_matrix;
 use kab_report::publish::{Publication, PublishError};
 use kab_verdict::tone::Tone;
 use serde_json::Value;
-use support::*;
 
-/// Writes take 25 ms more at 80 writes/s than at fewer.
+use crate::files::read;
+use crate::support::*;
+
+/// A scenario about slow writes, with a matrix of rates.
 const LATE: &str = r#"
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
@@ -52,7 +51,7 @@ spec:
       refuted: write.ops.ok == 0
 "#;
 
-/// Nothing is lost, whatever one does.
+/// A scenario about lost notifications.
 const LOST: &str = r#"
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
@@ -74,8 +73,8 @@ spec:
       refuted: write.delivery.lost == 0
 "#;
 
-/// The same run, but for its scenario.
-pub(crate) fn of_scenario(mut run: Synthetic, text: &str) -> Synthetic {
+/// Replaces the scenario of `run` with `text`.
+pub(crate) fn with_scenario(mut run: Synthetic, text: &str) -> Synthetic {
     let loaded = kab_scenario::load_text("x", text.into(), None, &[])
         .unwrap_or_else(|wrong| panic!("{}", wrong.render(kab_scenario::Style::Plain)));
     run.scenario = text.into();
@@ -87,13 +86,13 @@ pub(crate) fn of_scenario(mut run: Synthetic, text: &str) -> Synthetic {
     run
 }
 
-/// A matrix of two systems and three rates, of which the last is too much for one.
+/// Renders a run of two systems at three rates. The hardened system is 25 ms slower at the highest rate.
 pub(crate) fn late(dir: &Path) {
     let mut runs = Vec::new();
     for system in ["hardened", "conventional"] {
         for (rate, n) in [(20, 500), (40, 1_000), (80, 2_000)] {
-            let later = if system == "hardened" && rate == 80 { 25_000 } else { 0 };
-            let mut run = of_scenario(Synthetic::noisy(n, later).of_system(system), LATE);
+            let delay = if system == "hardened" && rate == 80 { 25_000 } else { 0 };
+            let mut run = with_scenario(Synthetic::noisy(n, delay).of_system(system), LATE);
             let cell = &mut run.record.cells[0];
             cell.axes = [("rate".to_owned(), Value::from(format!("{rate}/s")))].into();
             cell.id = format!("{system}-rate={rate}_s");
@@ -123,12 +122,12 @@ pub(crate) fn record(runs: &[&str]) -> SuiteRecord {
     }
 }
 
-/// A suite of both, and of one that was not run.
+/// Renders a suite with three entries: one without a problem, one with a problem, and one that did not run.
 pub(crate) fn suite(dir: &Path) -> kab_report::matrix::RenderedMatrix {
     let record = record(&["lost", "late", "absent"]);
     let folder = SuiteFolder::create(dir, &record).unwrap();
     late(&dir.join("late"));
-    let lost = of_scenario(Synthetic::flawless(400).of_system("hardened"), LOST);
+    let lost = with_scenario(Synthetic::flawless(400).of_system("hardened"), LOST);
     kab_report::render(&lost.save(&dir.join("lost"))).unwrap();
     render_matrix(&folder, &record).unwrap()
 }
@@ -137,27 +136,26 @@ pub(crate) fn publish(from: &Path, to: &Path) -> Result<kab_report::matrix::Matr
     Publication::read(from)?.unwrap().write(to)
 }
 
-pub(crate) fn read(path: &Path) -> String {
-    std::fs::read_to_string(path).unwrap()
-}
-
 #[test]
-fn the_worst_finding_comes_first_and_says_from_where_on() {
+fn the_worst_finding_comes_first_with_the_scale_at_which_it_starts() {
     let dir = tempfile::tempdir().unwrap();
     let rendered = suite(dir.path());
     let rows = rendered.matrix.findings();
-    let told: Vec<_> = rows.iter().map(|row| (row.name.as_str(), row.tone)).collect();
-    let wanted = [("late", Tone::Bad), ("absent", Tone::Neutral), ("lost", Tone::Good)];
-    assert_eq!(told, wanted);
+    let actual: Vec<_> = rows.iter().map(|row| (row.name.as_str(), row.tone)).collect();
+    let expected = [("late", Tone::Bad), ("absent", Tone::Neutral), ("lost", Tone::Good)];
+    assert_eq!(actual, expected);
 
-    let reach = rows[0].finding.as_ref().unwrap().reach.as_ref().unwrap();
-    assert_eq!((reach.passed, reach.failed, reach.most), (Some(40.0), Some(80.0), 80.0));
+    let tested_range = rows[0].finding.as_ref().unwrap().tested_range.as_ref().unwrap();
+    assert_eq!(
+        (tested_range.passed, tested_range.failed, tested_range.max),
+        (Some(40.0), Some(80.0), 80.0)
+    );
     let answer = rendered.matrix.answer();
     assert_eq!(answer.verdict, "1 of 3 scenarios found a problem.");
     assert_eq!(answer.reason, "Not decided: 1 of 3.");
 
     let page = read(&rendered.html);
-    for said in [
+    for expected in [
         "Writes take longer as the write rate grows",
         "between 40 and 80 deliveries/s",
         "Not so in this test: “Subscribers miss changes”",
@@ -165,7 +163,7 @@ fn the_worst_finding_comes_first_and_says_from_where_on() {
         "<code>broker</code>",
         "late/report.html",
     ] {
-        assert!(page.contains(said), "{said}");
+        assert!(page.contains(expected), "{expected}");
     }
     assert!(page.len() < 100_000, "{}", page.len());
 }
@@ -175,8 +173,8 @@ fn a_comparison_of_databases_says_what_becomes_of_each_problem() {
     let dir = tempfile::tempdir().unwrap();
     let record = record(&["late"]);
     let folder = SuiteFolder::create(dir.path(), &record).unwrap();
-    let with = |(datastore, later): (&str, u64)| {
-        let mut run = of_scenario(Synthetic::noisy(500, later).of_system("hardened"), LATE);
+    let with = |(datastore, delay): (&str, u64)| {
+        let mut run = with_scenario(Synthetic::noisy(500, delay).of_system("hardened"), LATE);
         run.series = systems::series(&[("etcd", 0.02, 8_192.0), ("kube-apiserver", 0.1, 0.0)]);
         let cell = &mut run.record.cells[0];
         cell.axes = [("datastore".to_owned(), Value::from(datastore))].into();
@@ -189,12 +187,12 @@ fn a_comparison_of_databases_says_what_becomes_of_each_problem() {
     let answer = "All problems disappear with SQLite. Of 1 found with etcd, these stay: 1 with NATS, 0 with SQLite.";
     assert_eq!(rendered.matrix.answer().verdict, answer);
     let page = read(&rendered.html);
-    for said in [
+    for expected in [
         "<h1>Does another database below the API server solve the problems?</h1>",
         "At least 1 % of writes take more than 25 ms.</a>",
         "CPU time per request, of all servers",
     ] {
-        assert!(page.contains(said), "{said}");
+        assert!(page.contains(expected), "{expected}");
     }
     assert!(!page.contains("Can Kubernetes be the backend"));
 }
@@ -204,7 +202,7 @@ fn a_run_shows_what_is_true_and_never_a_false_sentence() {
     let dir = tempfile::tempdir().unwrap();
     late(dir.path());
     let page = read(&dir.path().join("report.html"));
-    for said in [
+    for expected in [
         "<h1>Writes take longer as the write rate grows</h1>",
         "Kubernetes, hardened: A problem from rate 80/s on; none at 40/s.",
         "At least 99 % of writes take 25 ms at most.",
@@ -212,7 +210,7 @@ fn a_run_shows_what_is_true_and_never_a_false_sentence() {
         "The control check passed",
         "limit: 25 ms",
     ] {
-        assert!(page.contains(said), "{said}");
+        assert!(page.contains(expected), "{expected}");
     }
     assert!(!page.contains("Some acknowledged writes are not stored."));
     assert!(!page.contains("hardened-rate=80_s"), "no name of a folder in text");
@@ -258,13 +256,13 @@ fn pages_are_published_without_evidence_and_never_over_other_files() {
     let charts = |folder: &Path| read(&folder.join("late/report.html")).matches("<figure>").count();
     assert!((1..charts(&from)).contains(&charts(&to)), "a large page keeps only its main charts");
 
-    // What was published before is replaced, and nothing else.
+    // An earlier publication is replaced, but a folder with other content is not.
     std::fs::write(to.join("old.html"), "").unwrap();
     publish(&from, &to).unwrap();
     assert!(!to.join("old.html").exists());
     std::fs::write(to.join("README.md"), "# My own").unwrap();
-    let refused = publish(&from, &to).unwrap_err();
-    assert!(matches!(refused, PublishError::Occupied(_)), "{refused}");
+    let error = publish(&from, &to).unwrap_err();
+    assert!(matches!(error, PublishError::Occupied(_)), "{error}");
     assert_eq!(read(&to.join("README.md")), "# My own");
 }
 
@@ -297,8 +295,8 @@ fn walk(folder: &Path) -> Vec<std::path::PathBuf> {
     found
 }
 
-/// The risk itself does not occur, but with more clients something else does.
-const ANOTHER: &str = r#"
+/// A scenario in which the second claim finds the problem, and the first does not.
+const SECOND_CLAIM: &str = r#"
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata: { name: another, summary: A test. }
@@ -325,9 +323,9 @@ spec:
 "#;
 
 #[test]
-fn a_problem_of_another_claim_says_from_where_on_it_shows() {
+fn a_problem_in_a_later_claim_becomes_the_finding() {
     let with = |clients: u32| {
-        let mut run = of_scenario(Synthetic::flawless(200).of_system("hardened"), ANOTHER);
+        let mut run = with_scenario(Synthetic::flawless(200).of_system("hardened"), SECOND_CLAIM);
         let cell = &mut run.record.cells[0];
         cell.id = format!("hardened-clients={clients}");
         cell.axes.insert("clients".to_owned(), clients.into());
@@ -344,7 +342,7 @@ fn a_problem_of_another_claim_says_from_where_on_it_shows() {
     assert!(top.starts_with("# Changes are lost."), "{top}");
     assert!(top.contains("A problem from 10 clients on; none at 1."), "{top}");
     assert!(!top.contains("No problem up to"), "{top}");
-    // In the table of the suite, too, the cell is about what the row is headed by.
+    // The suite's table shows the same claim in the row heading and in the cell.
     render_matrix(&suite, &record).unwrap();
     let table = read(&dir.path().join("matrix.md"));
     let row = table.lines().find(|line| line.contains("Changes are lost.")).unwrap();
@@ -353,12 +351,12 @@ fn a_problem_of_another_claim_says_from_where_on_it_shows() {
 }
 
 #[test]
-fn where_a_problem_starts_is_said_of_best_practice_if_that_avoids_it() {
+fn the_starting_scale_refers_to_the_hardened_design() {
     let starts = |typical: u64, best: u64| {
         let dir = tempfile::tempdir().unwrap();
         let scenario = LATE.replace("[hardened, conventional]", "[naive, hardened]");
-        let runs = [("naive", typical), ("hardened", best)].map(|(system, later)| {
-            of_scenario(Synthetic::noisy(500, later).of_system(system), &scenario)
+        let runs = [("naive", typical), ("hardened", best)].map(|(system, delay)| {
+            with_scenario(Synthetic::noisy(500, delay).of_system(system), &scenario)
         });
         let page = kab_report::render(&systems::save(&runs, dir.path())).unwrap().html;
         let page = read(&page);
@@ -400,8 +398,9 @@ fn published_limits_show_what_earlier_runs_found() {
         let mut record = record(&["searched"]);
         record.began.wall = format!("2026-11-{day}T10:15:00Z").parse().unwrap();
         let suite = SuiteFolder::create(&dir.path().join(day.to_string()), &record).unwrap();
-        let runs = [(works, 0), (2 * works, 25_000)].map(|(rate, later)| {
-            let mut run = of_scenario(Synthetic::noisy(500, later).of_system("hardened"), SEARCHED);
+        let runs = [(works, 0), (2 * works, 25_000)].map(|(rate, delay)| {
+            let mut run =
+                with_scenario(Synthetic::noisy(500, delay).of_system("hardened"), SEARCHED);
             run.record.conditions.host.cores = cores;
             run.record.cells[0].settings.insert("etcd fsync".into(), "OFF".into());
             let cell = &mut run.record.cells[0];
@@ -419,7 +418,7 @@ fn published_limits_show_what_earlier_runs_found() {
             assert!(footprint.contains("no fsync"), "{row}");
             limit.to_owned()
         };
-        // To publish a run again changes nothing.
+        // Publishing is idempotent.
         let [first, again] = [0, 1].map(limit);
         assert_eq!(first, again);
         first
@@ -428,7 +427,7 @@ fn published_limits_show_what_earlier_runs_found() {
     assert_eq!(published(21, 2, 50), "**40/s to 50/s** (latest run: 50/s; 100/s fail)");
     assert_eq!(published(22, 2, 30), "**30/s to 50/s** (latest run: 30/s; 60/s fail)");
     assert!(read(&to.join("index.html")).contains("<small>all runs: 30/s to 50/s</small>"));
-    // A larger machine says nothing about this one.
+    // Limits from different hardware are not combined.
     assert_eq!(published(23, 64, 100), "**100/s** (200/s fail)");
     assert_eq!(published(24, 2, 45), "**30/s to 50/s** (latest run: 45/s; 90/s fail)");
 }

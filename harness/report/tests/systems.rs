@@ -1,27 +1,12 @@
-//! A report of several systems: a column for each, in every format.
-#![allow(clippy::unwrap_used)]
+//! Tests the comparison of several systems in each report format.
 
-use crate::support;
-
-use kab_report::{Rendered, write};
-use support::systems::{save, three};
-use support::*;
-
-fn report(runs: &[Synthetic]) -> (tempfile::TempDir, Rendered) {
-    let dir = tempfile::tempdir().unwrap();
-    let folder = save(runs, dir.path());
-    let judged = kab_verdict::judge_claims(&folder, &claims()).unwrap();
-    let rendered = write(&folder, judged).unwrap();
-    (dir, rendered)
-}
-
-fn read(path: &std::path::Path) -> String {
-    std::fs::read_to_string(path).unwrap()
-}
+use crate::files::{read, read_json, render_saved};
+use crate::support::systems::{save, three};
+use crate::support::*;
 
 #[test]
 fn three_systems_in_markdown_and_on_a_terminal() {
-    let (_dir, rendered) = report(&three());
+    let (_dir, rendered) = render_saved(|dir| save(&three(), dir));
     let text = read(&rendered.markdown);
     let from = text.find("## The systems side by side").unwrap();
     let to = from + text[from..].find("\n## Kubernetes").unwrap();
@@ -31,11 +16,11 @@ fn three_systems_in_markdown_and_on_a_terminal() {
 
 #[test]
 fn the_page_has_a_column_for_each_below_the_claims() {
-    let (_dir, rendered) = report(&three());
+    let (_dir, rendered) = render_saved(|dir| save(&three(), dir));
     let page = read(&rendered.html);
-    let place = |what: &str| page.find(what).unwrap_or_else(|| panic!("{what} is not there"));
-    assert!(place("id=\"claims\"") < place("The systems side by side: step write"));
-    for said in [
+    let position = |what: &str| page.find(what).unwrap_or_else(|| panic!("{what} is not there"));
+    assert!(position("id=\"claims\"") < position("The systems side by side: step write"));
+    for expected in [
         "conventional less hardened: response time, p99",
         "conventional is slower",
         "no difference: the",
@@ -45,21 +30,21 @@ fn the_page_has_a_column_for_each_below_the_claims() {
         "has none",
         "committed, relayed",
     ] {
-        place(said);
+        position(expected);
     }
     assert!(!page.contains("differently busy") && !page.contains("NaN"));
-    let json: serde_json::Value = serde_json::from_str(&read(&rendered.json)).unwrap();
+    let json = read_json(&rendered.json);
     let columns = json["sideBySide"][0]["columns"].as_array().unwrap();
     assert_eq!(columns.len(), 3);
     assert_eq!(columns[0]["numbers"]["delivery.lost"], 1.0);
 }
 
 #[test]
-fn what_was_not_measured_is_no_data() {
+fn missing_measurements_show_as_no_data() {
     let mut runs = three();
     runs[2].series.clear();
     runs[2].record.cells[0].pressure.as_mut().unwrap().steal += 0.5;
-    let (_dir, rendered) = report(&runs);
+    let (_dir, rendered) = render_saved(|dir| save(&runs, dir));
     let line = |name: &str| {
         let found = rendered.side_by_side.lines().find(|line| line.starts_with(name));
         found.unwrap().split_whitespace().collect::<Vec<_>>().join(" ")
@@ -77,7 +62,7 @@ fn what_was_not_measured_is_no_data() {
 
 #[test]
 fn one_system_has_no_columns() {
-    let (_dir, rendered) = report(&[Synthetic::flawless(200)]);
+    let (_dir, rendered) = render_saved(|dir| save(&[Synthetic::flawless(200)], dir));
     assert_eq!(rendered.side_by_side, "");
     for file in [&rendered.html, &rendered.markdown] {
         assert!(!read(file).contains("side by side"));

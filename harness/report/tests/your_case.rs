@@ -1,5 +1,4 @@
-//! The form "Your case" of the published front page, in a real browser.
-#![allow(clippy::unwrap_used)]
+//! Tests the form "Your case" of the published front page in Chromium. `your_case.html` fills it in.
 
 use std::path::Path;
 
@@ -8,7 +7,7 @@ use serde_json::{Value, from_value, json};
 
 use crate::browser::{FRONT_PAGE, chromium, run_probe};
 
-/// Changes to a small workload, the verdict, and a part of the reason.
+/// Each case has URL parameters that change a small workload, the expected verdict, and a part of the reason.
 const CASES: [(&str, &str, &str); 14] = [
     ("", "Yes, with these remedies.", "never"),
     ("objects=", "Not known yet.", "Enter the number of objects"),
@@ -34,9 +33,9 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     let probe = include_str!("your_case.html")
         .replace("CASES", &json!(CASES.map(|case| case.0)).to_string())
         .replace("SAMPLE", &sample.to_string());
-    let (seen, complaints): (Value, _) = run_probe(&chromium, &probe, Path::new(FRONT_PAGE));
+    let (seen, console): (Value, _) = run_probe(&chromium, &probe, Path::new(FRONT_PAGE));
     let text = |name: &str| seen[name].as_str().unwrap();
-    assert_eq!(complaints, Vec::<String>::new());
+    assert_eq!(console, Vec::<String>::new());
 
     assert_eq!(text("atStart"), "");
     let changes = seen["changes"].as_object().unwrap();
@@ -47,8 +46,8 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     assert!(text("badSample").starts_with("Cannot read the sample"));
     assert!(text("badNumber").starts_with("Writes per second:"));
 
-    for (place, (input, verdict, reason)) in CASES.into_iter().enumerate() {
-        let result = seen["cases"][place].as_str().unwrap();
+    for (index, (input, verdict, reason)) in CASES.into_iter().enumerate() {
+        let result = seen["cases"][index].as_str().unwrap();
         assert!(result.starts_with(verdict) && result.contains(reason), "{input}: {result}");
     }
     for result in [text("typed"), seen["cases"][9].as_str().unwrap()] {
@@ -57,13 +56,13 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
         kab_scenario::Plan::new(&kab_scenario::load("workload", &sets).unwrap(), 1).unwrap();
     }
 
-    // The page and kab's reports predict the same.
+    // The cost model in JavaScript must agree with the one in Rust.
     assert_eq!(from_value::<Shape>(seen["shape"].clone()).unwrap(), Shape::of(&sample));
     let model: CostModel = from_value(seen["model"].clone()).unwrap();
-    for (place, workload) in
+    for (index, workload) in
         from_value::<[Workload; 2]>(seen["workloads"].clone()).unwrap().iter().enumerate()
     {
-        let (rust, browser) = (json!(model.predict(workload)), &seen["predictions"][place]);
+        let (rust, browser) = (json!(model.predict(workload)), &seen["predictions"][index]);
         assert_eq!(rust["extrapolated"], browser["extrapolated"]);
         for name in ["etcd", "etcdVersions", "heap", "resident", "cores"] {
             let ratio = rust[name].as_f64().unwrap() / browser[name].as_f64().unwrap();

@@ -1,7 +1,7 @@
-//! `cargo kab ARGS`: builds kab and becomes it.
+//! `cargo kab ARGS`: builds kab in release mode, and then replaces this process with it.
 //!
-//! The first build takes minutes, and cargo is silent for as long as a large crate takes.
-//! So cargo's output goes through here, and the time so far is added to it.
+//! The first build takes minutes, and cargo prints nothing while it compiles a large crate. This wrapper forwards
+//! cargo's output and adds the elapsed time, so that the build does not look stuck.
 
 #![allow(clippy::print_stderr, reason = "this is a program for people")]
 // The clock of kab-evidence would have to be compiled first.
@@ -15,23 +15,23 @@ use std::process::{Command, ExitCode, ExitStatus, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
-/// How long the first build takes on two cores.
-const USUAL: &str = "the first time takes about 8 minutes on two cores";
+const DURATION_HINT: &str = "the first time takes about 8 minutes on two cores";
 
-/// How long nothing may be printed: on a terminal, and in a log.
-const SILENCE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(8));
+// The elapsed time is printed after this much silence.
+const TERMINAL_INTERVAL: Duration = Duration::from_secs(1);
+const LOG_INTERVAL: Duration = Duration::from_secs(8);
 
-/// What the time takes at the end of a line.
+/// Columns reserved for the elapsed time, after cargo's progress bar.
 const TIME_WIDTH: usize = 8;
 
 fn main() -> ExitCode {
     match build() {
         Ok(status) if status.success() => {
-            let error = Command::new(program()).args(env::args_os().skip(1)).exec();
-            eprintln!("kab: cannot start {}: {error}", program().display());
+            let error = Command::new(kab_binary()).args(env::args_os().skip(1)).exec();
+            eprintln!("kab: cannot start {}: {error}", kab_binary().display());
             ExitCode::from(4)
         }
-        // cargo has said why.
+        // cargo has already printed the error.
         Ok(_) => ExitCode::from(4),
         Err(error) => {
             eprintln!("kab: cannot run cargo to build kab: {error}");
@@ -40,19 +40,19 @@ fn main() -> ExitCode {
     }
 }
 
-/// The program that is built: this one is beside it, in the folder of another profile.
-fn program() -> PathBuf {
+/// Returns the path of the built kab. It shares the target folder with this binary, under another profile.
+fn kab_binary() -> PathBuf {
     let here = env::current_exe().unwrap_or_default();
     here.ancestors().nth(2).unwrap_or(&here).join("release").join("kab")
 }
 
-/// Builds kab, and prints what cargo prints with signs of life between.
+/// Runs `cargo build`, forwards its output, and prints the elapsed time while it is silent.
 fn build() -> io::Result<ExitStatus> {
     let terminal = io::stderr().is_terminal();
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.args(["build", "--release", "--package", "kab"]).stderr(Stdio::piped());
     if terminal {
-        // cargo draws its bar on terminals only, and sees none.
+        // cargo writes to a pipe here, so its progress bar must be forced on.
         let width = columns().saturating_sub(TIME_WIDTH).to_string();
         cargo.env("CARGO_TERM_PROGRESS_WHEN", "always").env("CARGO_TERM_PROGRESS_WIDTH", width);
         cargo.env(
@@ -72,8 +72,8 @@ fn build() -> io::Result<ExitStatus> {
         }
     });
     let start = Instant::now();
-    let silence = if terminal { SILENCE.0 } else { SILENCE.1 };
-    // What cargo has written since the last line break: its bar.
+    let silence = if terminal { TERMINAL_INTERVAL } else { LOG_INTERVAL };
+    // The output since the last line break, which is cargo's progress bar.
     let mut bar = Vec::new();
     let mut stderr = io::stderr();
     loop {
@@ -81,9 +81,9 @@ fn build() -> io::Result<ExitStatus> {
             Ok(bytes) => {
                 stderr.write_all(&bytes)?;
                 bar.extend_from_slice(&bytes);
-                let of_this_line = |byte: &u8| *byte == b'\n' || *byte == b'\r';
+                let is_line_break = |byte: &u8| *byte == b'\n' || *byte == b'\r';
                 let complete = bar.strip_suffix(b"\r").unwrap_or(&bar);
-                let begin = complete.iter().rposition(of_this_line).map_or(0, |at| at + 1);
+                let begin = complete.iter().rposition(is_line_break).map_or(0, |at| at + 1);
                 bar.drain(..begin);
             }
             Err(RecvTimeoutError::Timeout) => {
@@ -93,7 +93,7 @@ fn build() -> io::Result<ExitStatus> {
                     stderr.write_all(bar.strip_suffix(b"\r").unwrap_or(&bar))?;
                     write!(stderr, "  {time}\x1b[K\r")?;
                 } else {
-                    writeln!(stderr, "   Compiling for {time} so far; {USUAL}")?;
+                    writeln!(stderr, "   Compiling for {time} so far; {DURATION_HINT}")?;
                 }
                 stderr.flush()?;
             }
@@ -107,7 +107,7 @@ fn build() -> io::Result<ExitStatus> {
     cargo.wait()
 }
 
-/// How wide the terminal is.
+/// Returns the width of the terminal, or 80 if it is unknown.
 fn columns() -> usize {
     let size = Command::new("stty").arg("size").stdin(Stdio::inherit()).output();
     let size = size.map(|output| String::from_utf8_lossy(&output.stdout).into_owned());

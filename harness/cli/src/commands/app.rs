@@ -1,5 +1,5 @@
-//! `kab app`: be one process of the system under test, or the server that
-//! stands in for it when kab itself is on trial.
+//! `kab app`: runs one process of the system under test, or the null server that kab uses to calibrate and
+//! benchmark itself.
 
 use std::path::Path;
 

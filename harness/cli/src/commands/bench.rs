@@ -1,4 +1,4 @@
-//! `kab bench`: kab's engine beside other load tools.
+//! `kab bench`: compares kab's load generator with other load tools.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use anyhow::Context;
 use kab_bench::table::render;
 use kab_bench::worker::{WorkerConfig, work};
 use kab_bench::{Comparison, compare};
-use kab_lab::keep::Labs;
+use kab_lab::state::Labs;
 
 use super::assets::finder;
 use super::{block_on, print};
@@ -15,7 +15,7 @@ use crate::exit::{Exit, Failure, OrExit};
 use crate::progress::StderrProgress;
 use crate::signals;
 
-/// One task of the comparison, in a process of its own.
+/// `kab bench-worker`: runs one task in a separate process, as the other tools do, and prints JSON.
 pub fn worker(config: &Path) -> Result<Exit, Failure> {
     let read = || -> anyhow::Result<WorkerConfig> {
         let text =
@@ -28,10 +28,10 @@ pub fn worker(config: &Path) -> Result<Exit, Failure> {
     Ok(Exit::AsExpected)
 }
 
-/// The comparison.
+/// Runs the selected tasks with each installed tool, and prints one table per task.
 pub fn run(args: &Bench) -> Result<Exit, Failure> {
-    let teller = StderrProgress::new();
-    let assets = finder(&args.assets)?.find(false, &teller).or_exit(Exit::Environment)?;
+    let progress = StderrProgress::new();
+    let assets = finder(&args.assets)?.find(false, &progress).or_exit(Exit::Environment)?;
     let labs = Labs::from_env().or_exit(Exit::Environment)?;
     let dir = labs.create(None).or_exit(Exit::Environment)?;
     let path = std::env::var_os("PATH").unwrap_or_default();
@@ -45,7 +45,7 @@ pub fn run(args: &Bench) -> Result<Exit, Failure> {
     let tables = block_on(async {
         let stop = signals::listen().or_exit(Exit::Environment)?;
         tokio::select! {
-            tables = compare(&comparison, &assets, &teller) => {
+            tables = compare(&comparison, &assets, &progress) => {
                 tables.or_exit(Exit::Environment).map(Some)
             }
             () = stop.wait() => Ok(None),

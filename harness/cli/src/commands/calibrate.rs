@@ -1,4 +1,5 @@
-//! `kab calibrate`: kab itself on trial.
+//! `kab calibrate`: checks kab's measurements against a server with known behaviour. The result is cached,
+//! so that later reports can cite it.
 
 use std::path::PathBuf;
 
@@ -15,14 +16,14 @@ use crate::signals;
 
 pub fn run(args: &Calibrate) -> Result<Exit, Failure> {
     let program = Program::kab(std::env::current_exe().or_exit(Exit::Environment)?);
-    let teller = StderrProgress::new();
+    let progress = StderrProgress::new();
     let calibration = block_on(async {
         let stop = signals::listen().or_exit(Exit::Environment)?;
         let suite = Suite { quick: args.quick };
         tokio::select! {
             biased;
             () = stop.wait() => Ok(None),
-            done = calibrate(program, suite, &teller) => done.map(Some).or_exit(Exit::Environment),
+            done = calibrate(program, suite, &progress) => done.map(Some).or_exit(Exit::Environment),
         }
     })?;
     let Some(calibration) = calibration else { return Ok(Exit::Interrupted) };
@@ -31,25 +32,24 @@ pub fn run(args: &Calibrate) -> Result<Exit, Failure> {
     } else {
         print(&text(&calibration))?;
     }
-    match folder() {
+    match cache_folder() {
         Some(folder) => {
-            let kept = calibration.keep(&folder).or_exit(Exit::Environment)?;
-            teller.say(&format!("saved in {}", kept.display()));
+            let saved = calibration.save(&folder).or_exit(Exit::Environment)?;
+            progress.status(&format!("saved in {}", saved.display()));
         }
-        None => teller.say("not saved: the home folder is unknown; set KAB_CACHE"),
+        None => progress.status("not saved: the home folder is unknown; set KAB_CACHE"),
     }
     Ok(exit(&calibration))
 }
 
-/// The latest calibration of this kab on this machine.
+/// Returns the latest cached calibration of this build on this machine.
 pub fn latest() -> Option<Calibration> {
     let host = kab_lab::local::host(&std::env::temp_dir());
     let (version, optimised) = (env!("CARGO_PKG_VERSION"), !cfg!(debug_assertions));
-    Calibration::latest(&folder()?, |kept| kept.is_of(version, optimised, &host))
+    Calibration::latest(&cache_folder()?, |saved| saved.applies_to(version, optimised, &host))
 }
 
-/// Where calibrations are kept.
-fn folder() -> Option<PathBuf> {
+fn cache_folder() -> Option<PathBuf> {
     kab_lab::assets::default_cache().map(|cache| cache.join("calibrations"))
 }
 
@@ -58,20 +58,21 @@ fn exit(calibration: &Calibration) -> Exit {
         return Exit::Unexpected;
     }
     let all = calibration.findings.iter().all(|finding| finding.status == Status::Pass);
-    let sound = all && !calibration.findings.is_empty() && calibration.ceiling.is_some();
-    if sound { Exit::AsExpected } else { Exit::Inconclusive }
+    let is_complete = all && !calibration.findings.is_empty() && calibration.ceiling.is_some();
+    if is_complete { Exit::AsExpected } else { Exit::Inconclusive }
 }
 
 fn text(calibration: &Calibration) -> String {
     let findings = &calibration.findings;
     let width = findings.iter().map(|finding| finding.property.len()).max().unwrap_or(0);
-    let mut lines: Vec<String> = findings.iter().map(|finding| line(finding, width)).collect();
+    let mut lines: Vec<String> =
+        findings.iter().map(|finding| format_finding(finding, width)).collect();
     lines.push(match &calibration.ceiling {
         Some(ceiling) => format!(
             "maximum rate  {}/s{}; {} requests/s per CPU core; {}",
-            rate(ceiling.per_second),
-            ceiling.not_kept.map_or(String::new(), |at| format!(", {}/s not", rate(at))),
-            rate(ceiling.per_core_second),
+            format_rate(ceiling.per_second),
+            ceiling.not_kept.map_or(String::new(), |at| format!(", {}/s not", format_rate(at))),
+            format_rate(ceiling.per_core_second),
             ceiling.transport,
         ),
         None => "maximum rate  none: kab cannot sustain even the lowest rate".to_owned(),
@@ -86,8 +87,8 @@ fn text(calibration: &Calibration) -> String {
     lines.join("\n")
 }
 
-/// One line, and more only where something is to be explained.
-fn line(finding: &Finding, width: usize) -> String {
+/// Formats one check as a line, followed by details if it did not pass.
+fn format_finding(finding: &Finding, width: usize) -> String {
     let Finding { property, set, truth, observed, tolerance, status, because } = finding;
     let mut text = format!("{status:7}  {property:width$}  {observed}");
     if *status != Status::Pass {
@@ -100,7 +101,7 @@ fn line(finding: &Finding, width: usize) -> String {
     text
 }
 
-fn rate(per_second: f64) -> String {
+fn format_rate(per_second: f64) -> String {
     let whole = std::time::Duration::try_from_secs_f64(per_second).unwrap_or_default().as_secs();
     if whole < 100 { significant(per_second) } else { grouped(whole) }
 }
@@ -139,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_outweighs_what_is_invalid() {
+    fn a_failed_check_takes_precedence_over_an_invalid_one() {
         use Status::{Fail, Invalid, Pass};
         let exit = |statuses: &[Status]| exit(&calibration(statuses, true));
         assert_eq!(exit(&[Pass, Pass]), Exit::AsExpected);
@@ -150,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_a_property_and_reasons_where_it_does_not_hold() {
+    fn only_failed_checks_print_details() {
         let passed = text(&calibration(&[Status::Pass], true));
         assert_eq!(passed.lines().count(), 3, "{passed}");
         assert!(passed.contains("64,000/s, 80,000/s not; 91,234 requests"), "{passed}");

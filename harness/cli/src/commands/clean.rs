@@ -1,10 +1,10 @@
-//! `kab clean`: remove what a killed kab left behind.
+//! `kab clean`: removes the processes, containers, files and cluster objects that a killed kab left behind.
 
 use std::fmt::Display;
 use std::path::Path;
 
-use kab_lab::keep::{KeepError, Labs, Swept};
 use kab_lab::progress::Progress;
+use kab_lab::state::{Labs, StateError, Swept};
 
 use super::{block_on, print};
 use crate::args::Clean;
@@ -14,12 +14,12 @@ use crate::progress::StderrProgress;
 pub fn run(args: &Clean) -> Result<Exit, Failure> {
     let labs = Labs::from_env().or_exit(Exit::Environment)?;
     for name in &args.forget {
-        tell(&labs.forget(name).or_exit(Exit::Usage)?)?;
+        print_removed(&labs.forget(name).or_exit(Exit::Usage)?)?;
     }
-    let Cleaned { removed, stays } = block_on(leftovers(&labs, &StderrProgress::new()))?;
-    removed.iter().try_for_each(tell)?;
-    if !stays.is_empty() {
-        return Err(anyhow::anyhow!("{}", stays.join("\n"))).or_exit(Exit::Environment);
+    let Cleanup { removed, failures } = block_on(remove_leftovers(&labs, &StderrProgress::new()))?;
+    removed.iter().try_for_each(print_removed)?;
+    if !failures.is_empty() {
+        return Err(anyhow::anyhow!("{}", failures.join("\n"))).or_exit(Exit::Environment);
     }
     if removed.is_empty() && args.forget.is_empty() {
         anstream::eprintln!("nothing to remove");
@@ -27,25 +27,24 @@ pub fn run(args: &Clean) -> Result<Exit, Failure> {
     Ok(Exit::AsExpected)
 }
 
-fn tell(lab: &Swept) -> Result<(), Failure> {
+fn print_removed(lab: &Swept) -> Result<(), Failure> {
     print(&format!("removed {}", lab.path.display()))?;
     lab.killed
         .iter()
         .try_for_each(|pid| print(&format!("killed process {pid}, which belonged to it")))
 }
 
-/// What became of leftovers.
-struct Cleaned {
+struct Cleanup {
     removed: Vec<Swept>,
-    /// Why others stay, each in a sentence that says what to do.
-    stays: Vec<String>,
+    /// One message for each leftover that could not be removed, with advice.
+    failures: Vec<String>,
 }
 
-/// Removes what nobody holds: first from clusters that are somebody's own, as only the
-/// lab's folder knows how to reach them.
-async fn leftovers(labs: &Labs, progress: &dyn Progress) -> Result<Cleaned, Failure> {
+/// Removes the test clusters that no running kab owns. Objects in existing clusters go first, because the
+/// kubeconfig to reach them is in a folder that is removed afterwards.
+async fn remove_leftovers(labs: &Labs, progress: &dyn Progress) -> Result<Cleanup, Failure> {
     kab_backend::client::install_tls_provider();
-    let (mut removed, mut stays) = (Vec::new(), Vec::new());
+    let (mut removed, mut failures) = (Vec::new(), Vec::new());
     let forget = |name: &str, why: &dyn Display| {
         format!(
             "cannot remove what {name} left behind: {why}\n  If that no longer exists, run: kab clean \
@@ -53,45 +52,45 @@ async fn leftovers(labs: &Labs, progress: &dyn Progress) -> Result<Cleaned, Fail
         )
     };
     for lab in labs.list().or_exit(Exit::Environment)? {
-        let Some(kubeconfig) = lab.visited() else { continue };
-        // A kept cluster that has gone has taken everything along.
-        let gone = if kubeconfig.exists() { leave(&kubeconfig, progress).await } else { Ok(()) };
-        match gone {
-            Ok(()) => lab.has_left(),
-            Err(error) => stays.push(forget(&lab.name, &error)),
+        let Some(kubeconfig) = lab.external_cluster() else { continue };
+        // If a cluster of `kab up` was deleted, its objects were deleted with it.
+        let restored =
+            if kubeconfig.exists() { restore_cluster(&kubeconfig, progress).await } else { Ok(()) };
+        match restored {
+            Ok(()) => lab.clear_external_cluster(),
+            Err(error) => failures.push(forget(&lab.name, &error)),
         }
     }
     for (name, swept) in labs.sweep().or_exit(Exit::Environment)? {
         match swept {
             Ok(swept) => removed.push(swept),
-            Err(error @ KeepError::Containers { .. }) => stays.push(forget(&name, &error)),
-            Err(error) => stays.push(format!("cannot remove {name}: {error}")),
+            Err(error @ StateError::Containers { .. }) => failures.push(forget(&name, &error)),
+            Err(error) => failures.push(format!("cannot remove {name}: {error}")),
         }
     }
-    Ok(Cleaned { removed, stays })
+    Ok(Cleanup { removed, failures })
 }
 
-/// Undoes what was done to the nodes of a kept cluster, and takes out what was put there.
-async fn leave(kubeconfig: &Path, progress: &dyn Progress) -> anyhow::Result<()> {
+/// Reverts node faults in a cluster that outlives the run, and deletes the objects that kab created there.
+async fn restore_cluster(kubeconfig: &Path, progress: &dyn Progress) -> anyhow::Result<()> {
     if let Some(folder) = kubeconfig.parent() {
         kab_lab::kind::recover(folder)?;
     }
-    Ok(kab_runner::leave(kubeconfig, progress).await?)
+    Ok(kab_runner::clean_up(kubeconfig, progress).await?)
 }
 
-/// The same before a run, which does not depend on it: says what was removed, and what
-/// could not be.
-pub async fn tidy(labs: &Labs, progress: &dyn Progress) {
-    match leftovers(labs, progress).await {
-        Ok(Cleaned { removed, stays }) => {
+/// Cleans up before a run. Failures are only warnings, because the run does not depend on it.
+pub async fn clean_before_run(labs: &Labs, progress: &dyn Progress) {
+    match remove_leftovers(labs, progress).await {
+        Ok(Cleanup { removed, failures }) => {
             for lab in removed {
                 let lab = lab.path.display();
-                progress.say(&format!("removed {lab} of a kab that was killed"));
+                progress.status(&format!("removed {lab} of a kab that was killed"));
             }
-            stays.iter().for_each(|why| progress.say(&format!("warning: {why}")));
+            failures.iter().for_each(|why| progress.status(&format!("warning: {why}")));
         }
         Err(Failure { error, .. }) => {
-            progress.say(&format!(
+            progress.status(&format!(
                 "warning: cannot remove everything of a kab that was killed: {error}"
             ));
         }

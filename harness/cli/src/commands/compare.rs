@@ -1,4 +1,4 @@
-//! `kab compare`: two past runs, or suites, compared offline.
+//! `kab compare`: reports what changed between two stored runs or two stored suites. It needs no cluster.
 
 use std::path::Path;
 
@@ -16,11 +16,11 @@ use crate::args::{Compare, FailOn};
 use crate::exit::{Exit, Failure, OrExit};
 
 pub fn run(args: &Compare) -> Result<Exit, Failure> {
-    let compared = match [&args.a, &args.b].map(|path| SuiteFolder::is_one(path)) {
-        [true, true] => suites(&args.a, &args.b)?,
-        [false, false] => runs(&args.a, &args.b)?,
-        [true, false] => return Err(mixed(&args.a, &args.b)),
-        [false, true] => return Err(mixed(&args.b, &args.a)),
+    let compared = match [&args.a, &args.b].map(|path| SuiteFolder::exists(path)) {
+        [true, true] => compare_suites(&args.a, &args.b)?,
+        [false, false] => compare_runs(&args.a, &args.b)?,
+        [true, false] => return Err(suite_and_run_error(&args.a, &args.b)),
+        [false, true] => return Err(suite_and_run_error(&args.b, &args.a)),
     };
     if let Some(file) = &args.junit {
         let text = compared.junit().or_exit(Exit::Environment)?;
@@ -35,8 +35,8 @@ pub fn run(args: &Compare) -> Result<Exit, Failure> {
     Ok(if is_worse { Exit::Unexpected } else { Exit::AsExpected })
 }
 
-/// A suite cannot be compared with a run, but it may hold one that can.
-fn mixed(suite: &Path, run: &Path) -> Failure {
+/// Builds the error for comparing a suite with a run. Suggests the suite's run of the same scenario, if any.
+fn suite_and_run_error(suite: &Path, run: &Path) -> Failure {
     let record = match RunFolder::open(run).and_then(|run| run.read_record()) {
         Ok(record) => record,
         Err(error) => return Failure { exit: Exit::Usage, error: error.into() },
@@ -47,19 +47,18 @@ fn mixed(suite: &Path, run: &Path) -> Failure {
         Ok(_) => format!("use the run in the suite: `kab compare {} {run}`", same.display()),
         Err(_) => "compare two suites, or two runs".to_owned(),
     };
-    let error = anyhow::anyhow!("{suite} is a suite, but {run} is a single run; {hint}");
-    Failure { exit: Exit::Usage, error }
+    Failure::usage(format!("{suite} is a suite, but {run} is a single run; {hint}"))
 }
 
-fn suites(a: &Path, b: &Path) -> Result<Compared, Failure> {
+fn compare_suites(a: &Path, b: &Path) -> Result<Compared, Failure> {
     let read = |path: &Path| {
         let (folder, record) = SuiteFolder::open(path).or_exit(Exit::Usage)?;
         let runs = past::evaluated_runs(&folder, &record).or_exit(Exit::Usage)?;
         let (suite, began) = (record.suite, record.began.wall);
         Ok::<_, Failure>((format!("{} (suite {suite}, {began})", path.display()), runs))
     };
-    let ((name_a, of_a), (name_b, of_b)) = (read(a)?, read(b)?);
-    let changes = changes(&of_a, &of_b).ok_or_else(|| {
+    let ((name_a, results_a), (name_b, results_b)) = (read(a)?, read(b)?);
+    let changes = changes(&results_a, &results_b).ok_or_else(|| {
         let (a, b) = (a.display(), b.display());
         anyhow::anyhow!(
             "{a} and {b} have no results of the same scenario and system; compare suites that share \
@@ -70,22 +69,22 @@ fn suites(a: &Path, b: &Path) -> Result<Compared, Failure> {
     Ok(Compared { a: name_a, b: name_b, changes, latencies: None })
 }
 
-fn runs(a: &Path, b: &Path) -> Result<Compared, Failure> {
+fn compare_runs(a: &Path, b: &Path) -> Result<Compared, Failure> {
     let read = |path: &Path| {
         let folder = RunFolder::open(path).or_exit(Exit::Usage)?;
-        // A record of a newer kab, or none at all, is a wrong argument.
+        // A missing record, or one from a newer kab, is a usage error.
         folder.read_record().or_exit(Exit::Usage)?;
-        let judged = valid(&folder).map_err(failure)?;
+        let judged = valid(&folder).map_err(with_exit_code)?;
         Ok::<_, Failure>((folder, judged))
     };
-    let ((folder_a, of_a), (folder_b, of_b)) = (read(a)?, read(b)?);
-    let latencies = compare_judged((&folder_a, &of_a), (&folder_b, &of_b));
-    let names = (of_a.record.run.clone(), of_b.record.run.clone());
-    // Whatever the scenarios are called, these two are compared.
-    let name = of_a.record.scenario.name.clone();
-    let one =
-        |folder: &RunFolder, of: Judged| [RunResults::new(&name, folder, of.record, of.cells)];
-    let changes = changes(&one(&folder_a, of_a), &one(&folder_b, of_b));
+    let ((folder_a, results_a), (folder_b, results_b)) = (read(a)?, read(b)?);
+    let latencies = compare_judged((&folder_a, &results_a), (&folder_b, &results_b));
+    let names = (results_a.record.run.clone(), results_b.record.run.clone());
+    // Runs are paired by name, so give both the same one even if their scenarios differ.
+    let name = results_a.record.scenario.name.clone();
+    let as_suite =
+        |folder: &RunFolder, run: Judged| [RunResults::new(&name, folder, run.record, run.cells)];
+    let changes = changes(&as_suite(&folder_a, results_a), &as_suite(&folder_b, results_b));
     match (changes, latencies) {
         (Some(changes), Ok(latencies)) => {
             Ok(Compared { a: names.0, b: names.1, changes, latencies: Some(latencies) })
@@ -96,13 +95,13 @@ fn runs(a: &Path, b: &Path) -> Result<Compared, Failure> {
         }
         (None, Ok(_)) => {
             let (a, b) = names;
-            Err(failure(CompareError::NothingInCommon { a, b }))
+            Err(with_exit_code(CompareError::NothingInCommon { a, b }))
         }
-        (_, Err(error)) => Err(failure(error)),
+        (_, Err(error)) => Err(with_exit_code(error)),
     }
 }
 
-fn failure(error: CompareError) -> Failure {
+fn with_exit_code(error: CompareError) -> Failure {
     let exit = match &error {
         CompareError::Invalid { .. } => Exit::Inconclusive,
         CompareError::NothingInCommon { .. } => Exit::Usage,

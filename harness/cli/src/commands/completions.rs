@@ -1,4 +1,4 @@
-//! `kab completions`: a completion script.
+//! `kab completions`: prints a shell completion script.
 
 use clap::CommandFactory;
 

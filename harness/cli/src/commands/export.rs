@@ -1,4 +1,4 @@
-//! `kab export`: what was measured, for other tools.
+//! `kab export`: writes the measurements of a run or suite as CSV files or Prometheus text.
 
 use kab_evidence::folder::RunFolder;
 use kab_evidence::suite::SuiteFolder;
@@ -16,7 +16,9 @@ pub fn run(args: &Export) -> Result<Exit, Failure> {
         let results: Vec<_> = results.collect::<Result<_, _>>().or_exit(Exit::Usage)?;
         if results.is_empty() {
             let dir = args.dir.display();
-            return Err(usage(format!("{dir} has no report; create it with `kab report {dir}`")));
+            return Err(Failure::usage(format!(
+                "{dir} has no report; create it with `kab report {dir}`"
+            )));
         }
         print(prometheus::text(&results).trim_end())?;
         return Ok(Exit::AsExpected);
@@ -33,9 +35,9 @@ pub fn run(args: &Export) -> Result<Exit, Failure> {
     Ok(Exit::AsExpected)
 }
 
-/// The run in the folder, or those of the suite in it, each with its name.
+/// Opens the given run, or all started runs of the given suite. Returns each with its name.
 fn runs(args: &Export) -> Result<Vec<(String, RunFolder)>, Failure> {
-    if !SuiteFolder::is_one(&args.dir) {
+    if !SuiteFolder::exists(&args.dir) {
         let run = RunFolder::open(&args.dir).or_exit(Exit::Usage)?;
         let name = run.read_record().or_exit(Exit::Usage)?.scenario.name;
         return Ok(vec![(name, run)]);
@@ -45,13 +47,9 @@ fn runs(args: &Export) -> Result<Vec<(String, RunFolder)>, Failure> {
     let runs: Vec<_> = record.runs.into_iter().filter_map(|entry| open(entry.name)).collect();
     if runs.is_empty() {
         let dir = args.dir.display();
-        return Err(usage(format!(
+        return Err(Failure::usage(format!(
             "{dir} has no run yet; continue the suite with `kab resume {dir}`"
         )));
     }
     Ok(runs)
-}
-
-fn usage(message: String) -> Failure {
-    Failure { exit: Exit::Usage, error: anyhow::Error::msg(message) }
 }

@@ -1,4 +1,4 @@
-//! `kab history`: the headline numbers of past suites over time.
+//! `kab history`: finds stored suites, and charts their headline numbers over time.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -12,28 +12,27 @@ use super::print;
 use crate::args::History as Args;
 use crate::exit::{Exit, Failure, OrExit};
 
-/// Suites by when they began, and where they are: each once, however often it was named.
+/// Keyed by start time and path, which sorts the suites and removes duplicates.
 type Suites = BTreeMap<(i128, PathBuf), (SuiteFolder, SuiteRecord)>;
 
 pub fn run(args: &Args) -> Result<Exit, Failure> {
     let mut suites = Suites::new();
     for dir in &args.dirs {
-        find(dir, &mut suites)?;
+        collect_suites(dir, &mut suites)?;
     }
     let mut history = History::default();
     for (folder, record) in suites.values() {
         match past::runs(folder, record) {
             Ok(runs) => history.add(folder.path().display().to_string(), record, &runs),
-            Err(error) => skip(folder.path(), &error.to_string()),
+            Err(error) => warn_skipped(folder.path(), &error.to_string()),
         }
     }
     if history.suites.is_empty() {
         let dirs: Vec<_> = args.dirs.iter().map(|dir| dir.display().to_string()).collect();
-        let error = anyhow::anyhow!(
+        return Err(Failure::usage(format!(
             "there is no suite in {}; `kab run suite:NAME` creates one and prints its folder",
             dirs.join(", ")
-        );
-        return Err(Failure { exit: Exit::Usage, error });
+        )));
     }
     if args.json {
         print(&serde_json::to_string_pretty(&history).or_exit(Exit::Environment)?)?;
@@ -45,12 +44,12 @@ pub fn run(args: &Args) -> Result<Exit, Failure> {
     Ok(Exit::AsExpected)
 }
 
-fn skip(path: &Path, why: &str) {
+fn warn_skipped(path: &Path, why: &str) {
     anstream::eprintln!("skipped {}: {why}", path.display());
 }
 
-/// Adds the suite in `dir`, or else those in its folders, and names the others.
-fn find(dir: &Path, suites: &mut Suites) -> Result<(), Failure> {
+/// Adds the suite in `dir`, or else the suites in its subfolders. Warns about other subfolders.
+fn collect_suites(dir: &Path, suites: &mut Suites) -> Result<(), Failure> {
     if add(dir, suites) {
         return Ok(());
     }
@@ -61,23 +60,23 @@ fn find(dir: &Path, suites: &mut Suites) -> Result<(), Failure> {
     folders.sort();
     for folder in folders {
         if !add(&folder, suites) {
-            skip(&folder, "not a suite");
+            warn_skipped(&folder, "not a suite");
         }
     }
     Ok(())
 }
 
-/// Whether `path` is a suite's folder; one that cannot be read is named.
+/// Returns true if `path` is a suite folder. Adds the suite, or warns if it is unreadable.
 fn add(path: &Path, suites: &mut Suites) -> bool {
-    let is_one = SuiteFolder::is_one(path);
-    if is_one {
+    let is_suite = SuiteFolder::exists(path);
+    if is_suite {
         match SuiteFolder::open(path) {
             Ok((folder, record)) => {
                 let key = (record.began.wall.as_nanosecond(), folder.path().to_owned());
                 suites.insert(key, (folder, record));
             }
-            Err(error) => skip(path, &error.to_string()),
+            Err(error) => warn_skipped(path, &error.to_string()),
         }
     }
-    is_one
+    is_suite
 }

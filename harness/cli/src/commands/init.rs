@@ -1,41 +1,35 @@
-//! `kab init`: from a CRD to a scenario.
+//! `kab init`: writes a first scenario for the user's CRD or operator project.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use kab_scenario::init::{Draft, Tested, draft, has_definition};
+use kab_scenario::init::{Draft, OperatorOptions, draft, has_definition};
 
-use super::{print, show, style};
+use super::{print, print_problems, problem_style};
 use crate::args::Init;
 use crate::exit::{Exit, Failure, OrExit};
 
-/// What stdin is called.
+/// The file argument that selects stdin.
 const STDIN: &str = "-";
 
 pub fn run(args: &Init) -> Result<Exit, Failure> {
-    let args = &of_folder(args).or_exit(Exit::Usage)?;
+    let args = &resolve_folder(args).or_exit(Exit::Usage)?;
     let (text, manifest) = match args.file.to_str() == Some(STDIN) {
-        true => from_stdin(args)?,
+        true => save_stdin(args)?,
         false => (read(&args.file).or_exit(Exit::Usage)?, args.file.clone()),
     };
     let first =
         draft(&args.file.display().to_string(), text.clone(), args.name.as_deref(), None, "", None);
-    let name = match first {
-        Ok(draft) => draft.name,
-        Err(problems) => {
-            show(&problems);
-            return Ok(Exit::Usage);
-        }
-    };
+    let Ok(Draft { name, .. }) = first.inspect_err(print_problems) else { return Ok(Exit::Usage) };
     let file = args.out.clone().unwrap_or_else(|| PathBuf::from(format!("{name}.yaml")));
     if file.exists() {
         let file = file.display();
-        let error =
-            anyhow::anyhow!("{file} exists already; remove it, or name another file with `--out`");
-        return Err(Failure { exit: Exit::Usage, error });
+        return Err(Failure::usage(format!(
+            "{file} exists already; remove it, or name another file with `--out`"
+        )));
     }
-    let draft = drafted(args, text, &manifest, &file).or_exit(Exit::Usage)?;
+    let draft = draft_scenario(args, text, &manifest, &file).or_exit(Exit::Usage)?;
     std::fs::write(&file, &draft.text).or_exit(Exit::Environment)?;
     if !draft.has_spec {
         anstream::eprintln!(
@@ -50,51 +44,57 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
     Ok(Exit::AsExpected)
 }
 
-/// The scenario for the project in `folder`, as a text, and the file that it would be in.
-pub fn of_project(folder: &Path) -> anyhow::Result<(String, PathBuf)> {
+/// Generates a scenario for a Kubebuilder project without writing it. Returns its text, and the path against
+/// which its relative paths resolve.
+pub fn scenario_for_project(folder: &Path) -> anyhow::Result<(String, PathBuf)> {
     if !folder.join(PROJECT).exists() {
         anyhow::bail!("{} has no {PROJECT} file of Kubebuilder; name a scenario", folder.display());
     }
-    let args = of_folder(&Init { file: folder.to_owned(), ..Init::default() })?;
+    let args = resolve_folder(&Init { file: folder.to_owned(), ..Init::default() })?;
     let (text, file) = (read(&args.file)?, folder.join("operator.yaml"));
-    Ok((drafted(&args, text, &args.file, &file)?.text, file))
+    Ok((draft_scenario(&args, text, &args.file, &file)?.text, file))
 }
 
 fn read(file: &Path) -> anyhow::Result<String> {
     kab_scenario::read_manifests(file).map_err(unreadable)
 }
 
-/// The scenario `file` for the CRD in `text`, which is in the file `manifest`.
-fn drafted(args: &Init, text: String, manifest: &Path, file: &Path) -> anyhow::Result<Draft> {
-    let operator = args.operator.as_ref().map(|command| Tested {
+/// Generates the scenario that will be written to `file`. `text` is the content of the CRD file `manifest`.
+fn draft_scenario(
+    args: &Init,
+    text: String,
+    manifest: &Path,
+    file: &Path,
+) -> anyhow::Result<Draft> {
+    let operator = args.operator.as_ref().map(|command| OperatorOptions {
         command: command.split_whitespace().map(str::to_owned).collect(),
         manifests: args.manifests.iter().map(|path| relative(path, file)).collect(),
         ready: args.ready.clone().unwrap_or_else(|| "has(object.status)".to_owned()),
     });
     let (source, name) = (args.file.display().to_string(), args.name.as_deref());
-    let called = file.file_stem().and_then(OsStr::to_str).filter(|name| is_scenario_name(name));
+    let scenario_name =
+        file.file_stem().and_then(OsStr::to_str).filter(|name| is_scenario_name(name));
     let manifest = relative(manifest, file);
-    let draft = draft(&source, text, name, called, &manifest, operator.as_ref());
+    let draft = draft(&source, text, name, scenario_name, &manifest, operator.as_ref());
     draft.map_err(|problems| anyhow::anyhow!("{problems}"))
 }
 
-/// Whether a scenario may have this name.
 fn is_scenario_name(name: &str) -> bool {
     let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     name.chars().all(plain) && !name.starts_with('-') && !name.ends_with('-')
 }
 
-/// Where a Kubebuilder or Operator SDK project has its parts.
+// The layout of a Kubebuilder or Operator SDK project.
 const PROJECT: &str = "PROJECT";
 const CRDS: &str = "config/crd/bases";
 const RBAC: &str = "config/rbac";
-/// Everything, with names and webhooks as they are in the cluster.
-const ALL: &str = "config/default";
+/// All manifests, with names and webhooks as they are deployed.
+const DEFAULT_OVERLAY: &str = "config/default";
 const MANAGER: &str = "bin/manager";
 
-/// `args` with the file of the CRD in the place of its folder, and with the operator, if the folder is
-/// that of a project.
-fn of_folder(args: &Init) -> anyhow::Result<Init> {
+/// If `args.file` is a folder, replaces it with the CRD file in it. For a project, also fills in the operator
+/// and its manifests.
+fn resolve_folder(args: &Init) -> anyhow::Result<Init> {
     let (mut args, folder) = (args.clone(), &args.file);
     let is_project = folder.join(PROJECT).exists();
     let needs_operator = args.ready.is_some() || !args.manifests.is_empty();
@@ -122,18 +122,18 @@ fn of_folder(args: &Init) -> anyhow::Result<Init> {
     };
     if is_project && args.operator.is_none() {
         args.operator = Some(folder.join(MANAGER).display().to_string());
-        let all = folder.join(ALL);
+        let all = folder.join(DEFAULT_OVERLAY);
         args.manifests.push(if all.is_dir() { all } else { folder.join(RBAC) });
     }
     Ok(args)
 }
 
 fn unreadable(problem: kab_scenario::Problem) -> anyhow::Error {
-    anyhow::anyhow!("{}", kab_scenario::Problems::from(problem).render(style()))
+    anyhow::anyhow!("{}", kab_scenario::Problems::from(problem).render(problem_style()))
 }
 
-/// The CRD from stdin, kept in a file: a scenario names one.
-fn from_stdin(args: &Init) -> Result<(String, PathBuf), Failure> {
+/// Reads the CRD from stdin and saves it, because a scenario refers to its CRD by path.
+fn save_stdin(args: &Init) -> Result<(String, PathBuf), Failure> {
     let text = read(Path::new("/dev/stdin")).or_exit(Exit::Usage)?;
     let scenario = args.out.as_deref().unwrap_or(Path::new("crd.yaml"));
     let file = match &args.out {
@@ -141,17 +141,16 @@ fn from_stdin(args: &Init) -> Result<(String, PathBuf), Failure> {
         None => scenario.to_owned(),
     };
     if file.exists() {
-        let error = anyhow::anyhow!(
+        return Err(Failure::usage(format!(
             "{} exists already; choose other names with `--out NAME.yaml`",
             file.display()
-        );
-        return Err(Failure { exit: Exit::Usage, error });
+        )));
     }
     std::fs::write(&file, &text).or_exit(Exit::Environment)?;
     Ok((text, file))
 }
 
-/// `file` as seen from the folder of `scenario`.
+/// Returns the path of `file` relative to the folder of `scenario`.
 fn relative(file: &Path, scenario: &Path) -> String {
     let full = |path: &Path| std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let (file, scenario) = (full(file), full(scenario));

@@ -1,4 +1,4 @@
-//! `kab list`: the scenarios.
+//! `kab list`: prints the built-in and local scenarios. Exits with a usage error if one is invalid.
 
 use std::path::Path;
 
@@ -18,14 +18,14 @@ pub fn run(args: &List) -> Result<Exit, Failure> {
     } else {
         let widest = entries.iter().map(|entry| entry.name.len()).max().unwrap_or(0);
         for entry in &entries {
-            print(&format!("{:widest$}  {}", entry.name, in_a_line(entry)))?;
+            print(&format!("{:widest$}  {}", entry.name, summary_line(entry)))?;
         }
     }
-    let bad = entries.iter().any(|entry| entry.about.is_err());
-    Ok(if bad { Exit::Usage } else { Exit::AsExpected })
+    let any_invalid = entries.iter().any(|entry| entry.about.is_err());
+    Ok(if any_invalid { Exit::Usage } else { Exit::AsExpected })
 }
 
-fn in_a_line(entry: &Entry) -> String {
+fn summary_line(entry: &Entry) -> String {
     match &entry.about {
         Ok(about) => {
             let risk = about.risk.as_ref().map(|risk| format!(", {risk}")).unwrap_or_default();

@@ -1,17 +1,16 @@
-//! One file a command; what several share is in `one_run` and `scenario_args`.
+//! One module per subcommand, and helpers for output. The private modules hold what several commands share.
 
 pub mod app;
 pub mod assets;
 pub mod bench;
 pub mod calibrate;
 pub mod clean;
-mod cluster;
+mod cluster_args;
 pub mod compare;
 pub mod completions;
 pub mod export;
 pub mod history;
 pub mod init;
-pub mod lab;
 pub mod list;
 mod one_run;
 pub mod publish;
@@ -21,6 +20,7 @@ pub mod run;
 mod scenario_args;
 pub mod schema;
 pub mod suite;
+pub mod up_down;
 pub mod worker;
 
 use std::future::Future;
@@ -30,8 +30,7 @@ use std::time::Duration;
 
 use crate::exit::{Exit, Failure, OrExit};
 
-/// Runs `future` on a runtime that does not outlive it: work that blocks, such
-/// as a download nobody waits for any more, is left behind.
+/// Runs `future` on a new runtime. Does not wait for blocking tasks afterwards, such as an abandoned download.
 fn block_on<T>(future: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
@@ -42,29 +41,28 @@ fn block_on<T>(future: impl Future<Output = Result<T, Failure>>) -> Result<T, Fa
     result
 }
 
-/// Shows what is wrong with a scenario, on stderr.
-fn show(problems: &kab_scenario::Problems) {
-    anstream::eprint!("{}", problems.render(style()));
+/// Prints the errors in a scenario to stderr.
+fn print_problems(problems: &kab_scenario::Problems) {
+    anstream::eprint!("{}", problems.render(problem_style()));
 }
 
-/// How problems are drawn here: box drawing and colours are for terminals.
-fn style() -> kab_scenario::Style {
-    match (std::io::stderr().is_terminal(), crate::progress::colours()) {
+/// Selects box drawing and colours only if stderr is a terminal.
+fn problem_style() -> kab_scenario::Style {
+    match (std::io::stderr().is_terminal(), crate::progress::use_colours()) {
         (true, true) => kab_scenario::Style::Fancy,
         (true, false) => kab_scenario::Style::Monochrome,
         (false, _) => kab_scenario::Style::Plain,
     }
 }
 
-/// The text of a file that the user names.
-fn text_of(file: &Path) -> Result<String, Failure> {
-    let problems = |problem| kab_scenario::Problems::from(problem).render(style());
+/// Reads a file named on the command line. A failure is a usage error.
+fn read_user_file(file: &Path) -> Result<String, Failure> {
+    let problems = |problem| kab_scenario::Problems::from(problem).render(problem_style());
     let text = kab_scenario::read(file).map_err(|problem| anyhow::anyhow!("{}", problems(problem)));
     text.or_exit(Exit::Usage)
 }
 
-/// Prints a line on stdout; an error if it cannot be had, as on a full disk. Whoever has read
-/// enough (`| head`) misses nothing.
+/// Prints a line to stdout. Fails on errors such as a full disk, but ignores a closed pipe (`| head`).
 fn print(line: &str) -> Result<(), Failure> {
     writeln!(anstream::stdout(), "{line}")
         .or_else(|error| match error.kind() {

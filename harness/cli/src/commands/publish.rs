@@ -1,4 +1,7 @@
-//! `kab publish`: the pages of a suite, for others to read.
+//! `kab publish`: writes the pages of a suite to a folder that can be shared.
+//!
+//! The starting point is the first argument if that is a suite, or else the pages already in the target folder.
+//! The other arguments are single runs, which replace runs of that suite.
 
 use anyhow::anyhow;
 use kab_evidence::clock::ClockAnchor;
@@ -6,14 +9,16 @@ use kab_report::publish::{Publication, PublishError};
 use kab_scenario::load_suite;
 use kab_scenario::suite::PREFIX;
 
-use super::{print, show, suite};
+use super::{print, print_problems, suite};
 use crate::args::Publish;
 use crate::exit::{Exit, Failure, OrExit};
 
 pub fn run(args: &Publish) -> Result<Exit, Failure> {
     let current =
         args.suite.as_ref().map(|name| load_suite(name.trim_start_matches(PREFIX), &[], &[]));
-    let Ok(current) = current.transpose().inspect_err(show) else { return Ok(Exit::Usage) };
+    let Ok(current) = current.transpose().inspect_err(print_problems) else {
+        return Ok(Exit::Usage);
+    };
     let (mut base, runs) = match Publication::read(&args.from[0]).or_exit(Exit::Usage)? {
         Some(whole) => (Some(whole), &args.from[1..]),
         None => (Publication::read(&args.to).or_exit(Exit::Usage)?, &args.from[..]),
@@ -24,10 +29,9 @@ pub fn run(args: &Publish) -> Result<Exit, Failure> {
         match &mut base {
             Some(base) if base.record.suite != record.suite => {
                 let (published, named) = (&base.record.suite, &record.suite);
-                let error = anyhow!(
+                return Err(Failure::usage(format!(
                     "these runs belong to the suite `{published}`, not `{named}`; correct `--suite`"
-                );
-                return Err(Failure { exit: Exit::Usage, error });
+                )));
             }
             Some(base) => base.record = record,
             None => base = Some(Publication::new(record)),
@@ -43,14 +47,10 @@ pub fn run(args: &Publish) -> Result<Exit, Failure> {
     })?;
     runs.iter().try_for_each(|run| publication.replace(run)).or_exit(Exit::Usage)?;
     current.iter().try_for_each(|suite| publication.revise(suite)).or_exit(Exit::Usage)?;
-    publication.write(&args.to).map_err(|error| Failure {
-        exit: if matches!(error, PublishError::Occupied(_)) {
-            Exit::Usage
-        } else {
-            Exit::Environment
-        },
-        error: error.into(),
-    })?;
+    match publication.write(&args.to) {
+        Err(error @ PublishError::Occupied(_)) => return Err(Failure::usage(error)),
+        written => written.or_exit(Exit::Environment)?,
+    };
     print(&args.to.display().to_string())?;
     Ok(Exit::AsExpected)
 }

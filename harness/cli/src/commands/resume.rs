@@ -1,17 +1,17 @@
-//! `kab resume`: go on with a run that did not end.
+//! `kab resume`: continues an unfinished run or suite.
 
 use kab_evidence::suite::SuiteFolder;
 
-use super::one_run::{run_rest, suggest_resume};
+use super::one_run::{resume_run, suggest_resume};
 use super::suite;
 use crate::args::Resume;
 use crate::exit::{Exit, Failure};
 
 pub fn run(args: &Resume) -> Result<Exit, Failure> {
-    if SuiteFolder::is_one(&args.run) {
+    if SuiteFolder::exists(&args.run) {
         return suite::resume(args);
     }
-    let ended = run_rest(args);
-    suggest_resume(&ended, &args.run);
-    ended
+    let outcome = resume_run(args);
+    suggest_resume(&outcome, &args.run);
+    outcome
 }

@@ -1,4 +1,4 @@
-//! `kab run`: a scenario, from file to report.
+//! `kab run`: loads a scenario, applies the options, and runs its plan. Suites are passed on to [`suite`].
 
 use std::path::Path;
 
@@ -7,16 +7,16 @@ use kab_scenario::suite::PREFIX;
 use kab_scenario::{Loaded, Plan};
 use serde_json::json;
 
-use super::one_run::{carry_out, default_out, suggest_resume};
+use super::one_run::{default_out, start_run, suggest_resume};
 use super::scenario_args::{load, seed};
-use super::{print, show, style, suite};
+use super::{print, print_problems, problem_style, suite};
 use crate::args::Run;
 use crate::exit::{Exit, Failure, OrExit};
 
 pub fn run(args: &Run) -> Result<Exit, Failure> {
     let mut args = args.clone();
     if let Some(file) = &args.operator {
-        args.set.splice(0..0, operator_of(file).or_exit(Exit::Usage)?);
+        args.set.splice(0..0, operator_overrides(file).or_exit(Exit::Usage)?);
     }
     args.set.extend(args.cluster.sets()?);
     args.set.extend(args.servers.sets());
@@ -24,30 +24,31 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     if let Some(suite) = args.scenario.strip_prefix(PREFIX) {
         return suite::run(suite, args);
     }
-    let asked = ClockAnchor::now();
-    let Some((loaded, plan)) = prepare(args)? else { return Ok(Exit::Usage) };
+    let started = ClockAnchor::now();
+    let Some((loaded, plan)) = load_and_plan(args)? else { return Ok(Exit::Usage) };
     if args.dry_run {
         print(&plan.describe())?;
         return Ok(Exit::AsExpected);
     }
     let out =
-        args.out.clone().unwrap_or_else(|| default_out(&loaded.scenario.metadata.name, &asked));
-    let ended = carry_out(loaded, plan, out.clone(), args.cluster.lab()?, &args.assets);
-    suggest_resume(&ended, &out);
-    ended
+        args.out.clone().unwrap_or_else(|| default_out(&loaded.scenario.metadata.name, &started));
+    let outcome = start_run(loaded, plan, out.clone(), args.cluster.lab()?, &args.assets);
+    suggest_resume(&outcome, &out);
+    outcome
 }
 
-/// What puts the operator of the scenario or project `file`, and its CRD, into other scenarios.
-fn operator_of(file: &str) -> anyhow::Result<[String; 2]> {
+/// Returns the `--set` arguments that copy the operator and its CRD from the scenario or project `file`.
+fn operator_overrides(file: &str) -> anyhow::Result<[String; 2]> {
     let loaded = match Path::new(file).is_dir() {
         true => {
-            let (text, path) = super::init::of_project(Path::new(file))?;
+            let (text, path) = super::init::scenario_for_project(Path::new(file))?;
             let name = path.display().to_string();
             kab_scenario::load_text(&name, text, Some(path), &[])
         }
         false => kab_scenario::load(file, &[]),
     };
-    let loaded = loaded.map_err(|problems| anyhow::anyhow!("{}", problems.render(style())))?;
+    let loaded =
+        loaded.map_err(|problems| anyhow::anyhow!("{}", problems.render(problem_style())))?;
     let spec = loaded.scenario.spec;
     let (Some(entity), Some(operator)) = (&spec.entity, &spec.operator) else {
         anyhow::bail!("{file} has no `operator`; write one with `kab init CRD --operator COMMAND`");
@@ -55,22 +56,15 @@ fn operator_of(file: &str) -> anyhow::Result<[String; 2]> {
     Ok([format!("entity={}", json!(entity)), format!("operator={}", json!(operator))])
 }
 
-/// The scenario and its plan; none if something is wrong with the scenario,
-/// which has then been said.
-fn prepare(args: &Run) -> Result<Option<(Loaded, Plan)>, Failure> {
-    let loaded = match load(args) {
-        Ok(loaded) => loaded,
-        Err(problems) => {
-            show(&problems);
-            return Ok(None);
-        }
-    };
+/// Loads and plans the scenario. If it is invalid, prints the errors and returns `None`.
+fn load_and_plan(args: &Run) -> Result<Option<(Loaded, Plan)>, Failure> {
+    let Ok(loaded) = load(args).inspect_err(print_problems) else { return Ok(None) };
     if !loaded.warnings.is_empty() {
-        anstream::eprint!("{}", kab_scenario::problem::render(&loaded.warnings, style()));
+        anstream::eprint!("{}", kab_scenario::problem::render(&loaded.warnings, problem_style()));
     }
     let plan = Plan::new(&loaded, seed(args)).or_exit(Exit::Usage)?;
     for cell in plan.cells.iter().filter(|cell| cell.spec.cluster.provider.is_local()) {
-        kab_runner::check(&cell.spec.cluster).or_exit(Exit::Usage)?;
+        kab_runner::check_cluster(&cell.spec.cluster).or_exit(Exit::Usage)?;
     }
     Ok(Some((loaded, plan)))
 }

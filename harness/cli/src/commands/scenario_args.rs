@@ -1,4 +1,4 @@
-//! What the arguments of `kab run` make of a scenario.
+//! Applies the options of `kab run` to a scenario, for single runs and for suites.
 
 use std::hash::{BuildHasher, RandomState};
 
@@ -7,33 +7,33 @@ use kab_scenario::{Loaded, Problems};
 
 use crate::args::Run;
 
-/// The scenario, with `--system` and `--workers` set in it: so that the record
-/// says it, and the run can be resumed or repeated in the same way.
+/// Loads the scenario. `--system` and `--workers` become `--set` overrides, which the record stores, so that the
+/// run can be resumed or repeated.
 pub fn load(args: &Run) -> Result<Loaded, Problems> {
     let mut sets = args.set.clone();
     if !args.systems.is_empty() {
         sets.push(format!("systems=[{}]", args.systems.join(", ")));
     }
-    shared(kab_scenario::load(&args.scenario, &sets)?, args.workers)
+    with_workers(kab_scenario::load(&args.scenario, &sets)?, args.workers)
 }
 
-/// The scenario, with each of its loads shared between `workers`, if so many are wanted.
-pub fn shared(loaded: Loaded, workers: Option<u32>) -> Result<Loaded, Problems> {
+/// Reloads the scenario with each `load` step split across `workers` processes, if given.
+pub fn with_workers(loaded: Loaded, workers: Option<u32>) -> Result<Loaded, Problems> {
     let Some(workers) = workers else { return Ok(loaded) };
     let steps = loaded.scenario.spec.steps.iter();
     let loads = steps.filter(|step| matches!(step.verb, Verb::Load(_)));
-    let shares = loads.map(|step| format!("steps.{}.load.workers={workers}", step.name));
-    let sets: Vec<_> = loaded.sets.iter().cloned().chain(shares).collect();
+    let overrides = loads.map(|step| format!("steps.{}.load.workers={workers}", step.name));
+    let sets: Vec<_> = loaded.sets.iter().cloned().chain(overrides).collect();
     kab_scenario::load(&source(&loaded), &sets)
 }
 
-/// Where the scenario was found: its file, or its name if it is built in.
+/// Returns the path of the scenario, or its name if it is built in.
 pub fn source(loaded: &Loaded) -> String {
     let path = loaded.path.as_ref().map(|path| path.display().to_string());
     path.unwrap_or_else(|| loaded.scenario.metadata.name.clone())
 }
 
-/// The seed that was asked for, or a new one.
+/// Returns `--seed`, or a random seed.
 pub fn seed(args: &Run) -> u64 {
     args.seed.unwrap_or_else(|| RandomState::new().hash_one("seed") >> 32)
 }

@@ -1,7 +1,6 @@
-//! `kab schema`: the published JSON schemas. Tests hold the files against the
-//! types that they are generated from.
+//! `kab schema`: prints a JSON schema from `schemas/`. Tests keep these files in sync with the Rust types.
 
-use crate::args::SchemaOf;
+use crate::args::FileFormat;
 use crate::exit::{Exit, Failure};
 
 const RECORD: &str = include_str!("../../../../schemas/record.schema.json");
@@ -9,12 +8,12 @@ const REPORT: &str = include_str!("../../../../schemas/report.schema.json");
 const SCENARIO: &str = include_str!("../../../../schemas/scenario.schema.json");
 const SUITE: &str = include_str!("../../../../schemas/suite.schema.json");
 
-pub fn run(of: SchemaOf) -> Result<Exit, Failure> {
-    let schema = match of {
-        SchemaOf::Record => RECORD,
-        SchemaOf::Report => REPORT,
-        SchemaOf::Scenario => SCENARIO,
-        SchemaOf::Suite => SUITE,
+pub fn run(format: FileFormat) -> Result<Exit, Failure> {
+    let schema = match format {
+        FileFormat::Record => RECORD,
+        FileFormat::Report => REPORT,
+        FileFormat::Scenario => SCENARIO,
+        FileFormat::Suite => SUITE,
     };
     anstream::print!("{schema}");
     Ok(Exit::AsExpected)

@@ -1,4 +1,4 @@
-//! `kab run suite:NAME`: scenarios one after the other, answered on one page.
+//! Runs, resumes and reports suites. The scenarios run one after another, and the front page is updated after each.
 
 use std::path::Path;
 
@@ -12,56 +12,52 @@ use kab_scenario::describe::counted;
 
 use kab_scenario::{LoadedSuite, Plan, Problems, SuiteRun, load_suite};
 
-use super::one_run::{carry_out, conclude as conclude_run, default_out, run_rest, suggest_resume};
-use super::scenario_args::{seed, shared, source};
-use super::{print, show, style};
+use super::one_run::{default_out, report_run, resume_run, start_run, suggest_resume};
+use super::scenario_args::{seed, source, with_workers};
+use super::{print, print_problems, problem_style};
 use crate::args::{AssetArgs, Resume, Run};
 use crate::exit::{Exit, Failure, OrExit};
 
+/// Runs the suite `name`, or prints its plan with `--dry-run`.
 pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
-    let asked = ClockAnchor::now();
-    let suite = match load(name, args) {
-        Ok(suite) => suite,
-        Err(problems) => {
-            show(&problems);
-            return Ok(Exit::Usage);
-        }
-    };
-    anstream::eprint!("{}", kab_scenario::problem::render(&suite.left_out, style()));
+    let started = ClockAnchor::now();
+    let Ok(suite) = load(name, args).inspect_err(print_problems) else { return Ok(Exit::Usage) };
+    anstream::eprint!("{}", kab_scenario::problem::render(&suite.left_out, problem_style()));
     let seed = seed(args);
-    // All of them before the first starts: a plan that cannot be is told at once.
+    // Plan all runs first, so that an invalid one is reported before anything starts.
     let plans = suite.runs.iter().map(|run| Plan::new(&run.loaded, seed));
     let plans: Vec<_> = plans.collect::<Result<_, _>>().or_exit(Exit::Usage)?;
     let metadata = &suite.suite.metadata;
     if args.dry_run {
         print(&format!("suite {}: {}\n", metadata.name, metadata.summary))?;
-        return describe(&suite.runs, &plans);
+        return print_plans(&suite.runs, &plans);
     }
-    let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &asked));
-    let record = record(&suite, asked, seed);
+    let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &started));
+    let record = record(&suite, started, seed);
     let folder = SuiteFolder::create(&out, &record).or_exit(Exit::Usage)?;
     let work = suite.runs.into_iter().zip(plans);
     let mut exits = Vec::new();
     let lab = args.cluster.lab()?;
     for (index, (run, plan)) in work.enumerate() {
-        told(index, &run.name, record.runs.len());
-        let ended = carry_out(run.loaded, plan, folder.run(&run.name), lab.clone(), &args.assets);
-        if !go_on(&run.name, ended, &mut exits) {
+        print_heading(index, &run.name, record.runs.len());
+        let outcome = start_run(run.loaded, plan, folder.run(&run.name), lab.clone(), &args.assets);
+        if !record_exit(&run.name, outcome, &mut exits) {
             break;
         }
         render_matrix(&folder, &record).or_exit(Exit::Environment)?;
     }
-    conclude(&folder, &record, &exits)
+    finish(&folder, &record, &exits)
 }
 
 fn load(name: &str, args: &Run) -> Result<LoadedSuite, Problems> {
     let mut suite = load_suite(name, &args.set, &args.systems)?;
     for run in &mut suite.runs {
-        run.loaded = shared(run.loaded.clone(), args.workers)?;
+        run.loaded = with_workers(run.loaded.clone(), args.workers)?;
     }
     Ok(suite)
 }
 
+/// Builds `suite.json`, which has all that is needed to resume the suite.
 pub(super) fn record(suite: &LoadedSuite, began: ClockAnchor, seed: u64) -> SuiteRecord {
     SuiteRecord {
         schema_version: SUITE_VERSION,
@@ -85,14 +81,13 @@ fn entry(run: &SuiteRun, seed: u64) -> SuiteEntry {
     }
 }
 
-fn told(index: usize, name: &str, all: usize) {
+fn print_heading(index: usize, name: &str, all: usize) {
     anstream::eprintln!("\n== {} of {all}: {name}", index + 1);
 }
 
-/// Notes how a run ended; whether the next is to begin. One that could not be
-/// brought up does not keep the others from being run.
-fn go_on(name: &str, ended: Result<Exit, Failure>, exits: &mut Vec<Exit>) -> bool {
-    let exit = ended.unwrap_or_else(|Failure { exit, error }| {
+/// Adds a run's exit code to `exits`. Returns false if the suite must stop: a signal stops it, a failed run does not.
+fn record_exit(name: &str, outcome: Result<Exit, Failure>, exits: &mut Vec<Exit>) -> bool {
+    let exit = outcome.unwrap_or_else(|Failure { exit, error }| {
         anstream::eprintln!("{name} could not be run: {error:#}");
         exit
     });
@@ -100,8 +95,8 @@ fn go_on(name: &str, ended: Result<Exit, Failure>, exits: &mut Vec<Exit>) -> boo
     exit != Exit::Interrupted
 }
 
-/// Draws the matrix, and says what came of it all: the worst of it.
-fn conclude(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Result<Exit, Failure> {
+/// Writes the front page, prints the overall answer, and returns the worst exit code.
+fn finish(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Result<Exit, Failure> {
     let RenderedMatrix { matrix, html } =
         render_matrix(folder, record).or_exit(Exit::Environment)?;
     let answer = matrix.answer();
@@ -115,12 +110,12 @@ fn conclude(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Resul
     let worst = [Exit::Interrupted, Exit::Environment, Exit::Unexpected, Exit::Inconclusive];
     let missing = exits.len() < record.runs.len();
     let open = if missing { Exit::Inconclusive } else { Exit::AsExpected };
-    let ended = Ok(worst.into_iter().find(|exit| exits.contains(exit)).unwrap_or(open));
-    suggest_resume(&ended, folder.path());
-    ended
+    let outcome = Ok(worst.into_iter().find(|exit| exits.contains(exit)).unwrap_or(open));
+    suggest_resume(&outcome, folder.path());
+    outcome
 }
 
-fn describe(runs: &[SuiteRun], plans: &[Plan]) -> Result<Exit, Failure> {
+fn print_plans(runs: &[SuiteRun], plans: &[Plan]) -> Result<Exit, Failure> {
     let width = runs.iter().map(|run| run.name.len()).max().unwrap_or(0);
     let mut part = "";
     for (run, plan) in runs.iter().zip(plans) {
@@ -130,58 +125,58 @@ fn describe(runs: &[SuiteRun], plans: &[Plan]) -> Result<Exit, Failure> {
         }
         let cells = plan.cells.len();
         let cells = counted(cells as u64, "cell");
-        print(&format!("  {:width$}  {cells:>8}, {}", run.name, plan.cost().told()))?;
+        print(&format!("  {:width$}  {cells:>8}, {}", run.name, plan.cost().summary()))?;
     }
     let all: Cost = plans.iter().map(Plan::cost).sum();
     let cells: usize = plans.iter().map(|plan| plan.cells.len()).sum();
     print(&format!(
         "\n{cells} cells in all, {}; starting a cluster takes more time in each cell",
-        all.told()
+        all.summary()
     ))?;
     Ok(Exit::AsExpected)
 }
 
-/// Draws the matrix of a past suite again.
+/// Regenerates the reports and the front page of a stored suite.
 pub fn report(path: &Path) -> Result<Exit, Failure> {
     let (folder, record) = SuiteFolder::open(path).or_exit(Exit::Usage)?;
     let mut exits = Vec::new();
     for entry in &record.runs {
         let run = folder.run(&entry.name);
         if let Ok(run) = RunFolder::open(&run) {
-            exits.push(conclude_run(&run)?);
+            exits.push(report_run(&run)?);
         }
     }
-    conclude(&folder, &record, &exits)
+    finish(&folder, &record, &exits)
 }
 
-/// Goes on with a suite that did not end: what was done is kept.
+/// Continues an unfinished suite, and keeps its completed runs.
 pub fn resume(args: &Resume) -> Result<Exit, Failure> {
     let (folder, record) = SuiteFolder::open(&args.run).or_exit(Exit::Usage)?;
     let mut exits = Vec::new();
     for (index, entry) in record.runs.iter().enumerate() {
-        told(index, &entry.name, record.runs.len());
-        let ended = go_on_with(&folder, entry, args);
-        if !go_on(&entry.name, ended, &mut exits) {
+        print_heading(index, &entry.name, record.runs.len());
+        let outcome = resume_entry(&folder, entry, args);
+        if !record_exit(&entry.name, outcome, &mut exits) {
             break;
         }
         render_matrix(&folder, &record).or_exit(Exit::Environment)?;
     }
-    conclude(&folder, &record, &exits)
+    finish(&folder, &record, &exits)
 }
 
-fn go_on_with(folder: &SuiteFolder, entry: &SuiteEntry, args: &Resume) -> Result<Exit, Failure> {
+fn resume_entry(folder: &SuiteFolder, entry: &SuiteEntry, args: &Resume) -> Result<Exit, Failure> {
     let path = folder.run(&entry.name);
-    let Ok(run) = RunFolder::open(&path) else { return begin(entry, &path, &args.assets) };
+    let Ok(run) = RunFolder::open(&path) else { return start_entry(entry, &path, &args.assets) };
     let record = run.read_record().or_exit(Exit::Usage)?;
     if record.state == RunState::Complete {
-        return conclude_run(&run);
+        return report_run(&run);
     }
-    run_rest(&Resume { run: path, force: args.force, assets: args.assets.clone() })
+    resume_run(&Resume { run: path, force: args.force, assets: args.assets.clone() })
 }
 
-/// A run that was never begun.
-fn begin(entry: &SuiteEntry, out: &Path, assets: &AssetArgs) -> Result<Exit, Failure> {
+/// Starts a run that the suite had not reached before it stopped.
+fn start_entry(entry: &SuiteEntry, out: &Path, assets: &AssetArgs) -> Result<Exit, Failure> {
     let loaded = kab_scenario::load(&entry.scenario, &entry.set).or_exit(Exit::Usage)?;
     let plan = Plan::new(&loaded, entry.seed).or_exit(Exit::Usage)?;
-    carry_out(loaded, plan, out.to_owned(), None, assets)
+    start_run(loaded, plan, out.to_owned(), None, assets)
 }

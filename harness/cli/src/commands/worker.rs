@@ -1,4 +1,4 @@
-//! `kab worker`: do a part of a load, as the kab behind stdin says, or one behind a TCP connection.
+//! `kab worker`: sends a share of a load. The coordinating kab controls it through stdin and stdout, or over TCP.
 
 use std::net::SocketAddr;
 
@@ -8,14 +8,14 @@ use super::block_on;
 use crate::exit::{Exit, Failure, OrExit};
 
 pub fn run(connect: Option<SocketAddr>) -> Result<Exit, Failure> {
-    // In a pod nobody else has, and a peer with TLS needs one.
+    // TLS needs a crypto provider, and in a pod no other code has installed one.
     kab_backend::client::install_tls_provider();
     block_on(async {
         if let Some(address) = connect {
-            return kab_runner::share::work_for(address).await.or_exit(Exit::Environment);
+            return kab_runner::run_pod_worker(address).await.or_exit(Exit::Environment);
         }
-        let orders = BufReader::new(stdin());
-        kab_runner::share::work(orders, stdout()).await.or_exit(Exit::Environment)
+        let input = BufReader::new(stdin());
+        kab_runner::run_worker(input, stdout()).await.or_exit(Exit::Environment)
     })?;
     Ok(Exit::AsExpected)
 }

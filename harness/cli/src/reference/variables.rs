@@ -1,4 +1,4 @@
-//! The environment variables, and a check that the code uses no other `KAB_` variable.
+//! Lists the environment variables for `docs/commands.md`, and tests that the code uses no other `KAB_` variable.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -80,14 +80,14 @@ pub(super) fn tables() -> String {
     text
 }
 
-/// The `KAB_` variables that `text` names.
+/// Returns the `KAB_` variables that occur in `text`.
 fn names(text: &str) -> BTreeSet<String> {
     let in_name = |c: &char| c.is_ascii_uppercase() || c.is_ascii_digit() || *c == '_';
     let name = |(at, _): (usize, &str)| text[at..].chars().take_while(in_name).collect::<String>();
     text.match_indices("KAB_").map(name).filter(|name| !name.ends_with('_')).collect()
 }
 
-/// The same of all Rust files and scripts below `path`, except this file.
+/// Returns the `KAB_` variables in all Rust files and scripts below `path`, except this file.
 fn used(path: &Path) -> BTreeSet<String> {
     let is_code = path.extension().is_some_and(|ending| ending == "rs" || ending == "sh");
     if path.is_dir() {

@@ -1,4 +1,4 @@
-//! Runs the real kab and looks at what it leaves behind.
+//! Test helpers that run the kab binary, and check which processes, ports and files it leaves behind.
 #![allow(dead_code, clippy::unwrap_used, clippy::panic)]
 
 use std::collections::BTreeSet;
@@ -8,55 +8,56 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, mpsc};
 
-use kab_evidence::event::{Event, Happening};
+use kab_evidence::event::{Event, EventKind};
 use kab_evidence::folder::RunFolder;
-use kab_evidence::record::{CellRecord, RunRecord};
+use kab_evidence::record::{CellRecord, RunRecord, RunState};
 use kab_lab::engine::Engine;
 use rustix::process::{Pid, Signal, kill_process};
 
-/// A place of its own for one test's runs. Its path is on the command line of
-/// every process that kab starts there, which is how leftovers are found.
-pub struct Place(tempfile::TempDir, #[allow(unused)] Turn);
+/// A temporary folder for the runs of one test. Its path is on the command line of every process that kab starts
+/// there, which identifies leaked processes.
+pub struct Sandbox(tempfile::TempDir, #[allow(unused)] TestLock);
 
-/// Tests run beside each other, unless one looks at what all of them share.
+/// Tests run in parallel, unless one inspects machine-wide state.
 #[allow(unused)]
-enum Turn {
+enum TestLock {
     Shared(RwLockReadGuard<'static, ()>),
     Containers(MutexGuard<'static, ()>, RwLockReadGuard<'static, ()>),
     Alone(RwLockWriteGuard<'static, ()>),
 }
 
-static TURNS: RwLock<()> = RwLock::new(());
+static MACHINE: RwLock<()> = RwLock::new(());
 static CONTAINERS: Mutex<()> = Mutex::new(());
 
-impl Place {
+impl Sandbox {
     pub fn new() -> Self {
-        let turn = TURNS.read().unwrap_or_else(PoisonError::into_inner);
-        Self(tempfile::tempdir().unwrap(), Turn::Shared(turn))
+        let guard = MACHINE.read().unwrap_or_else(PoisonError::into_inner);
+        Self(tempfile::tempdir().unwrap(), TestLock::Shared(guard))
     }
 
     /// For a test that compares the containers of the whole machine.
     pub fn with_containers() -> Self {
         let containers = CONTAINERS.lock().unwrap_or_else(PoisonError::into_inner);
-        let turn = TURNS.read().unwrap_or_else(PoisonError::into_inner);
-        Self(tempfile::tempdir().unwrap(), Turn::Containers(containers, turn))
+        let guard = MACHINE.read().unwrap_or_else(PoisonError::into_inner);
+        Self(tempfile::tempdir().unwrap(), TestLock::Containers(containers, guard))
     }
 
     /// For a test that compares ports of the whole machine, or that needs both cores.
     pub fn alone() -> Self {
-        let turn = TURNS.write().unwrap_or_else(PoisonError::into_inner);
-        Self(tempfile::tempdir().unwrap(), Turn::Alone(turn))
+        let guard = MACHINE.write().unwrap_or_else(PoisonError::into_inner);
+        Self(tempfile::tempdir().unwrap(), TestLock::Alone(guard))
     }
 
     pub fn path(&self) -> &Path {
         self.0.path()
     }
 
+    /// Returns the path of the run folder.
     pub fn out(&self) -> PathBuf {
         self.0.path().join("run")
     }
 
-    /// kab with state of its own, and the shared cache.
+    /// Returns a kab command with a private state folder and the shared cache.
     pub fn kab(&self, args: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kab"));
         command.args(args).env("KAB_STATE", self.path().join("state")).env("NO_COLOR", "1");
@@ -65,29 +66,46 @@ impl Place {
         command
     }
 
+    /// Runs kab until it exits.
     pub fn output(&self, args: &[&str]) -> Output {
         self.kab(args).output().unwrap()
     }
 
-    /// Starts a short quickstart, sets added.
-    pub fn quickstart(&self, sets: &[&str]) -> Running {
-        let out = self.out();
-        let mut args = vec!["run", "quickstart", "--seed", "1", "--out", out.to_str().unwrap()];
-        sets.iter().for_each(|set| args.extend(["--set", set]));
-        Running::start(self.kab(&args))
+    /// Starts `kab run` with `args`, the `--set` overrides `sets`, a fixed seed, and [`Self::out`] as its folder.
+    pub fn run(&self, args: &[&str], sets: &[&str]) -> KabProcess {
+        let mut command = self.kab(&["run", "--seed", "1"]);
+        command.args(args).arg("--out").arg(self.out());
+        command.args(sets.iter().flat_map(|&set| ["--set", set]));
+        KabProcess::start(command)
+    }
+
+    pub fn quickstart(&self, sets: &[&str]) -> KabProcess {
+        self.run(&["quickstart"], sets)
+    }
+
+    /// Reads a file in the run folder.
+    pub fn read(&self, file: &str) -> String {
+        std::fs::read_to_string(self.out().join(file)).unwrap()
+    }
+
+    /// Returns the record, and asserts that the run completed. Shows kab's stderr otherwise.
+    #[track_caller]
+    pub fn completed_record(&self, output: &KabOutput) -> RunRecord {
+        let record = self.record();
+        assert_eq!(record.state, RunState::Complete, "{}", output.stderr);
+        record
     }
 
     pub fn record(&self) -> RunRecord {
         RunFolder::open(&self.out()).unwrap().read_record().unwrap()
     }
 
-    /// Makes a run, by `run`, that is to be judged. Where kab itself was half a second late in
-    /// sending, as a busy machine can make it, it says so and decides no claim, whatever that
-    /// is about: such a run is made again, twice at most.
-    pub fn judged(&self, run: impl Fn() -> Ended) -> Ended {
+    /// Calls `run`, and retries up to twice if the load generator fell behind its schedule. On a busy machine, a send
+    /// delay of half a second makes every claim inconclusive.
+    pub fn retry_if_late(&self, run: impl Fn() -> KabOutput) -> KabOutput {
         for _ in 0..2 {
             let ended = run();
-            if !self.record().cells.iter().any(|cell| validity_problems(cell).any(is_of_lateness)) {
+            if !self.record().cells.iter().any(|cell| validity_problems(cell).any(is_send_delay)) {
                 return ended;
             }
             std::fs::remove_dir_all(self.out()).unwrap();
@@ -100,16 +118,16 @@ impl Place {
         kab_evidence::jsonl::read(&folder.events_path()).unwrap().values
     }
 
-    /// Process id of the named part of the system, from the run's events.
+    /// Looks up the process ID of a component in the run's events.
     pub fn pid_of(&self, name: &str) -> u32 {
         let started = self.events().into_iter().find_map(|event| match event.what {
-            Happening::ChildStarted { name: found, pid } if found.starts_with(name) => Some(pid),
+            EventKind::ChildStarted { name: found, pid } if found.starts_with(name) => Some(pid),
             _ => None,
         });
         started.unwrap_or_else(|| panic!("no {name} was started"))
     }
 
-    /// Command lines of processes that belong to this place.
+    /// Returns the command lines of this test's live processes.
     pub fn processes(&self) -> Vec<String> {
         let mark = self.path().to_str().unwrap();
         let commands = procfs::process::all_processes().unwrap().filter_map(|p| {
@@ -120,20 +138,20 @@ impl Place {
         commands.collect()
     }
 
-    /// Ports that processes of this place listen on.
+    /// Returns the ports on which this test's processes listen.
     pub fn ports(&self) -> BTreeSet<u16> {
         let mark = self.path().to_str().unwrap();
         listening(|command| command.contains(mark))
     }
 
-    /// What labs have on disk here, but for the lock that all of them share.
+    /// Lists the state of test clusters on disk, except their shared lock file.
     pub fn lab_files(&self) -> Vec<PathBuf> {
         let files = std::fs::read_dir(self.path().join("state/labs")).unwrap();
         let files = files.map(|entry| entry.unwrap().path());
         files.filter(|path| path.file_name().unwrap() != ".lock").collect()
     }
 
-    /// Nothing that ran here is left: no process, none of `ports`.
+    /// Asserts that all processes of this test have exited, and that `ports` are closed.
     pub fn assert_nothing_left(&self, ports: &BTreeSet<u16>) {
         let open = |port: &u16| TcpStream::connect(("127.0.0.1", *port)).is_ok();
         // Another test's cluster may have taken one of them since.
@@ -143,9 +161,7 @@ impl Place {
             let open: BTreeSet<u16> = ports.iter().copied().filter(open).collect();
             (self.processes(), open.difference(&others()).copied().collect())
         };
-        // A killed process takes a moment to give back its memory, and then its
-        // sockets; on a busy machine a long one: bounded retries, and the assertion
-        // below decides.
+        // A killed process releases its memory before its sockets, which can take long on a busy machine.
         for _ in 0..1_200 {
             if left() == (Vec::new(), Vec::new()) {
                 break;
@@ -156,11 +172,11 @@ impl Place {
     }
 }
 
-/// Ports that processes listen on whose command line is `wanted`.
-fn listening(wanted: impl Fn(&str) -> bool) -> BTreeSet<u16> {
+/// Returns the listening ports of all processes whose command line `matches`.
+fn listening(matches: impl Fn(&str) -> bool) -> BTreeSet<u16> {
     let mut inodes = BTreeSet::new();
     for process in procfs::process::all_processes().unwrap().filter_map(Result::ok) {
-        let ours = process.cmdline().is_ok_and(|command| wanted(&command.join(" ")));
+        let ours = process.cmdline().is_ok_and(|command| matches(&command.join(" ")));
         if let (true, Ok(fds)) = (ours, process.fd()) {
             inodes.extend(fds.filter_map(Result::ok).filter_map(|fd| match fd.target {
                 procfs::process::FDTarget::Socket(inode) => Some(inode),
@@ -175,39 +191,39 @@ fn listening(wanted: impl Fn(&str) -> bool) -> BTreeSet<u16> {
         .collect()
 }
 
-/// What speaks against `cell`.
+/// Returns the reasons why the measurements of `cell` are invalid.
 pub fn validity_problems(cell: &CellRecord) -> impl Iterator<Item = &str> {
     cell.validity.invalid_because.iter().map(String::as_str)
 }
 
-/// Whether `doubt` is that kab was late in sending, and nothing else.
-pub fn is_of_lateness(doubt: &str) -> bool {
-    doubt.contains("did not keep the schedule")
+/// Returns true if `problem` only reports that the load generator sent late.
+pub fn is_send_delay(problem: &str) -> bool {
+    problem.contains("did not keep the schedule")
 }
 
-/// A kab under way.
-pub struct Running {
+/// A running kab whose stderr can be awaited line by line.
+pub struct KabProcess {
     pub child: Child,
     lines: mpsc::Receiver<String>,
     seen: Vec<String>,
 }
 
-/// One that stands still would do so for ever if its test failed.
-impl Drop for Running {
+/// Kills kab, because a paused process would otherwise outlive a failed test.
+impl Drop for KabProcess {
     fn drop(&mut self) {
-        // Ended already: nothing happens.
+        // Harmless if it has already exited.
         let _ = (self.child.kill(), self.child.wait());
     }
 }
 
-/// How a kab ended.
-pub struct Ended {
+/// The exit code and output of kab.
+pub struct KabOutput {
     pub code: Option<i32>,
     pub stdout: String,
     pub stderr: String,
 }
 
-impl Running {
+impl KabProcess {
     pub fn start(mut command: Command) -> Self {
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         let stderr = BufReader::new(child.stderr.take().unwrap());
@@ -220,15 +236,15 @@ impl Running {
         Self { child, lines, seen: Vec::new() }
     }
 
-    /// Waits until kab has said `text`.
+    /// Waits for a line of stderr that contains `text`. Panics if kab exits first.
     pub fn await_line(&mut self, text: &str) {
-        if !self.reaches(text) {
+        if !self.try_await_line(text) {
             panic!("kab ended without saying {text:?}; it said:\n{}", self.seen.join("\n"));
         }
     }
 
-    /// Waits until kab has said `text`; false if it ended without.
-    pub fn reaches(&mut self, text: &str) -> bool {
+    /// Like [`Self::await_line`], but returns false if kab exits first.
+    pub fn try_await_line(&mut self, text: &str) -> bool {
         while let Ok(line) = self.lines.recv() {
             let found = line.contains(text);
             self.seen.push(line);
@@ -243,21 +259,29 @@ impl Running {
         kill(self.child.id(), signal);
     }
 
-    pub fn end(mut self) -> Ended {
+    pub fn wait(mut self) -> KabOutput {
         let mut stdout = String::new();
         std::io::Read::read_to_string(&mut self.child.stdout.take().unwrap(), &mut stdout).unwrap();
         let code = self.child.wait().unwrap().code();
         self.seen.extend(self.lines.iter());
-        Ended { code, stdout, stderr: self.seen.join("\n") }
+        KabOutput { code, stdout, stderr: self.seen.join("\n") }
     }
+}
+
+/// Asserts the exit code of a command, and returns its stderr.
+#[track_caller]
+pub fn assert_exit(output: &Output, code: i32) -> String {
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert_eq!(output.status.code(), Some(code), "{stderr}");
+    stderr
 }
 
 pub fn kill(pid: u32, signal: Signal) {
     kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
 }
 
-/// Everything that an engine has, but for images.
-pub fn all_of(engine: &Engine) -> BTreeSet<String> {
+/// Lists the engine's containers, volumes and networks, and the user's kubeconfig, to detect leaks.
+pub fn engine_resources(engine: &Engine) -> BTreeSet<String> {
     let lists: [&[&str]; 3] = [
         &["ps", "--all", "--format", "container {{.Names}}"],
         &["volume", "ls", "--format", "volume {{.Name}}"],

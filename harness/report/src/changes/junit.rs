@@ -6,14 +6,14 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use super::Compared;
 use super::markdown::{number, verdict};
 
-pub(super) fn junit(of: &Compared) -> Result<String, quick_junit::SerializeError> {
+pub(super) fn junit(compared: &Compared) -> Result<String, quick_junit::SerializeError> {
     let mut report = Report::new("kab compare");
-    let mut suite = TestSuite::new(format!("{} after {}", of.b, of.a));
-    for one in &of.changes.compared {
-        let verdicts = of.changes.verdicts.iter();
-        let verdicts = verdicts.filter(|c| c.run == one.run && c.system == one.system);
-        let numbers = of.changes.numbers.iter();
-        let numbers = numbers.filter(|c| c.run == one.run && c.system == one.system);
+    let mut suite = TestSuite::new(format!("{} after {}", compared.b, compared.a));
+    for pair in &compared.changes.compared {
+        let verdicts = compared.changes.verdicts.iter();
+        let verdicts = verdicts.filter(|c| c.run == pair.run && c.system == pair.system);
+        let numbers = compared.changes.numbers.iter();
+        let numbers = numbers.filter(|c| c.run == pair.run && c.system == pair.system);
         let changes: Vec<(bool, String)> = verdicts
             .map(|change| (change.trend == Trend::Worse, verdict(change)))
             .chain(numbers.map(|change| (change.is_regression(), number(change))))
@@ -27,14 +27,14 @@ pub(super) fn junit(of: &Compared) -> Result<String, quick_junit::SerializeError
                 all => format!("{first} (and {} more)", all - 1),
             });
         }
-        let mut case = TestCase::new(format!("{} [{}]", one.run, one.system), status);
-        let told: Vec<_> = changes.into_iter().map(|(_, told)| told).collect();
-        if !told.is_empty() {
-            case.set_system_out(told.join("\n"));
+        let mut case = TestCase::new(format!("{} [{}]", pair.run, pair.system), status);
+        let lines: Vec<_> = changes.into_iter().map(|(_, lines)| lines).collect();
+        if !lines.is_empty() {
+            case.set_system_out(lines.join("\n"));
         }
         suite.add_test_case(case);
     }
-    for missing in &of.changes.unmatched {
+    for missing in &compared.changes.unmatched {
         let mut status = TestCaseStatus::skipped();
         status.set_message(missing.clone());
         suite.add_test_case(TestCase::new(missing.clone(), status));

@@ -1,4 +1,4 @@
-//! Changes in Markdown as GitHub renders it: short, with the rest to unfold.
+//! Renders changes as a pull request comment: a summary and a table first, and details in collapsed sections.
 
 use std::fmt::Write as _;
 
@@ -7,150 +7,154 @@ use kab_verdict::change::noise::{METHOD, RULES};
 use kab_verdict::change::{Changes, Limit, NumberChange, Trend, VerdictChange};
 use kab_verdict::conditions::Cause;
 
-use super::{Compared, by, of_cell};
-use crate::markdown::text;
-use crate::page::thresholds::quantity;
+use super::{Compared, cell_label, ratio_suffix};
+use crate::display::markdown::{escape, escape_prose, render, table_row};
+use crate::display::prose::prose;
+use crate::display::thresholds::quantity;
 
-/// More rows than this are left to unfold.
-const MOST_ROWS: usize = 20;
-/// More conditions than this are not named in the answer.
-const MOST_NAMED: usize = 3;
+/// Further rows go into a collapsed section.
+const MAX_VISIBLE_ROWS: usize = 20;
+/// The summary names at most this many differing conditions.
+const MAX_NAMED_CONDITIONS: usize = 3;
 
-pub(super) fn markdown(of: &Compared) -> String {
-    let mut out = String::new();
-    // Writing to a String cannot fail.
-    let _ = write(&mut out, of);
-    out
+pub(super) fn markdown(compared: &Compared) -> String {
+    render(|out| write(out, compared))
 }
 
-fn write(out: &mut String, of: &Compared) -> std::fmt::Result {
-    let changes = &of.changes;
-    writeln!(out, "{}\n\n- A: {}\n- B: {}", answer(changes), text(&of.a), text(&of.b))?;
+fn write(out: &mut String, compared: &Compared) -> std::fmt::Result {
+    let changes = &compared.changes;
+    writeln!(
+        out,
+        "{}\n\n- A: {}\n- B: {}",
+        summary(changes),
+        escape(&compared.a),
+        escape(&compared.b)
+    )?;
     let rows = rows(changes);
-    let (shown, more) = rows.split_at(rows.len().min(MOST_ROWS));
+    let (shown, more) = rows.split_at(rows.len().min(MAX_VISIBLE_ROWS));
     table(out, shown)?;
     if !more.is_empty() {
-        unfold(out, &format!("{} more", more.len()), |out| table(out, more))?;
+        collapsed(out, &format!("{} more", more.len()), |out| table(out, more))?;
     }
     limits(out, &changes.limits)?;
     if !changes.conditions.is_empty() {
         let count = counted(changes.conditions.len() as u64, "condition");
         let differ = if changes.conditions.len() == 1 { "differs" } else { "differ" };
-        unfold(out, &format!("{count} {differ}"), |out| conditions(out, changes))?;
+        collapsed(out, &format!("{count} {differ}"), |out| conditions(out, changes))?;
     }
     if !changes.unmatched.is_empty() {
-        unfold(out, "Not compared", |out| {
-            changes.unmatched.iter().try_for_each(|line| writeln!(out, "- {}", text(line)))
+        collapsed(out, "Not compared", |out| {
+            changes.unmatched.iter().try_for_each(|line| writeln!(out, "- {}", escape(line)))
         })?;
     }
-    unfold(out, "What counts as a change", |out| {
+    collapsed(out, "What counts as a change", |out| {
         writeln!(out, "{METHOD}\n")?;
         RULES.iter().try_for_each(|rule| writeln!(out, "- {rule}"))?;
         writeln!(
             out,
             "\nA verdict is worse if it was good and is bad. If it is or was inconclusive, it only \
              changed.\n\nCompared: {}.",
-            amounts(changes)
+            totals(changes)
         )
     })?;
-    match &of.latencies {
-        Some(all) => unfold(out, "All latencies of both runs", |out| {
-            out.write_str(&crate::comparison::markdown(all))
+    match &compared.latencies {
+        Some(all) => collapsed(out, "All latencies of both runs", |out| {
+            out.write_str(&super::latencies::markdown(all))
         }),
         None => Ok(()),
     }
 }
 
-/// A part that GitHub shows when it is asked for. Markdown needs the empty lines.
-fn unfold(
+/// Writes a collapsed section. Markdown inside it needs the empty lines.
+fn collapsed(
     out: &mut String,
     title: &str,
     content: impl FnOnce(&mut String) -> std::fmt::Result,
 ) -> std::fmt::Result {
-    writeln!(out, "\n<details><summary>{}</summary>\n", text(title))?;
+    writeln!(out, "\n<details><summary>{}</summary>\n", escape(title))?;
     content(out)?;
     writeln!(out, "\n</details>")
 }
 
-/// `30 verdicts and 120 numbers`.
-fn amounts(of: &Changes) -> String {
-    let verdicts = of.compared.iter().map(|one| one.verdicts).sum();
-    let numbers = of.compared.iter().map(|one| one.numbers).sum();
+/// Counts everything that was compared: `30 verdicts and 120 numbers`.
+fn totals(changes: &Changes) -> String {
+    let verdicts = changes.compared.iter().map(|pair| pair.verdicts).sum();
+    let numbers = changes.compared.iter().map(|pair| pair.numbers).sum();
     format!("{} and {}", counted(verdicts, "verdict"), counted(numbers, "number"))
 }
 
-/// What it all comes to.
-fn answer(of: &Changes) -> String {
+/// Returns the first paragraph, which counts what became worse and better.
+fn summary(changes: &Changes) -> String {
     let with = |trend: Trend| {
-        let verdicts = of.verdicts.iter().filter(|change| change.trend == trend).count();
-        let numbers = of.numbers.iter().filter(|c| c.trend == trend && c.machine.is_none());
-        listed(verdicts, numbers.count())
+        let verdicts = changes.verdicts.iter().filter(|change| change.trend == trend).count();
+        let numbers = changes.numbers.iter().filter(|c| c.trend == trend && c.machine.is_none());
+        format_counts(verdicts, numbers.count())
     };
-    let mut said = match with(Trend::Worse) {
+    let mut sentences = match with(Trend::Worse) {
         Some(worse) => format!("**Worse: {worse}.**"),
-        None if of.verdicts.is_empty() && of.numbers.is_empty() => {
-            format!("**No change beyond noise** in {}.", amounts(of))
+        None if changes.verdicts.is_empty() && changes.numbers.is_empty() => {
+            format!("**No change beyond noise** in {}.", totals(changes))
         }
         None => "**Nothing became worse.**".to_owned(),
     };
     if let Some(better) = with(Trend::Better) {
-        said += &format!(" Better: {better}.");
+        sentences += &format!(" Better: {better}.");
     }
     if let Some(changed) = with(Trend::Changed) {
-        said += &format!(" Neither better nor worse: {changed}.");
+        sentences += &format!(" Neither better nor worse: {changed}.");
     }
-    let slower = of.numbers.iter().filter(|change| change.machine.is_some()).count();
-    if let Some(slower) = listed(0, slower) {
-        said += &format!(" Changed, but so did the machine: {slower}.");
+    let slower = changes.numbers.iter().filter(|change| change.machine.is_some()).count();
+    if let Some(slower) = format_counts(0, slower) {
+        sentences += &format!(" Changed, but so did the machine: {slower}.");
     }
-    said + &setup(of)
+    sentences + &setup(changes)
 }
 
-/// `1 verdict and 3 numbers`; none of nothing.
-fn listed(verdicts: usize, numbers: usize) -> Option<String> {
+/// Formats `1 verdict and 3 numbers`. Returns `None` if both are zero.
+fn format_counts(verdicts: usize, numbers: usize) -> Option<String> {
     let all = [(verdicts, "verdict"), (numbers, "number")];
     let all = all.into_iter().filter(|(count, _)| *count > 0);
     let all: Vec<_> = all.map(|(count, what)| counted(count as u64, what)).collect();
     (!all.is_empty()).then(|| all.join(" and "))
 }
 
-/// What was not set up alike: it may be what was to be tested, or a mistake.
-fn setup(of: &Changes) -> String {
-    let setup = of.conditions.iter().filter(|one| one.cause == Cause::Setup);
-    let names: Vec<&str> = setup.map(|one| one.what.as_str()).collect();
+/// Names the settings that differ. The difference may be the subject of the test, or a mistake.
+fn setup(changes: &Changes) -> String {
+    let setup = changes.conditions.iter().filter(|condition| condition.cause == Cause::Setup);
+    let names: Vec<&str> = setup.map(|condition| condition.what.as_str()).collect();
     if names.is_empty() {
         return String::new();
     }
-    let (named, more) = names.split_at(names.len().min(MOST_NAMED));
+    let (named, more) = names.split_at(names.len().min(MAX_NAMED_CONDITIONS));
     let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
-    format!(" A and B were not set up alike: {}{more}.", text(&named.join(", ")))
+    format!(" A and B were not set up alike: {}{more}.", escape(&named.join(", ")))
 }
 
-/// One line of the table: what became of it, where, what, and both values.
+/// Trend, scenario, system, claim or measurement, value in A, and value in B.
 type Row = [String; 6];
 
-/// Every change, the worst first; of the statistics of one latency the first.
-fn rows(of: &Changes) -> Vec<Row> {
+/// Returns a row per change, the worst first. A latency gets one row, even if several of its statistics changed.
+fn rows(changes: &Changes) -> Vec<Row> {
     let mut rows = Vec::new();
-    for change in &of.verdicts {
+    for change in &changes.verdicts {
         let [a, b] = [change.a, change.b].map(|verdict| verdict.to_string());
         let place = (&change.run, &change.system, &change.cell);
         let sign = sign(change.trend, None);
-        rows.push((change.trend, row(sign, place, text(&change.statement), a, b)));
+        rows.push((change.trend, row(sign, place, escape(&change.statement), a, b)));
     }
-    let mut known = Vec::new();
-    for change in &of.numbers {
+    let mut seen = Vec::new();
+    for change in &changes.numbers {
         let group = change.measurement.rsplit_once('.').map(|(group, _)| group);
         let key = (&change.run, &change.cell, group);
-        if change.b.ends.is_some() && known.contains(&key) {
+        if change.b.ends.is_some() && seen.contains(&key) {
             continue;
         }
-        known.push(key);
+        seen.push(key);
         let place = (&change.run, &change.system, &change.cell);
         let sign = sign(change.trend, change.machine.as_deref());
-        let b = format!("{}{}", change.b.text, by(change.ratio));
-        let (what, a) = (quoted(&change.what), text(&change.a.text));
-        rows.push((change.trend, row(sign, place, what, a, text(&b))));
+        let b = format!("{}{}", change.b.text, ratio_suffix(change.ratio));
+        let (what, a) = (escape_prose(&prose(&change.what)), escape(&change.a.text));
+        rows.push((change.trend, row(sign, place, what, a, escape(&b))));
     }
     rows.sort_by_key(|(trend, _)| *trend);
     rows.into_iter().map(|(_, row)| row).collect()
@@ -164,12 +168,12 @@ fn row(
     b: String,
 ) -> Row {
     let (run, system, cell) = place;
-    [sign, text(run), text(&of_cell(system, cell)), what, a, b]
+    [sign, escape(run), escape(&cell_label(system, cell)), what, a, b]
 }
 
 fn sign(trend: Trend, machine: Option<&str>) -> String {
     match (trend, machine) {
-        (_, Some(why)) => format!("? perhaps the machine: {}", text(why)),
+        (_, Some(why)) => format!("? perhaps the machine: {}", escape(why)),
         (Trend::Worse, None) => "✗ worse".to_owned(),
         (Trend::Better, None) => "✓ better".to_owned(),
         (Trend::Changed, None) => "? changed".to_owned(),
@@ -184,57 +188,57 @@ fn table(out: &mut String, rows: &[Row]) -> std::fmt::Result {
     rows.iter().try_for_each(|row| writeln!(out, "| {} |", row.join(" | ")))
 }
 
-/// How far everything scales in both, whether it changed beyond noise or not.
+/// Writes the scaling limits of both sides, including those that did not change beyond noise.
 fn limits(out: &mut String, all: &[Limit]) -> std::fmt::Result {
     if all.is_empty() {
         return Ok(());
     }
     writeln!(out, "\n| highest number that works | A | B |\n|---|---:|---:|")?;
-    let is_one = all.iter().all(|of| of.system == all[0].system);
-    all.iter().try_for_each(|of| {
-        let system = Some(of.system.as_str()).filter(|_| !is_one);
-        let what = quantity(&of.what, system, &of.others);
-        let b = of.b.text.clone() + &by(Some(of.ratio).filter(|_| of.a != of.b));
-        writeln!(out, "| {} | {} | {} |", text(&what), text(&of.a.text), text(&b))
+    let single_system = all.iter().all(|limit| limit.system == all[0].system);
+    all.iter().try_for_each(|limit| {
+        let system = Some(limit.system.as_str()).filter(|_| !single_system);
+        let what = quantity(&limit.what, system, &limit.others);
+        let b =
+            limit.b.text.clone() + &ratio_suffix(Some(limit.ratio).filter(|_| limit.a != limit.b));
+        table_row(out, &[&what, &limit.a.text, &b])
     })
 }
 
-fn conditions(out: &mut String, of: &Changes) -> std::fmt::Result {
+fn conditions(out: &mut String, changes: &Changes) -> std::fmt::Result {
     writeln!(out, "| condition | A | B | scenarios |\n|---|---|---|---|")?;
-    let runs = of.compared.iter().map(|one| &one.run).collect::<std::collections::BTreeSet<_>>();
-    of.conditions.iter().try_for_each(|one| {
-        let of = if one.runs.len() == runs.len() { "all".to_owned() } else { one.runs.join(", ") };
-        writeln!(
-            out,
-            "| {} | {} | {} | {} |",
-            text(&one.what),
-            text(&one.a),
-            text(&one.b),
-            text(&of)
-        )
+    let runs = changes
+        .compared
+        .iter()
+        .map(|condition| &condition.run)
+        .collect::<std::collections::BTreeSet<_>>();
+    changes.conditions.iter().try_for_each(|condition| {
+        let scenarios = if condition.runs.len() == runs.len() {
+            "all".to_owned()
+        } else {
+            condition.runs.join(", ")
+        };
+        table_row(out, &[&condition.what, &condition.a, &condition.b, &scenarios])
     })
 }
 
-/// `what`, in which names of steps are code.
-fn quoted(what: &str) -> String {
-    crate::markdown::parts(&crate::prose::prose(what))
+/// Describes a changed verdict in one line.
+pub(super) fn verdict(change: &VerdictChange) -> String {
+    format!(
+        "{} ({}): {} in A, {} in B. {}",
+        change.claim, change.cell, change.a, change.b, change.reason
+    )
 }
 
-/// A changed verdict in a line.
-pub(super) fn verdict(of: &VerdictChange) -> String {
-    format!("{} ({}): {} in A, {} in B. {}", of.claim, of.cell, of.a, of.b, of.reason)
-}
-
-/// A changed number in a line.
-pub(super) fn number(of: &NumberChange) -> String {
-    let machine = of.machine.as_ref().map(|why| format!("; perhaps the machine: {why}"));
+/// Describes a changed number in one line.
+pub(super) fn number(change: &NumberChange) -> String {
+    let machine = change.machine.as_ref().map(|why| format!("; perhaps the machine: {why}"));
     let machine = machine.unwrap_or_default();
     format!(
         "{} ({}): {} in A, {} in B{}{machine}",
-        of.what,
-        of.cell,
-        of.a.text,
-        of.b.text,
-        by(of.ratio)
+        change.what,
+        change.cell,
+        change.a.text,
+        change.b.text,
+        ratio_suffix(change.ratio)
     )
 }

@@ -1,4 +1,4 @@
-//! What changed between two suites, or two runs, for a pull request, a CI server and programs.
+//! The output of `kab compare`: what changed between two suites or two runs, as Markdown, JSON or JUnit XML.
 //!
 //! ```text
 //! run folders ─ past ─> RunResults ─ kab_verdict::change ─> Changes ─┬─ markdown
@@ -7,6 +7,7 @@
 //! ```
 
 mod junit;
+pub mod latencies;
 mod markdown;
 
 use kab_verdict::Comparison;
@@ -14,39 +15,32 @@ use kab_verdict::change::Changes;
 use kab_verdict::value::{percent, significant};
 use serde_json::Value;
 
-use crate::words;
+use crate::display::labels;
 
-/// B compared with A.
+/// How the run or suite B differs from A.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Compared {
-    /// Names A.
+    /// Display name of A.
     pub a: String,
-    /// Names B.
+    /// Display name of B.
     pub b: String,
-    /// What changed.
     pub changes: Changes,
-    /// Every latency, of two single runs.
+    /// The comparison of all latencies. Only single runs have one.
     pub latencies: Option<Comparison>,
 }
 
 impl Compared {
-    /// For a pull request: the answer, what changed, and the rest to unfold.
+    /// Renders a comment for a pull request.
     pub fn markdown(&self) -> String {
         markdown::markdown(self)
     }
 
-    /// For a CI server: a test case for each run and system.
-    ///
-    /// # Errors
-    /// If a text cannot be written as XML.
+    /// Renders JUnit XML with a test case for each run and system.
     pub fn junit(&self) -> Result<String, quick_junit::SerializeError> {
         junit::junit(self)
     }
 
-    /// Everything, for programs. Lengths of time in `steps` are in nanoseconds, others in seconds.
-    ///
-    /// # Errors
-    /// If a number has no JSON form, which none should lack.
+    /// Renders all data as JSON. Durations in `steps` are in nanoseconds, others in seconds.
     pub fn json(&self) -> Result<String, serde_json::Error> {
         let mut all = serde_json::to_value(&self.changes)?;
         let latencies = self.latencies.as_ref().map(serde_json::to_value).transpose()?;
@@ -62,18 +56,18 @@ impl Compared {
     }
 }
 
-/// The system under test, and its place in the matrix.
-pub(crate) fn of_cell(system: &str, cell: &str) -> String {
-    let name = words::system(system).to_owned();
-    // A cell is named after its system, and then after its place in the matrix.
+/// Turns the ID of a matrix cell into the system's display name, followed by the axis values.
+pub(crate) fn cell_label(system: &str, cell: &str) -> String {
+    let name = labels::system(system).to_owned();
+    // The ID has the form `SYSTEM-AXES`.
     match cell.strip_prefix(system).filter(|axes| !axes.is_empty()) {
         Some(axes) => format!("{name}, {}", axes.trim_start_matches('-')),
         None => name,
     }
 }
 
-/// By how much a number changed: ` (+85 %)`, ` (3.2 times)`.
-pub(crate) fn by(ratio: Option<f64>) -> String {
+/// Formats a relative change as a suffix: ` (+85 %)`, ` (3.2 times)`.
+pub(crate) fn ratio_suffix(ratio: Option<f64>) -> String {
     match ratio {
         Some(ratio) if ratio >= 2.0 => format!(" ({} times)", significant(ratio)),
         Some(ratio) if ratio > 1.0 => format!(" (+{})", percent(ratio - 1.0)),

@@ -1,4 +1,5 @@
-//! The cost model as tables: costs per unit, its errors, and predictions beside measurements.
+//! Formats the cost model of `kab_verdict::cost` as tables: costs per unit, errors of the fit, and predictions
+//! beside measurements.
 
 mod objects;
 mod requests;
@@ -8,9 +9,9 @@ use kab_verdict::Judged;
 use kab_verdict::cost::{CostModel, ObjectCosts, RequestCosts, Shape, WorkloadCheck};
 use kab_verdict::value::{bytes, grouped};
 
-use crate::page::Table;
+use crate::display::table::Table;
 
-/// The costs of some shapes, then all costs per unit, then the errors.
+/// Returns the tables for the front page: example objects, then costs per unit, then errors.
 pub fn tables(model: &CostModel) -> Vec<Table> {
     let mut units = unit_table();
     objects::units(&model.objects, &mut units);
@@ -24,7 +25,7 @@ pub fn tables(model: &CostModel) -> Vec<Table> {
     tables
 }
 
-/// The tables for the page of a run that fits or checks the model.
+/// Returns the tables for a run that fits or checks the model. Other runs have none.
 pub(crate) fn of_run(judged: &Judged) -> Vec<Table> {
     let Judged { record, cells, .. } = judged;
     let mut units = unit_table();
@@ -48,18 +49,18 @@ fn unit_table() -> Table {
     Table::new("Fitted costs per unit", &["Unit", "Cost"])
 }
 
-/// `order (2.50 KiB, 108 fields)`.
-pub(crate) fn described(name: &str, shape: &Shape) -> String {
+/// Names an object shape: `order (2.50 KiB, 108 fields)`.
+pub(crate) fn shape_label(name: &str, shape: &Shape) -> String {
     format!("{name} ({}, {} fields)", size(shape.bytes), count(shape.fields))
 }
 
-fn role(held_out: bool) -> String {
+fn role_in_fit(held_out: bool) -> String {
     if held_out { "held out" } else { "fitted" }.to_owned()
 }
 
 /// `+12 %` for a prediction that is too high.
 fn error(predicted: f64, measured: f64) -> String {
-    match whole((predicted / measured - 1.0) * 100.0) {
+    match rounded((predicted / measured - 1.0) * 100.0) {
         _ if measured <= 0.0 => "–".to_owned(),
         0 => "0 %".to_owned(),
         percent => format!("{percent:+} %"),
@@ -67,19 +68,19 @@ fn error(predicted: f64, measured: f64) -> String {
 }
 
 /// The measurement, with the error of the prediction in brackets.
-fn compared(predicted: f64, measured: f64, text: fn(f64) -> String) -> String {
+fn with_error(predicted: f64, measured: f64, text: fn(f64) -> String) -> String {
     format!("{} ({})", text(measured), error(predicted, measured))
 }
 
 pub(crate) fn size(number: f64) -> String {
-    bytes(whole(number))
+    bytes(rounded(number))
 }
 
 fn count(number: f64) -> String {
-    grouped(whole(number).unsigned_abs())
+    grouped(rounded(number).unsigned_abs())
 }
 
 #[allow(clippy::cast_possible_truncation)]
-fn whole(number: f64) -> i64 {
+fn rounded(number: f64) -> i64 {
     number.round() as i64
 }

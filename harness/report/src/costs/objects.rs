@@ -1,17 +1,17 @@
-//! Tables of the bytes per object.
+//! Tables of what a stored object costs in etcd and in API server memory, and of how well the model predicts it.
 
 use kab_verdict::cost::{Footprint, ObjectCosts, Shape};
 use kab_verdict::value::significant;
 
-use super::{compared, count, described, error, role, size};
-use crate::page::Table;
+use super::{count, error, role_in_fit, shape_label, size, with_error};
+use crate::display::table::Table;
 
 /// The errors that the model aims to stay within.
 const TARGET: Footprint = Footprint { etcd: 0.15, heap: 0.25 };
 
 const EXAMPLE_OBJECTS: f64 = 100_000.0;
 
-/// The held-out shapes, which are like real objects, and the extremes.
+/// Shows the extreme shapes, and the realistic ones that were held out of the fit.
 pub(super) fn summary(costs: &ObjectCosts) -> Table {
     let many = count(EXAMPLE_OBJECTS);
     let mut table = Table::new(
@@ -28,18 +28,23 @@ pub(super) fn summary(costs: &ObjectCosts) -> Table {
     );
     let mut samples: Vec<_> = costs.samples.iter().collect();
     samples.sort_by(|a, b| a.many.heap.total_cmp(&b.many.heap));
-    let largest = samples.iter().map(|of| of.shape.bytes).fold(0.0, f64::max);
-    for (place, of) in samples.iter().enumerate() {
-        if of.held_out || place == 0 || place + 1 == samples.len() || of.shape.bytes == largest {
-            let Footprint { etcd, heap } = of.many;
+    let largest = samples.iter().map(|sample| sample.shape.bytes).fold(0.0, f64::max);
+    for (place, sample) in samples.iter().enumerate() {
+        if sample.held_out
+            || place == 0
+            || place + 1 == samples.len()
+            || sample.shape.bytes == largest
+        {
+            let Footprint { etcd, heap } = sample.many;
             let resident = costs.resident(costs.empty.heap + EXAMPLE_OBJECTS * heap);
             let cells = [etcd, heap, EXAMPLE_OBJECTS * etcd, resident];
-            table.row(described(&of.name, &of.shape), cells.map(size).into());
+            table.row(shape_label(&sample.name, &sample.shape), cells.map(size).into());
         }
     }
     table
 }
 
+/// Appends the fitted costs per unit to `table`.
 pub(super) fn units(costs: &ObjectCosts, table: &mut Table) {
     let heap = costs.heap;
     let rows = [
@@ -75,6 +80,7 @@ pub(super) fn units(costs: &ObjectCosts, table: &mut Table) {
     rows.into_iter().for_each(|(name, cost)| table.row(name, vec![cost]));
 }
 
+/// Compares the predictions with the measurements of each object shape.
 pub(super) fn errors(costs: &ObjectCosts) -> [Table; 3] {
     [held_out(costs), all_shapes(costs), resident(costs)]
 }
@@ -99,22 +105,23 @@ fn held_out(costs: &ObjectCosts) -> Table {
         let sign = if (predicted / measured - 1.0).abs() <= target { '✓' } else { '✗' };
         format!("{sign} {}", error(predicted, measured))
     };
-    for of in costs.samples.iter().filter(|of| of.held_out) {
-        for (objects, measured) in of.counts.into_iter().zip([of.some, of.many]) {
+    for sample in costs.samples.iter().filter(|sample| sample.held_out) {
+        for (objects, measured) in sample.counts.into_iter().zip([sample.some, sample.many]) {
             let mut cells = vec![count(objects)];
-            for shape in [of.shape, Shape::assumed(of.shape.bytes, of.shape.fields)] {
+            for shape in [sample.shape, Shape::assumed(sample.shape.bytes, sample.shape.fields)] {
                 let predicted = costs.per_object(&shape);
                 cells.push(marked(predicted.etcd, measured.etcd, TARGET.etcd));
                 cells.push(marked(predicted.heap, measured.heap, TARGET.heap));
             }
-            table.row(&of.name, cells);
+            table.row(&sample.name, cells);
         }
     }
     table
 }
 
 fn all_shapes(costs: &ObjectCosts) -> Table {
-    let [some, many] = costs.samples.first().map(|of| of.counts).unwrap_or_default().map(count);
+    let [some, many] =
+        costs.samples.first().map(|sample| sample.counts).unwrap_or_default().map(count);
     let mut table = Table::new(
         format!(
             "Measured bytes with {many} objects, and in brackets the error of the fit to {some} objects"
@@ -128,16 +135,16 @@ fn all_shapes(costs: &ObjectCosts) -> Table {
             "Heap per update",
         ],
     );
-    for of in &costs.samples {
-        let Footprint { etcd, heap } = costs.per_object(&of.shape);
+    for sample in &costs.samples {
+        let Footprint { etcd, heap } = costs.per_object(&sample.shape);
         let cells = vec![
-            role(of.held_out),
-            compared(etcd, of.many.etcd, size),
-            compared(etcd, of.version.etcd, size),
-            compared(heap, of.many.heap, size),
-            compared(heap, of.version.heap, size),
+            role_in_fit(sample.held_out),
+            with_error(etcd, sample.many.etcd, size),
+            with_error(etcd, sample.version.etcd, size),
+            with_error(heap, sample.many.heap, size),
+            with_error(heap, sample.version.heap, size),
         ];
-        table.row(described(&of.name, &of.shape), cells);
+        table.row(shape_label(&sample.name, &sample.shape), cells);
     }
     table
 }
@@ -147,10 +154,13 @@ fn resident(costs: &ObjectCosts) -> Table {
         "Measured memory of the whole API server, and in brackets the error of the prediction from its live heap",
         &["Object", "Shape", "Live heap", "Peak memory (RSS)", "Ratio"],
     );
-    for of in &costs.samples {
-        let resident = compared(costs.resident(of.heap), of.resident, size);
-        let ratio = significant(of.resident / of.heap);
-        table.row(&of.name, vec![role(of.held_out), size(of.heap), resident, ratio]);
+    for sample in &costs.samples {
+        let resident = with_error(costs.resident(sample.heap), sample.resident, size);
+        let ratio = significant(sample.resident / sample.heap);
+        table.row(
+            &sample.name,
+            vec![role_in_fit(sample.held_out), size(sample.heap), resident, ratio],
+        );
     }
     table
 }

@@ -1,12 +1,13 @@
-//! Tables of the costs of requests and watchers.
+//! Tables of the CPU time per request and the memory per watcher, and of how well the model predicts them.
 
 use kab_verdict::Nanos;
 use kab_verdict::cost::{RequestCosts, UnitCost};
 use kab_verdict::value::significant;
 
-use super::{compared, described, role, size};
-use crate::page::Table;
+use super::{role_in_fit, shape_label, size, with_error};
+use crate::display::table::Table;
 
+/// Appends the fitted costs per unit to `table`.
 pub(super) fn units(costs: &RequestCosts, machine: &str, table: &mut Table) {
     let rows = [
         ("Live heap per watcher", formula(costs.watcher, size)),
@@ -19,6 +20,7 @@ pub(super) fn units(costs: &RequestCosts, machine: &str, table: &mut Table) {
     rows.into_iter().for_each(|(name, cost)| table.row(name, vec![cost]));
 }
 
+/// Compares the predictions with the measurements of each object shape.
 pub(super) fn errors(costs: &RequestCosts) -> Table {
     let mut table = Table::new(
         "Measured costs above the idle use, and in brackets the error of the prediction. Only a held-out shape tests the fit",
@@ -31,15 +33,15 @@ pub(super) fn errors(costs: &RequestCosts) -> Table {
             "Heap per watcher",
         ],
     );
-    for of in &costs.samples {
+    for sample in &costs.samples {
         let cells = vec![
-            role(of.held_out),
-            compared(costs.write.of(&of.shape), of.write, time),
-            compared(costs.event.of(&of.shape), of.event, time),
-            compared(costs.listed.of(&of.shape), of.listed, time),
-            compared(costs.watcher.of(&of.shape), of.watcher, size),
+            role_in_fit(sample.held_out),
+            with_error(costs.write.of(&sample.shape), sample.write, time),
+            with_error(costs.event.of(&sample.shape), sample.event, time),
+            with_error(costs.listed.of(&sample.shape), sample.listed, time),
+            with_error(costs.watcher.of(&sample.shape), sample.watcher, size),
         ];
-        table.row(described(&of.name, &of.shape), cells);
+        table.row(shape_label(&sample.name, &sample.shape), cells);
     }
     table
 }

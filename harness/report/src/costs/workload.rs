@@ -1,10 +1,12 @@
-//! The table of predictions beside measurements.
+//! The table that compares the cost model's prediction for a workload with a run of that workload.
 
 use kab_verdict::cost::WorkloadCheck;
 use kab_verdict::value::significant;
 
 use super::{count, error, size};
-use crate::page::{NO_DATA, Table, cell_name};
+use crate::display::labels::cell_name;
+use crate::display::numbers::NO_DATA;
+use crate::display::table::Table;
 
 pub(super) fn table(check: &WorkloadCheck<'_>, machine: &str) -> Table {
     let WorkloadCheck { workload, predicted, lasting, .. } = check;

@@ -1,8 +1,8 @@
-//! What was measured, for other tools: tables of everything that a run wrote down, and the headline
-//! numbers for Prometheus. `docs/data.md` describes both.
+//! The output of `kab export`: a run's evidence as CSV, and its headline numbers as Prometheus text.
+//! `docs/data.md` describes both.
 
 mod csv;
 pub mod prometheus;
 mod tables;
 
-pub use tables::{ExportError, Exported, tables};
+pub use tables::{ExportError, RowCounts, tables};

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use kab_verdict::number::Unit;
 use kab_verdict::results::{HeadlineNumber, RunResults};
 
-/// The headline numbers of `runs`.
+/// Renders gauges for the headline numbers of `runs`, their confidence intervals, and the start times.
 pub fn text(runs: &[RunResults]) -> String {
     let mut out = String::new();
     for (unit, suffix, what) in [
@@ -14,16 +14,17 @@ pub fn text(runs: &[RunResults]) -> String {
         (Unit::Bytes, "_bytes", "a size"),
         (Unit::Number, "", "a count, a share, or a rate per second"),
     ] {
-        let value = |found: &HeadlineNumber<'_>| found.number.value;
-        let low = |found: &HeadlineNumber<'_>| Some(found.number.ends?.0);
-        let high = |found: &HeadlineNumber<'_>| Some(found.number.ends?.1);
-        let of = |wanted: fn(&HeadlineNumber<'_>) -> Option<f64>| samples(runs, unit, wanted);
+        let value = |headline: &HeadlineNumber<'_>| headline.number.value;
+        let low = |headline: &HeadlineNumber<'_>| Some(headline.number.ends?.0);
+        let high = |headline: &HeadlineNumber<'_>| Some(headline.number.ends?.1);
+        let samples_of =
+            |select: fn(&HeadlineNumber<'_>) -> Option<f64>| samples(runs, unit, select);
         let help = format!("Most important number of a scenario that is {what}.");
-        gauge(&mut out, &format!("kab_headline{suffix}"), &help, &of(value));
+        gauge(&mut out, &format!("kab_headline{suffix}"), &help, &samples_of(value));
         let help = "Lower end of the 95 % interval of the same number.";
-        gauge(&mut out, &format!("kab_headline_low{suffix}"), help, &of(low));
+        gauge(&mut out, &format!("kab_headline_low{suffix}"), help, &samples_of(low));
         let help = "Upper end of the 95 % interval of the same number.";
-        gauge(&mut out, &format!("kab_headline_high{suffix}"), help, &of(high));
+        gauge(&mut out, &format!("kab_headline_high{suffix}"), help, &samples_of(high));
     }
     let began = runs.iter().map(|run| {
         let nanos = run.record.clock.wall.as_nanosecond();
@@ -34,32 +35,32 @@ pub fn text(runs: &[RunResults]) -> String {
     out
 }
 
-/// A value with its labels.
+/// Formatted labels, and the value.
 type Sample = (String, f64);
 
 fn samples(
     runs: &[RunResults],
     unit: Unit,
-    wanted: fn(&HeadlineNumber<'_>) -> Option<f64>,
+    select: fn(&HeadlineNumber<'_>) -> Option<f64>,
 ) -> Vec<Sample> {
     let mut all = Vec::new();
     for run in runs {
         let what = run.headline.as_ref().map_or("", |headline| &headline.what);
         let numbers = run.headline_numbers();
-        for found in numbers.iter().filter(|found| found.number.unit == unit) {
+        for headline in numbers.iter().filter(|headline| headline.number.unit == unit) {
             let labels = labels(&[
                 ("scenario", &run.name),
-                ("system", &found.cell.system),
-                ("cell", &found.cell.cell),
+                ("system", &headline.cell.system),
+                ("cell", &headline.cell.cell),
                 ("number", what),
             ]);
-            all.extend(wanted(found).map(|value| (labels, value)));
+            all.extend(select(headline).map(|value| (labels, value)));
         }
     }
     all
 }
 
-/// A metric with its samples; nothing without any.
+/// Writes a gauge, unless it has no samples.
 fn gauge(out: &mut String, name: &str, help: &str, samples: &[Sample]) {
     if samples.is_empty() {
         return;

@@ -1,17 +1,16 @@
-//! Operations, traces and series of past runs as tables.
+//! Exports the operation log, the traces and the metric samples of stored runs as three CSV files.
 
 use std::io;
 use std::path::{Path, PathBuf};
 
 use kab_evidence::clock::{ClockAnchor, Mono};
 use kab_evidence::folder::{CellFolder, FolderError, RunFolder};
-use kab_evidence::join::{Interval, Joined, Layer, ledger_files};
+use kab_evidence::join::{Interval, Joined, Layer, oplog_files};
 use kab_evidence::jsonl::{self, JsonlError};
-use kab_evidence::ledger::{OpRecord, Outcome};
-use kab_evidence::record::CellRecord;
+use kab_evidence::oplog::{OpRecord, Outcome};
 use kab_evidence::series::Sample;
 
-use super::csv::{Table, Value};
+use super::csv::{CsvWriter, Value};
 
 const OPERATIONS: [&str; 16] = [
     "run",
@@ -39,123 +38,111 @@ const SERIES: [&str; 9] =
 /// The tables could not be written.
 #[derive(Debug, thiserror::Error)]
 pub enum ExportError {
-    /// A run could not be read.
     #[error(transparent)]
     Folder(#[from] FolderError),
-    /// Its evidence could not be read.
     #[error(transparent)]
     Evidence(#[from] JsonlError),
-    /// A file could not be written.
     #[error("cannot write {}: {source}", path.display())]
-    Write {
-        /// The file.
-        path: PathBuf,
-        /// What the operating system said.
-        source: io::Error,
-    },
+    Write { path: PathBuf, source: io::Error },
 }
 
-/// How many rows each table has.
+/// The number of rows in each file.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Exported {
-    /// Operations.
+pub struct RowCounts {
     pub operations: u64,
-    /// Parts of traces.
     pub traces: u64,
-    /// Readings of series.
     pub series: u64,
 }
 
-/// Writes `operations.csv`, `traces.csv` and `series.csv` of `runs`, each with its name, into `out`.
-///
-/// # Errors
-/// If a run cannot be read, or a file cannot be written.
-pub fn tables(runs: &[(String, RunFolder)], out: &Path) -> Result<Exported, ExportError> {
-    std::fs::create_dir_all(out).map_err(failed(out))?;
-    let mut operations = File::create(out, "operations.csv", &OPERATIONS)?;
-    let mut traces = File::create(out, "traces.csv", &TRACES)?;
-    let mut series = File::create(out, "series.csv", &SERIES)?;
+/// Writes `operations.csv`, `traces.csv` and `series.csv` into `out`. `runs` pairs each run with its name.
+pub fn tables(runs: &[(String, RunFolder)], out: &Path) -> Result<RowCounts, ExportError> {
+    std::fs::create_dir_all(out).map_err(write_error(out))?;
+    let mut operations = OutputFile::create(out, "operations.csv", &OPERATIONS)?;
+    let mut traces = OutputFile::create(out, "traces.csv", &TRACES)?;
+    let mut series = OutputFile::create(out, "series.csv", &SERIES)?;
     for (name, folder) in runs {
         let record = folder.read_record()?;
         for cell in &record.cells {
+            for file in [&mut operations, &mut traces, &mut series] {
+                file.cell = [name, &cell.system, &cell.id].map(String::clone);
+            }
             let clock = record.clock_of(cell.part);
-            let of = Of { run: name, cell, folder: folder.cell(&cell.id), clock };
-            of.operations(&mut operations)?;
-            of.traces(&mut traces)?;
-            of.series(&mut series)?;
+            let exporter = CellExporter { folder: folder.cell(&cell.id), clock };
+            exporter.operations(&mut operations)?;
+            exporter.traces(&mut traces)?;
+            exporter.series(&mut series)?;
         }
     }
-    Ok(Exported {
+    Ok(RowCounts {
         operations: operations.finish()?,
         traces: traces.finish()?,
         series: series.finish()?,
     })
 }
 
-fn failed(path: &Path) -> impl FnOnce(io::Error) -> ExportError + use<> {
+fn write_error(path: &Path) -> impl FnOnce(io::Error) -> ExportError + use<> {
     let path = path.to_owned();
     move |source| ExportError::Write { path, source }
 }
 
-/// One of the tables.
-struct File {
-    table: Table,
+/// A CSV file that counts its rows and defers write errors.
+struct OutputFile {
+    table: CsvWriter,
     path: PathBuf,
+    /// Run, system and cell ID, with which each row starts.
+    cell: [String; 3],
     rows: u64,
-    /// The first row that could not be written: readers of evidence cannot be stopped.
+    /// The first write error. The callbacks that read evidence cannot return one.
     error: Option<io::Error>,
 }
 
-impl File {
+impl OutputFile {
     fn create(out: &Path, name: &str, columns: &[&str]) -> Result<Self, ExportError> {
         let path = out.join(name);
-        let table = Table::create(&path, columns).map_err(failed(&path))?;
-        Ok(Self { table, path, rows: 0, error: None })
+        let table = CsvWriter::create(&path, columns).map_err(write_error(&path))?;
+        Ok(Self { table, path, cell: Default::default(), rows: 0, error: None })
     }
 
+    /// Writes the current cell's columns, followed by `values`.
     fn row(&mut self, values: &[Value<'_>]) {
         if self.error.is_none() {
-            self.error = self.table.row(values).err();
+            let cell = self.cell.iter().map(|text| Value::Text(text));
+            self.error = self.table.row(cell.chain(values.iter().copied())).err();
             self.rows += 1;
         }
     }
 
     fn finish(self) -> Result<u64, ExportError> {
         let written = self.error.map_or_else(|| self.table.finish(), Err);
-        written.map_err(failed(&self.path))?;
+        written.map_err(write_error(&self.path))?;
         Ok(self.rows)
     }
 }
 
-/// One matrix cell of a run.
-struct Of<'a> {
-    run: &'a str,
-    cell: &'a CellRecord,
+/// Writes the rows of one matrix cell.
+struct CellExporter<'a> {
     folder: CellFolder,
     clock: &'a ClockAnchor,
 }
 
-impl Of<'_> {
-    fn operations(&self, into: &mut File) -> Result<(), JsonlError> {
-        use Value::{Real, Text, Whole};
-        for path in ledger_files(&self.folder)? {
+impl CellExporter<'_> {
+    fn operations(&self, file: &mut OutputFile) -> Result<(), JsonlError> {
+        use Value::{Float, Integer, Text};
+        for path in oplog_files(&self.folder)? {
             jsonl::for_each(&path, |op: OpRecord| {
-                into.row(&[
-                    Text(self.run),
-                    Text(&self.cell.system),
-                    Text(&self.cell.id),
+                file.row(&[
                     Text(&op.step),
                     Text(&op.op.to_string()),
                     Text(op.kind.name()),
                     Text(op.key.as_deref().unwrap_or_default()),
-                    Text(&self.calendar(op.intended)),
-                    Real(op.lateness_nanos().map(seconds)),
-                    Real(op.response_nanos().map(seconds)),
-                    Real(op.service_nanos().map(seconds)),
-                    Text(outcome(op.outcome)),
+                    Text(&self.timestamp(op.intended)),
+                    Float(op.send_delay_nanos().map(seconds)),
+                    Float(op.response_nanos().map(seconds)),
+                    Float(op.service_nanos().map(seconds)),
+                    Text(outcome_name(op.outcome)),
                     Text(&op.class),
-                    Whole(op.bytes_out),
-                    Whole(op.bytes_in),
+                    Integer(op.bytes_out),
+                    Integer(op.bytes_in),
                     Text(op.detail.as_deref().unwrap_or_default()),
                 ]);
             })?;
@@ -163,41 +150,38 @@ impl Of<'_> {
         Ok(())
     }
 
-    fn traces(&self, into: &mut File) -> Result<(), JsonlError> {
+    fn traces(&self, file: &mut OutputFile) -> Result<(), JsonlError> {
         let joined = Joined::read(&self.folder)?;
         let mut server = joined.server.iter().peekable();
-        for (place, trace) in joined.traces.iter().enumerate() {
+        for (index, trace) in joined.traces.iter().enumerate() {
             let operation = trace.op.to_string();
             let step = joined.steps.get(usize::from(trace.step)).map_or("", String::as_str);
             let mut part = |name: &str, from: Mono, to: Option<Mono>| {
-                let lasted = to.map(|to| signed(to.signed_since(from)));
-                into.row(&[
-                    Value::Text(self.run),
-                    Value::Text(&self.cell.system),
-                    Value::Text(&self.cell.id),
+                let duration = to.map(|to| signed_seconds(to.signed_since(from)));
+                file.row(&[
                     Value::Text(step),
                     Value::Text(&operation),
                     Value::Text(name),
-                    Value::Real(Some(signed(from.signed_since(trace.intended)))),
-                    Value::Real(lasted),
+                    Value::Float(Some(signed_seconds(from.signed_since(trace.intended)))),
+                    Value::Float(duration),
                 ]);
             };
             if let Some(sent) = trace.sent {
                 part("client", sent, trace.done);
             }
-            let known = [
+            let spans = [
                 ("gateway", trace.gateway.map(|times| times.whole)),
                 ("store", trace.gateway.map(|times| times.api)),
                 ("webhook", trace.webhook),
                 ("rules", trace.validate),
             ];
-            for (name, interval) in known {
+            for (name, interval) in spans {
                 if let Some(Interval { start, end }) = interval {
                     part(name, start, Some(end));
                 }
             }
-            while let Some(span) = server.next_if(|span| span.trace as usize <= place) {
-                part(layer(span.layer), span.interval.start, Some(span.interval.end));
+            while let Some(span) = server.next_if(|span| span.trace as usize <= index) {
+                part(layer_name(span.layer), span.interval.start, Some(span.interval.end));
             }
             if let Some(seen) = trace.seen {
                 part("informer", seen, None);
@@ -209,39 +193,36 @@ impl Of<'_> {
         Ok(())
     }
 
-    fn series(&self, into: &mut File) -> Result<(), JsonlError> {
+    fn series(&self, file: &mut OutputFile) -> Result<(), JsonlError> {
         let path = self.folder.series_path();
         if !path.is_file() {
             return Ok(());
         }
         jsonl::for_each(&path, |sample: Sample| {
-            // Texts by name have a JSON form.
+            // Serializing a map of strings cannot fail.
             let labels = serde_json::to_string(&sample.labels).unwrap_or_default();
-            into.row(&[
-                Value::Text(self.run),
-                Value::Text(&self.cell.system),
-                Value::Text(&self.cell.id),
-                Value::Text(&self.calendar(sample.at)),
+            file.row(&[
+                Value::Text(&self.timestamp(sample.at)),
                 Value::Text(&sample.of),
                 Value::Text(&sample.metric),
                 Value::Text(&labels),
-                Value::Real(Some(sample.value)),
-                Value::Real(sample.histogram.map(|buckets| buckets.sum)),
+                Value::Float(Some(sample.value)),
+                Value::Float(sample.histogram.map(|buckets| buckets.sum)),
             ]);
         })?;
         Ok(())
     }
 
-    /// `at` as a calendar time in UTC, always with as many digits, so that texts sort by time.
-    fn calendar(&self, at: Mono) -> String {
+    /// Formats `at` in UTC with a fixed number of digits, so that the strings sort by time.
+    fn timestamp(&self, at: Mono) -> String {
         let since = at.signed_since(self.clock.monotonic);
         let nanos = self.clock.wall.as_nanosecond() + i128::from(since);
         jiff::Timestamp::from_nanosecond(nanos).map(|at| format!("{at:.9}")).unwrap_or_default()
     }
 }
 
-const fn outcome(of: Outcome) -> &'static str {
-    match of {
+const fn outcome_name(value: Outcome) -> &'static str {
+    match value {
         Outcome::Ok => "ok",
         Outcome::Failed => "failed",
         Outcome::Indeterminate => "indeterminate",
@@ -249,8 +230,8 @@ const fn outcome(of: Outcome) -> &'static str {
     }
 }
 
-const fn layer(of: Layer) -> &'static str {
-    match of {
+const fn layer_name(value: Layer) -> &'static str {
+    match value {
         Layer::Request => "apiServer.request",
         Layer::Filter => "apiServer.filter",
         Layer::Handler => "apiServer.handler",
@@ -266,6 +247,6 @@ fn seconds(nanos: u64) -> f64 {
     nanos as f64 / 1e9
 }
 
-fn signed(nanos: i64) -> f64 {
+fn signed_seconds(nanos: i64) -> f64 {
     nanos as f64 / 1e9
 }

@@ -1,10 +1,11 @@
-//! The question that heads the page of a suite, and its answer.
+//! Chooses the question at the top of a suite's front page, and answers it. Both depend on whether the suite
+//! compares versions, tests application needs, or searches for limits.
 
 use kab_verdict::tone::Tone;
 
 use super::{Matrix, Row};
+use crate::display::labels::Status;
 use crate::needs::{self, Answer};
-use crate::words::Status;
 
 impl Matrix {
     pub(super) fn question(&self) -> String {
@@ -20,13 +21,15 @@ impl Matrix {
         }
     }
 
-    /// Only a suite that tests needs says whether Kubernetes can be a backend.
+    /// Returns the overall answer. Only a suite that tests needs says whether Kubernetes can be a backend.
     pub fn answer(&self) -> Answer {
         match self.comparisons().next() {
             Some(compared) => {
                 let reason = match self.rows().filter(|row| row.gap().is_some()).count() {
                     0 => String::new(),
-                    open => format!("Scenarios not completed: {open} of {}.", self.rows().count()),
+                    undecided => {
+                        format!("Scenarios not completed: {undecided} of {}.", self.rows().count())
+                    }
                 };
                 Answer { verdict: compared.answer(), reason }
             }
@@ -37,7 +40,7 @@ impl Matrix {
 }
 
 /// Returns true if the run did not end, or reached no verdict.
-fn is_open(row: &Row) -> bool {
+fn is_undecided(row: &Row) -> bool {
     row.gap().is_some()
         || row.finding.as_ref().is_none_or(|found| found.status == Status::of(Tone::Neutral))
 }
@@ -45,20 +48,21 @@ fn is_open(row: &Row) -> bool {
 fn count_problems(rows: &[&Row]) -> Answer {
     let (limits, others): (Vec<&Row>, Vec<_>) =
         rows.iter().partition(|row| !row.thresholds.is_empty());
-    let with = |tone: Tone| others.iter().filter(|row| row.tone == tone).count();
-    let (all, open) = (rows.len(), others.iter().filter(|row| is_open(row)).count());
-    let verdict = match with(Tone::Bad) {
+    let count_with = |tone: Tone| others.iter().filter(|row| row.tone == tone).count();
+    let (all, undecided) = (rows.len(), others.iter().filter(|row| is_undecided(row)).count());
+    let verdict = match count_with(Tone::Bad) {
         0 if !limits.is_empty() => {
             "The table “How far it scales” has the highest numbers that meet each objective."
                 .to_owned()
         }
-        0 if with(Tone::Neutral) > open => {
+        0 if count_with(Tone::Neutral) > undecided => {
             "Read each verdict: not every scenario says which result is a problem.".to_owned()
         }
-        0 if open == all => "No verdict was reached.".to_owned(),
+        0 if undecided == all => "No verdict was reached.".to_owned(),
         0 => "No problem was found.".to_owned(),
         bad => format!("{bad} of {all} scenarios found a problem."),
     };
-    let reason = if open > 0 { format!("Not decided: {open} of {all}.") } else { String::new() };
+    let reason =
+        if undecided > 0 { format!("Not decided: {undecided} of {all}.") } else { String::new() };
     Answer { verdict, reason }
 }

@@ -1,57 +1,56 @@
-//! What earlier runs of a suite found. On another day, a search finds other limits: readers see how different.
+//! Carries scaling limits over from earlier publications of a suite. Limits vary from run to run, and the front page
+//! shows their range.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
 use kab_verdict::threshold::Threshold;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::Matrix;
-use crate::page::thresholds;
+use crate::display::thresholds;
 
 /// The limits that an earlier run of the suite found.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Earlier {
-    /// When it began.
+pub struct EarlierRun {
     pub began: String,
-    /// Its conditions, in a sentence.
+    /// Versions and hardware, in one sentence.
     pub conditions: String,
     /// The limits, by the name of the run that searched them.
     pub limits: BTreeMap<String, Vec<Threshold>>,
 }
 
-/// A published `matrix.json`, as far as the next one needs it.
+/// The fields of a published `matrix.json` that are carried over.
 #[derive(Deserialize)]
 struct Published {
     suite: String,
     began: String,
     conditions: String,
-    parts: Vec<Part>,
+    parts: Vec<PublishedPart>,
     #[serde(default)]
-    earlier: Vec<Earlier>,
+    earlier: Vec<EarlierRun>,
 }
 
 #[derive(Deserialize)]
-struct Part {
-    rows: Vec<Row>,
+struct PublishedPart {
+    rows: Vec<PublishedRow>,
 }
 
 #[derive(Deserialize)]
-struct Row {
+struct PublishedRow {
     name: String,
     #[serde(default)]
     thresholds: Vec<Threshold>,
 }
 
 impl Matrix {
-    /// Adds the limits that are published in `folder`, if they are of another run of the same suite, or of
-    /// single runs that were `replaced`.
-    pub(crate) fn remember(&mut self, folder: &Path, replaced: &[String]) {
+    /// Loads the limits published in `folder`. They count as earlier results if they come from another run of the same
+    /// suite, or from single runs that are now `replaced`.
+    pub(crate) fn load_earlier_limits(&mut self, folder: &Path, replaced: &[String]) {
         let text = fs::read(folder.join("matrix.json")).unwrap_or_default();
-        // What cannot be read is no page of limits.
+        // A missing or unreadable file has no limits to keep.
         let Ok(before) = serde_json::from_slice::<Published>(&text) else { return };
         if before.suite != self.suite {
             return;
@@ -61,30 +60,34 @@ impl Matrix {
         let limits = rows.filter(|row| {
             !row.thresholds.is_empty() && (is_another || replaced.contains(&row.name))
         });
-        let last = Earlier {
+        let last = EarlierRun {
             began: before.began,
             conditions: before.conditions,
             limits: limits.map(|row| (row.name, row.thresholds)).collect(),
         };
-        self.earlier =
-            [last].into_iter().chain(before.earlier).filter(|one| !one.limits.is_empty()).collect();
+        self.earlier = [last]
+            .into_iter()
+            .chain(before.earlier)
+            .filter(|past| !past.limits.is_empty())
+            .collect();
     }
 
-    /// The range of `limit` over this and earlier runs on an equal machine, if they disagree: `40/s to 50/s`.
+    /// Returns the range of `limit` over all runs on the same kind of machine, if they disagree: `40/s to 50/s`.
     pub(super) fn range(&self, run: &str, limit: &Threshold) -> Option<String> {
-        let is_same = |of: &&Threshold| {
-            (&of.system, &of.others, &of.objective)
+        let same_search = |other: &&Threshold| {
+            (&other.system, &other.others, &other.objective)
                 == (&limit.system, &limit.others, &limit.objective)
         };
-        let is_equal = |one: &&Earlier| machine(&one.conditions) == machine(&self.conditions);
-        let earlier = self.earlier.iter().filter(is_equal);
-        let earlier = earlier.filter_map(|one| one.limits.get(run)?.iter().find(is_same));
+        let same_machine =
+            |past: &&EarlierRun| machine(&past.conditions) == machine(&self.conditions);
+        let earlier = self.earlier.iter().filter(same_machine);
+        let earlier = earlier.filter_map(|past| past.limits.get(run)?.iter().find(same_search));
         let range = thresholds::passed(earlier.chain([limit]));
         range.filter(|range| Some(range) != thresholds::passed([limit]).as_ref())
     }
 }
 
-/// The versions, cores and memory in `conditions`. Machines that are otherwise equal often have another kernel.
+/// Strips the kernel version from `conditions`, because it often differs between otherwise equal machines.
 fn machine(conditions: &str) -> &str {
     conditions.split(", Linux ").next().unwrap_or(conditions)
 }

@@ -1,4 +1,4 @@
-//! `index.html`, with its styles and scripts inline.
+//! Renders the front page of a suite as `index.html`, with styles and scripts inline.
 
 use askama::Template;
 use base64::Engine as _;
@@ -8,10 +8,11 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use super::{Matrix, State};
+use crate::display::labels;
+use crate::display::prose::{Prose, prose};
+use crate::display::table::Table;
 use crate::needs::Answer;
-use crate::page::Table;
-use crate::prose::{Prose, prose};
-use crate::{ReportError, costs, words};
+use crate::{ReportError, costs};
 
 const FILTERS: &str = include_str!("../../templates/matrix.js");
 const YOUR_CASE: &str = concat!(
@@ -32,13 +33,13 @@ struct FrontPage<'a> {
     systems: Prose,
     style: &'static str,
     script: String,
-    /// The script's SHA-256, by which the page allows it and no other.
+    /// The script's SHA-256, so that the Content Security Policy allows no other script.
     hash: String,
 }
 
 impl FrontPage<'_> {
     fn label<'s>(&self, system: &'s str) -> &'s str {
-        words::system(system)
+        labels::system(system)
     }
 }
 
@@ -50,7 +51,7 @@ pub(super) fn html(matrix: &Matrix) -> Result<String, ReportError> {
         answer: matrix.answer(),
         costs: matrix.costs.iter().flat_map(costs::tables).collect(),
         results: json!({ "needs": matrix.needs, "model": model }).to_string(),
-        systems: prose(&words::systems(matrix.systems.iter().map(String::as_str))),
+        systems: prose(&labels::systems(matrix.systems.iter().map(String::as_str))),
         style: concat!(
             include_str!("../../templates/style.css"),
             include_str!("../../templates/matrix.css")

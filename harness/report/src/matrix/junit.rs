@@ -1,5 +1,4 @@
-//! The matrix as JUnit XML, which every CI server draws: a test case for each run
-//! and system.
+//! Renders the results of a suite as JUnit XML for CI servers, with a test case for each run and system.
 
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
@@ -16,14 +15,14 @@ pub(super) fn junit(matrix: &Matrix) -> Result<String, ReportError> {
     Ok(report.to_string()?)
 }
 
-/// A verdict that is not expected is a failure; none at all, an error.
+/// An unexpected verdict is a JUnit failure. A missing or inconclusive verdict is a JUnit error.
 fn cases(row: &Row) -> Vec<TestCase> {
     if row.cases.is_empty() {
         let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
         status.set_message(row.gap().unwrap_or("no claim was evaluated"));
         return vec![TestCase::new(row.name.clone(), status)];
     }
-    let case = |cell: &super::Cell| {
+    let case = |cell: &super::SystemResult| {
         let status = match (&cell.surprise, cell.verdict.as_str()) {
             (Some(surprise), _) => {
                 let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
@@ -57,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_surprise_fails_the_system_that_it_is_about_and_no_other_with_a_similar_name() {
+    fn an_unexpected_verdict_does_not_fail_a_system_with_a_similar_name() {
         let record = include_str!("../../tests/fixtures/version-1/record.json");
         let mut record: Value = serde_json::from_str(record).unwrap();
         record["verdicts"] = json!([{

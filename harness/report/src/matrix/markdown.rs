@@ -1,29 +1,31 @@
-//! The findings in Markdown as GitHub renders it.
+//! Renders the front page of a suite as `matrix.md`. The published README reuses its overview.
 
 use std::fmt::Write as _;
 
 use kab_scenario::model::LimitScope;
 use kab_verdict::tone::Tone;
 
-use super::{LIMITS_CAPTION, Limit, Matrix, Outcomes, Row, Scale, VersionChange, Versions};
-use crate::markdown::{parts, text};
+use super::{
+    LIMITS_CAPTION, Limit, LimitGroup, Matrix, OutcomeRow, Row, VersionChange, VersionComparison,
+};
+use crate::display::labels::Status;
+use crate::display::markdown::{escape, escape_prose, render};
 use crate::needs::{self, Answer, NeedResult};
-use crate::words::Status;
 
 pub(super) fn markdown(matrix: &Matrix) -> String {
-    let mut out = String::new();
-    // Writing to a String cannot fail.
-    let _ = write(&mut out, matrix);
-    out
+    render(|out| write(out, matrix))
 }
 
 fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
-    writeln!(out, "# kab, suite {}\n\n{}\n", text(&matrix.suite), text(&matrix.summary))?;
-    writeln!(out, "Started {}. {}.\n", text(&matrix.began), text(&matrix.conditions))?;
+    writeln!(out, "# kab, suite {}\n\n{}\n", escape(&matrix.suite), escape(&matrix.summary))?;
+    writeln!(out, "Started {}. {}.\n", escape(&matrix.began), escape(&matrix.conditions))?;
     overview(out, matrix)?;
     writeln!(out, "## Findings\n")?;
-    let heads: String =
-        matrix.systems.iter().map(|id| format!(" {} |", crate::words::system(id))).collect();
+    let heads: String = matrix
+        .systems
+        .iter()
+        .map(|id| format!(" {} |", crate::display::labels::system(id)))
+        .collect();
     writeln!(out, "| finding |{heads} what to do |")?;
     writeln!(out, "|---|{}---|", "---|".repeat(matrix.systems.len()))?;
     let rows = matrix.findings().into_iter();
@@ -32,14 +34,14 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
         .try_for_each(|row| line(out, matrix, row))
 }
 
-/// The answer, with the tables that it rests on.
+/// Writes the overall answer, and the tables of needs, comparisons and limits that support it.
 pub(super) fn overview(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     let Answer { verdict, reason } = matrix.answer();
-    writeln!(out, "{}\n", format!("**{}** {}", text(&verdict), text(&reason)).trim_end())?;
+    writeln!(out, "{}\n", format!("**{}** {}", escape(&verdict), escape(&reason)).trim_end())?;
     if !matrix.needs.is_empty() {
         needs(out, &matrix.needs)?;
     }
-    matrix.comparisons().try_for_each(|of| compared(out, of))?;
+    matrix.comparisons().try_for_each(|compared| comparison(out, compared))?;
     let scales = scales(matrix);
     if !scales.is_empty() {
         writeln!(out, "## How far it scales\n\n{scales}\n{LIMITS_CAPTION}\n")?;
@@ -53,17 +55,18 @@ fn needs(out: &mut String, needs: &[NeedResult]) -> std::fmt::Result {
         "| You need | Custom resources | What kab measured | PostgreSQL and NATS |\n|---|---|---|---|"
     )?;
     for row in needs {
-        let need = row
-            .run
-            .map_or_else(|| text(row.need), |run| format!("[{}]({run}/report.md)", text(row.need)));
+        let need = row.run.map_or_else(
+            || escape(row.need),
+            |run| format!("[{}]({run}/report.md)", escape(row.need)),
+        );
         let managed = if row.managed { "" } else { "<br>❌ No on a managed cluster" };
-        write!(out, "| {need} | {} {}{managed} ", row.support.emoji(), text(row.label))?;
+        write!(out, "| {need} | {} {}{managed} ", row.support.emoji(), escape(row.label))?;
         writeln!(
             out,
             "| {} | {} {} |",
-            text(&row.sentence),
+            escape(&row.sentence),
             row.baseline.emoji(),
-            text(&row.baseline_text)
+            escape(&row.baseline_text)
         )?;
     }
     writeln!(out, "\n{}\n", needs::caption())?;
@@ -74,20 +77,21 @@ fn needs(out: &mut String, needs: &[NeedResult]) -> std::fmt::Result {
     writeln!(out)
 }
 
-/// How far everything scales whose limit was searched, in the form in which SIG Scalability publishes the
-/// limits of Kubernetes (kubernetes/community, sig-scalability/configs-and-limits/thresholds.md); empty if
-/// nothing was.
+/// Renders the scaling limits in the layout of SIG Scalability (kubernetes/community,
+/// sig-scalability/configs-and-limits/thresholds.md). Empty if no run searched for a limit.
 fn scales(matrix: &Matrix) -> String {
-    let rows = matrix.scales().into_iter().map(|Scale { run, what, objective, scope, limits }| {
-        let limits: Vec<_> = limits.iter().map(limit).collect();
-        let (limits, none) = (limits.join("<br>"), "–".to_owned());
-        let (namespace, cluster) = match scope {
-            LimitScope::Namespace => (limits, none),
-            LimitScope::Cluster => (none, limits),
-        };
-        let (what, objective) = (text(&what), text(&objective));
-        format!("| [{what}]({run}/report.md)<br>{objective} | {namespace} | {cluster} |\n")
-    });
+    let rows = matrix.limit_groups().into_iter().map(
+        |LimitGroup { run, what, objective, scope, limits }| {
+            let limits: Vec<_> = limits.iter().map(limit).collect();
+            let (limits, none) = (limits.join("<br>"), "–".to_owned());
+            let (namespace, cluster) = match scope {
+                LimitScope::Namespace => (limits, none),
+                LimitScope::Cluster => (none, limits),
+            };
+            let (what, objective) = (escape(&what), escape(&objective));
+            format!("| [{what}]({run}/report.md)<br>{objective} | {namespace} | {cluster} |\n")
+        },
+    );
     let rows: String = rows.collect();
     match rows.is_empty() {
         true => rows,
@@ -98,44 +102,48 @@ fn scales(matrix: &Matrix) -> String {
 }
 
 /// `**76,000 to 88,000** (latest run: 88,000; 110,000 fail: CPU)`, with memory and durability below.
-fn limit(of: &Limit) -> String {
-    let value = |end: &str| text(end.lines().next().unwrap_or_default());
-    let within = if of.of.is_empty() { String::new() } else { text(&of.of) + ": " };
-    let why = of.used_up.as_ref().and_then(|why| why.split(':').next());
-    let why = why.map(|why| format!(": {}", text(why))).unwrap_or_default();
-    let failed = value(&of.failed);
-    let failed = if of.is_found { format!("{failed} fail{why}") } else { failed };
-    let (passed, footprint) = (value(&of.passed), text(&of.footprint));
-    match &of.range {
+fn limit(limit: &Limit) -> String {
+    let value = |end: &str| escape(end.lines().next().unwrap_or_default());
+    let within =
+        if limit.variant.is_empty() { String::new() } else { escape(&limit.variant) + ": " };
+    let why = limit.used_up.as_ref().and_then(|why| why.split(':').next());
+    let why = why.map(|why| format!(": {}", escape(why))).unwrap_or_default();
+    let failed = value(&limit.failed);
+    let failed = if limit.is_found { format!("{failed} fail{why}") } else { failed };
+    let (passed, footprint) = (value(&limit.passed), escape(&limit.footprint));
+    match &limit.range {
         Some(range) => {
-            format!("{within}**{}** (latest run: {passed}; {failed})<br>{footprint}", text(range))
+            format!("{within}**{}** (latest run: {passed}; {failed})<br>{footprint}", escape(range))
         }
         None => format!("{within}**{passed}** ({failed})<br>{footprint}"),
     }
 }
 
-/// What changed from version to version.
-fn compared(out: &mut String, of: &Versions) -> std::fmt::Result {
-    writeln!(out, "## {}\n", text(&of.title()))?;
-    let versions: String =
-        of.versions.iter().map(|version| format!(" {} |", text(of.name(version)))).collect();
+/// Writes the tables that compare Kubernetes versions or databases.
+fn comparison(out: &mut String, compared: &VersionComparison) -> std::fmt::Result {
+    writeln!(out, "## {}\n", escape(&compared.title()))?;
+    let versions: String = compared
+        .versions
+        .iter()
+        .map(|version| format!(" {} |", escape(compared.name(version))))
+        .collect();
     writeln!(out, "| problem | system |{versions}")?;
-    writeln!(out, "|---|---|{}", "---|".repeat(of.versions.len()))?;
-    for Outcomes { run, system, what, found } in of.side_by_side() {
-        let found = found.iter().map(|one| format!(" {} {} |", one.sign(), text(&one.text)));
+    writeln!(out, "|---|---|{}", "---|".repeat(compared.versions.len()))?;
+    for OutcomeRow { run, system, what, found } in compared.side_by_side() {
+        let found = found.iter().map(|one| format!(" {} {} |", one.sign(), escape(&one.text)));
         let found: String = found.collect();
-        writeln!(out, "| [{}]({run}/report.md) | {} |{found}", text(what), text(system))?;
+        writeln!(out, "| [{}]({run}/report.md) | {} |{found}", escape(what), escape(system))?;
     }
-    writeln!(out, "\n{}\n", text(of.method()))?;
-    for (title, changes) in of.tables() {
-        let [since, before, then] = of.heads();
+    writeln!(out, "\n{}\n", escape(compared.method()))?;
+    for (title, changes) in compared.tables() {
+        let [since, before, then] = compared.heads();
         writeln!(out, "**{title}**\n\n| {since} | scenario | system | what | {before} | {then} |")?;
         writeln!(out, "|---|---|---|---|---|---|")?;
         for change in changes {
             let VersionChange { version, run, system, what, from, to, .. } = change;
             let sign = change.status().sign;
-            let version = format!("{sign} {}", of.name(version));
-            let cells = [&version, run, system, what, from, to].map(|one| text(one));
+            let version = format!("{sign} {}", compared.name(version));
+            let cells = [&version, run, system, what, from, to].map(|one| escape(one));
             writeln!(out, "| {} |", cells.join(" | "))?;
         }
         writeln!(out)?;
@@ -145,11 +153,11 @@ fn compared(out: &mut String, of: &Versions) -> std::fmt::Result {
 
 fn line(out: &mut String, matrix: &Matrix, row: &Row) -> std::fmt::Result {
     let (status, verdict) = row.status();
-    write!(out, "| **{} {}**: {}", status.sign, text(verdict), text(row.heading()))?;
+    write!(out, "| **{} {}**: {}", status.sign, escape(verdict), escape(row.heading()))?;
     row.class_words().iter().try_for_each(|(name, _)| write!(out, " (*{name}*)"))?;
     let number = row.finding.as_ref().and_then(|found| found.number.as_ref());
     if let Some(what) = number.map(|number| &number.what) {
-        write!(out, "<br>{}", text(what))?;
+        write!(out, "<br>{}", escape(what))?;
     }
     write!(out, "<br>[**{0}**]({0}/report.md) |", row.name)?;
     for system in &matrix.systems {
@@ -160,13 +168,18 @@ fn line(out: &mut String, matrix: &Matrix, row: &Row) -> std::fmt::Result {
                 } else {
                     Status::of(cell.tone).words
                 };
-                let said: Vec<_> = cell.headline.iter().map(|line| text(line)).collect();
-                let said = if said.is_empty() { words.to_owned() } else { said.join("<br>") };
-                write!(out, " {} {said} |", cell.symbol)?;
+                let content: Vec<_> = cell.headline.iter().map(|line| escape(line)).collect();
+                let content =
+                    if content.is_empty() { words.to_owned() } else { content.join("<br>") };
+                write!(out, " {} {content} |", cell.symbol)?;
             }
-            None => write!(out, " {} |", text(row.gap().unwrap_or("–")))?,
+            None => write!(out, " {} |", escape(row.gap().unwrap_or("–")))?,
         }
     }
     let mitigation = row.finding.as_ref().and_then(|found| found.mitigation.as_ref());
-    writeln!(out, " {} |", mitigation.map_or_else(|| "–".to_owned(), |said| parts(said)))
+    writeln!(
+        out,
+        " {} |",
+        mitigation.map_or_else(|| "–".to_owned(), |content| escape_prose(content))
+    )
 }

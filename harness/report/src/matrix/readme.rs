@@ -1,4 +1,5 @@
-//! The README of published pages: the answer, the costs, and each problem with its three numbers.
+//! Renders the README of a published suite: the overall answer, the costs, and each problem with its result on
+//! Kubernetes, with the best remedy, and on the baseline.
 
 use std::fmt::Write as _;
 
@@ -7,12 +8,12 @@ use kab_verdict::tone::Tone;
 
 use super::markdown::overview;
 use super::{Matrix, Row};
-use crate::arms::{self, ArmRow};
-use crate::markdown::{parts, table, text};
-use crate::prose::prose;
+use crate::display::markdown::{escape, escape_prose, render, table};
+use crate::display::prose::prose;
+use crate::finding::arms::{self, ArmRow};
 use crate::{costs, plot};
 
-/// Folders that kab published are known by this heading.
+/// `kab publish` recognizes its own folders by this heading.
 pub(crate) const README_HEADING: &str = "# Findings of kab, suite ";
 
 pub(super) const MEMORY_CHART: &str = "memory.svg";
@@ -20,14 +21,11 @@ pub(super) const MEMORY_CHART: &str = "memory.svg";
 const TABLE_HEAD: &str = "| Finding | Class | Kubernetes | With the best remedy tested | PostgreSQL and NATS |\n|---|---|---|---|---|\n";
 
 pub(super) fn readme(matrix: &Matrix) -> String {
-    let mut out = String::new();
-    // Writing to a String cannot fail.
-    let _ = write(&mut out, matrix);
-    out
+    render(|out| write(out, matrix))
 }
 
 fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
-    writeln!(out, "{README_HEADING}{}\n", text(&matrix.suite))?;
+    writeln!(out, "{README_HEADING}{}\n", escape(&matrix.suite))?;
     overview(out, matrix)?;
     if let Some(model) = &matrix.costs {
         writeln!(out, "## What it costs\n\n![API server memory per object]({MEMORY_CHART})")?;
@@ -51,9 +49,9 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
         writeln!(
             out,
             "- [**suite:{}**](../{}/README.md): {}",
-            text(&other.suite),
+            escape(&other.suite),
             other.folder,
-            text(&other.summary)
+            escape(&other.summary)
         )?;
     }
     for row in matrix.rows().filter(|row| row.cells.is_empty()) {
@@ -67,7 +65,7 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
             out,
             "- {} {verdict}: [{}]({}/report.md)",
             status.sign,
-            text(row.heading()),
+            escape(row.heading()),
             row.name
         )?;
     }
@@ -76,28 +74,36 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
         "\nMeasured from {} on, with {}. Open `index.html` for all results, with charts and the cost of each remedy. \
          `kab publish` made these pages.",
         matrix.began.split('T').next().unwrap_or_default(),
-        text(&matrix.conditions)
+        escape(&matrix.conditions)
     )
 }
 
+/// Draws the live heap per object for each measured shape, as an SVG file.
 pub(super) fn memory_chart(model: &CostModel) -> String {
     let samples = model.objects.samples.iter();
     let mut bars: Vec<_> = samples
-        .map(|of| (costs::described(&of.name, &of.shape), of.many.heap, costs::size(of.many.heap)))
+        .map(|sample| {
+            (
+                costs::shape_label(&sample.name, &sample.shape),
+                sample.many.heap,
+                costs::size(sample.many.heap),
+            )
+        })
         .collect();
     bars.sort_by(|a, b| a.1.total_cmp(&b.1));
     plot::bar_file("Live heap of each API server per stored object", &bars)
 }
 
+/// Formats one row of the table of problems.
 fn finding(row: &Row) -> String {
     let result = |arm: ArmRow| match arm.number {
-        Some(number) => format!("{} **{}**", arm.status.sign, text(&number.text)),
+        Some(number) => format!("{} **{}**", arm.status.sign, escape(&number.text)),
         None => format!("{} {}", arm.status.sign, arm.status.words),
     };
     let number = row.finding.as_ref().and_then(|found| found.number.as_ref());
     let [problem, remedy, baseline] = match &row.experiment {
-        Some(of) => {
-            let best = of.remedies.iter().rev().max_by_key(|remedy| remedy.effect);
+        Some(experiment) => {
+            let best = experiment.remedies.iter().rev().max_by_key(|remedy| remedy.effect);
             let remedy = best.map_or_else(
                 || "–".to_owned(),
                 |remedy| {
@@ -105,19 +111,19 @@ fn finding(row: &Row) -> String {
                     format!(
                         "{}<br>{}{limit}",
                         result(arms::remedy(remedy)),
-                        parts(&prose(&remedy.what))
+                        escape_prose(&prose(&remedy.what))
                     )
                 },
             );
-            [result(arms::problem(of)), remedy, result(arms::baseline(of))]
+            [result(arms::problem(experiment)), remedy, result(arms::baseline(experiment))]
         }
-        None => [number.map_or("problem", |number| &number.text), "–", "–"].map(text),
+        None => [number.map_or("problem", |number| &number.text), "–", "–"].map(escape),
     };
     format!(
         "| [**{}**]({}/report.md){} | {} | {problem} | {remedy} | {baseline} |\n",
-        text(row.heading().trim_end_matches('.')),
+        escape(row.heading().trim_end_matches('.')),
         row.name,
-        number.map(|number| format!("<br>{}", text(&number.what))).unwrap_or_default(),
+        number.map(|number| format!("<br>{}", escape(&number.what))).unwrap_or_default(),
         row.class_words().map_or("–", |(name, _)| name),
     )
 }

@@ -1,30 +1,26 @@
-//! Whether a risk comes with keeping entities in Kubernetes, or with how it was done.
+//! Classifies a risk by whether it occurs in all designs on Kubernetes, or only in some.
 
-use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::Row;
-use super::row::State;
-
-/// What the systems on Kubernetes say of a risk together.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+/// The combined verdict of all systems on Kubernetes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum RiskGroup {
-    /// It is real in each of them.
+    /// Confirmed in all of them.
     Always,
-    /// It is real in the only one that was asked.
+    /// Confirmed in the only one that was tested.
     Single,
-    /// It is real in some, and refuted in others.
+    /// Confirmed in some, and refuted in others.
     Sometimes,
-    /// One of them cannot say, or none was asked.
+    /// A verdict is inconclusive, or no system was tested.
     Open,
-    /// It is refuted in each of them.
+    /// Refuted in all of them.
     Never,
 }
 
 impl RiskGroup {
-    /// Of verdicts on systems that are built on Kubernetes.
-    fn of<'a>(verdicts: impl Iterator<Item = &'a str> + Clone) -> Self {
+    /// Combines the verdicts of the systems on Kubernetes.
+    pub(super) fn of<'a>(verdicts: impl Iterator<Item = &'a str> + Clone) -> Self {
         let has = |word: &str| verdicts.clone().any(|verdict| verdict == word);
         match (has("confirmed"), has("refuted"), has("inconclusive")) {
             (true, true, _) => Self::Sometimes,
@@ -36,24 +32,12 @@ impl RiskGroup {
     }
 }
 
-impl Row {
-    /// What can be said of its risk; nothing if it is not about one. What has not been run
-    /// says nothing of itself, not even that.
-    pub(super) fn judge(&self) -> Option<RiskGroup> {
-        if self.state == State::NotRun {
-            return Some(RiskGroup::Open);
-        }
-        let cells = self.cells.iter().filter(|cell| cell.system != "conventional");
-        self.risk.as_ref().map(|_| RiskGroup::of(cells.map(|cell| cell.verdict.as_str())))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_risk_that_one_system_has_and_another_has_not_depends_on_the_system() {
+    fn verdicts_of_systems_are_combined() {
         let of = |verdicts: &[&'static str]| RiskGroup::of(verdicts.iter().copied());
         assert_eq!(of(&["confirmed", "confirmed"]), RiskGroup::Always);
         assert_eq!(of(&["confirmed"]), RiskGroup::Single);
@@ -62,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_said_of_all_where_one_cannot_say() {
+    fn an_inconclusive_verdict_leaves_the_group_open() {
         let of = |verdicts: &[&'static str]| RiskGroup::of(verdicts.iter().copied());
         assert_eq!(of(&["confirmed", "inconclusive"]), RiskGroup::Open);
         assert_eq!(of(&["refuted", "inconclusive"]), RiskGroup::Open);

@@ -1,22 +1,21 @@
-//! One row of the risk matrix: one run.
+//! Summarizes one run as a row of a suite's front page. The serialized field names are part of `matrix.json`.
 
 use kab_evidence::record::{Conditions, RunRecord, RunState, Verdict};
 use kab_evidence::suite::SuiteEntry;
 use kab_scenario::model::{Impact, Severity, Source};
 use kab_verdict::experiment::{Class, Experiment};
-use kab_verdict::risk::{OfSystem, Risk};
+use kab_verdict::risk::{Risk, SystemFinding};
 use kab_verdict::threshold::Threshold;
 use kab_verdict::tone::Tone;
-use kab_verdict::value::bytes;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::RiskGroup;
-use crate::finding::{self, Finding, certainty, unequal};
-use crate::prose::Prose;
-use crate::words::Status;
+use crate::display::labels::{self, Status};
+use crate::display::numbers::byte_size;
+use crate::display::prose::Prose;
+use crate::finding::{Finding, caveats};
 
-/// What of a run's `report.json` is wanted here.
+/// The fields of `report.json` that a row needs.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Report {
@@ -28,141 +27,111 @@ pub(crate) struct Report {
 }
 
 /// One run of a suite.
-#[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Row {
-    /// Its name, and its folder.
+    /// The name of the run and of its folder.
     pub name: String,
-    /// The risk that it examines, if it is about one.
+    /// The ID of the risk that the scenario tests.
     pub risk: Option<String>,
-    /// Whether that comes with Kubernetes, or with how a system was built on it.
+    /// Whether the risk occurs in all designs on Kubernetes.
     #[serde(rename = "standing")]
     pub risk_group: Option<RiskGroup>,
-    /// What was found, in a sentence that is true.
+    /// The title of the finding.
     pub title: Option<String>,
     /// The worst consequence of its risk.
     pub impact: Option<Impact>,
-    /// How far its harm reaches.
     pub severity: Option<Severity>,
     /// The scenario whose finding has the same cause.
     pub part_of: Option<String>,
     /// The problem, its remedies and the baseline.
     pub experiment: Option<Experiment>,
-    /// Whether it is good or bad news for whoever builds on Kubernetes.
+    /// Whether the run found a problem on Kubernetes.
     pub tone: Tone,
-    /// The question of the scenario.
     pub question: String,
-    /// What was judged: the scenario's first claim.
+    /// The scenario's first claim.
     pub statement: String,
-    /// How far it came.
     pub state: State,
-    /// What came of it, by system.
-    pub cells: Vec<Cell>,
-    /// The same for JUnit, where a claim without `problem` is an assertion.
+    /// The result of each system.
+    pub cells: Vec<SystemResult>,
+    /// Like `cells`, but for JUnit, where a claim without `problem` counts as an assertion.
     #[serde(skip)]
-    pub(super) cases: Vec<Cell>,
-    /// What the number in each cell is.
+    pub(super) cases: Vec<SystemResult>,
+    /// The name of the headline number.
     pub headline: Option<String>,
-    /// What to do against it.
     pub mitigation: Option<String>,
-    /// What is publicly known.
+    /// Public reports of the problem.
     pub evidence: Vec<Source>,
     /// `3 of 3 control checks passed`.
     pub controls: String,
-    /// Whether a control did not.
+    /// True if a control check failed.
     pub untrusted: bool,
     /// Whether the headline claim came out both ways, or the scenario says why it cannot.
     #[serde(skip)]
     pub is_falsifiable: bool,
-    /// Every verdict that is not what the scenario expects.
+    /// A message for each unexpected verdict.
     pub surprises: Vec<String>,
-    /// What its conditions have of their own.
+    /// The conditions that are specific to this run.
     pub conditions: String,
-    /// How much memory kab itself took at most.
+    /// Peak memory of kab itself.
     pub harness: Option<String>,
     /// The highest values that work, if kab searched them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub thresholds: Vec<Threshold>,
-    /// What all runs of a suite share, as this one says.
+    /// Versions and hardware, which all runs of a suite share.
     #[serde(skip)]
-    pub(super) setting: Option<String>,
-    /// What was found, as pages show it.
+    pub(super) shared_conditions: Option<String>,
     #[serde(skip)]
     pub finding: Option<Finding>,
-    /// How certain that is.
+    /// Sentences about the reliability of the finding.
     #[serde(skip)]
     pub certainty: Vec<String>,
     /// Conditions that favour a system.
     #[serde(skip)]
-    pub unequal: Vec<String>,
+    pub bias_warnings: Vec<String>,
 }
 
-/// How far a run came.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+/// Whether a run has completed.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum State {
-    /// It has not been run.
+    #[default]
     NotRun,
     /// Every step of every cell ended.
     Complete,
-    /// It did not come to its end: why.
+    /// The run stopped early, for this reason.
     Broken(String),
 }
 
-/// What came of a run for one system.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+/// The result of a run for one system.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Cell {
-    /// The system.
+pub struct SystemResult {
     pub system: String,
     /// `confirmed`, `refuted` or `inconclusive`.
     pub verdict: String,
-    /// Whether that is good or bad news.
+    /// Whether the verdict means a problem.
     pub tone: Tone,
-    /// The same without words or colour.
+    /// The status symbol, such as `✗`.
     pub symbol: &'static str,
-    /// What was judged, where it is not what the row says.
+    /// The evaluated claim, if it differs from the row's.
     pub statement: Option<String>,
-    /// Why.
     pub reason: String,
-    /// The number to remember.
+    /// The formatted headline numbers.
     pub headline: Vec<String>,
-    /// The first of the row's surprises that is about this system.
+    /// The first unexpected verdict of this system.
     #[serde(skip)]
     pub(super) surprise: Option<String>,
 }
 
 impl Row {
+    /// Builds the row of a suite entry. Without a report, the entry counts as not run.
     pub(super) fn read(entry: &SuiteEntry, report: &Option<Report>) -> Self {
         let mut row = Self {
             name: entry.name.clone(),
-            risk: None,
-            risk_group: None,
-            title: None,
-            impact: None,
-            severity: None,
-            part_of: None,
-            experiment: None,
-            cases: Vec::new(),
-            tone: Tone::Neutral,
             question: entry.question.clone(),
-            statement: String::new(),
-            state: State::NotRun,
-            cells: Vec::new(),
-            headline: None,
-            mitigation: None,
-            evidence: Vec::new(),
-            controls: String::new(),
-            untrusted: false,
-            is_falsifiable: false,
-            surprises: Vec::new(),
-            conditions: String::new(),
-            harness: None,
-            thresholds: Vec::new(),
-            setting: None,
-            finding: None,
-            certainty: Vec::new(),
-            unequal: Vec::new(),
+            tone: Tone::Neutral,
+            ..Self::default()
         };
         let Some(Report { record, risk, thresholds }) = report else { return row };
         row.thresholds.clone_from(thresholds);
@@ -177,14 +146,16 @@ impl Row {
             .iter()
             .filter(|v| !v.as_expected() && v.verdict != Verdict::Inconclusive)
             .map(|v| {
-                let told = format!("{} ({}): {}. {}", v.claim, v.cell, v.verdict, v.reason);
-                (v.system.as_str(), told)
+                let message = format!("{} ({}): {}. {}", v.claim, v.cell, v.verdict, v.reason);
+                (v.system.as_str(), message)
             })
             .collect();
-        row.surprises = surprises.iter().map(|(_, told)| told.clone()).collect();
-        row.conditions = own(&record.conditions, record);
-        let cores = finding::shared(record).map(|said| format!(". {}", said.trim_end_matches('.')));
-        row.setting = Some(shared(&record.conditions) + &cores.unwrap_or_default());
+        row.surprises = surprises.iter().map(|(_, message)| message.clone()).collect();
+        row.conditions = run_conditions(&record.conditions, record);
+        let cores = caveats::shared_cores_warning(record)
+            .map(|warning| format!(". {}", warning.trim_end_matches('.')));
+        row.shared_conditions =
+            Some(shared_conditions(&record.conditions) + &cores.unwrap_or_default());
         let Some(risk) = risk else { return row };
         row.risk.clone_from(&risk.id);
         row.statement.clone_from(&risk.statement);
@@ -197,8 +168,8 @@ impl Row {
             0 => "no control checks".to_owned(),
             all => format!("{} of {all} control checks passed", risk.controls_held),
         };
-        row.harness = risk.harness_peak.map(|peak| bytes(i64::try_from(peak).unwrap_or(i64::MAX)));
-        let cell = |(system, found): (&String, &OfSystem)| Cell {
+        row.harness = risk.harness_peak.map(byte_size);
+        let cell = |(system, found): (&String, &SystemFinding)| SystemResult {
             system: system.clone(),
             verdict: found.verdict.to_string(),
             tone: found.tone,
@@ -206,7 +177,7 @@ impl Row {
             statement: found.statement.clone(),
             reason: found.reason.clone(),
             headline: found.headline.clone(),
-            surprise: surprises.iter().find(|(of, _)| of == system).map(|(_, t)| t.clone()),
+            surprise: surprises.iter().find(|(id, _)| id == system).map(|(_, t)| t.clone()),
         };
         row.cells = risk.found().systems.iter().map(cell).collect();
         let asserted =
@@ -215,17 +186,19 @@ impl Row {
         row.severity = risk.severity;
         row.part_of.clone_from(&risk.part_of);
         row.experiment.clone_from(&risk.experiment);
-        row.risk_group = row.judge();
+        let on_kubernetes = row.cells.iter().filter(|cell| cell.system != "conventional");
+        let verdicts = on_kubernetes.map(|cell| cell.verdict.as_str());
+        row.risk_group = row.risk.as_ref().map(|_| RiskGroup::of(verdicts));
         row.impact = risk.impact;
         row.finding = Finding::of(risk, thresholds);
         row.tone = row.finding.as_ref().map_or(Tone::Neutral, |found| found.status.tone);
         row.title = row.finding.as_ref().map(|found| text(&found.title));
-        row.certainty = certainty(risk);
-        row.unequal = unequal(record);
+        row.certainty = caveats::certainty(risk);
+        row.bias_warnings = caveats::durability_warnings(record);
         row
     }
 
-    /// What is known of it in a word, with a sign: of a run that did not end, that.
+    /// Returns the symbol and the label of the verdict, or of the reason why there is none.
     pub fn status(&self) -> (Status, &str) {
         let open = Status { sign: "–", ..Status::of(Tone::Neutral) };
         match (&self.state, &self.finding) {
@@ -236,26 +209,26 @@ impl Row {
         }
     }
 
-    /// What it is headed by.
+    /// Returns the title of the finding, or else the scenario's question.
     pub fn heading(&self) -> &str {
         self.title.as_deref().unwrap_or(&self.question)
     }
 
-    /// What can be done about its finding; none if the run found no problem, or did not end.
+    /// Returns the class of the finding, or `None` if the run found no problem or did not complete.
     pub fn class(&self) -> Option<Class> {
-        let class = self.experiment.as_ref().and_then(|of| of.class);
+        let class = self.experiment.as_ref().and_then(|experiment| experiment.class);
         // Reports of earlier versions have no arms.
         let class = class
             .or((self.tone == Tone::Bad && self.risk.is_some()).then_some(Class::RemedyNotTested));
         class.filter(|_| self.gap().is_none())
     }
 
-    /// The name of its class, and what that means.
+    /// Returns the name and the explanation of the class.
     pub fn class_words(&self) -> Option<(&'static str, &'static str)> {
-        self.class().map(crate::words::class)
+        self.class().map(labels::class)
     }
 
-    /// Sorts problems first: by how far their harm reaches, then by whether a remedy exists.
+    /// Returns the sort key: problems first, by severity and then by whether a remedy exists.
     pub(super) fn rank(&self) -> impl Ord + use<> {
         let impact = self.finding.as_ref().and_then(|found| found.impact);
         let tone = if self.gap().is_some() { Tone::Neutral } else { self.tone };
@@ -263,12 +236,12 @@ impl Row {
         (tone, self.risk.is_none(), severity, self.class(), impact.is_none(), impact)
     }
 
-    /// What came of it for `system`.
-    pub fn cell(&self, system: &str) -> Option<&Cell> {
+    /// Returns the result of `system`, if it was tested.
+    pub fn cell(&self, system: &str) -> Option<&SystemResult> {
         self.cells.iter().find(|cell| cell.system == system)
     }
 
-    /// Why there is nothing in its cells, if there is nothing.
+    /// Returns the reason why the run is incomplete, or `None` if it completed.
     pub fn gap(&self) -> Option<&str> {
         match &self.state {
             State::NotRun => Some("not run"),
@@ -278,37 +251,32 @@ impl Row {
     }
 }
 
-/// `prose` as plain text.
 fn text(prose: &Prose) -> String {
     prose.iter().map(|part| part.text.as_str()).collect()
 }
 
-/// What all runs of a suite have in common.
-fn shared(of: &Conditions) -> String {
-    let versions: Vec<_> = of.versions.iter().map(|(of, v)| format!("{of} {v}")).collect();
-    let host = &of.host;
+/// Describes versions and hardware.
+fn shared_conditions(conditions: &Conditions) -> String {
+    let host = &conditions.host;
     format!(
         "{}; {} cores ({}), {} of memory, {}",
-        versions.join(", "),
+        labels::versions(&conditions.versions),
         host.cores,
         host.cpu,
-        bytes(i64::try_from(host.memory_bytes).unwrap_or(i64::MAX)),
+        byte_size(host.memory_bytes),
         host.kernel
     )
 }
 
-/// What a run's conditions have of their own.
-fn own(of: &Conditions, record: &RunRecord) -> String {
+/// Describes the etcd settings, the background load and the seed.
+fn run_conditions(conditions: &Conditions, record: &RunRecord) -> String {
     let mut parts = Vec::new();
-    if of.has_etcd() && of.etcd_quota_bytes > 0 {
-        parts.push(format!(
-            "etcd quota {}",
-            bytes(i64::try_from(of.etcd_quota_bytes).unwrap_or(i64::MAX))
-        ));
-        parts.push(format!("etcd fsync {}", if of.fsync { "on" } else { "OFF" }));
+    if conditions.has_etcd() && conditions.etcd_quota_bytes > 0 {
+        parts.push(format!("etcd quota {}", byte_size(conditions.etcd_quota_bytes)));
+        parts.push(format!("etcd fsync {}", if conditions.fsync { "on" } else { "OFF" }));
     }
     let busy = record.cells.iter().filter_map(|cell| cell.pressure.as_ref());
-    let busy = busy.map(kab_evidence::record::Pressure::foreign_cores).reduce(f64::max);
+    let busy = busy.map(kab_evidence::record::Pressure::background_cores).reduce(f64::max);
     parts.extend(busy.map(|busy| format!("at most {busy:.1} CPU cores used by anything else")));
     parts.push(format!("seed {}", record.scenario.seed));
     parts.join(", ")

@@ -1,5 +1,5 @@
-//! What changes from one version of Kubernetes to the next, or with another database than etcd, where a suite
-//! tested several.
+//! Compares the results of a suite across Kubernetes versions, or across databases below the API server. Both use
+//! the same types, so a "version" here can also be a database.
 
 use kab_scenario::axis::{DATASTORE, KUBERNETES};
 use kab_scenario::describe::counted;
@@ -7,24 +7,23 @@ use kab_scenario::model::Datastore;
 use kab_verdict::change::{Changes, NumberChange, Trend, VerdictChange, changes};
 use kab_verdict::results::RunResults;
 use kab_verdict::tone::Tone;
-use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::outcomes::{self, Outcomes};
-use crate::changes::{by, of_cell};
-use crate::words::Status;
+use super::outcomes::{self, OutcomeRow};
+use crate::changes::{cell_label, ratio_suffix};
+use crate::display::labels::Status;
 
 /// What a suite compares.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Compared {
-    /// Versions of Kubernetes, each with the one before it.
+pub enum ComparedAxis {
+    /// Each version of Kubernetes is compared with the previous one.
     #[default]
     Kubernetes,
-    /// Databases below the API server, each with etcd.
+    /// Each database is compared with etcd.
     Datastore,
 }
 
-impl Compared {
+impl ComparedAxis {
     /// The axis that `--kubernetes` or `--datastore` adds.
     const fn axis(self) -> &'static str {
         match self {
@@ -40,8 +39,8 @@ impl Compared {
         }
     }
 
-    /// Where the value is that number `at` is compared with.
-    const fn before(self, at: usize) -> usize {
+    /// Returns the index of the version that the version at index `at` is compared with.
+    const fn baseline_index(self, at: usize) -> usize {
         match self {
             Self::Kubernetes => at - 1,
             Self::Datastore => 0,
@@ -49,13 +48,12 @@ impl Compared {
     }
 }
 
-/// Versions of Kubernetes, or databases, compared.
-#[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
+/// The comparison of several Kubernetes versions or databases.
+#[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Versions {
-    /// What they are.
+pub struct VersionComparison {
     #[serde(skip)]
-    pub compared: Compared,
+    pub compared: ComparedAxis,
     /// The versions, the oldest first.
     pub versions: Vec<String>,
     /// Answers and headline numbers that changed beyond noise, in the order of the versions.
@@ -65,13 +63,13 @@ pub struct Versions {
     /// Scenarios in which no version changed an answer or a headline number.
     pub unchanged: Vec<String>,
     /// Every problem that was examined, with each version.
-    pub problems: Vec<Outcomes>,
+    pub problems: Vec<OutcomeRow>,
     /// What a request costs with each version.
-    pub costs: Vec<Outcomes>,
+    pub costs: Vec<OutcomeRow>,
 }
 
 /// A result that a version changed.
-#[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct VersionChange {
     /// The first version with the new result.
@@ -80,21 +78,20 @@ pub struct VersionChange {
     pub before: String,
     /// The scenario.
     pub run: String,
-    /// The system under test, and its place in the matrix.
+    /// The system under test and its axis values.
     pub system: String,
-    /// The claim, or what the number is.
+    /// The claim, or the name of the measurement.
     pub what: String,
     /// The old result.
     pub from: String,
     /// The new result.
     pub to: String,
-    /// Whether that is better or worse.
     pub trend: Trend,
 }
 
-impl Versions {
-    /// What `runs` say; none if they are all of one version.
-    pub fn of(runs: &[RunResults], compared: Compared) -> Option<Self> {
+impl VersionComparison {
+    /// Compares the cells of `runs` along one axis. Returns `None` if the axis has fewer than two values.
+    pub fn of(runs: &[RunResults], compared: ComparedAxis) -> Option<Self> {
         let axis = compared.axis();
         let mut versions: Vec<String> = runs.iter().flat_map(|run| run.values(axis)).collect();
         versions.sort();
@@ -106,7 +103,7 @@ impl Versions {
         let by_version: Vec<Vec<RunResults>> = versions.iter().map(at).collect();
         let (mut found, mut others) = (Vec::new(), Vec::new());
         for at in 1..versions.len() {
-            let before = compared.before(at);
+            let before = compared.baseline_index(at);
             let Some(Changes { verdicts, numbers, .. }) =
                 changes(&by_version[before], &by_version[at])
             else {
@@ -114,7 +111,7 @@ impl Versions {
             };
             let between = (versions[before].as_str(), versions[at].as_str());
             found.extend(verdicts.iter().map(|change| verdict(change, between)));
-            // What a slower machine accounts for says nothing of the version.
+            // Skip changes that a slower machine could explain.
             for change in numbers.iter().filter(|change| change.machine.is_none()) {
                 let into = if change.headline { &mut found } else { &mut others };
                 into.push(number(change, between));
@@ -127,44 +124,42 @@ impl Versions {
         let costs = outcomes::costs(&by_version);
         Some(Self { compared, versions, changes, others, unchanged, problems, costs })
     }
-}
 
-impl Versions {
-    /// What `version` is called: `PostgreSQL`.
+    /// Returns the display name, such as `PostgreSQL` for `postgres`.
     pub fn name<'v>(&self, version: &'v str) -> &'v str {
-        match Datastore::called(version) {
-            Some(store) if self.compared == Compared::Datastore => store.title(),
+        match Datastore::from_name(version) {
+            Some(store) if self.compared == ComparedAxis::Datastore => store.title(),
             _ => version,
         }
     }
 
-    /// `What changes from Kubernetes 1.34 to 1.37`.
+    /// Returns the section title: `What changes from Kubernetes 1.34 to 1.37`.
     pub fn title(&self) -> String {
         match self.compared {
-            Compared::Kubernetes => format!("What changes from Kubernetes {}", self.range()),
-            Compared::Datastore => "What changes with another database than etcd".to_owned(),
+            ComparedAxis::Kubernetes => format!("What changes from Kubernetes {}", self.range()),
+            ComparedAxis::Datastore => "What changes with another database than etcd".to_owned(),
         }
     }
 
-    /// What a reader wants to know.
+    /// Returns the heading of the front page.
     pub fn question(&self) -> String {
         match self.compared {
-            Compared::Kubernetes => format!("{}?", self.title()),
-            Compared::Datastore => {
+            ComparedAxis::Kubernetes => format!("{}?", self.title()),
+            ComparedAxis::Datastore => {
                 "Does another database below the API server solve the problems?".to_owned()
             }
         }
     }
 
-    /// What was compared with what.
+    /// Explains the method and its limits.
     pub fn method(&self) -> &'static str {
         match self.compared {
-            Compared::Kubernetes => {
+            ComparedAxis::Kubernetes => {
                 "Each version ran once, in a new cluster, and was compared with the one before it. \
                  By default, each has the etcd that its installers choose, so etcd can be the cause \
                  of a difference."
             }
-            Compared::Datastore => {
+            ComparedAxis::Datastore => {
                 "Each database ran once, without replicas, and was compared with etcd. The others \
                  run behind kine, with its default settings. Durability differs: by default, kab \
                  runs etcd, PostgreSQL and NATS with fsync before each acknowledgement. SQLite \
@@ -174,11 +169,11 @@ impl Versions {
         }
     }
 
-    /// What the columns are called that say where, what was and what is.
+    /// Returns the column headers for the version, the old result and the new result.
     pub fn heads(&self) -> [&'static str; 3] {
         match self.compared {
-            Compared::Kubernetes => ["since", "before", "since then"],
-            Compared::Datastore => ["with", "etcd", "instead"],
+            ComparedAxis::Kubernetes => ["since", "before", "since then"],
+            ComparedAxis::Datastore => ["with", "etcd", "instead"],
         }
     }
 
@@ -188,7 +183,7 @@ impl Versions {
         ends.into_iter().flatten().cloned().collect::<Vec<_>>().join(" to ")
     }
 
-    /// Its tables that are not empty, with their titles.
+    /// Returns the non-empty tables of changes, with their titles.
     pub fn tables(&self) -> Vec<(&'static str, &[VersionChange])> {
         let all =
             [("Answers and headline numbers", &self.changes), ("Other numbers", &self.others)];
@@ -196,56 +191,65 @@ impl Versions {
         all.into_iter().filter(|(_, changes)| !changes.is_empty()).collect()
     }
 
-    /// What becomes of the problems with etcd, for each other database.
-    fn fates(&self) -> String {
+    /// Counts, for each other database, which of etcd's problems remain and which are new.
+    fn datastore_answer(&self) -> String {
         let names = || self.versions.iter().map(|version| self.name(version));
         let others = || names().enumerate().skip(1);
         let count = |at: usize, before: Tone, then: Tone| {
-            let tone = |of: &Outcomes, at: usize| of.found.get(at).map(|found| found.tone);
-            let is_it = |of: &&Outcomes| (tone(of, 0), tone(of, at)) == (Some(before), Some(then));
-            self.problems.iter().filter(is_it).count()
+            let tone = |row: &OutcomeRow, at: usize| row.found.get(at).map(|found| found.tone);
+            let matches =
+                |row: &&OutcomeRow| (tone(row, 0), tone(row, at)) == (Some(before), Some(then));
+            self.problems.iter().filter(matches).count()
         };
-        let stay = |at| count(at, Tone::Bad, Tone::Bad);
+        let remaining = |at| count(at, Tone::Bad, Tone::Bad);
         let new = |at| count(at, Tone::Good, Tone::Bad);
-        let open = |at| count(at, Tone::Bad, Tone::Neutral) + count(at, Tone::Good, Tone::Neutral);
+        let undecided =
+            |at| count(at, Tone::Bad, Tone::Neutral) + count(at, Tone::Good, Tone::Neutral);
         let list = |number: &dyn Fn(usize) -> usize, least: usize| {
             let some = others().filter(|(at, _)| number(*at) >= least);
             some.map(|(at, name)| format!("{} with {name}", number(at)))
                 .collect::<Vec<_>>()
                 .join(", ")
         };
-        let solving = others().filter(|(at, _)| stay(*at) + new(*at) + open(*at) == 0);
+        let solving = others().filter(|(at, _)| remaining(*at) + new(*at) + undecided(*at) == 0);
         let solving: Vec<_> = solving.map(|(_, name)| name).collect();
         let found = match solving.is_empty() {
             true => "No other database solves all problems.".to_owned(),
             false => format!("All problems disappear with {}.", solving.join(" and ")),
         };
-        let all =
-            self.problems.iter().filter(|of| of.found.first().map(|of| of.tone) == Some(Tone::Bad));
-        let mut said =
-            format!("{found} Of {} found with etcd, these stay: {}.", all.count(), list(&stay, 0));
-        for (what, number) in [("New", &new as &dyn Fn(usize) -> usize), ("Not decided", &open)] {
+        let all = self
+            .problems
+            .iter()
+            .filter(|row| row.found.first().map(|row| row.tone) == Some(Tone::Bad));
+        let mut answer = format!(
+            "{found} Of {} found with etcd, these stay: {}.",
+            all.count(),
+            list(&remaining, 0)
+        );
+        for (what, number) in
+            [("New", &new as &dyn Fn(usize) -> usize), ("Not decided", &undecided)]
+        {
             let some = list(number, 1);
             if !some.is_empty() {
-                said.push_str(&format!(" {what}: {some}."));
+                answer.push_str(&format!(" {what}: {some}."));
             }
         }
-        said
+        answer
     }
 
-    /// Every problem, those first that not all versions have, and what a request costs.
-    pub fn side_by_side(&self) -> Vec<&Outcomes> {
-        let is_same = |of: &Outcomes| of.found.windows(2).all(|two| two[0].tone == two[1].tone);
-        let tone = |of: &Outcomes| of.found.iter().map(|found| found.tone).min();
+    /// Returns the table rows: problems that differ between versions, then the other problems, then request costs.
+    pub fn side_by_side(&self) -> Vec<&OutcomeRow> {
+        let is_same = |row: &OutcomeRow| row.found.windows(2).all(|two| two[0].tone == two[1].tone);
+        let tone = |row: &OutcomeRow| row.found.iter().map(|found| found.tone).min();
         let mut problems: Vec<_> = self.problems.iter().collect();
-        problems.sort_by_key(|of| (is_same(of), tone(of)));
+        problems.sort_by_key(|row| (is_same(row), tone(row)));
         problems.into_iter().chain(&self.costs).collect()
     }
 
-    /// What it all comes to.
+    /// Summarizes the comparison for the top of the page.
     pub fn answer(&self) -> String {
-        if self.compared == Compared::Datastore {
-            return self.fates();
+        if self.compared == ComparedAxis::Datastore {
+            return self.datastore_answer();
         }
         let same =
             format!("{} without such a change", counted(self.unchanged.len() as u64, "scenario"));
@@ -263,7 +267,7 @@ impl Versions {
 }
 
 impl VersionChange {
-    /// How it is marked.
+    /// Returns the symbol and colour of the trend.
     pub fn status(&self) -> Status {
         Status::of(match self.trend {
             Trend::Worse => Tone::Bad,
@@ -273,27 +277,27 @@ impl VersionChange {
     }
 }
 
-fn verdict(of: &VerdictChange, (before, version): (&str, &str)) -> VersionChange {
+fn verdict(change: &VerdictChange, (before, version): (&str, &str)) -> VersionChange {
     VersionChange {
-        run: of.run.clone(),
-        system: of_cell(&of.system, &of.cell),
-        what: of.statement.clone(),
-        from: of.a.to_string(),
-        to: of.b.to_string(),
-        trend: of.trend,
+        run: change.run.clone(),
+        system: cell_label(&change.system, &change.cell),
+        what: change.statement.clone(),
+        from: change.a.to_string(),
+        to: change.b.to_string(),
+        trend: change.trend,
         version: version.to_owned(),
         before: before.to_owned(),
     }
 }
 
-fn number(of: &NumberChange, (before, version): (&str, &str)) -> VersionChange {
+fn number(change: &NumberChange, (before, version): (&str, &str)) -> VersionChange {
     VersionChange {
-        run: of.run.clone(),
-        system: of_cell(&of.system, &of.cell),
-        what: of.what.clone(),
-        from: of.a.text.clone(),
-        to: format!("{}{}", of.b.text, by(of.ratio)),
-        trend: of.trend,
+        run: change.run.clone(),
+        system: cell_label(&change.system, &change.cell),
+        what: change.what.clone(),
+        from: change.a.text.clone(),
+        to: format!("{}{}", change.b.text, ratio_suffix(change.ratio)),
+        trend: change.trend,
         version: version.to_owned(),
         before: before.to_owned(),
     }

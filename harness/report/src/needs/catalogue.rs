@@ -1,16 +1,16 @@
-//! The format of `needs.yaml`, which is compiled into kab.
+//! Parses the embedded `needs.yaml`. It maps each application need to the claims that test it, and has a sentence
+//! for each possible result.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use kab_evidence::record::Verdict;
 use kab_scenario::model::Severity;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 #[allow(clippy::expect_used, reason = "the file is part of the source, and tests read it")]
 pub(super) static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| {
-    let yaml = kab_scenario::plain("needs.yaml", include_str!("needs.yaml").to_owned());
+    let yaml = kab_scenario::parse_yaml("needs.yaml", include_str!("needs.yaml").to_owned());
     serde_json::from_value(yaml.expect("needs.yaml is YAML")).expect("needs.yaml has this format")
 });
 
@@ -23,6 +23,7 @@ pub(super) struct Catalogue {
     pub background: Vec<Background>,
 }
 
+/// The possible overall answers, from worst to best, and two sentences that may be added to them.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Answers {
@@ -36,7 +37,7 @@ pub(super) struct Answers {
     pub suited: String,
 }
 
-/// What a suite found, in the first lines of its page.
+/// The overall answer at the top of a suite's front page.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Answer {
@@ -46,6 +47,7 @@ pub struct Answer {
     pub reason: String,
 }
 
+/// One application need, and how the scenario `run` tests it. `yes` and `no` are the sentences for each result.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Need {
@@ -56,6 +58,7 @@ pub(super) struct Need {
     pub concerns: Concerns,
     pub harm: Severity,
     pub run: String,
+    /// The test on Kubernetes without a remedy.
     pub plain: Test,
     pub yes: String,
     pub no: String,
@@ -64,10 +67,10 @@ pub(super) struct Need {
 }
 
 /// Which applications have a need.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Concerns {
-    /// Readers tick it.
+    /// Optional: readers select it in the form "Your case".
     #[default]
     Some,
     /// If it is not met, the overall answer is "No".
@@ -78,6 +81,7 @@ pub enum Concerns {
     Numbers,
 }
 
+/// A need is met if these claims have these verdicts in the matrix cell `cell`.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct Test {
@@ -85,6 +89,7 @@ pub(super) struct Test {
     pub met_if: BTreeMap<String, Verdict>,
 }
 
+/// The test with a remedy. If it passes, the table shows the label `with` and the sentence `says`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Remedy {
@@ -95,6 +100,7 @@ pub(super) struct Remedy {
     pub says: String,
 }
 
+/// The test on PostgreSQL and NATS, with the sentence for each result.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Baseline {
@@ -103,7 +109,7 @@ pub(super) struct Baseline {
     pub no: String,
 }
 
-/// A paragraph below the table that no run decides.
+/// A fixed paragraph below the table, independent of any run.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Background {

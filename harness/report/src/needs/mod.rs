@@ -1,5 +1,6 @@
-//! The table of needs, and the overall answer. `needs.yaml` has the sentences; the verdicts of a suite choose
-//! among them, and its measurements fill in the numbers.
+//! Decides which application needs (transactions, queries, ...) Kubernetes meets, and derives the overall answer.
+//!
+//! `needs.yaml` has the sentences. The verdicts of a suite choose among them, and its measurements fill in the numbers.
 
 mod catalogue;
 #[cfg(test)]
@@ -9,14 +10,13 @@ use kab_evidence::record::{RunState, Verdict};
 use kab_scenario::model::Severity;
 use kab_verdict::number::Number;
 use kab_verdict::results::RunResults;
-use schemars::JsonSchema;
 use serde::Serialize;
 
 pub use catalogue::{Answer, Concerns};
 use catalogue::{Background, CATALOGUE, Need, Test};
 
 /// Whether a system meets a need, the worst first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Support {
     /// The problem occurred, also with the remedy if there is one.
@@ -34,7 +34,7 @@ impl Support {
         ["❌", "⚠️", "✅", "–"][self as usize]
     }
 
-    /// The sign of HTML pages, which cannot count on a font with emojis.
+    /// Returns the symbol for HTML pages, which cannot rely on a font with emojis.
     pub(crate) const fn sign(self) -> &'static str {
         ["✗", "!", "✓", "–"][self as usize]
     }
@@ -45,7 +45,7 @@ impl Support {
 }
 
 /// One row of the table.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct NeedResult {
     /// Its name in the URL of "Your case".
@@ -62,15 +62,15 @@ pub struct NeedResult {
     pub run: Option<&'static str>,
     /// The result of custom resources.
     pub support: Support,
-    /// The same in words, with the remedy.
+    /// `support` in words, including the name of the remedy.
     pub label: &'static str,
     /// False if the remedy is not available on a managed cluster.
     pub managed: bool,
-    /// What was measured.
+    /// The measured result of custom resources.
     pub sentence: String,
     /// The result of PostgreSQL and NATS.
     pub baseline: Support,
-    /// What was measured there.
+    /// The measured result of PostgreSQL and NATS.
     pub baseline_text: String,
 }
 
@@ -202,7 +202,7 @@ impl Need {
         })
     }
 
-    /// Replaces each `{arm}` and `{arm:path}`; none if the run lacks one of these numbers.
+    /// Replaces the placeholders `{arm}` and `{arm:path}` with measurements. Returns `None` if one is missing.
     fn fill(&self, sentence: &str, run: &RunResults) -> Option<String> {
         let mut pieces = sentence.split('{');
         let mut filled = pieces.next()?.to_owned();
@@ -224,15 +224,15 @@ impl Need {
 }
 
 impl Test {
-    /// One opposite verdict decides it. Otherwise, none unless all claims were decided.
+    /// Returns false if any claim has the opposite verdict, true if all match, and `None` if some are undecided.
     fn is_met(&self, run: &RunResults) -> Option<bool> {
-        let agrees = |(claim, wanted): (&String, &Verdict)| {
+        let agrees = |(claim, expected): (&String, &Verdict)| {
             let found = run
                 .record
                 .verdicts
                 .iter()
                 .find(|found| found.cell == self.cell && found.claim == *claim)?;
-            (found.verdict != Verdict::Inconclusive).then_some(found.verdict == *wanted)
+            (found.verdict != Verdict::Inconclusive).then_some(found.verdict == *expected)
         };
         let results: Vec<_> = self.met_if.iter().map(agrees).collect();
         if results.contains(&Some(false)) {

@@ -1,4 +1,4 @@
-//! Flips the verdicts of the published runs.
+//! Tests the table of needs by changing the verdicts of the published runs, so that every outcome occurs.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -22,15 +22,15 @@ static PUBLISHED: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
     names.into_iter().map(read).collect()
 });
 
-fn flip(runs: &mut [RunResults], need: &Need, test: &Test, met: Option<bool>) {
+fn set_verdicts(runs: &mut [RunResults], need: &Need, test: &Test, met: Option<bool>) {
     let verdicts = &mut runs.iter_mut().find(|run| run.name == need.run).unwrap().record.verdicts;
-    for (claim, wanted) in &test.met_if {
+    for (claim, expected) in &test.met_if {
         let found =
             verdicts.iter_mut().find(|found| found.cell == test.cell && found.claim == *claim);
         assert!(found.is_some(), "{} has no claim {claim} in {}", need.run, test.cell);
         found.unwrap().verdict = match met {
             None => Verdict::Inconclusive,
-            Some(met) if met == (*wanted == Verdict::Confirmed) => Verdict::Confirmed,
+            Some(met) if met == (*expected == Verdict::Confirmed) => Verdict::Confirmed,
             Some(_) => Verdict::Refuted,
         };
     }
@@ -49,7 +49,7 @@ fn each_row_follows_its_verdicts_and_each_sentence_finds_its_numbers() {
     let mut runs = PUBLISHED.clone();
     for need in &CATALOGUE.needs {
         let mut with = |test: &Test, met| {
-            flip(&mut runs, need, test, met);
+            set_verdicts(&mut runs, need, test, met);
             need.result(runs.iter().find(|run| need.is_tested_by(run)))
         };
         let id = &need.id;
@@ -73,9 +73,9 @@ fn each_row_follows_its_verdicts_and_each_sentence_finds_its_numbers() {
 #[test]
 fn the_answer_follows_the_verdicts_up_to_no() {
     let mut runs = PUBLISHED.clone();
-    CATALOGUE.needs.iter().for_each(|need| flip(&mut runs, need, &need.plain, Some(true)));
+    CATALOGUE.needs.iter().for_each(|need| set_verdicts(&mut runs, need, &need.plain, Some(true)));
     let mut with = |id: &str, met| {
-        flip(&mut runs, need(id), &need(id).plain, met);
+        set_verdicts(&mut runs, need(id), &need(id).plain, met);
         let Answer { verdict, reason } = answer(&table(&runs));
         (verdict, reason, table(&runs)[0].id)
     };

@@ -1,26 +1,27 @@
-//! One card for each claim, with what became of it in each matrix cell.
+//! Builds a card for each claim: its verdicts in all matrix cells, and the rules and values that decided them.
 
 use kab_evidence::record::{CellRecord, RunRecord, VerdictRecord};
 use kab_scenario::model::Claim;
-use kab_verdict::extent::{Axes, amount, axes, extent, longest, plain, spaced};
+use kab_verdict::axes::{Axes, amount, axes, longest, plain, spaced};
+use kab_verdict::extent::extent;
 use kab_verdict::number::Number;
 use kab_verdict::tone::{Tone, truth};
 use kab_verdict::{CellMeasurements, Judged};
 
-use super::cell_name;
-use crate::prose::{Prose, code, prose};
-use crate::words::{self, Status};
+use crate::display::labels::{self, Status, cell_name};
+use crate::display::prose::{Prose, code, prose};
+use crate::ordered;
 
-/// What became of one claim.
+/// The results of one claim.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Card {
     /// The claim's id.
     pub claim: String,
-    /// Whether it checks the scenario, and not a system.
+    /// True for a control check, which tests the scenario itself.
     pub control: bool,
-    /// What is true, the worst news first. Never none.
+    /// The distinct results, the worst first. Never empty.
     pub outcomes: Vec<Outcome>,
-    /// From which value of an axis on there is a problem.
+    /// Sentences that say at which axis values the problem starts.
     pub extent: Vec<String>,
     /// The matrix cells, if there are several.
     pub grid: Option<Grid>,
@@ -28,20 +29,18 @@ pub struct Card {
     pub threshold: Option<Prose>,
     /// Verdicts that the scenario does not expect.
     pub surprises: Vec<String>,
-    /// The rules it was decided by.
+    /// The claim's expressions, each with a label.
     pub rules: Vec<(&'static str, Prose)>,
-    /// Each matrix cell, and why it was decided so.
     pub cells: Vec<Detail>,
 }
 
-/// What is true in some matrix cells.
+/// A result that one or more matrix cells share.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
-    /// Good or bad news.
     pub status: Status,
-    /// A sentence that is true there.
+    /// The claim or its opposite, depending on the verdict.
     pub sentence: Prose,
-    /// Where, if not everywhere.
+    /// Names the cells. Empty if the result applies to all.
     pub cells: String,
     /// The values that decided it: once if they are the same in all its cells, or else for each cell.
     pub reasons: Vec<Prose>,
@@ -50,41 +49,36 @@ pub struct Outcome {
 /// Matrix cells as a table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Grid {
-    /// What the numbers are, by the name that claims use.
+    /// The measurement path of the numbers.
     pub what: String,
-    /// Heads of the columns; the first is over the names of the rows.
+    /// Column headers, starting with the one above the row names.
     pub head: Vec<String>,
-    /// Rows by name: a status and a number, where there was such a cell.
     pub rows: Vec<GridRow>,
 }
 
-/// The name of a row, and its cells.
+/// The name of a row, and a status and a number for each column that was tested.
 pub type GridRow = (String, Vec<Option<(Status, String)>>);
 
-/// Why a claim was decided so in one matrix cell.
+/// The verdict in one matrix cell, with its reason.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Detail {
-    /// The cell.
     pub cell: String,
-    /// What became of it.
-    pub status: Status,
     /// The verdict as the JSON report has it.
     pub verdict: String,
-    /// Why.
     pub reason: Prose,
-    /// What the rules read.
+    /// The path and value of each measurement that the rules read.
     pub measurements: Vec<(String, String)>,
 }
 
-/// A verdict, and all that is known of its cell.
-struct Judgement<'a> {
+/// A verdict with the record and the measurements of its cell.
+struct CellVerdict<'a> {
     verdict: &'a VerdictRecord,
     cell: Option<(&'a CellRecord, &'a CellMeasurements)>,
     status: Status,
     sentence: String,
 }
 
-/// One card for each claim that was judged, in the order of the scenario.
+/// Returns a card for each evaluated claim, in the order of the scenario.
 pub(super) fn cards(judged: &Judged) -> Vec<Card> {
     judged.claims.iter().filter_map(|claim| card(judged, claim)).collect()
 }
@@ -92,8 +86,8 @@ pub(super) fn cards(judged: &Judged) -> Vec<Card> {
 fn card(judged: &Judged, claim: &Claim) -> Option<Card> {
     let cells = || judged.record.cells.iter().zip(&judged.cells);
     let verdicts = judged.record.verdicts.iter().filter(|verdict| verdict.claim == claim.id);
-    let mut all: Vec<Judgement<'_>> = verdicts
-        .map(|verdict| Judgement {
+    let mut all: Vec<CellVerdict<'_>> = verdicts
+        .map(|verdict| CellVerdict {
             verdict,
             cell: cells().find(|(cell, _)| cell.id == verdict.cell),
             status: match claim.control {
@@ -102,7 +96,7 @@ fn card(judged: &Judged, claim: &Claim) -> Option<Card> {
             },
             sentence: match claim.control {
                 true => truth(&claim.statement, claim.otherwise.as_deref(), verdict.verdict),
-                false => words::sentence(
+                false => labels::sentence(
                     &claim.statement,
                     claim.otherwise.as_deref(),
                     Tone::of(claim, verdict.verdict),
@@ -113,10 +107,11 @@ fn card(judged: &Judged, claim: &Claim) -> Option<Card> {
         .collect();
     let details = all.iter().map(detail).collect();
     let grid = grid(claim, &all);
-    let surprises = all.iter().filter(|one| !one.verdict.as_expected());
-    let surprise = |one: &Judgement<'_>| {
-        let expected = one.verdict.expected.map(|verdict| verdict.to_string()).unwrap_or_default();
-        let (cell, verdict) = (name(one), one.verdict.verdict);
+    let surprises = all.iter().filter(|entry| !entry.verdict.as_expected());
+    let surprise = |entry: &CellVerdict<'_>| {
+        let expected =
+            entry.verdict.expected.map(|verdict| verdict.to_string()).unwrap_or_default();
+        let (cell, verdict) = (name(entry), entry.verdict.verdict);
         format!("{cell}: the scenario expects this claim to be {expected}, and it is {verdict}.")
     };
     let mut rules: Vec<_> = claim.needs.iter().map(|need| ("needs", code(need))).collect();
@@ -132,16 +127,16 @@ fn card(judged: &Judged, claim: &Claim) -> Option<Card> {
         cells: details,
         outcomes: Vec::new(),
     };
-    all.sort_by_key(|one| one.status.tone);
+    all.sort_by_key(|entry| entry.status.tone);
     (!all.is_empty()).then(|| Card { outcomes: outcomes(&all), ..card })
 }
 
-/// From which values on the problem occurs, for each system.
-fn extents(all: &[Judgement<'_>]) -> Vec<String> {
+/// Describes for each system at which axis values the problem starts.
+fn extents(all: &[CellVerdict<'_>]) -> Vec<String> {
     let mut systems = std::collections::BTreeMap::<_, Vec<_>>::new();
-    for one in all {
-        let tone = one.cell.map(|(cell, _)| (&cell.axes, one.status.tone));
-        systems.entry(words::system(&one.verdict.system)).or_default().extend(tone);
+    for entry in all {
+        let tone = entry.cell.map(|(cell, _)| (&cell.axes, entry.status.tone));
+        systems.entry(labels::system(&entry.verdict.system)).or_default().extend(tone);
     }
     let mut lines = Vec::new();
     for (system, tones) in &systems {
@@ -151,62 +146,50 @@ fn extents(all: &[Judgement<'_>]) -> Vec<String> {
     lines
 }
 
-fn name(of: &Judgement<'_>) -> String {
-    of.cell.map_or_else(|| of.verdict.cell.clone(), |(cell, _)| cell_name(cell))
+fn name(entry: &CellVerdict<'_>) -> String {
+    entry.cell.map_or_else(|| entry.verdict.cell.clone(), |(cell, _)| cell_name(cell))
 }
 
-fn detail(of: &Judgement<'_>) -> Detail {
+fn detail(entry: &CellVerdict<'_>) -> Detail {
     Detail {
-        cell: name(of),
-        status: of.status,
-        verdict: of.verdict.verdict.to_string(),
-        reason: prose(&of.verdict.reason),
-        measurements: of.verdict.measurements.clone().into_iter().collect(),
+        cell: name(entry),
+        verdict: entry.verdict.verdict.to_string(),
+        reason: prose(&entry.verdict.reason),
+        measurements: entry.verdict.measurements.clone().into_iter().collect(),
     }
 }
 
-/// What is true, each sentence once.
-fn outcomes(all: &[Judgement<'_>]) -> Vec<Outcome> {
-    let mut groups: Vec<Vec<&Judgement<'_>>> = Vec::new();
-    for one in all {
-        match groups.iter_mut().find(|group| group[0].sentence == one.sentence) {
-            Some(group) => group.push(one),
-            None => groups.push(vec![one]),
-        }
-    }
-    let of_system = |system: &str| all.iter().filter(|one| one.verdict.system == system).count();
-    let outcome = |group: &Vec<&Judgement<'_>>| {
-        let mut systems: Vec<&str> = Vec::new();
-        for one in group {
-            if !systems.contains(&one.verdict.system.as_str()) {
-                systems.push(&one.verdict.system);
-            }
-        }
+/// Groups the cells that have the same result.
+fn outcomes(all: &[CellVerdict<'_>]) -> Vec<Outcome> {
+    let groups = ordered::group(all.iter().map(|entry| (&entry.sentence, entry)));
+    let of_system =
+        |system: &str| all.iter().filter(|entry| entry.verdict.system == system).count();
+    let outcome = |group: &Vec<&CellVerdict<'_>>| {
+        let systems = ordered::unique(group.iter().map(|entry| entry.verdict.system.as_str()));
         let whole: usize = systems.iter().map(|system| of_system(system)).sum();
-        let alike = group.iter().all(|one| one.verdict.reason == group[0].verdict.reason);
-        let reasons = group.iter().take(if alike { 1 } else { group.len() }).map(|one| {
-            let reason = without_rule(&one.verdict.reason);
-            prose(&if alike { reason } else { format!("{}: {reason}", name(one)) })
+        let same_reason = group.iter().all(|entry| entry.verdict.reason == group[0].verdict.reason);
+        let reasons = group.iter().take(if same_reason { 1 } else { group.len() }).map(|entry| {
+            let reason = without_rule(&entry.verdict.reason);
+            prose(&if same_reason { reason } else { format!("{}: {reason}", name(entry)) })
         });
         Outcome {
             status: group[0].status,
             sentence: prose(&group[0].sentence),
             cells: match whole == group.len() {
                 true if group.len() == all.len() => String::new(),
-                true => systems.into_iter().map(words::system).collect::<Vec<_>>().join("; "),
-                false if alike && group.len() <= 4 => {
-                    group.iter().map(|one| name(one)).collect::<Vec<_>>().join("; ")
+                true => systems.into_iter().map(labels::system).collect::<Vec<_>>().join("; "),
+                false if same_reason && group.len() <= 4 => {
+                    group.iter().map(|entry| name(entry)).collect::<Vec<_>>().join("; ")
                 }
                 false => format!("{} of {} combinations", group.len(), all.len()),
             },
             reasons: reasons.collect(),
         }
     };
-    groups.iter().map(outcome).collect()
+    groups.iter().map(|(_, group)| outcome(group)).collect()
 }
 
-/// `reason` without the rule that is true, which the details show. A rule that is false stays: it says what
-/// was needed.
+/// Removes a true rule from `reason`, because the details show it. A false rule stays, to show what was required.
 fn without_rule(reason: &str) -> String {
     let parts = reason.split_once("` is true: ");
     let short =
@@ -214,46 +197,43 @@ fn without_rule(reason: &str) -> String {
     short.unwrap_or_else(|| reason.to_owned())
 }
 
-/// The cells as a table; none if there is but one.
-fn grid(claim: &Claim, all: &[Judgement<'_>]) -> Option<Grid> {
+/// Arranges the cells as a table along the longest axis. Returns `None` for a single cell.
+fn grid(claim: &Claim, all: &[CellVerdict<'_>]) -> Option<Grid> {
     if all.len() < 2 {
         return None;
     }
     let no_axes = Axes::new();
     let axes_of =
-        |one: &Judgement<'_>| one.cell.map_or(no_axes.clone(), |(cell, _)| cell.axes.clone());
-    let every: Vec<Axes> = all.iter().map(axes_of).collect();
-    let over = longest(every.iter());
-    let several = all.iter().any(|one| one.verdict.system != all[0].verdict.system);
-    let path = read(claim, all[0].verdict);
+        |entry: &CellVerdict<'_>| entry.cell.map_or(no_axes.clone(), |(cell, _)| cell.axes.clone());
+    let all_axes: Vec<Axes> = all.iter().map(axes_of).collect();
+    let over = longest(all_axes.iter());
+    let has_several_systems = all.iter().any(|entry| entry.verdict.system != all[0].verdict.system);
+    let path = main_measurement(claim, all[0].verdict);
     let mut placed: Vec<(f64, String, String, (Status, String))> = Vec::new();
-    for (one, of) in all.iter().zip(&every) {
+    for (entry, values) in all.iter().zip(&all_axes) {
         let (row, others) = match &over {
-            Some(over) => (of.get(over).map(plain).unwrap_or_default(), axes(of, over)),
-            None => (axes(of, ""), String::new()),
+            Some(over) => (values.get(over).map(plain).unwrap_or_default(), axes(values, over)),
+            None => (axes(values, ""), String::new()),
         };
-        let system = words::system(&one.verdict.system);
-        let column = match (several, others.is_empty()) {
+        let system = labels::system(&entry.verdict.system);
+        let column = match (has_several_systems, others.is_empty()) {
             (true, true) => system.to_owned(),
             (true, false) => format!("{system}, {others}"),
             (false, _) => others,
         };
-        let number = path.as_deref().zip(one.cell).and_then(|(path, (_, of))| Number::at(path, of));
-        let at = over.as_ref().and_then(|over| amount(of.get(over)?)).unwrap_or_default();
+        let number =
+            path.as_deref().zip(entry.cell).and_then(|(path, cell)| Number::at(path, cell.1));
+        let at = over.as_ref().and_then(|over| amount(values.get(over)?)).unwrap_or_default();
         let number = number.map(|number| number.text).unwrap_or_default();
-        // Systems alone stand below each other.
+        // Without axes, each system is a row.
         let (row, column) =
             if over.is_none() && row.is_empty() { (column, row) } else { (row, column) };
-        placed.push((at, row, column, (one.status, number)));
+        placed.push((at, row, column, (entry.status, number)));
     }
     placed.sort_by(|a, b| a.0.total_cmp(&b.0));
-    let (mut head, mut rows) = (Vec::new(), Vec::<GridRow>::new());
-    for (_, _, column, _) in &placed {
-        if !head.contains(column) {
-            head.push(column.clone());
-        }
-    }
+    let mut head = ordered::unique(placed.iter().map(|(_, _, column, _)| column.clone()));
     head.sort();
+    let mut rows = Vec::<GridRow>::new();
     for (_, row, column, found) in placed {
         let at = rows.iter().position(|(name, _)| *name == row).unwrap_or_else(|| {
             rows.push((row, vec![None; head.len()]));
@@ -267,17 +247,17 @@ fn grid(claim: &Claim, all: &[Judgement<'_>]) -> Option<Grid> {
     Some(Grid { what: path.unwrap_or_default(), head, rows })
 }
 
-/// The measurement that `claim` is about: the first that its rules name.
-fn read(claim: &Claim, verdict: &VerdictRecord) -> Option<String> {
+/// Returns the first measurement in the claim's `confirmed` rule.
+fn main_measurement(claim: &Claim, verdict: &VerdictRecord) -> Option<String> {
     let place = |path: &&String| claim.confirmed.find(path.as_str());
     let named = verdict.measurements.keys().filter(|path| place(path).is_some());
-    // Of `a.p99` and `a.p999` at one place, the longer one is meant.
+    // `a.p99` also matches at the start of `a.p999`, so prefer the longer path.
     named.min_by_key(|path| (place(path), usize::MAX - path.len())).cloned()
 }
 
-/// Why the numbers may not be used: of the run, then of each cell.
+/// Lists why measurements are invalid: first for the whole run, then for each cell.
 pub(super) fn validity_problems(record: &RunRecord) -> Vec<(String, Vec<Prose>)> {
-    let reasons = |of: &[String]| of.iter().map(|reason| prose(reason)).collect::<Vec<_>>();
+    let reasons = |texts: &[String]| texts.iter().map(|reason| prose(reason)).collect::<Vec<_>>();
     let run = ("The whole run".to_owned(), reasons(&record.validity.invalid_because));
     let cells =
         record.cells.iter().map(|cell| (cell_name(cell), reasons(&cell.validity.invalid_because)));

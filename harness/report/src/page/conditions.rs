@@ -1,4 +1,5 @@
-//! The conditions that every number was taken under, and how to run it again.
+//! Describes the conditions of a run: versions, hardware, durability, background load and calibration. Readers need
+//! them to decide whether the numbers apply to their own cluster.
 
 use kab_evidence::calibration::{Calibration, Status};
 use kab_evidence::record::{CellRecord, Conditions, RunRecord, RunState};
@@ -6,55 +7,56 @@ use kab_scenario::model::Datastore;
 use kab_verdict::Nanos;
 use kab_verdict::value::{grouped, percent, significant};
 
-use super::{NO_DATA, cell_name};
+use crate::display::labels::{self, cell_name};
+use crate::display::numbers::{NO_DATA, byte_size};
 
-/// A program that was run.
+/// The binary and the command line of a component.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Program {
-    /// Which component.
     pub name: String,
     /// Where it came from, and its SHA-256.
     pub origin: Vec<String>,
-    /// Its arguments.
     pub arguments: Vec<String>,
 }
 
-/// The conditions, as label and value.
+/// Returns the rows of the "Conditions" table, as label and value.
 pub(super) fn conditions(record: &RunRecord) -> Vec<(String, String)> {
-    let c = &record.conditions;
+    let conditions = &record.conditions;
     let mut rows: Vec<(String, String)> = Vec::new();
     let mut row = |label: &str, value: String| {
         let value = if value.is_empty() { NO_DATA.to_owned() } else { value };
         rows.push((label.to_owned(), value));
     };
-    row("provider", c.provider.clone());
-    let versions: Vec<_> = c.versions.iter().map(|(of, v)| format!("{of} {v}")).collect();
-    row("versions", versions.join(", "));
+    if let Some(name) = last_remedy(record) {
+        row("server settings shown", format!("with the remedy {name}; other arms may differ"));
+    }
+    row("provider", conditions.provider.clone());
+    row("versions", labels::versions(&conditions.versions));
     row("kab", record.kab_version.clone());
-    if !c.provider.is_empty() && c.etcd_members > 0 {
-        for (label, value) in storage(c) {
+    if !conditions.provider.is_empty() && conditions.etcd_members > 0 {
+        for (label, value) in storage(conditions) {
             row(label, value);
         }
-        if c.apiserver_tracing {
+        if conditions.apiserver_tracing {
             let on = "on for every request, which costs the API server CPU time";
             row("API server tracing", on.to_owned());
         }
     }
-    // What is told above with what it means is not told again.
-    for (name, value) in c.settings.iter().filter(|(name, _)| *name != "etcd fsync") {
+    // `storage` has already listed this setting, with an explanation.
+    for (name, value) in conditions.settings.iter().filter(|(name, _)| *name != "etcd fsync") {
         row(name, value.clone());
     }
-    let host = &c.host;
+    let host = &conditions.host;
     if host.cores > 0 {
         row("CPU cores", format!("{} x {}", host.cores, host.cpu));
-        row("memory", bytes(host.memory_bytes));
+        row("memory", byte_size(host.memory_bytes));
         row("kernel", host.kernel.clone());
         row("file system of the test cluster's data", host.file_system.clone());
     }
     for cell in &record.cells {
         pressure(cell, &mut row);
     }
-    row("load generator", cited(c.calibration.as_ref()));
+    row("load generator", calibration_summary(conditions.calibration.as_ref()));
     row("began", record.clock.wall.to_string());
     for resumption in &record.resumed {
         row("resumed", resumption.clock.wall.to_string());
@@ -75,22 +77,25 @@ pub(super) fn conditions(record: &RunRecord) -> Vec<(String, String)> {
     rows
 }
 
-/// What stored the API server's objects, and how durably. PostgreSQL and NATS report their own settings.
-fn storage(c: &Conditions) -> Vec<(&'static str, String)> {
-    let kine = c.versions.get("kine");
-    let etcd = c.has_etcd().then(|| format!("{} etcd", c.etcd_members));
+/// Describes the API server's database and its durability. PostgreSQL and NATS report their own settings.
+fn storage(conditions: &Conditions) -> Vec<(&'static str, String)> {
+    let kine = conditions.versions.get("kine");
+    let etcd = conditions.has_etcd().then(|| format!("{} etcd", conditions.etcd_members));
     let stores: Vec<_> = etcd.into_iter().chain(kine.map(|_| "1 kine".to_owned())).collect();
-    let topology = format!("{}, {} kube-apiserver", stores.join(" or "), c.apiservers);
+    let topology = format!("{}, {} kube-apiserver", stores.join(" or "), conditions.apiservers);
     let mut rows = vec![("topology", topology)];
-    if c.has_etcd() {
-        let fsync = if c.fsync && c.host.file_system == "tmpfs" {
+    if conditions.has_etcd() {
+        let fsync = if conditions.fsync && conditions.host.file_system == "tmpfs" {
             "on, but all data is in memory (tmpfs): no write waits for a disk"
-        } else if c.fsync {
+        } else if conditions.fsync {
             "on: a write is acknowledged only when it is on disk"
         } else {
             "OFF: an acknowledged write may not survive a power failure"
         };
-        rows.extend([("etcd fsync", fsync.to_owned()), ("etcd quota", bytes(c.etcd_quota_bytes))]);
+        rows.extend([
+            ("etcd fsync", fsync.to_owned()),
+            ("etcd quota", byte_size(conditions.etcd_quota_bytes)),
+        ]);
     }
     if kine.is_some_and(|version| version.contains(Datastore::Sqlite.title())) {
         let fsync = "not at each commit (kine's default): an acknowledged write may not survive a \
@@ -100,28 +105,28 @@ fn storage(c: &Conditions) -> Vec<(&'static str, String)> {
     rows
 }
 
-/// How the generator stood against a server whose answers are known.
-fn cited(calibration: Option<&Calibration>) -> String {
-    let Some(of) = calibration else {
+/// Summarizes the result of `kab calibrate`.
+fn calibration_summary(calibration: Option<&Calibration>) -> String {
+    let Some(calibration) = calibration else {
         return "not calibrated: run kab calibrate".to_owned();
     };
-    let mut text = format!("calibrated on {}", of.at.strftime("%Y-%m-%d %H:%M UTC"));
-    text.push_str(if of.quick { " (quick)" } else { "" });
+    let mut text = format!("calibrated on {}", calibration.at.strftime("%Y-%m-%d %H:%M UTC"));
+    text.push_str(if calibration.quick { " (quick)" } else { "" });
     text.push_str(&format!(
         ": {} of {} properties hold",
-        of.with(Status::Pass).len(),
-        of.findings.len()
+        calibration.with(Status::Pass).len(),
+        calibration.findings.len()
     ));
     for (status, what) in [(Status::Fail, "DO NOT HOLD"), (Status::Invalid, "were not measured")] {
-        let names = of.with(status);
+        let names = calibration.with(status);
         if !names.is_empty() {
             text.push_str(&format!("; {what}: {}", names.join(", ")));
         }
     }
-    match &of.ceiling {
+    match &calibration.ceiling {
         Some(ceiling) => text.push_str(&format!(
             "; its limit is {} operations per second over {}",
-            grouped(whole(ceiling.per_second)),
+            grouped(floor(ceiling.per_second)),
             ceiling.transport
         )),
         None => text.push_str("; no limit found"),
@@ -129,158 +134,72 @@ fn cited(calibration: Option<&Calibration>) -> String {
     text
 }
 
-/// A rate without its fraction.
-fn whole(per_second: f64) -> u64 {
+/// Rounds a rate down to an integer.
+fn floor(per_second: f64) -> u64 {
     std::time::Duration::try_from_secs_f64(per_second).unwrap_or_default().as_secs()
 }
 
-/// What the machine did while the steps of `cell` ran.
+/// Adds a row with the machine's CPU use and pressure while `cell` ran.
 fn pressure(cell: &CellRecord, row: &mut impl FnMut(&str, String)) {
-    let Some(p) = &cell.pressure else {
+    let Some(pressure) = &cell.pressure else {
         row(&format!("machine during {}", cell_name(cell)), NO_DATA.to_owned());
         return;
     };
-    let share = |of: Option<f64>| of.map_or_else(|| NO_DATA.to_owned(), percent);
+    let share = |value: Option<f64>| value.map_or_else(|| NO_DATA.to_owned(), percent);
     row(
         &format!("machine during {}", cell_name(cell)),
         format!(
             "{} CPU cores used by this run, {} by anything else; {} stolen by the hypervisor; \
              some task waited for a CPU core {} of the time, for the disk {}, for memory {} (PSI)",
-            significant(p.own_cores),
-            significant(p.foreign_cores()),
-            percent(p.steal),
-            share(p.cpu_some),
-            share(p.io_some),
-            share(p.memory_some),
+            significant(pressure.own_cores),
+            significant(pressure.background_cores()),
+            percent(pressure.steal),
+            share(pressure.cpu_some),
+            share(pressure.io_some),
+            share(pressure.memory_some),
         ),
     );
 }
 
-/// The programs that were run, by component.
+/// Lists each component that has a recorded binary or command line.
 pub(super) fn programs(record: &RunRecord) -> Vec<Program> {
-    let c = &record.conditions;
-    let mut names: Vec<&String> = c.command_lines.keys().collect();
-    names.extend(
-        c.assets
-            .iter()
-            .map(|asset| &asset.name)
-            .filter(|name| !c.command_lines.contains_key(*name)),
-    );
+    let conditions = &record.conditions;
+    let mut names: Vec<&String> = conditions.command_lines.keys().collect();
+    let binaries = conditions.assets.iter().map(|asset| &asset.name);
+    names.extend(binaries.filter(|name| !conditions.command_lines.contains_key(*name)));
     let origin = |name: &str| {
-        let assets = c.assets.iter().filter(|asset| asset.name == name);
+        let assets = conditions.assets.iter().filter(|asset| asset.name == name);
         assets.map(|a| format!("{}; SHA-256 {}", a.origin, a.sha256)).collect()
     };
     let program = |name: &String| Program {
         name: name.clone(),
         origin: origin(name),
-        arguments: c.command_lines.get(name).cloned().unwrap_or_default(),
+        arguments: conditions.command_lines.get(name).cloned().unwrap_or_default(),
     };
     names.into_iter().map(program).collect()
 }
 
-/// A longer setting is shortened where it is only to be recognised.
-const LONGEST_SETTING: usize = 100;
-
-/// The command that runs it again: one that kab does not bring along is in the run's folder.
-pub(super) fn command(record: &RunRecord) -> String {
-    let scenario = &record.scenario;
-    let known = kab_scenario::catalogue::is_built_in(&scenario.name);
-    let what = if known { &scenario.name } else { "scenario.yaml" };
-    let mut command = format!("kab run {} --seed {}", quoted(what), scenario.seed);
-    // `--operator` sets two fields, with all manifests.
-    let is_operators = |set: &&String| set.starts_with("entity={") || set.starts_with("operator={");
-    if scenario.set.iter().any(|set| is_operators(&set)) {
-        command.push_str(" --operator FILE");
-    }
-    for set in scenario.set.iter().filter(|set| !is_operators(set)) {
-        command.push_str(&format!(" --set {}", quoted(set)));
-    }
-    command
-}
-
-/// The beginning of a setting: one can contain a whole manifest.
-fn brief(set: &str) -> String {
-    match set.char_indices().nth(LONGEST_SETTING) {
-        Some((end, _)) => format!("{}…", &set[..end]),
-        None => set.to_owned(),
-    }
-}
-
-/// The conditions in a line: what an architect must compare with his own.
+/// Summarizes versions and hardware in one line.
 pub(super) fn valid_for(record: &RunRecord) -> String {
-    let c = &record.conditions;
-    let versions = c.versions.iter().map(|(of, version)| format!("{of} {version}"));
-    let mut said: Vec<String> =
-        versions.map(|said| said.replace("kubernetes ", "Kubernetes ")).collect();
-    if c.host.cores > 0 {
-        said.push(format!("{} CPU cores for everything", c.host.cores));
-        said.push(format!("{} of memory", bytes(c.host.memory_bytes)));
+    let conditions = &record.conditions;
+    let versions = conditions.versions.iter().map(|(name, version)| format!("{name} {version}"));
+    let mut parts: Vec<String> =
+        versions.map(|parts| parts.replace("kubernetes ", "Kubernetes ")).collect();
+    if conditions.host.cores > 0 {
+        parts.push(format!("{} CPU cores for everything", conditions.host.cores));
+        parts.push(format!("{} of memory", byte_size(conditions.host.memory_bytes)));
     }
-    if c.has_etcd() && last_remedy(record).is_none() {
-        let members = if c.etcd_members == 1 { "member" } else { "members" };
-        said.push(format!("{} etcd {members}", c.etcd_members));
+    if conditions.has_etcd() && last_remedy(record).is_none() {
+        let members = if conditions.etcd_members == 1 { "member" } else { "members" };
+        parts.push(format!("{} etcd {members}", conditions.etcd_members));
     }
-    said.join(", ")
+    parts.join(", ")
 }
 
 /// The remedy in the last cell on Kubernetes. The record has the server settings of that cell.
-pub(super) fn last_remedy(record: &RunRecord) -> Option<&str> {
+fn last_remedy(record: &RunRecord) -> Option<&str> {
     let cell = record.cells.iter().rfind(|cell| cell.system != "conventional")?;
     kab_scenario::model::remedy_of(&cell.axes)
-}
-
-/// Steps that any cluster can take.
-const HARMLESS: [&str; 8] =
-    ["seed", "load", "search", "subscribe", "wait", "check", "contend", "transfer"];
-
-/// The command that measures the same elsewhere: in a cluster of the reader's own where that can
-/// be, else on the reader's machine.
-pub(super) fn own(record: &RunRecord, tests_operator: bool) -> String {
-    let known = kab_scenario::catalogue::is_built_in(&record.scenario.name);
-    let name = if known { &record.scenario.name } else { "scenario.yaml" };
-    let mut steps = record.cells.iter().flat_map(|cell| &cell.steps);
-    let existing = steps.all(|step| HARMLESS.contains(&step.verb.as_str()));
-    let options = match (tests_operator, existing) {
-        (true, _) => " --operator FILE",
-        (false, true) => " --provider existing --context CONTEXT",
-        (false, false) => "",
-    };
-    format!("kab run {}{options}", quoted(name))
-}
-
-/// What identifies the run's input.
-pub(super) fn input(record: &RunRecord) -> Vec<(String, String)> {
-    let scenario = &record.scenario;
-    let set: Vec<_> = scenario.set.iter().map(|set| brief(set)).collect();
-    let set = if set.is_empty() { "none".to_owned() } else { set.join(", ") };
-    [
-        ("run", record.run.clone()),
-        ("kab", record.kab_version.clone()),
-        ("scenario", scenario.name.clone()),
-        ("SHA-256 of the scenario", scenario.sha256.clone()),
-        ("seed", scenario.seed.to_string()),
-        ("settings (--set)", set),
-    ]
-    .map(|(label, value)| (label.to_owned(), value))
-    .to_vec()
-}
-
-/// `text` as a shell reads one word.
-fn quoted(text: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=:,%+@".contains(c);
-    if !text.is_empty() && text.chars().all(plain) {
-        return text.to_owned();
-    }
-    format!("'{}'", text.replace('\'', "'\\''"))
-}
-
-fn bytes(count: u64) -> String {
-    let units = [("GiB", 1u64 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
-    let unit = units.iter().find(|(_, size)| count >= *size);
-    unit.map_or_else(
-        || format!("{count} B"),
-        |(name, size)| format!("{} {name}", significant(count as f64 / *size as f64)),
-    )
 }
 
 #[cfg(test)]
@@ -291,7 +210,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_calibration_is_cited_with_what_does_not_hold() {
+    fn the_calibration_summary_names_failed_checks() {
         let finding = |property: &str, status| Finding {
             property: property.into(),
             set: String::new(),
@@ -317,11 +236,11 @@ mod tests {
             }),
         };
         assert_eq!(
-            cited(Some(&calibration)),
+            calibration_summary(Some(&calibration)),
             "calibrated on 2026-11-22 10:15 UTC: 1 of 2 properties hold; DO NOT HOLD: lateness; \
              its limit is 48,000 operations per second over HTTP/2"
         );
-        assert_eq!(cited(None), "not calibrated: run kab calibrate");
+        assert_eq!(calibration_summary(None), "not calibrated: run kab calibrate");
     }
 
     #[test]
@@ -336,12 +255,5 @@ mod tests {
         assert_eq!(labels(&[sqlite]), ["SQLite fsync"]);
         assert_eq!(labels(&[etcd, sqlite]), ["etcd fsync", "etcd quota", "SQLite fsync"]);
         assert!(labels(&[("kine", "v0.17.6 on NATS")]).is_empty());
-    }
-
-    #[test]
-    fn a_word_stays_one_word_in_a_shell() {
-        assert_eq!(quoted("steps.write.load.rate=40/s"), "steps.write.load.rate=40/s");
-        assert_eq!(quoted("a b"), "'a b'");
-        assert_eq!(quoted("$(x)'"), "'$(x)'\\'''");
     }
 }

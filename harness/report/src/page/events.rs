@@ -1,32 +1,30 @@
-//! What happened to the run itself.
+//! Formats the run's event log: steps, process starts and exits, faults and warnings.
 
-use kab_evidence::event::{Event, Happening};
+use kab_evidence::event::{Event, EventKind};
 use kab_scenario::renamed::current;
 use kab_verdict::{Judged, Nanos};
 
-/// At most so many are shown; the rest is counted.
-const SHOWN: usize = 300;
+/// Further events are only counted.
+const MAX_EVENTS: usize = 300;
 
-/// One event.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EventRow {
-    /// Since the run began.
+    /// Time since the start of the run.
     pub at: String,
-    /// What happened.
     pub text: String,
-    /// The last lines of a log, if it has some to show.
+    /// The last log lines of a process that exited unexpectedly.
     pub log: Vec<String>,
 }
 
-/// Deaths and warnings.
+/// Returns only unexpected process exits and warnings.
 pub(super) fn incidents(judged: &Judged) -> Vec<EventRow> {
-    let grave = |event: &&Event| {
-        matches!(event.what, Happening::ChildDied { .. } | Happening::Warning { .. })
+    let is_incident = |event: &&Event| {
+        matches!(event.what, EventKind::ChildDied { .. } | EventKind::Warning { .. })
     };
-    rows(judged, judged.events.iter().filter(grave).collect())
+    rows(judged, judged.events.iter().filter(is_incident).collect())
 }
 
-/// Everything, in order.
+/// Returns all events in order.
 pub(super) fn all(judged: &Judged) -> Vec<EventRow> {
     rows(judged, judged.events.iter().collect())
 }
@@ -34,55 +32,55 @@ pub(super) fn all(judged: &Judged) -> Vec<EventRow> {
 fn rows(judged: &Judged, events: Vec<&Event>) -> Vec<EventRow> {
     let mut rows: Vec<_> = events
         .iter()
-        .take(SHOWN)
+        .take(MAX_EVENTS)
         .map(|event| {
-            let (text, log) = words(&event.what);
-            EventRow { at: since_begin(judged, event).to_string(), text, log }
+            let (text, log) = describe(&event.what);
+            EventRow { at: since_start(judged, event).to_string(), text, log }
         })
         .collect();
-    if events.len() > SHOWN {
-        let text = format!("{} more in events.jsonl", events.len() - SHOWN);
+    if events.len() > MAX_EVENTS {
+        let text = format!("{} more in events.jsonl", events.len() - MAX_EVENTS);
         rows.push(EventRow { at: String::new(), text, log: Vec::new() });
     }
     rows
 }
 
-/// Time from the run's begin to `event`. Parts of a resumed run are apart by the
-/// calendar, as the monotonic clock begins anew when the machine does.
-fn since_begin(judged: &Judged, event: &Event) -> Nanos {
+/// Returns the time from the start of the run to `event`. The offset of a resumed part comes from the wall clock,
+/// because a reboot resets the monotonic clock.
+fn since_start(judged: &Judged, event: &Event) -> Nanos {
     let record = &judged.record;
     let earlier = judged.events.iter().take_while(|other| !std::ptr::eq(*other, event));
     let part = earlier.chain([event]).filter_map(|event| match event.what {
-        Happening::Resumed { part } => Some(part),
+        EventKind::Resumed { part } => Some(part),
         _ => None,
     });
     let part = part.last().unwrap_or(0);
     let clock = record.clock_of(part);
-    let apart = if part == 0 {
+    let offset = if part == 0 {
         0
     } else {
-        let apart = clock.wall.as_nanosecond() - record.clock.wall.as_nanosecond();
-        i64::try_from(apart).unwrap_or(i64::MAX)
+        let offset = clock.wall.as_nanosecond() - record.clock.wall.as_nanosecond();
+        i64::try_from(offset).unwrap_or(i64::MAX)
     };
-    Nanos(event.at.signed_since(clock.monotonic).saturating_add(apart))
+    Nanos(event.at.signed_since(clock.monotonic).saturating_add(offset))
 }
 
-fn words(what: &Happening) -> (String, Vec<String>) {
+fn describe(what: &EventKind) -> (String, Vec<String>) {
     let plain = |text: String| (text, Vec::new());
     match what {
-        Happening::StepStarted { step } => plain(format!("step {step} began")),
-        Happening::StepEnded { step } => plain(format!("step {step} ended")),
-        Happening::Ready { what } => plain(format!("{what} is ready")),
-        Happening::ChildStarted { name, pid } => plain(format!("{name} started, process {pid}")),
-        Happening::ChildDied { name, pid, how, log_tail } => {
+        EventKind::StepStarted { step } => plain(format!("step {step} began")),
+        EventKind::StepEnded { step } => plain(format!("step {step} ended")),
+        EventKind::Ready { what } => plain(format!("{what} is ready")),
+        EventKind::ChildStarted { name, pid } => plain(format!("{name} started, process {pid}")),
+        EventKind::ChildDied { name, pid, how, log_tail } => {
             let text = format!("{name}, process {pid}, exited unexpectedly: {how}");
             (text, log_tail.clone())
         }
-        Happening::Fault { fault, target, pid } => {
+        EventKind::Fault { fault, target, pid } => {
             let process = pid.map(|pid| format!(", process {pid}")).unwrap_or_default();
             plain(format!("the scenario: {} {target}{process}", current(fault)))
         }
-        Happening::Resumed { part } => plain(format!("the run was resumed (part {part})")),
-        Happening::Warning { text } => plain(format!("warning: {text}")),
+        EventKind::Resumed { part } => plain(format!("the run was resumed (part {part})")),
+        EventKind::Warning { text } => plain(format!("warning: {text}")),
     }
 }

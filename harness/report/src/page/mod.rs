@@ -1,81 +1,78 @@
-//! What a reader is told, in order, ready to be laid out.
+//! The content of a run's report, independent of the output format.
+//!
+//! Each submodule turns measurements into the texts, tables and charts of one section. [`crate::output`] only lays
+//! them out, so all formats show the same numbers.
 
 mod claims;
 mod conditions;
 mod curves;
 mod events;
-mod evidence;
-mod figures;
-mod found;
-mod inner;
-mod keys;
-mod kinds;
-mod limits;
+mod faults;
+mod limitations;
+mod load;
+mod operations;
+mod reproduce;
 mod search;
 mod servers;
+mod step_results;
 mod systems;
-pub(crate) mod thresholds;
 mod watch;
-mod windows;
+mod widgets;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::record::{CellRecord, Verdict};
-use kab_verdict::distribution::Summary;
-use kab_verdict::extent::axes;
 use kab_verdict::tone::Tone;
-use kab_verdict::value::grouped;
-use kab_verdict::{CellMeasurements, Judged, Nanos};
+use kab_verdict::{CellMeasurements, Judged};
 
 pub use claims::{Card, Detail, Grid, GridRow, Outcome};
 pub use conditions::Program;
 pub use events::EventRow;
-pub use figures::Figure;
-pub use keys::Tile;
+pub use load::LoadSection;
 pub use search::SearchSection;
 pub use servers::ServerSection;
 pub use systems::SystemsSection;
+pub use widgets::{Figure, Tile};
 
-use crate::finding::{self, Finding};
-use crate::prose::{Prose, prose};
-use crate::words;
+use crate::display::labels::cell_name;
+use crate::display::numbers::pluralize;
+use crate::display::prose::{Prose, prose};
+use crate::display::table::Table;
+use crate::display::{labels, thresholds};
+use crate::finding::{Finding, caveats};
+use crate::plot;
 
-/// How an absent value is written.
-pub const NO_DATA: &str = "no data";
-
-/// A report.
+/// All sections of a run's report.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Page {
     /// Name of the scenario.
     pub scenario: String,
-    /// The question of the scenario.
     pub question: String,
-    /// What was found; none if the scenario could not be read again.
+    /// The main result. `None` if the stored scenario can no longer be loaded.
     pub finding: Option<Finding>,
-    /// The verdicts in a sentence, and whether they are good or bad news.
+    /// A one-sentence summary of all verdicts.
     pub answer: (Prose, Tone),
-    /// The chart that proves the finding.
-    pub proof: Option<Figure>,
-    /// How certain it is.
+    /// The chart of the headline number.
+    pub headline_chart: Option<Figure>,
+    /// Sentences about the reliability of the finding.
     pub certainty: Vec<String>,
     /// Conditions that favour a system, or all of them over production.
-    pub unequal: Vec<String>,
-    /// The conditions that it is valid for.
+    pub bias_warnings: Vec<String>,
+    /// Versions and hardware in one line.
     pub valid_for: String,
-    /// How to measure the same elsewhere.
-    pub own: String,
-    /// What is publicly known: what it says, and where.
-    pub evidence: Vec<(String, String)>,
-    /// Whether the run is one of a suite, whose page is above it.
+    /// The command that runs the scenario in the reader's environment.
+    pub own_cluster_command: String,
+    /// Public reports of the problem, as summary and URL.
+    pub known_cases: Vec<(String, String)>,
+    /// Whether to link to a suite's front page in the parent folder.
     pub in_suite: bool,
-    /// Names the run.
+    /// The ID of the run.
     pub run: String,
-    /// When it began.
     pub began: String,
     /// One for each claim about a system.
     pub claims: Vec<Card>,
     /// One for each claim that checks the scenario.
     pub controls: Vec<Card>,
-    /// What the names of the systems stand for.
+    /// Explains the names of the systems.
     pub systems_under_test: Prose,
     /// Several systems side by side, by step.
     pub systems: Vec<SystemsSection>,
@@ -85,164 +82,97 @@ pub struct Page {
     pub costs: Vec<Table>,
     /// Measurements over an axis, with their numbers.
     pub curves: Vec<(Figure, Table)>,
-    /// Why the numbers may not be used to judge: of what, and why.
+    /// Why measurements are invalid, for the whole run or by cell.
     pub validity_problems: Vec<(String, Vec<Prose>)>,
-    /// What a reader should know of the judgement.
+    /// Caveats about the evaluation.
     pub notes: Vec<String>,
-    /// What was measured, by cell and step.
-    pub sections: Vec<Section>,
-    /// What other steps found out, by cell and step.
-    pub found: Vec<Table>,
-    /// What searches found, by cell and step.
+    /// One section for each load step of each cell.
+    pub loads: Vec<LoadSection>,
+    /// The results of other steps.
+    pub step_results: Vec<Table>,
+    /// One section for each capacity search.
     pub searches: Vec<SearchSection>,
-    /// What the servers did, by cell.
+    /// Server metrics by cell.
     pub servers: Vec<ServerSection>,
-    /// Operations by outcome, by class and by encoding; how much could be joined, and what did not
-    /// fit together; what watch streams promise and what they gave. Those with rows.
-    pub ledger: Vec<Table>,
-    /// What happened to the run itself, the grave first.
+    /// The non-empty tables that account for operations and watch events.
+    pub operation_log: Vec<Table>,
+    /// Unexpected process exits and warnings.
     pub incidents: Vec<EventRow>,
-    /// All of it, in order.
+    /// All events in order.
     pub events: Vec<EventRow>,
-    /// The conditions that every number was taken under.
+    /// Versions, hardware and settings, as label and value.
     pub conditions: Vec<(String, String)>,
-    /// How faithful the lab is.
+    /// How the test cluster differs from a production cluster.
     pub fidelity: String,
     /// The binaries of the components.
     pub programs: Vec<Program>,
-    /// How to run it again.
+    /// The command that repeats this run.
     pub command: String,
-    /// What identifies the run's input.
+    /// Scenario, seed and settings, as label and value.
     pub input: Vec<(String, String)>,
-    /// How intervals were made, in a sentence or two.
+    /// Explains how confidence intervals are computed.
     pub method: String,
-    /// What this report does not show.
-    pub limits: Vec<String>,
+    /// The limitations of the method.
+    pub limitations: Vec<String>,
     /// Version of the kab that made the report.
     pub rendered_by: &'static str,
 }
 
-/// What was measured in one step of one cell.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Section {
-    /// Tells the sections of a page apart, in links.
-    pub id: String,
-    /// Of what.
-    pub title: String,
-    /// The numbers that matter most.
-    pub tiles: Vec<Tile>,
-    /// Latencies in numbers.
-    pub latencies: Table,
-    /// What the latencies are over.
-    pub composition: String,
-    /// The same by kind of operation, if there are several.
-    pub kinds: Option<Table>,
-    /// The distribution.
-    pub distribution: Vec<Figure>,
-    /// Over time.
-    pub overtime: Vec<Figure>,
-    /// Where the time goes.
-    pub chains: Vec<(Figure, Table)>,
-    /// The same inside the apiserver, if it traced.
-    pub inner: Option<(String, Table)>,
-}
-
-/// A table. Its first column names the rows.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Table {
-    /// What it shows.
-    pub caption: String,
-    /// Heads of the columns.
-    pub head: Vec<String>,
-    /// Rows, each as wide as the head.
-    pub rows: Vec<Row>,
-}
-
-/// A row of a table.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Row {
-    /// CSS class of a swatch before the name, if it stands for a colour.
-    pub swatch: Option<&'static str>,
-    /// What it is of.
-    pub name: String,
-    /// Its cells.
-    pub cells: Vec<String>,
-}
-
-impl Table {
-    pub(crate) fn new(caption: impl Into<String>, head: &[&str]) -> Self {
-        let head = head.iter().map(|name| (*name).to_owned()).collect();
-        Self { caption: caption.into(), head, rows: Vec::new() }
-    }
-
-    pub(crate) fn row(&mut self, name: impl Into<String>, cells: Vec<String>) {
-        self.rows.push(Row { swatch: None, name: name.into(), cells });
-    }
-}
-
 impl Page {
-    /// Everything that the report of `judged` says.
+    /// Builds all sections from an evaluated run.
     pub fn of(judged: &Judged) -> Self {
         let record = &judged.record;
         let windows =
-            |cell: &CellRecord, origin: Mono| windows::windows(&judged.events, cell, origin);
-        let mut sections = Vec::new();
+            |cell: &CellRecord, origin: Mono| faults::windows(&judged.events, cell, origin);
+        let mut loads = Vec::new();
         for (cell, measured) in record.cells.iter().zip(&judged.cells) {
-            // Steps without a schedule prepare, and are in the operation log only.
+            // Steps without a schedule only prepare data, and appear only in the operation log.
             for step in measured.steps.iter().filter(|step| step.verb == "load") {
                 let origin = step.timeline.as_ref().and_then(|time| time.origin);
                 let windows = origin.map(|origin| windows(cell, origin)).unwrap_or_default();
-                sections.push(Section {
-                    id: format!("s{}", sections.len() + 1),
-                    title: format!("{}, step {}", cell_name(cell), step.name),
-                    tiles: keys::tiles(step),
-                    latencies: keys::latencies(step),
-                    composition: keys::composition(step),
-                    kinds: kinds::table(step),
-                    distribution: figures::distribution(step),
-                    overtime: figures::overtime(step, &windows),
-                    chains: figures::chains(step, cell),
-                    inner: inner::inner(step, cell),
-                });
+                loads.push(LoadSection::new(loads.len() + 1, cell, step, &windows));
             }
         }
-        let steps = || record.cells.iter().zip(&judged.cells);
+        let cells = || record.cells.iter().zip(&judged.cells);
         let (controls, claims): (Vec<_>, Vec<_>) =
             claims::cards(judged).into_iter().partition(|card| card.control);
-        let ledger = [
-            evidence::ledger(steps()),
-            evidence::classes(steps()),
-            evidence::media(steps()),
-            evidence::coverage(steps()),
-            evidence::joins(steps()),
+        let operation_log = [
+            operations::outcomes(cells()),
+            operations::classes(cells()),
+            operations::media(cells()),
+            operations::coverage(cells()),
+            operations::unmatched(cells()),
         ];
-        let ledger = ledger.into_iter().chain(watch::tables(&record.cells, &judged.cells));
+        let operation_log =
+            operation_log.into_iter().chain(watch::tables(&record.cells, &judged.cells));
         let since_first = |cell: &CellRecord| {
             cell.steps.first().map(|step| windows(cell, step.started)).unwrap_or_default()
         };
         let finding = judged.risk.as_ref();
         let finding = finding.and_then(|risk| Finding::of(risk, &judged.thresholds));
-        let evidence = judged.risk.iter().flat_map(|risk| &risk.evidence);
+        let known_cases = judged.risk.iter().flat_map(|risk| &risk.evidence);
         Self {
             scenario: record.scenario.name.clone(),
             question: record.scenario.question.clone(),
             answer: answer(judged, &claims),
-            proof: finding.as_ref().and_then(proof),
+            headline_chart: finding.as_ref().and_then(headline_chart),
             finding,
-            certainty: judged.risk.as_ref().map(finding::certainty).unwrap_or_default(),
-            unequal: finding::unequal(record)
+            certainty: judged.risk.as_ref().map(caveats::certainty).unwrap_or_default(),
+            bias_warnings: caveats::durability_warnings(record)
                 .into_iter()
-                .chain(finding::shared(record).filter(|_| finding::is_timed(record)))
+                .chain(caveats::shared_cores_warning(record).filter(|_| caveats::is_timed(record)))
                 .collect(),
             valid_for: conditions::valid_for(record),
-            own: conditions::own(record, judged.tests_operator),
-            evidence: evidence.map(|source| (source.says.clone(), source.url.clone())).collect(),
+            own_cluster_command: reproduce::own_cluster_command(record, judged.tests_operator),
+            known_cases: known_cases
+                .map(|source| (source.says.clone(), source.url.clone()))
+                .collect(),
             in_suite: false,
             run: record.run.clone(),
             began: record.clock.wall.to_string(),
             claims,
             controls,
-            systems_under_test: prose(&words::systems(
+            systems_under_test: prose(&labels::systems(
                 record.cells.iter().map(|cell| cell.system.as_str()),
             )),
             systems: systems::systems(judged),
@@ -250,39 +180,45 @@ impl Page {
             curves: curves::curves(judged),
             thresholds: thresholds::table(&judged.thresholds),
             validity_problems: claims::validity_problems(record),
-            notes: judged.notes.iter().map(|note| named(note, &record.cells)).collect(),
-            sections,
-            found: found::tables(steps()),
-            searches: search::searches(steps()),
-            servers: servers::servers(steps(), since_first),
-            ledger: ledger.filter(|table| !table.rows.is_empty()).collect(),
+            notes: judged.notes.iter().map(|note| with_cell_names(note, &record.cells)).collect(),
+            loads,
+            step_results: step_results::tables(cells()),
+            searches: search::searches(cells()),
+            servers: servers::servers(cells(), since_first),
+            operation_log: operation_log.filter(|table| !table.rows.is_empty()).collect(),
             incidents: events::incidents(judged),
             events: events::all(judged),
-            conditions: conditions::last_remedy(record)
-                .map(|name| {
-                    (
-                        "server settings shown".to_owned(),
-                        format!("with the remedy {name}; other arms may differ"),
-                    )
-                })
-                .into_iter()
-                .chain(conditions::conditions(record))
-                .collect(),
+            conditions: conditions::conditions(record),
             fidelity: record.conditions.fidelity.clone(),
             programs: conditions::programs(record),
-            command: conditions::command(record),
-            input: conditions::input(record),
+            command: reproduce::command(record),
+            input: reproduce::input(record),
             method: format!(
                 "{} “Independent” is the effective sample size: this many independent samples \
                  would give the mean with the same precision.",
                 kab_verdict::interval::METHOD
             ),
-            limits: limits::limits(judged),
+            limitations: limitations::limitations(judged),
             rendered_by: env!("CARGO_PKG_VERSION"),
         }
     }
 
-    /// `All 3 control checks passed`.
+    /// Returns the file name and the SVG of each chart that `report.md` embeds.
+    pub fn chart_files(&self) -> Vec<(String, String)> {
+        let files = self.leading_figures().filter_map(|(name, figure)| {
+            Some((name, plot::file(&figure.title, &figure.legend, figure.plot.file.as_ref()?)))
+        });
+        files.collect()
+    }
+
+    /// The chart of the finding and the curves of a threshold search, with their file names.
+    pub(crate) fn leading_figures(&self) -> impl Iterator<Item = (String, &Figure)> {
+        let curves = self.curves.iter().filter(|_| self.thresholds.is_some()).zip(1..);
+        let curves = curves.map(|((figure, _), n)| (format!("curve-{n}.svg"), figure));
+        self.headline_chart.iter().map(|figure| ("finding.svg".to_owned(), figure)).chain(curves)
+    }
+
+    /// Summarizes the control checks: `All 3 control checks passed`.
     pub fn checks(&self) -> String {
         let failed = self
             .controls
@@ -307,15 +243,16 @@ fn answer(judged: &Judged, claims: &[Card]) -> (Prose, Tone) {
     let why = why.map(|why| format!(" {why}")).unwrap_or_default();
     let with =
         |tone: Tone| claims.iter().filter(|card| card.outcomes[0].status.tone == tone).count();
+    let undecided = record.verdicts.iter().filter(|v| v.verdict == Verdict::Inconclusive).count();
     let (text, tone) = match (with(Tone::Bad), with(Tone::Good), claims.len()) {
         _ if record.verdicts.is_empty() => (format!("No claim was evaluated.{why}"), Tone::Neutral),
-        _ if record.verdicts.iter().all(|verdict| verdict.verdict == Verdict::Inconclusive) => {
+        _ if undecided == record.verdicts.len() => {
             (format!("No verdict was reached.{why}"), Tone::Neutral)
         }
         (0, good, all) if good == all => {
-            (format!("No problem was found by {}.", several(all as u64, "claim")), Tone::Good)
+            (format!("No problem was found by {}.", pluralize(all as u64, "claim")), Tone::Good)
         }
-        (0, ..) if record.verdicts.iter().all(|of| of.verdict != Verdict::Inconclusive) => {
+        (0, ..) if undecided == 0 => {
             ("The scenario does not call this result good or bad.".to_owned(), Tone::Neutral)
         }
         (0, good, all) => (
@@ -325,14 +262,14 @@ fn answer(judged: &Judged, claims: &[Card]) -> (Prose, Tone) {
             Tone::Neutral,
         ),
         (bad, _, all) => {
-            (format!("{bad} of {} found a problem.", several(all as u64, "claim")), Tone::Bad)
+            (format!("{bad} of {} found a problem.", pluralize(all as u64, "claim")), Tone::Bad)
         }
     };
     (prose(&text), tone)
 }
 
-/// The finding's chart with its words.
-fn proof(finding: &Finding) -> Option<Figure> {
+/// Adds title, legend and alternative text to the finding's chart.
+fn headline_chart(finding: &Finding) -> Option<Figure> {
     let number = finding.number.as_ref()?;
     let chart = finding.chart.as_ref()?;
     let all = [
@@ -340,8 +277,8 @@ fn proof(finding: &Finding) -> Option<Figure> {
         (Tone::Good, "good", "✓ no problem"),
         (Tone::Neutral, "muted", "• neither"),
     ];
-    let there = all.into_iter().filter(|(tone, ..)| chart.shows(*tone));
-    let legend = there.map(|(_, class, words)| (class, words.to_owned())).collect();
+    let used = all.into_iter().filter(|(tone, ..)| chart.shows(*tone));
+    let legend = used.map(|(_, class, words)| (class, words.to_owned())).collect();
     let rows = finding
         .systems
         .iter()
@@ -355,38 +292,14 @@ fn proof(finding: &Finding) -> Option<Figure> {
     })
 }
 
-/// A pair of what was asked for and what was measured, for one cell.
+/// The record and the measurements of one matrix cell.
 type CellPair<'a> = (&'a CellRecord, &'a CellMeasurements);
 
-/// `text` with matrix cells as people call them, and not as their folders are called.
-fn named(text: &str, cells: &[CellRecord]) -> String {
+/// Replaces the cell IDs in `text` with display names.
+fn with_cell_names(text: &str, cells: &[CellRecord]) -> String {
     let with_axes = cells.iter().filter(|cell| !cell.axes.is_empty() && !cell.id.is_empty());
     let mut known: Vec<_> = with_axes.map(|cell| (cell.id.as_str(), cell_name(cell))).collect();
-    // `rate=100_s` begins like `rate=10`.
+    // Longest first, because `rate=10` is a prefix of `rate=100_s`.
     known.sort_by_key(|(id, _)| std::cmp::Reverse(id.len()));
     known.iter().fold(text.to_owned(), |text, (id, name)| text.replace(id, name))
-}
-
-/// `Kubernetes, typical design`, or the same with `(rate 40/s)`.
-pub(crate) fn cell_name(cell: &CellRecord) -> String {
-    let (system, axes) = (words::system(&cell.system), axes(&cell.axes, ""));
-    if axes.is_empty() { system.to_owned() } else { format!("{system} ({axes})") }
-}
-
-/// A percentile, or why there is none: it needs `wanted` samples.
-fn percentile(value: Option<Nanos>, of: &Summary, wanted: u64) -> String {
-    match value {
-        Some(value) => value.to_string(),
-        None if of.count == 0 => NO_DATA.to_owned(),
-        None => format!("n < {}", grouped(wanted)),
-    }
-}
-
-fn or_no_data<T: ToString>(value: Option<T>) -> String {
-    value.map_or_else(|| NO_DATA.to_owned(), |value| value.to_string())
-}
-
-/// `1 write`, `2 writes`.
-fn several(count: u64, what: &str) -> String {
-    format!("{} {what}{}", grouped(count), if count == 1 { "" } else { "s" })
 }

@@ -1,39 +1,38 @@
-//! Searches: the interval, and the probes that it stands on.
+//! The report section of a capacity search: the highest rate that passed, the lowest that failed, and each probe
+//! (a short load at one rate).
 
 use kab_evidence::capacity::ProbeResult;
+use kab_verdict::axes::sentence;
 use kab_verdict::measurements::{Capacity, PROBE};
 use kab_verdict::value::{grouped, significant};
 use kab_verdict::{CellMeasurements, StepMeasurements};
 
-use super::keys::Tile;
-use super::{CellPair, Figure, NO_DATA, Row, Table, cell_name, or_no_data, several};
-use crate::plot::{self, Mark};
+use super::{CellPair, Figure, Tile};
+use crate::display::labels::cell_name;
+use crate::display::numbers::{NO_DATA, or_no_data, pluralize};
+use crate::display::table::{Row, Table};
+use crate::plot::{self, ProbeMark};
 
-/// What one search of one cell found.
+/// The result of one `search` step in one matrix cell.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SearchSection {
-    /// Tells the sections of a page apart, in links.
+    /// The HTML anchor.
     pub id: String,
-    /// Of what.
     pub title: String,
-    /// The objective.
-    pub hold: String,
-    /// What was found, in words.
+    /// The condition that a probe must meet.
+    pub objective: String,
     pub summary: String,
-    /// The same in numbers.
     pub tiles: Vec<Tile>,
-    /// What each probe measured.
     pub figures: Vec<Figure>,
-    /// Every probe.
     pub probes: Table,
 }
 
-/// Whether `step` is shown here, and not among the steps of the ledger.
-pub(super) fn is_here(step: &StepMeasurements) -> bool {
+/// Returns true for the steps that this section shows. The tables of the operation log skip them.
+pub(super) fn is_search_or_probe(step: &StepMeasurements) -> bool {
     step.verb == "search" || step.verb == PROBE
 }
 
-/// Every search, in order.
+/// Returns a section for each search of each cell.
 pub(super) fn searches<'a>(cells: impl Iterator<Item = CellPair<'a>>) -> Vec<SearchSection> {
     let mut sections = Vec::new();
     for (cell, measured) in cells {
@@ -42,8 +41,8 @@ pub(super) fn searches<'a>(cells: impl Iterator<Item = CellPair<'a>>) -> Vec<Sea
             sections.push(SearchSection {
                 id: format!("q{}", sections.len() + 1),
                 title: format!("{}, search {}", cell_name(cell), step.name),
-                hold: capacity.found.hold.clone(),
-                summary: sentence(&capacity.found.summary),
+                objective: capacity.found.hold.clone(),
+                summary: sentence(&capacity.found.summary) + ".",
                 tiles: tiles(capacity),
                 figures: figures(capacity),
                 probes: probes(capacity, measured),
@@ -56,35 +55,26 @@ pub(super) fn searches<'a>(cells: impl Iterator<Item = CellPair<'a>>) -> Vec<Sea
 fn tiles(capacity: &Capacity) -> Vec<Tile> {
     let found = &capacity.found;
     let rate = |rate: Option<f64>| rate.map_or(NO_DATA.to_owned(), |r| format!("{r}/s"));
-    let tile = |label, value, note: String, bad| Tile { label, value, note, bad };
     let invalid = found.probes.iter().filter(|p| p.outcome == ProbeResult::Invalid).count() as u64;
     let mut tiles = vec![
-        tile(
-            "highest rate that passed",
-            rate(found.held),
-            "every probe there passed".into(),
-            false,
-        ),
-        tile(
-            "lowest rate that failed",
-            rate(found.broke),
-            "every probe there failed".into(),
-            false,
-        ),
-        tile(
+        Tile::new("highest rate that passed", rate(found.held), "every probe there passed"),
+        Tile::new("lowest rate that failed", rate(found.broke), "every probe there failed"),
+        Tile::new(
             "probes",
             grouped(found.probes.len() as u64),
             format!("{} did not test the server: the load generator was late", grouped(invalid)),
-            false,
         ),
     ];
     if found.ceiling.is_some() {
         let note = "this is not the server's limit".to_owned();
-        tiles.push(tile("load generator reached its limit at", rate(found.ceiling), note, true));
+        tiles.push(
+            Tile::new("load generator reached its limit at", rate(found.ceiling), note)
+                .bad_if(true),
+        );
     }
     if !found.contradictions.is_empty() {
         let count = grouped(found.contradictions.len() as u64);
-        tiles.push(tile("contradictions", count, "they widen the interval".into(), true));
+        tiles.push(Tile::new("contradictions", count, "they widen the interval").bad_if(true));
     }
     tiles
 }
@@ -92,12 +82,12 @@ fn tiles(capacity: &Capacity) -> Vec<Tile> {
 fn figures(capacity: &Capacity) -> Vec<Figure> {
     let Some(figure) = &capacity.figure else { return Vec::new() };
     let found = &capacity.found;
-    let marks: Vec<Mark> = found
+    let marks: Vec<ProbeMark> = found
         .probes
         .iter()
         .zip(&capacity.values)
         .filter_map(|(probe, value)| {
-            Some(Mark { rate: probe.rate, value: (*value)?, outcome: probe.outcome })
+            Some(ProbeMark { rate: probe.rate, value: (*value)?, outcome: probe.outcome })
         })
         .collect();
     if marks.is_empty() {
@@ -105,7 +95,7 @@ fn figures(capacity: &Capacity) -> Vec<Figure> {
     }
     let absent = (found.probes.len() - marks.len()) as u64;
     let absent = if absent > 0 {
-        format!(" {} measured none, and are not drawn.", several(absent, "probe"))
+        format!(" {} measured none, and are not drawn.", pluralize(absent, "probe"))
     } else {
         String::new()
     };
@@ -113,7 +103,7 @@ fn figures(capacity: &Capacity) -> Vec<Figure> {
         title: format!("{figure} by rate"),
         description: format!(
             "{} at their rates with their {figure}: {}",
-            several(marks.len() as u64, "probe"),
+            pluralize(marks.len() as u64, "probe"),
             found.summary
         ),
         caption: format!(
@@ -159,11 +149,4 @@ fn probes(capacity: &Capacity, measured: &CellMeasurements) -> Table {
         });
     }
     table
-}
-
-/// `text` as a sentence.
-fn sentence(text: &str) -> String {
-    let mut letters = text.chars();
-    let first = letters.next().map(|first| first.to_uppercase().to_string()).unwrap_or_default();
-    format!("{first}{}.", letters.as_str())
 }

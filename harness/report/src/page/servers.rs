@@ -1,4 +1,4 @@
-//! What the servers did: a table, and plots over the time of a cell.
+//! The report section with the metrics of the API server and etcd: a table by step, and charts over time.
 
 use kab_evidence::record::CellRecord;
 use kab_verdict::number::Unit;
@@ -6,24 +6,24 @@ use kab_verdict::server::{Between, Line, Observed, OverTime, Process, Servers};
 use kab_verdict::value::{bytes, grouped, percent, significant};
 use kab_verdict::{CellMeasurements, Nanos};
 
-use super::{CellPair, Figure, NO_DATA, Table, cell_name};
-use crate::plot::{self, Window};
+use super::{CellPair, Figure};
+use crate::display::labels::cell_name;
+use crate::display::numbers::{NO_DATA, byte_size};
+use crate::display::table::Table;
+use crate::plot::{self, FaultWindow};
 
-/// What the servers of one cell did.
+/// The server metrics of one matrix cell.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ServerSection {
-    /// Of which cell.
     pub title: String,
-    /// In numbers, by step.
     pub table: Table,
-    /// Over time.
     pub figures: Vec<Figure>,
 }
 
-/// Of every cell of which there are series.
+/// Returns a section for each cell that has metrics. `windows` provides the faults to mark in its charts.
 pub(super) fn servers<'a>(
     cells: impl Iterator<Item = CellPair<'a>>,
-    windows: impl Fn(&CellRecord) -> Vec<Window>,
+    windows: impl Fn(&CellRecord) -> Vec<FaultWindow>,
 ) -> Vec<ServerSection> {
     let mut sections = Vec::new();
     for (cell, measured) in cells {
@@ -37,14 +37,12 @@ pub(super) fn servers<'a>(
     sections
 }
 
-/// Reads one value of a stretch of time, as text.
-type Cell = Box<dyn Fn(&Servers) -> Option<String>>;
+/// Formats one row's metric for a step.
+type RowFormatter = Box<dyn Fn(&Servers) -> Option<String>>;
 
-/// Finds a process in a stretch of time.
-type Find = fn(&Servers) -> Option<&Process>;
+type SelectProcess = fn(&Servers) -> Option<&Process>;
 
-/// Reads one value of something, as text.
-type Read<T> = fn(&T) -> Option<String>;
+type Formatter<T> = fn(&T) -> Option<String>;
 
 fn table(measured: &CellMeasurements) -> Table {
     let steps = measured.steps.iter().filter(|step| step.servers.is_some());
@@ -55,7 +53,7 @@ fn table(measured: &CellMeasurements) -> Table {
         std::iter::once("").chain(columns.iter().map(|(name, _)| *name)).collect();
     let mut table = Table::new("The servers, in each step", &head);
     for (name, cell) in rows() {
-        let values: Vec<_> = columns.iter().map(|(_, of)| of.and_then(&cell)).collect();
+        let values: Vec<_> = columns.iter().map(|(_, metrics)| metrics.and_then(&cell)).collect();
         if values.iter().any(Option::is_some) {
             let shown = values.into_iter().map(|v| v.unwrap_or_else(|| NO_DATA.to_owned()));
             table.row(name, shown.collect());
@@ -64,25 +62,27 @@ fn table(measured: &CellMeasurements) -> Table {
     table
 }
 
-fn rows() -> Vec<(String, Cell)> {
-    let mut rows: Vec<(String, Cell)> = Vec::new();
-    let of_process: [(&str, Find); 2] =
-        [("API server", |of| of.apiserver.as_ref()), ("etcd", |of| of.etcd.as_ref())];
-    let process: [(&str, Read<Process>); 7] = [
+fn rows() -> Vec<(String, RowFormatter)> {
+    let mut rows: Vec<(String, RowFormatter)> = Vec::new();
+    let of_process: [(&str, SelectProcess); 2] = [
+        ("API server", |source| source.apiserver.as_ref()),
+        ("etcd", |source| source.etcd.as_ref()),
+    ];
+    let process: [(&str, Formatter<Process>); 7] = [
         ("CPU time", |p| Some(p.cpu.to_string())),
         ("CPU time for each acknowledged operation", |p| p.cpu_per_ok.map(|c| c.to_string())),
         ("CPU cores used, mean", |p| Some(significant(p.cores))),
-        ("peak memory (RSS)", |p| Some(size(p.resident_peak))),
+        ("peak memory (RSS)", |p| Some(byte_size(p.resident_peak))),
         ("open files and sockets, peak", |p| Some(grouped(p.open_files_peak))),
         ("goroutines, peak", |p| p.goroutines_peak.map(grouped)),
-        ("written to the disk", |p| p.written.map(size)),
+        ("written to the disk", |p| p.written.map(byte_size)),
     ];
-    for (name, of) in of_process {
+    for (name, source) in of_process {
         for (what, value) in process {
-            rows.push((format!("{name}: {what}"), Box::new(move |s| of(s).and_then(value))));
+            rows.push((format!("{name}: {what}"), Box::new(move |s| source(s).and_then(value))));
         }
     }
-    let other: [(&str, Read<Servers>); 30] = [
+    let other: [(&str, Formatter<Servers>); 30] = [
         ("requests for resources", |s| s.requests.as_ref().map(|r| grouped(r.total))),
         ("requests rejected with 429", |s| s.requests.as_ref().map(|r| grouped(r.too_many))),
         ("requests failed with 5xx", |s| s.requests.as_ref().map(|r| grouped(r.server_errors))),
@@ -113,7 +113,7 @@ fn rows() -> Vec<(String, Cell)> {
         ("etcd WAL fsync, p50", |s| p50(s.wal_fsync.as_ref())),
         ("etcd WAL fsync, p99", |s| p99(s.wal_fsync.as_ref())),
         ("etcd database commit, p99", |s| p99(s.backend_commit.as_ref())),
-        ("etcd database at the end", |s| s.db.as_ref().map(|d| size(d.size))),
+        ("etcd database at the end", |s| s.db.as_ref().map(|d| byte_size(d.size))),
         ("etcd database grew by", |s| s.db.as_ref().map(|d| bytes(d.growth))),
         ("etcd database in use grew by", |s| s.db.as_ref().map(|d| bytes(d.in_use_growth))),
         ("etcd quota used at the end", |s| s.db.as_ref()?.quota_used.map(percent)),
@@ -130,7 +130,9 @@ fn rows() -> Vec<(String, Cell)> {
             Some(format!("{}, {}", grouped(answered), grouped(scrapes.failed)))
         }),
     ];
-    rows.extend(other.into_iter().map(|(name, of)| (name.to_owned(), Box::new(of) as Cell)));
+    rows.extend(
+        other.into_iter().map(|(name, source)| (name.to_owned(), Box::new(source) as RowFormatter)),
+    );
     rows.push((
         "kab's CPU time for metric scrapes".to_owned(),
         Box::new(|s| s.scrapes.cpu.map(|cpu| cpu.to_string())),
@@ -138,27 +140,23 @@ fn rows() -> Vec<(String, Cell)> {
     rows
 }
 
-fn size(count: u64) -> String {
-    bytes(i64::try_from(count).unwrap_or(i64::MAX))
+fn p50(histogram: Option<&Observed>) -> Option<String> {
+    histogram.map(|histogram| histogram.p50.map_or_else(|| "n < 2".to_owned(), bucket_bounds))
 }
 
-fn p50(of: Option<&Observed>) -> Option<String> {
-    of.map(|of| of.p50.map_or_else(|| "n < 2".to_owned(), between))
+fn p99(histogram: Option<&Observed>) -> Option<String> {
+    histogram.map(|histogram| histogram.p99.map_or_else(|| "n < 100".to_owned(), bucket_bounds))
 }
 
-fn p99(of: Option<&Observed>) -> Option<String> {
-    of.map(|of| of.p99.map_or_else(|| "n < 100".to_owned(), between))
-}
-
-/// `2 ms to 4 ms`.
-fn between(of: Between) -> String {
-    match of.at_most {
-        Some(most) => format!("{} to {most}", of.above),
-        None => format!("over {}", of.above),
+/// Formats the bounds of a histogram bucket: `2 ms to 4 ms`.
+fn bucket_bounds(bucket: Between) -> String {
+    match bucket.at_most {
+        Some(most) => format!("{} to {most}", bucket.above),
+        None => format!("over {}", bucket.above),
     }
 }
 
-fn figures(time: &OverTime, windows: &[Window]) -> Vec<Figure> {
+fn figures(time: &OverTime, windows: &[FaultWindow]) -> Vec<Figure> {
     let all: [(&str, &[Line], Unit, &str, &str); 6] = [
         (
             "CPU cores used",
@@ -201,7 +199,7 @@ fn figures(time: &OverTime, windows: &[Window]) -> Vec<Figure> {
     ];
     let mut figures = Vec::new();
     for (title, lines, unit, axis, caption) in all {
-        let lines = fewer(lines, unit);
+        let lines = limit_lines(lines, unit);
         if lines.is_empty() {
             continue;
         }
@@ -224,23 +222,23 @@ fn figures(time: &OverTime, windows: &[Window]) -> Vec<Figure> {
     figures
 }
 
-/// The lines that fit: the servers and kab, then those with the highest peaks,
-/// and the rest of them added up.
-fn fewer(lines: &[Line], unit: Unit) -> Vec<Line> {
+/// Reduces `lines` to as many as a chart has colours: the servers and kab, then the highest peaks, then the sum
+/// of the rest. Durations cannot be summed, so their rest is dropped.
+fn limit_lines(lines: &[Line], unit: Unit) -> Vec<Line> {
     let mut lines = lines.to_vec();
-    // In this order, so that a process has one colour in all plots.
+    // A fixed order gives a process the same colour in all charts.
     let first = ["kube-apiserver", "etcd", "kab"];
     let rank = |line: &Line| first.iter().position(|name| *name == line.name);
     if lines.iter().any(|line| rank(line).is_some()) {
         let place = |line: &Line| rank(line).unwrap_or(first.len());
         lines.sort_by(|a, b| place(a).cmp(&place(b)).then(peak(b).total_cmp(&peak(a))));
     }
-    if lines.len() <= plot::MOST || unit == Unit::Seconds {
-        lines.truncate(plot::MOST);
+    if lines.len() <= plot::MAX_LINES || unit == Unit::Seconds {
+        lines.truncate(plot::MAX_LINES);
         return lines;
     }
-    let rest = lines.split_off(plot::MOST - 1);
-    // All of them are read in one go, so their times are the same.
+    let rest = lines.split_off(plot::MAX_LINES - 1);
+    // All processes are sampled together, so their timestamps match.
     let mut sum: std::collections::BTreeMap<Nanos, f64> = std::collections::BTreeMap::new();
     for (at, value) in rest.iter().flat_map(|line| &line.points) {
         *sum.entry(*at).or_default() += value;
@@ -258,7 +256,7 @@ fn peaks(lines: &[Line], unit: Unit) -> Vec<String> {
     let text = |value: f64| match unit {
         Unit::Number => significant(value),
         Unit::Seconds => Nanos::from_seconds(value).to_string(),
-        Unit::Bytes => size(Nanos::from_seconds(value / 1e9).0.unsigned_abs()),
+        Unit::Bytes => byte_size(Nanos::from_seconds(value / 1e9).0.unsigned_abs()),
     };
     lines.iter().map(|line| format!("{} at most {}", line.name, text(peak(line)))).collect()
 }

@@ -1,19 +1,21 @@
-//! The systems of a run side by side: a column for each.
+//! The report section that compares the systems under test in one step: latency, losses, resource use, and whether
+//! their differences are significant.
 
 use kab_evidence::record::CellRecord;
-use kab_verdict::cost::Share;
+use kab_verdict::axes::{axes, spaced};
+use kab_verdict::cost::ProcessCost;
 use kab_verdict::distribution::Summary;
-use kab_verdict::extent::{axes, spaced};
 use kab_verdict::latencies::{Direction, LatencyComparison};
 use kab_verdict::side_by_side::{Pair, SideBySide};
 use kab_verdict::value::{bytes, grouped, significant};
 use kab_verdict::{Judged, Nanos, StepMeasurements};
 
-use super::{Figure, NO_DATA, Table, or_no_data, percentile};
+use super::Figure;
+use crate::display::numbers::{NO_DATA, byte_size, nonzero_counts, or_no_data, percentile, signed};
+use crate::display::table::Table;
 use crate::plot::{self, Dot};
 
-/// What must be known to read the columns.
-const HOW: &str = "The cells ran one after the other on the same machine and by the same schedule, each with servers \
+const METHOD: &str = "The cells ran one after the other on the same machine and by the same schedule, each with servers \
     of its own. CPU time is that of every process of a system, servers and apps, over the time of the step; what it \
     uses at rest, and kab's metric scrapes, are in it. Bytes are those of its servers: of each process the lesser \
     of what it gave to write calls (sockets among it) and what the kernel counts as made dirty (whole pages, or far \
@@ -22,52 +24,55 @@ const HOW: &str = "The cells ran one after the other on the same machine and by 
     the two vary, only several runs would show. Each difference is tested at \
     the 5 % level: about 1 of 20 is shown by chance alone.";
 
-/// The systems of one step side by side.
+/// The comparison of all systems in one step.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SystemsSection {
-    /// Of what.
     pub title: String,
-    /// How to read it.
-    pub how: String,
-    /// What was measured, a column for each system.
+    /// Explains the method and its limits.
+    pub method: String,
+    /// The measurements, with a column for each system.
     pub numbers: Table,
-    /// The longest times and how sure they are.
+    /// The p99 latencies with their confidence intervals.
     pub figures: Vec<Figure>,
-    /// Which process took what of it.
+    /// CPU time and written bytes by process.
     pub processes: Table,
-    /// Every two systems, and what can be said of their difference.
+    /// The latency differences between each pair of systems.
     pub differences: Table,
-    /// Where nothing can be said of it, and why.
-    pub unlike: Vec<String>,
+    /// Warnings about pairs that ran under different background load.
+    pub load_warnings: Vec<String>,
     /// What each system cannot do, and which defects it was built with.
-    pub findings: Vec<(String, String)>,
+    pub limitations: Vec<(String, String)>,
 }
 
-/// One system of a section: its cell, and what was measured of the step.
+/// The cell of one system, and its measurements in the compared step.
 type Column<'a> = (&'a CellRecord, &'a StepMeasurements);
 
 /// A section for each step that several systems have.
 pub(super) fn systems(judged: &Judged) -> Vec<SystemsSection> {
-    judged.side_by_side.iter().map(|of| section(judged, of)).collect()
+    judged.side_by_side.iter().map(|comparison| section(judged, comparison)).collect()
 }
 
-fn section(judged: &Judged, of: &SideBySide) -> SystemsSection {
+fn section(judged: &Judged, comparison: &SideBySide) -> SystemsSection {
     let found = |cell: &str| {
         let place = judged.record.cells.iter().position(|record| record.id == cell)?;
-        Some((judged.record.cells.get(place)?, judged.cells.get(place)?.step(&of.step)?))
+        Some((judged.record.cells.get(place)?, judged.cells.get(place)?.step(&comparison.step)?))
     };
-    let columns: Vec<Column<'_>> = of.columns.iter().filter_map(|c| found(&c.cell)).collect();
-    let axes = axes(&of.axes, "");
+    let columns: Vec<Column<'_>> =
+        comparison.columns.iter().filter_map(|c| found(&c.cell)).collect();
+    let axes = axes(&comparison.axes, "");
     let axes = if axes.is_empty() { axes } else { format!(" ({axes})") };
     SystemsSection {
-        title: format!("The systems side by side: step {}{axes}", of.step),
-        how: HOW.to_owned(),
+        title: format!("The systems side by side: step {}{axes}", comparison.step),
+        method: METHOD.to_owned(),
         numbers: numbers(&columns),
         figures: figure(&columns).into_iter().collect(),
         processes: processes(&columns),
-        differences: differences(&of.pairs),
-        unlike: of.pairs.iter().filter_map(unlike).collect(),
-        findings: columns.iter().map(|(cell, _)| (cell.system.clone(), findings(cell))).collect(),
+        differences: differences(&comparison.pairs),
+        load_warnings: comparison.pairs.iter().filter_map(load_warnings).collect(),
+        limitations: columns
+            .iter()
+            .map(|(cell, _)| (cell.system.clone(), limitations(cell)))
+            .collect(),
     }
 }
 
@@ -81,10 +86,10 @@ fn by_system(caption: &str, columns: &[Column<'_>]) -> Table {
     Table { caption: caption.to_owned(), head, rows: Vec::new() }
 }
 
-/// Reads one value of a step, as text.
-type Read = fn(&StepMeasurements) -> Option<String>;
+/// Formats one measurement of a step.
+type Formatter = fn(&StepMeasurements) -> Option<String>;
 
-const ROWS: [(&str, Read); 13] = [
+const ROWS: [(&str, Formatter); 13] = [
     ("throughput", |step| {
         let rate = step.rate?;
         let wanted = match rate.closed {
@@ -95,10 +100,18 @@ const ROWS: [(&str, Read); 13] = [
     }),
     ("capacity", capacity),
     ("acknowledged", acknowledged),
-    ("response, p50", |step| Some(sure(&step.response.all, "p50", step.response.all.p50, 2))),
-    ("response, p99", |step| Some(sure(&step.response.all, "p99", step.response.all.p99, 100))),
-    ("delivery latency, p50", |step| delivery_latency(step).map(|of| sure(of, "p50", of.p50, 2))),
-    ("delivery latency, p99", |step| delivery_latency(step).map(|of| sure(of, "p99", of.p99, 100))),
+    ("response, p50", |step| {
+        Some(with_interval(&step.response.all, "p50", step.response.all.p50, 2))
+    }),
+    ("response, p99", |step| {
+        Some(with_interval(&step.response.all, "p99", step.response.all.p99, 100))
+    }),
+    ("delivery latency, p50", |step| {
+        delivery_latency(step).map(|lag| with_interval(lag, "p50", lag.p50, 2))
+    }),
+    ("delivery latency, p99", |step| {
+        delivery_latency(step).map(|lag| with_interval(lag, "p99", lag.p99, 100))
+    }),
     ("lost", |step| {
         let found = step.delivery.as_ref()?;
         Some(format!("{}\nof {}", grouped(found.lost), grouped(found.expected)))
@@ -109,10 +122,10 @@ const ROWS: [(&str, Read); 13] = [
         Some(format!("{}\nof {}", grouped(found.missing), grouped(found.expected)))
     }),
     ("CPU time for each acknowledged operation", cpu),
-    ("CPU cores used", busy),
+    ("CPU cores used", cores_used),
     ("bytes written for each acknowledged operation", |step| {
         let per_op = step.cost.as_ref()?.bytes_per_op?;
-        Some(bytes(i64::try_from(per_op).unwrap_or(i64::MAX)))
+        Some(byte_size(per_op))
     }),
 ];
 
@@ -120,7 +133,7 @@ fn numbers(columns: &[Column<'_>]) -> Table {
     let mut table = by_system("What was measured, with 95 % intervals", columns);
     for (name, read) in ROWS {
         let values: Vec<_> = columns.iter().map(|(_, step)| read(step)).collect();
-        // Only searches have a capacity, and nothing else of this.
+        // A search has only the capacity row, and other steps have all but that row.
         let search = columns.iter().any(|(_, step)| step.verb == "search");
         if search == (name == "capacity") {
             table.row(name, values.into_iter().map(or_no_data).collect());
@@ -130,9 +143,9 @@ fn numbers(columns: &[Column<'_>]) -> Table {
         columns.iter().flat_map(|(cell, _)| cell.settings.keys()).collect();
     names.sort_unstable();
     names.dedup();
-    // All of them are among the conditions.
-    let bears = |name: &&String| BEARING.iter().any(|end| name.ends_with(end));
-    for name in names.into_iter().filter(bears) {
+    // The "Conditions" table lists the other settings.
+    let is_relevant = |name: &&String| RELEVANT_SETTINGS.iter().any(|end| name.ends_with(end));
+    for name in names.into_iter().filter(is_relevant) {
         let value = |(cell, _): &Column<'_>| cell.settings.get(name).cloned();
         let none = || "–".to_owned();
         table.row(name, columns.iter().map(|column| value(column).unwrap_or_else(none)).collect());
@@ -140,15 +153,19 @@ fn numbers(columns: &[Column<'_>]) -> Table {
     table
 }
 
-/// Settings without which the numbers cannot be compared, by the end of their
-/// names: when a write is durable, and how much may be under way.
-const BEARING: [&str; 6] =
+/// Name suffixes of the settings that affect comparability: durability, pool size and cache size.
+const RELEVANT_SETTINGS: [&str; 6] =
     ["fsync", "synchronous_commit", "full_page_writes", "sync_always", " pool", "shared_buffers"];
 
-/// `12.3 ms`, and its interval below it.
-fn sure(of: &Summary, statistic: &str, value: Option<Nanos>, wanted: u64) -> String {
-    let text = percentile(value, of, wanted);
-    let range = of.interval.as_ref().and_then(|found| found.get(statistic));
+/// Formats a percentile, with its confidence interval on a second line.
+fn with_interval(
+    latency: &Summary,
+    statistic: &str,
+    value: Option<Nanos>,
+    min_samples: u64,
+) -> String {
+    let text = percentile(value, latency, min_samples);
+    let range = latency.interval.as_ref().and_then(|found| found.get(statistic));
     match range {
         Some(range) => format!("{text}\n{} to {}", range.low, range.high),
         None if value.is_some() => format!("{text}\nno interval"),
@@ -156,33 +173,32 @@ fn sure(of: &Summary, statistic: &str, value: Option<Nanos>, wanted: u64) -> Str
     }
 }
 
-/// To the subscribers of the system, or else to the watchers.
+/// Returns the latency to the application's subscribers, or else to direct watchers.
 fn delivery_latency(step: &StepMeasurements) -> Option<&Summary> {
-    let watched = step.watched.as_ref().map(|of| &of.lag).filter(|lag| lag.count > 0);
-    step.delivery.as_ref().map(|of| &of.lag).or(watched)
+    let watched = step.watched.as_ref().map(|events| &events.lag).filter(|lag| lag.count > 0);
+    step.delivery.as_ref().map(|events| &events.lag).or(watched)
 }
 
 fn acknowledged(step: &StepMeasurements) -> Option<String> {
     let ops = step.ops.as_ref().filter(|ops| ops.recorded > 0)?;
     let rest =
         [(ops.failed, "failed"), (ops.indeterminate, "unknown outcome"), (ops.missed, "dropped")];
-    let rest = rest.iter().filter(|(count, _)| *count > 0);
-    let rest: Vec<_> = rest.map(|(count, what)| format!("{} {what}", grouped(*count))).collect();
-    let rest = if rest.is_empty() { String::new() } else { format!("\n{}", rest.join(", ")) };
-    let of = ops.scheduled.unwrap_or(ops.recorded);
-    Some(format!("{} of {}{rest}", grouped(ops.ok), grouped(of)))
+    let rest = nonzero_counts(&rest);
+    let rest = if rest.is_empty() { rest } else { format!("\n{rest}") };
+    let total = ops.scheduled.unwrap_or(ops.recorded);
+    Some(format!("{} of {}{rest}", grouped(ops.ok), grouped(total)))
 }
 
-/// What a search found.
+/// Formats the result of a capacity search.
 fn capacity(step: &StepMeasurements) -> Option<String> {
     let found = &step.capacity.as_ref()?.found;
-    let rate = |of: Option<f64>| of.map(|rate| format!("{}/s", significant(rate)));
+    let rate = |value: Option<f64>| value.map(|rate| format!("{}/s", significant(rate)));
     let held = rate(found.held).unwrap_or_else(|| "none".to_owned());
     let broke = rate(found.broke).unwrap_or_else(|| "none".to_owned());
     Some(format!("{held} passed\n{broke} failed"))
 }
 
-/// CPU time, or why it is not known.
+/// Formats the CPU time per operation, or names the exited processes that make it unknown.
 fn cpu(step: &StepMeasurements) -> Option<String> {
     let cost = step.cost.as_ref()?;
     if !cost.unknown.is_empty() {
@@ -191,8 +207,8 @@ fn cpu(step: &StepMeasurements) -> Option<String> {
     Some(cost.cpu_per_op?.to_string())
 }
 
-/// How many CPU cores the system used, and how many at rest.
-fn busy(step: &StepMeasurements) -> Option<String> {
+/// Formats the CPU cores used under load and when idle.
+fn cores_used(step: &StepMeasurements) -> Option<String> {
     let cost = step.cost.as_ref()?;
     let rest = cost.rest_cores.map(|rest| format!("\n{} at rest", significant(rest)));
     Some(format!("{}{}", significant(cost.cores?), rest.unwrap_or_default()))
@@ -208,35 +224,36 @@ fn processes(columns: &[Column<'_>]) -> Table {
         (cost.map(|cost| cost.processes.clone()).unwrap_or_default(), ok)
     };
     let all: Vec<_> = columns.iter().map(|(_, step)| shares(step)).collect();
-    let mut names: Vec<&str> = all.iter().flat_map(|(of, _)| of).map(|s| s.name.as_str()).collect();
+    let mut names: Vec<&str> =
+        all.iter().flat_map(|(system, _)| system).map(|s| s.name.as_str()).collect();
     names.sort_unstable();
     names.dedup();
-    let found = |of: &(Vec<Share>, u64), name: &str| {
-        of.0.iter().find(|share| share.name == name).map(|share| (share.clone(), of.1))
+    let found = |system: &(Vec<ProcessCost>, u64), name: &str| {
+        system.0.iter().find(|share| share.name == name).map(|share| (share.clone(), system.1))
     };
     let most = |name: &&str| {
-        let each = all.iter().filter_map(|of| found(of, name));
-        std::cmp::Reverse(each.map(|(share, ok)| per(share.cpu, ok)).max())
+        let each = all.iter().filter_map(|system| found(system, name));
+        std::cmp::Reverse(each.map(|(share, ok)| per_operation(share.cpu, ok)).max())
     };
     names.sort_by_key(most);
     for name in names {
-        let cell = |(share, ok): (Share, u64)| {
+        let cell = |(share, ok): (ProcessCost, u64)| {
             let written = share.written.map(|n| i64::try_from(n / ok).unwrap_or(i64::MAX));
             let written = written.map(|each| format!("\n{}", bytes(each))).unwrap_or_default();
-            format!("{}{written}", per(share.cpu, ok))
+            format!("{}{written}", per_operation(share.cpu, ok))
         };
-        let cells = all.iter().map(|of| found(of, name).map_or_else(|| "–".to_owned(), cell));
+        let cells =
+            all.iter().map(|system| found(system, name).map_or_else(|| "–".to_owned(), cell));
         table.row(name, cells.collect());
     }
     table
 }
 
-/// What of `length` each of `count` took.
-fn per(length: Nanos, count: u64) -> Nanos {
+fn per_operation(length: Nanos, count: u64) -> Nanos {
     Nanos(length.0 / i64::try_from(count).unwrap_or(i64::MAX).max(1))
 }
 
-/// A row for every two systems and latency.
+/// Returns a row for each pair of systems and each latency.
 fn differences(pairs: &[Pair]) -> Table {
     let head = ["", "difference", "95 % interval", "ratio", "what is shown"];
     let mut table = Table::new("Differences between the systems", &head);
@@ -276,8 +293,8 @@ fn difference(pair: &Pair, latency: &LatencyComparison) -> Vec<String> {
     vec![by, interval, or_no_data(ratio), shown]
 }
 
-/// Why nothing is said of two systems; none if it is.
-fn unlike(pair: &Pair) -> Option<String> {
+/// Warns if the background load differed too much to compare the pair.
+fn load_warnings(pair: &Pair) -> Option<String> {
     let each = pair.conditions.iter().map(|c| format!("{}: {} and {}", c.what, c.a, c.b));
     let each: Vec<_> = each.collect();
     (!each.is_empty()).then(|| {
@@ -291,14 +308,9 @@ fn unlike(pair: &Pair) -> Option<String> {
     })
 }
 
-/// `+1.20 ms`.
-fn signed(length: Nanos) -> String {
-    if length.0 > 0 { format!("+{length}") } else { length.to_string() }
-}
-
-/// What `cell`'s system cannot do, and with which defects it was built.
-fn findings(cell: &CellRecord) -> String {
-    let cannot: Vec<_> = cell.differences.iter().map(|name| inability(name)).collect();
+/// Lists the limitations of a system, and the defects that it was built with.
+fn limitations(cell: &CellRecord) -> String {
+    let cannot: Vec<_> = cell.differences.iter().map(|name| describe_limitation(name)).collect();
     let mut text = match cannot.is_empty() {
         true => "It supports everything that the common interface has.".to_owned(),
         false => format!("Its limits: {}.", cannot.join("; ")),
@@ -313,8 +325,8 @@ fn findings(cell: &CellRecord) -> String {
     text
 }
 
-/// What a system cannot do, in words.
-fn inability(difference: &str) -> String {
+/// Explains a limitation, given its ID in the record.
+fn describe_limitation(difference: &str) -> String {
     match difference {
         "noTransaction" => "several writes cannot be one transaction",
         "noQuery" => "every query but by code reads all objects",
@@ -331,17 +343,21 @@ fn inability(difference: &str) -> String {
     .to_owned()
 }
 
-/// The 99th percentiles of all systems on one axis.
+/// Charts the p99 latencies of all systems on one axis.
 fn figure(columns: &[Column<'_>]) -> Option<Figure> {
     let mut dots = Vec::new();
-    let mut said = Vec::new();
+    let mut descriptions = Vec::new();
     for (row, (cell, step)) in columns.iter().enumerate() {
         let lag = delivery_latency(step);
-        for (series, what, of) in [(0, "response", Some(&step.response.all)), (1, "lag", lag)] {
-            let Some((of, value)) = of.and_then(|of| Some((of, of.p99?))) else { continue };
-            let range = of.interval.as_ref().and_then(|found| found.p99);
+        for (series, what, latency) in [(0, "response", Some(&step.response.all)), (1, "lag", lag)]
+        {
+            let Some((latency, value)) = latency.and_then(|latency| Some((latency, latency.p99?)))
+            else {
+                continue;
+            };
+            let range = latency.interval.as_ref().and_then(|found| found.p99);
             dots.push(Dot { row, series, value, range });
-            said.push(format!("{} {what} {value}", cell.system));
+            descriptions.push(format!("{} {what} {value}", cell.system));
         }
     }
     if dots.is_empty() {
@@ -353,7 +369,7 @@ fn figure(columns: &[Column<'_>]) -> Option<Figure> {
     let legend = legend.into_iter().filter(|(series, ..)| has(*series));
     Some(Figure {
         title: "99 of 100 writes within".into(),
-        description: format!("99th percentiles by system: {}.", said.join(", ")),
+        description: format!("99th percentiles by system: {}.", descriptions.join(", ")),
         caption: "Dots are responses, triangles lags to the subscriber; lines are 95 % intervals of the 99th \
                   percentile. One that is missing has too few independent samples."
             .into(),

@@ -1,17 +1,18 @@
-//! What watch streams promise, and what they gave.
+//! Tables about watches: whether etcd's watch guarantees held, and what happened to each event and stream.
 
 use kab_evidence::record::CellRecord;
 use kab_verdict::CellMeasurements;
 use kab_verdict::value::grouped;
 use kab_verdict::watch::{GuaranteeResult, Standing, Violation, Watch, WatchedGroup};
 
-use super::{Table, cell_name};
+use crate::display::labels::cell_name;
+use crate::display::table::Table;
 
-/// Guarantees, violations, what became of events, what happened to streams.
+/// Returns four tables: guarantees, first violations, event counts and stream counts.
 pub(super) fn tables(cells: &[CellRecord], measured: &[CellMeasurements]) -> [Table; 4] {
     let watched = || {
         let cells = cells.iter().zip(measured);
-        cells.filter_map(|(cell, of)| Some((cell_name(cell), of.watch.as_ref()?)))
+        cells.filter_map(|(cell, values)| Some((cell_name(cell), values.watch.as_ref()?)))
     };
     let mut guarantees = Table::new(
         "Watch guarantees, as etcd names them",
@@ -57,18 +58,18 @@ pub(super) fn tables(cells: &[CellRecord], measured: &[CellMeasurements]) -> [Ta
         for result in &watch.guarantees {
             guarantees.row(result.guarantee.name(), standing(&cell, result));
             for one in &result.first {
-                violations.row(result.guarantee.name(), violation(&cell, one));
+                violations.row(result.guarantee.name(), violation_cells(&cell, one));
             }
         }
         for group in &watch.groups {
-            let mut counts = accounted(&cell, group);
+            let mut counts = event_cells(&cell, group);
             if watch.rollback.is_some() {
                 counts[1..].fill("unknown".to_owned());
             }
             account.row(&group.step, counts);
-            streams.row(&group.step, happened(&cell, group, watch));
+            streams.row(&group.step, stream_cells(&cell, group, watch));
         }
-        leftover(&mut account, &cell, watch);
+        add_unplaced_writes(&mut account, &cell, watch);
     }
     [guarantees, violations, account, streams]
 }
@@ -84,20 +85,20 @@ fn standing(cell: &str, result: &GuaranteeResult) -> Vec<String> {
     vec![cell.to_owned(), standing, grouped(result.checked), grouped(result.broken)]
 }
 
-fn violation(cell: &str, of: &Violation) -> Vec<String> {
-    let name = of.name.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();
-    let op = of.op.map_or_else(|| "unknown".to_owned(), |op| op.to_string());
+fn violation_cells(cell: &str, violation: &Violation) -> Vec<String> {
+    let name = violation.name.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();
+    let op = violation.op.map_or_else(|| "unknown".to_owned(), |op| op.to_string());
     vec![
         cell.to_owned(),
-        format!("{} {}, stream {}", of.step, of.watcher, of.stream),
-        format!("{}{name}", of.rv),
+        format!("{} {}, stream {}", violation.step, violation.watcher, violation.stream),
+        format!("{}{name}", violation.rv),
         op,
-        of.what.clone(),
-        format!("watch/{}.jsonl:{}", of.step, of.line),
+        violation.what.clone(),
+        format!("watch/{}.jsonl:{}", violation.step, violation.line),
     ]
 }
 
-fn accounted(cell: &str, group: &WatchedGroup) -> Vec<String> {
+fn event_cells(cell: &str, group: &WatchedGroup) -> Vec<String> {
     let a = &group.account;
     let counts = [
         a.expected,
@@ -113,21 +114,21 @@ fn accounted(cell: &str, group: &WatchedGroup) -> Vec<String> {
     std::iter::once(cell.to_owned()).chain(counts.map(grouped)).collect()
 }
 
-fn happened(cell: &str, group: &WatchedGroup, watch: &Watch) -> Vec<String> {
+fn stream_cells(cell: &str, group: &WatchedGroup, watch: &Watch) -> Vec<String> {
     let s = &group.streams;
     let counts = [s.opened, s.reconnects, s.relists, s.expired, s.bookmarks, s.ended_early];
-    let begun = format!("{} of {}", grouped(s.opened_watchers), grouped(s.watchers));
+    let started = format!("{} of {}", grouped(s.opened_watchers), grouped(s.watchers));
     let ends: Vec<_> = s.ends.iter().map(|(how, n)| format!("{how} {}", grouped(*n))).collect();
     let silent =
         if watch.rollback.is_some() { "unknown".to_owned() } else { grouped(s.silent_watchers) };
-    let mut cells = vec![cell.to_owned(), begun, silent];
+    let mut cells = vec![cell.to_owned(), started, silent];
     cells.extend(counts.map(grouped));
     cells.push(ends.join(", "));
     cells
 }
 
-/// What nothing can be said about.
-fn leftover(account: &mut Table, cell: &str, watch: &Watch) {
+/// Adds a row for writes whose revision is unknown, so that their delivery cannot be checked.
+fn add_unplaced_writes(account: &mut Table, cell: &str, watch: &Watch) {
     if watch.unplaced > 0 {
         let mut cells = vec![cell.to_owned(), grouped(watch.unplaced)];
         cells.resize(account.head.len() - 1, String::new());

@@ -5,19 +5,24 @@ use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
 
 use super::frame::font;
-use super::svg::{FINE, canvas};
+use super::svg::{SUBPIXELS, canvas};
 use super::{Drawing, INK, Size, colour};
 
 const STYLE: &str = include_str!("../../templates/style.css");
 
-/// Letters in a line of the title or the legend.
+/// Characters per line of the title or the legend.
 const COLUMNS: usize = 76;
 
+/// Returns a complete SVG document. `legend` has the colour variable and the label of each entry.
 pub(crate) fn file(title: &str, legend: &[(&str, String)], drawing: &Drawing) -> String {
     let mut y = 22;
     let head = canvas(Size { width: drawing.width, height: 1000 }, |canvas| {
         let write = |text: &str, x: i32, y: i32, style| {
-            let _ = canvas.draw_text(text, &font(INK, HPos::Left, style), (x * FINE, y * FINE));
+            let _ = canvas.draw_text(
+                text,
+                &font(INK, HPos::Left, style),
+                (x * SUBPIXELS, y * SUBPIXELS),
+            );
         };
         for words in wrapped(&title.split(' ').collect::<Vec<_>>(), |word| word.chars().count() + 1)
         {
@@ -28,7 +33,8 @@ pub(crate) fn file(title: &str, legend: &[(&str, String)], drawing: &Drawing) ->
         for keys in wrapped(legend, letters) {
             let mut x = 2;
             for key in keys {
-                let corners = [(x, y - 6), (x + 10, y + 4)].map(|(x, y)| (x * FINE, y * FINE));
+                let corners =
+                    [(x, y - 6), (x + 10, y + 4)].map(|(x, y)| (x * SUBPIXELS, y * SUBPIXELS));
                 let _ = canvas.draw(&Rectangle::new(corners, colour(key.0).filled()));
                 write(&key.1, x + 16, y, FontStyle::Normal);
                 x += 7 * i32::try_from(letters(key)).unwrap_or(0);
@@ -48,6 +54,7 @@ pub(crate) fn file(title: &str, legend: &[(&str, String)], drawing: &Drawing) ->
     )
 }
 
+/// Splits `items` into lines, given the width of each item in characters.
 fn wrapped<T>(items: &[T], letters: impl Fn(&T) -> usize) -> Vec<&[T]> {
     let mut used = 0;
     let lines = items.chunk_by(|last, next| {

@@ -1,4 +1,4 @@
-//! Histograms of time: one filled, one as an outline over it.
+//! Two latency histograms in one chart, to compare response time with service time.
 
 use kab_verdict::distribution::Bin;
 use kab_verdict::number::Unit;
@@ -7,7 +7,7 @@ use plotters::style::Color;
 
 use super::frame::{MARGINS, chart};
 use super::scale::{Axis, Scale};
-use super::{FIRST, Plot, SECOND, both};
+use super::{FIRST, Plot, SECOND, responsive};
 
 /// Draws `filled` as bars and `outline` as a line over them.
 pub fn histogram(filled: &[Bin], outline: &[Bin]) -> Plot {
@@ -19,7 +19,7 @@ pub fn histogram(filled: &[Bin], outline: &[Bin]) -> Plot {
     steps.extend(outline.iter().flat_map(top));
     steps.extend(outline.last().map(|bin| (bin.to.seconds(), 0.0)));
     steps.dedup();
-    both(260, 250, |size| {
+    responsive(260, 250, |size| {
         chart(size, MARGINS, (&x, "time, logarithmic"), (&y, "operations"), |frame| {
             for bin in filled.iter().filter(|bin| bin.count > 0) {
                 let hover = format!("{} to {}: {}", bin.from, bin.to, grouped(bin.count));

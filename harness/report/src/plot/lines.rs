@@ -1,4 +1,4 @@
-//! Lines over the time of a cell, with the steps marked.
+//! Line charts of server metrics over the duration of a matrix cell, with steps, faults and scrape gaps marked.
 
 use kab_verdict::Nanos;
 use kab_verdict::number::Unit;
@@ -9,25 +9,33 @@ use plotters::style::text_anchor::HPos;
 
 use super::frame::{Frame, MARGINS, chart};
 use super::scale::Axis;
-use super::{BAD, FIRST, GRID, MUTED, OPEN, Paint, Plot, SECOND, THIRD, VARIABLES, Window, long};
+use super::{
+    BAD, FIRST, FaultWindow, GRID, MUTED, OPEN, Paint, Plot, SECOND, THIRD, VARIABLES, wide_only,
+};
 
 /// Colours of the lines, in order.
 pub(super) const COLOURS: [Paint; 5] = [FIRST, SECOND, THIRD, OPEN, MUTED];
 
-/// At most so many lines fit in a plot.
-pub const MOST: usize = COLOURS.len();
+/// A chart has one colour per line.
+pub const MAX_LINES: usize = COLOURS.len();
 
 /// The CSS class of line `i`.
 pub fn line_class(i: usize) -> &'static str {
-    VARIABLES[usize::from(COLOURS[i % MOST].2)]
+    VARIABLES[usize::from(COLOURS[i % MAX_LINES].2)]
 }
 
-/// Draws `lines` over the time of `cell`; `title` stands above the y axis.
-pub fn lines(cell: &OverTime, lines: &[Line], unit: Unit, title: &str, windows: &[Window]) -> Plot {
+/// Draws `lines` over the duration of `cell`. `title` labels the y axis.
+pub fn lines(
+    cell: &OverTime,
+    lines: &[Line],
+    unit: Unit,
+    title: &str,
+    windows: &[FaultWindow],
+) -> Plot {
     let values = lines.iter().flat_map(|line| line.points.iter().map(|(_, value)| *value));
     let (y, title) = Axis::of_values(&values.collect::<Vec<_>>(), unit, title);
     let x = Axis::elapsed(end(cell, lines));
-    long(230, |size| {
+    wide_only(230, |size| {
         chart(size, MARGINS, (&x, "since the first step began"), (&y, &title), |frame| {
             frame.windows(windows);
             background(frame, cell);
@@ -40,7 +48,7 @@ pub fn lines(cell: &OverTime, lines: &[Line], unit: Unit, title: &str, windows: 
     })
 }
 
-/// A value in words.
+/// Formats a value with its unit.
 pub(super) fn formatted(value: f64, unit: Unit) -> String {
     match unit {
         Unit::Number => Value::Number(value).to_string(),
@@ -56,8 +64,7 @@ fn end(cell: &OverTime, lines: &[Line]) -> f64 {
     steps.chain(points).map(Nanos::seconds).fold(1.0, f64::max)
 }
 
-/// Steps as lines where they begin, with their names where these fit, and
-/// stretches in which a server did not answer as shades.
+/// Marks the start of each step, with its name if that fits. Shades the periods in which a server did not respond.
 fn background(frame: &mut Frame<'_>, cell: &OverTime) {
     let (low, high, end) = (frame.y.start, frame.y.end, frame.x.end);
     for gap in &cell.gaps {
@@ -69,7 +76,7 @@ fn background(frame: &mut Frame<'_>, cell: &OverTime) {
     for step in &cell.steps {
         let (from, to) = (step.from.seconds(), step.to.map_or(end, Nanos::seconds));
         let room = frame.pixels((to, high)).0 - frame.pixels((from, high)).0;
-        // About the width of a letter.
+        // A character is about 7.8 pixels wide.
         if f64::from(room) > step.name.len() as f64 * 7.8 + 8.0 {
             frame.text((from, high), (4, 9), &step.name, MUTED, HPos::Left);
         }
@@ -80,16 +87,16 @@ fn background(frame: &mut Frame<'_>, cell: &OverTime) {
     }
 }
 
-/// A line through the points of `line`, broken where readings are missing.
+/// Draws one line, with breaks where samples are missing.
 fn draw(frame: &mut Frame<'_>, line: &Line, paint: Paint, unit: Unit) {
     let points = line.points.iter().map(|(at, value)| (at.seconds(), *value));
     let points: Vec<_> = points.filter(|(at, _)| *at >= 0.0).collect();
-    let most = line.points.iter().map(|(_, value)| *value).fold(0.0, f64::max);
-    let title = format!("{}: at most {}", line.name, formatted(most, unit));
+    let max = line.points.iter().map(|(_, value)| *value).fold(0.0, f64::max);
+    let title = format!("{}: at most {}", line.name, formatted(max, unit));
     let mut steps: Vec<f64> = points.windows(2).map(|pair| pair[1].0 - pair[0].0).collect();
     steps.sort_by(f64::total_cmp);
-    let usual = steps.get(steps.len() / 2).copied().unwrap_or(0.0);
-    for part in points.chunk_by(|a, b| b.0 - a.0 <= usual * 3.5) {
+    let median_interval = steps.get(steps.len() / 2).copied().unwrap_or(0.0);
+    for part in points.chunk_by(|a, b| b.0 - a.0 <= median_interval * 3.5) {
         match part {
             [alone] => frame.dot(*alone, 2, paint, &title),
             _ => frame.line(part, paint, 2, &title),

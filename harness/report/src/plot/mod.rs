@@ -1,11 +1,9 @@
 //! Charts, drawn by plotters as SVG that takes its colours from the page.
 //!
-//! Colours are the page's CSS variables, so that one SVG serves light, dark and print. Plots are
-//! drawn twice, for wide and for narrow screens, so that their text keeps a readable size; but those
-//! over time, which are most of a page, only once: narrow screens scroll them. What stands for a value
-//! says it when it is pointed at.
+//! Colours are CSS variables, so one SVG serves light mode, dark mode and print. Most charts are drawn twice, for
+//! wide and narrow screens, to keep their text readable. Time series make up most of a page's size, so they are
+//! drawn once and scroll on narrow screens. Marks show their value as a tooltip.
 
-mod bars;
 mod capacity;
 mod dots;
 mod file;
@@ -16,22 +14,23 @@ mod lines;
 mod overtime;
 mod percentiles;
 mod scale;
+mod segments;
 mod svg;
 
-pub use bars::{chain, swatch};
-pub use capacity::{Mark, capacity};
+pub use capacity::{ProbeMark, capacity};
 pub use dots::{Dot, dots};
 pub(crate) use file::file;
 pub use finding::{Bar, Curves, Point, bar_file, bars, small_bars};
 pub use histogram::histogram;
-pub use lines::{MOST, line_class, lines};
+pub use lines::{MAX_LINES, line_class, lines};
 pub use overtime::{latency, outcomes};
 pub use percentiles::{Whisker, percentiles};
+pub use segments::{chain, swatch};
 
 use kab_verdict::Nanos;
 use plotters::style::RGBAColor as Paint;
 
-/// The page's colours. The blue part of a [`Paint`] is an index into them.
+/// The CSS variables of the page's colours. The blue channel of a [`Paint`] is an index into this list.
 const VARIABLES: [&str; 16] = [
     "ink", "muted", "grid", "s1", "s2", "s3", "bad", "good", "open", "p1", "p2", "p3", "p4", "p5",
     "p6", "p7",
@@ -57,16 +56,16 @@ fn colour(variable: &str) -> Paint {
 /// A plot for wide and for narrow screens.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Plot {
-    /// For at least 640 pixels, and for paper.
+    /// For screens of at least 640 pixels, and for print.
     pub wide: Drawing,
-    /// For less; none if the wide one is scrolled there.
+    /// For smaller screens. If `None`, they scroll the wide drawing.
     pub narrow: Option<Drawing>,
-    /// For an SVG file, which has one size for all screens; none if it is only on the page.
+    /// For a standalone SVG file, if the chart has one.
     pub file: Option<Drawing>,
 }
 
 impl Plot {
-    /// Each drawing, with the CSS class that shows it where it belongs.
+    /// Returns each drawing with the CSS class that selects it by screen width.
     pub fn drawings(&self) -> Vec<(&'static str, &Drawing)> {
         match &self.narrow {
             Some(narrow) => vec![("wide", &self.wide), ("narrow", narrow)],
@@ -75,25 +74,21 @@ impl Plot {
     }
 }
 
-/// One SVG, without the element around it.
+/// The content of an `<svg>` element, and the size of its view box.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Drawing {
-    /// Width of the view box.
     pub width: u32,
-    /// Height of the view box.
     pub height: u32,
-    /// What is in it.
     pub content: String,
 }
 
-/// A stretch of a time axis in which a fault was in force.
+/// The period in which a fault was active.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Window {
-    /// What it was: `webhook stopped`.
+pub struct FaultWindow {
+    /// The tooltip: `webhook: pause`.
     pub name: String,
-    /// When it began.
     pub from: Nanos,
-    /// When it ended; none for what happens in an instant.
+    /// `None` for an instant, such as a kill.
     pub to: Option<Nanos>,
 }
 
@@ -105,12 +100,12 @@ struct Size {
 
 const WIDE: u32 = 800;
 
-/// Draws a plot `wide` and `narrow` pixels high.
-fn both(wide: u32, narrow: u32, draw: impl Fn(Size) -> Drawing) -> Plot {
-    Plot { narrow: Some(draw(Size { width: 360, height: narrow })), ..long(wide, &draw) }
+/// Draws a chart for both screen widths. `wide` and `narrow` are the heights in pixels.
+fn responsive(wide: u32, narrow: u32, draw: impl Fn(Size) -> Drawing) -> Plot {
+    Plot { narrow: Some(draw(Size { width: 360, height: narrow })), ..wide_only(wide, &draw) }
 }
 
-/// Draws a plot over time.
-fn long(height: u32, draw: impl Fn(Size) -> Drawing) -> Plot {
+/// Draws only the wide version of a chart.
+fn wide_only(height: u32, draw: impl Fn(Size) -> Drawing) -> Plot {
     Plot { wide: draw(Size { width: WIDE, height }), narrow: None, file: None }
 }

@@ -1,4 +1,4 @@
-//! What happened over the time of a step.
+//! Charts of a load step over time: latencies, and operations by outcome.
 
 use kab_verdict::Nanos;
 use kab_verdict::number::Unit;
@@ -8,21 +8,21 @@ use plotters::style::Color;
 
 use super::frame::{MARGINS, chart};
 use super::scale::{Axis, Scale};
-use super::{BAD, FIRST, GOOD, MUTED, OPEN, Plot, SECOND, Window, long};
+use super::{BAD, FIRST, FaultWindow, GOOD, MUTED, OPEN, Plot, SECOND, wide_only};
 
 const X_TITLE: &str = "scheduled start, since the step began";
 
-/// Draws response times and, if there are any, lags by the time at which each
-/// write was due. Buckets are drawn as their median, with a line to the longest.
-pub fn latency(response: &[Point], lag: &[Point], windows: &[Window]) -> Plot {
+/// Draws response times and delivery latencies (`lag`) by scheduled start. A bucket of several writes is a dot at
+/// its median, with a line to its maximum.
+pub fn latency(response: &[Point], lag: &[Point], windows: &[FaultWindow]) -> Plot {
     let all = || response.iter().chain(lag);
     let x = Axis::elapsed(all().map(|point| point.at.seconds()).fold(0.0, f64::max));
-    let y = Axis::log(all().flat_map(|of| [of.p50.seconds(), of.max.seconds()]), Unit::Seconds);
-    long(340, |size| {
+    let y = Axis::log(all().flat_map(|p| [p.p50.seconds(), p.max.seconds()]), Unit::Seconds);
+    wide_only(340, |size| {
         chart(size, MARGINS, (&x, X_TITLE), (&y, "time"), |frame| {
             frame.windows(windows);
             for (points, paint) in [(lag, SECOND), (response, FIRST)] {
-                // A hover value for each of a thousand writes is not worth its bytes.
+                // Tooltips for a thousand single writes would make the page too large.
                 for point in points.iter().filter(|point| point.count <= 1) {
                     frame.dot((point.at.seconds(), point.p50.seconds()), 2, paint.mix(0.75), "");
                 }
@@ -40,20 +40,20 @@ pub fn latency(response: &[Point], lag: &[Point], windows: &[Window]) -> Plot {
     })
 }
 
-/// Draws operations by outcome, stacked, by the time at which they were due.
-pub fn outcomes(buckets: &[OutcomeCounts], width: Nanos, windows: &[Window]) -> Plot {
+/// Draws stacked bars of operations by outcome and scheduled start. `width` is the duration of a bucket.
+pub fn outcomes(buckets: &[OutcomeCounts], width: Nanos, windows: &[FaultWindow]) -> Plot {
     let total = |b: &OutcomeCounts| b.ok + b.failed + b.indeterminate + b.missed;
     let y = Axis::up_to(buckets.iter().map(total).max().unwrap_or(0) as f64 * 1.05, Scale::Count);
     let x = Axis::elapsed(buckets.last().map_or(1.0, |last| last.at.seconds() + width.seconds()));
     let y_title = format!("operations in each {width}");
-    long(190, |size| {
+    wide_only(190, |size| {
         chart(size, MARGINS, (&x, X_TITLE), (&y, &y_title), |frame| {
             frame.windows(windows);
             for bucket in buckets {
                 let from = bucket.at.seconds();
                 let (from, to) = (from + width.seconds() * 0.06, from + width.seconds() * 0.94);
                 let mut below = 0.0;
-                // Of the acknowledged ones, those that no subscriber received are apart.
+                // Acknowledged writes that no subscriber received get their own colour.
                 let delivered = bucket.ok.saturating_sub(bucket.undelivered);
                 for (count, paint, what) in [
                     (delivered, GOOD, "acknowledged"),

@@ -13,7 +13,7 @@ pub(super) struct Axis(pub Range<f64>, pub Scale);
 
 #[derive(Debug, Clone)]
 pub(super) enum Scale {
-    /// Ticks count in a unit of this size, and end in this text.
+    /// The divisor and the suffix of the tick labels.
     Linear(f64, &'static str),
     /// Linear, with ticks at whole numbers.
     Count,
@@ -35,13 +35,13 @@ impl Axis {
         Self::up_to(seconds, Scale::Linear(1.0, " s"))
     }
 
-    /// Encloses `values` and at least two ticks. Less than a millionth lies at the edge.
+    /// Returns a logarithmic axis that covers `values` and at least two ticks. Clamps values below 1e-6.
     pub fn log(values: impl Iterator<Item = f64>, unit: Unit) -> Self {
         let values = values.filter(|value| value.is_finite()).map(|value| value.clamp(1e-6, 1e9));
         let ends = values.map(|value| (value, value)).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));
         let (low, high) = ends.unwrap_or((1e-3, 1.0));
         if unit == Unit::Number && high > low * 5.0 {
-            // Rates are often round themselves, and a whole step more would stay empty.
+            // Rates are often round numbers, so extending to the next tick would leave empty space.
             return Self(low / 1.2..high * 1.2, Scale::Log(unit));
         }
         let round = round_numbers(&(low..high));
@@ -51,19 +51,19 @@ impl Axis {
         Self(from * 0.999..to * 1.001, Scale::Log(unit))
     }
 
-    /// The y axis for `values`, and its title.
+    /// Chooses a y axis for `values`, and appends its unit to `title` if needed.
     pub fn of_values(values: &[f64], unit: Unit, title: &str) -> (Self, String) {
         let finite = || values.iter().copied().filter(|value| value.is_finite());
-        let most = finite().fold(0.0, f64::max);
+        let max = finite().fold(0.0, f64::max);
         let (size, name) = match unit {
             Unit::Seconds => return (Self::log(finite(), unit), title.to_owned()),
             Unit::Number => (1, ""),
-            Unit::Bytes if most >= 4e9 => (1 << 30, ", GiB"),
-            Unit::Bytes if most >= 2e6 => (1 << 20, ", MiB"),
+            Unit::Bytes if max >= 4e9 => (1 << 30, ", GiB"),
+            Unit::Bytes if max >= 2e6 => (1 << 20, ", MiB"),
             Unit::Bytes => (1 << 10, ", KiB"),
         };
         let size = f64::from(size);
-        let range = finite().fold(0.0, f64::min)..if most > 0.0 { most * 1.25 } else { size };
+        let range = finite().fold(0.0, f64::min)..if max > 0.0 { max * 1.25 } else { size };
         (Self(range, Scale::Linear(size, "")), format!("{title}{name}"))
     }
 }
@@ -92,20 +92,20 @@ impl Ranged for Axis {
     }
 
     fn key_points<Hint: KeyPointHint>(&self, hint: Hint) -> Vec<f64> {
-        let most = hint.bold_points();
+        let max = hint.bold_points();
         let linear = |unit: f64| {
             let scale = RangedCoordf64::from(self.0.start / unit..self.0.end / unit);
-            scale.key_points(most).into_iter().map(move |at| at * unit)
+            scale.key_points(max).into_iter().map(move |at| at * unit)
         };
         match &self.1 {
             Scale::Linear(unit, _) => linear(*unit).collect(),
             Scale::Count => linear(1.0).filter(|at| at.fract() == 0.0).collect(),
             Scale::Named(ticks) => ticks.iter().map(|(at, _)| *at).collect(),
             Scale::Log(_) => {
-                let decades = LogCoord::from(self.range().log_scale()).key_points(most);
+                let decades = LogCoord::from(self.range().log_scale()).key_points(max);
                 let mut round = round_numbers(&self.0);
                 round.retain(|at| self.0.contains(at));
-                match round.len().div_ceil(most) {
+                match round.len().div_ceil(max) {
                     2.. if decades.len() > 2 => decades,
                     step => round.into_iter().step_by(step.max(1)).collect(),
                 }

@@ -1,4 +1,4 @@
-//! Adds to plotters' SVG what it cannot express, the page's colours and hover values, and minifies it.
+//! Post-processes plotters' SVG: adds CSS colour variables and tooltips, which plotters lacks, and minifies it.
 //!
 //! A colour passes through plotters as an index into [`VARIABLES`], a hover value as a text in the
 //! font [`HOVER`]. plotters escapes all texts, so each `<` and `"` in its output is markup.
@@ -8,8 +8,8 @@ use plotters::prelude::*;
 
 use super::{Drawing, Size, VARIABLES};
 
-/// Units of plotters in one pixel. It has only whole coordinates, which would make curves jagged.
-pub(super) const FINE: i32 = 4;
+/// Drawing units per pixel. plotters has only integer coordinates, which would make curves jagged.
+pub(super) const SUBPIXELS: i32 = 4;
 
 /// A text in this font is the hover value of all shapes up to the next such text.
 const HOVER: &str = "hover";
@@ -18,15 +18,17 @@ pub(super) type Canvas<'a> = DrawingArea<SVGBackend<'a>, Shift>;
 
 /// Runs `draw` on an empty canvas. Drawing into a String cannot fail, so charts ignore plotters' results.
 pub(super) fn canvas(size: Size, draw: impl FnOnce(&Canvas<'_>)) -> Drawing {
-    let (mut svg, fine) = (String::new(), FINE.unsigned_abs());
+    let (mut svg, fine) = (String::new(), SUBPIXELS.unsigned_abs());
     let Size { width, height } = size;
     draw(&SVGBackend::with_string(&mut svg, (width * fine, height * fine)).into_drawing_area());
-    let (scale, font, shapes) = (1.0 / f64::from(FINE), 13 * FINE, minified(&elements(&svg)));
+    let (scale, font, shapes) =
+        (1.0 / f64::from(SUBPIXELS), 13 * SUBPIXELS, minified(&elements(&svg)));
     let content =
         format!(r#"<g transform="scale({scale})" font-size="{font}" fill="none">{shapes}</g>"#);
     Drawing { width, height, content }
 }
 
+/// Sets the tooltip of the shapes that are drawn next. An empty value clears it.
 pub(super) fn set_hover(canvas: &Canvas<'_>, value: &str) {
     let _ = canvas.draw_text(value, &(HOVER, 1).into_font().into(), (0, 0));
 }
@@ -36,10 +38,11 @@ struct Element<'a> {
     /// Attributes that a group can hold.
     style: String,
     /// The other attributes, or the data of a path.
-    place: String,
+    geometry: String,
     content: String,
 }
 
+/// Parses plotters' output, resolves colours and tooltips, and converts lines and plain dots to paths.
 fn elements(svg: &str) -> Vec<Element<'_>> {
     let mut hover = String::new();
     let elements = svg.split('<').filter_map(|markup| {
@@ -59,7 +62,7 @@ fn elements(svg: &str) -> Vec<Element<'_>> {
         }
         let colour = ["fill", "stroke"].iter().find_map(|key| get(key)?.strip_prefix('#'))?;
         let variable = VARIABLES.get(usize::from_str_radix(colour, 16).ok()?)?;
-        let (tag, place, more) = match tag {
+        let (tag, geometry, more) = match tag {
             "polyline" => ("path", format!("M{}", get("points")?), keep(&["stroke-width"])),
             "line" => {
                 let data = format!("M{},{} {},{}", get("x1")?, get("y1")?, get("x2")?, get("y2")?);
@@ -71,8 +74,9 @@ fn elements(svg: &str) -> Vec<Element<'_>> {
                 ("path", format!("M{},{}h0", get("cx")?, get("cy")?), round)
             }
             _ => {
-                let place = keep(&["x", "y", "dy", "width", "height", "cx", "cy", "r", "points"]);
-                (tag, place, keep(&["text-anchor", "font-weight"]))
+                let geometry =
+                    keep(&["x", "y", "dy", "width", "height", "cx", "cy", "r", "points"]);
+                (tag, geometry, keep(&["text-anchor", "font-weight"]))
             }
         };
         let paint = if tag == "path" { "stroke" } else { "fill" };
@@ -80,19 +84,19 @@ fn elements(svg: &str) -> Vec<Element<'_>> {
         style.extend(
             get("opacity").filter(|o| *o != "1").map(|o| format!(r#" {paint}-opacity="{o}""#)),
         );
-        Some(Element { tag, style, place, content: text + &hover })
+        Some(Element { tag, style, geometry, content: text + &hover })
     });
     elements.collect()
 }
 
-/// Neighbours of one style share a group, and their lines and dots share a path.
+/// Serializes `elements`. Consecutive ones with the same style share a group, and their lines and dots share a path.
 fn minified(elements: &[Element<'_>]) -> String {
     let write = |run: &[Element<'_>], style: &str| {
         let Element { tag, content, .. } = &run[0];
-        let place: String = run.iter().map(|element| &*element.place).collect();
-        let place = if *tag == "path" { format!(r#" d="{place}""#) } else { place };
+        let geometry: String = run.iter().map(|element| &*element.geometry).collect();
+        let geometry = if *tag == "path" { format!(r#" d="{geometry}""#) } else { geometry };
         let end = if content.is_empty() { "/>".to_owned() } else { format!(">{content}</{tag}>") };
-        format!("<{tag}{style}{place}{end}")
+        format!("<{tag}{style}{geometry}{end}")
     };
     let groups = elements.chunk_by(|a, b| a.style == b.style).map(|group| {
         let style = &group[0].style;

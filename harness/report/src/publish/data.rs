@@ -15,15 +15,15 @@ use kab_verdict::results::RunResults;
 use kab_verdict::{Judged, judge_again};
 use serde::{Deserialize, Serialize};
 
-use super::redact::without_folders;
+use super::redact::redact_paths;
 use super::rounding::round_charts;
-use super::{PublishError, failed};
-use crate::document::Document;
+use super::{PublishError, io_error};
+use crate::output::document::Document;
 use crate::past;
 
 pub(super) const FILE: &str = "data.json.gz";
 
-const REVISED: &str = "Texts or claims of the scenario were revised after this run. Its steps and measurements are unchanged.";
+const REVISION_NOTE: &str = "Texts or claims of the scenario were revised after this run. Its steps and measurements are unchanged.";
 
 /// A run without its evidence.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -39,7 +39,7 @@ pub struct RunData {
     file: Option<StoredFile>,
 }
 
-/// The file that the data was read from. It keeps its bytes while its content is the same.
+/// The file as it was read. Unchanged data is written back byte for byte, without compressing it again.
 #[derive(Debug, Clone)]
 struct StoredFile {
     json: Vec<u8>,
@@ -47,19 +47,16 @@ struct StoredFile {
 }
 
 impl RunData {
-    /// Reads the folder of a run, or of a published one; none if the run has no report.
-    ///
-    /// # Errors
-    /// If a file cannot be read.
+    /// Reads a run folder or a published run, and removes local paths. Returns `None` if the run has no report.
     pub fn read(folder: &Path) -> Result<Option<Self>, PublishError> {
         if let Some(published) = Self::read_published(folder)? {
             return Ok(Some(published));
         }
         let Some(report) = past::report(folder)? else { return Ok(None) };
-        let above = folder.join("..").canonicalize().map_err(failed("reading", folder))?;
+        let parent = folder.join("..").canonicalize().map_err(io_error("reading", folder))?;
         let report = serde_json::to_string(&report)
             .and_then(|json| {
-                serde_json::from_str(&without_folders(&json, &above.display().to_string()))
+                serde_json::from_str(&redact_paths(&json, &parent.display().to_string()))
             })
             .map_err(crate::ReportError::from)?;
         // Without its scenario, a run keeps the verdicts of its report.
@@ -67,10 +64,7 @@ impl RunData {
         Ok(Some(Self { scenario, report, plan: OnceLock::new(), file: None }))
     }
 
-    /// Reads the folder of a published run; none if `folder` is not one.
-    ///
-    /// # Errors
-    /// If its data cannot be read.
+    /// Reads a published run. Returns `None` if `folder` has no data file.
     pub fn read_published(folder: &Path) -> Result<Option<Self>, PublishError> {
         let path = folder.join(FILE);
         if !path.exists() {
@@ -82,7 +76,7 @@ impl RunData {
             let data: Self = serde_json::from_slice(&json)?;
             Ok(Some(Self { file: Some(StoredFile { json, compressed }), ..data }))
         };
-        Ok(fs::read(&path).and_then(read).map_err(failed("reading", &path))?)
+        Ok(fs::read(&path).and_then(read).map_err(io_error("reading", &path))?)
     }
 
     pub(super) fn round_charts(&mut self) {
@@ -100,37 +94,38 @@ impl RunData {
     }
 
     fn plan(&self) -> Option<&Plan> {
-        let of = &self.report.record.scenario;
-        self.plan.get_or_init(|| plan(&self.scenario, &of.set, of.seed)).as_ref()
+        let recorded = &self.report.record.scenario;
+        self.plan.get_or_init(|| plan(&self.scenario, &recorded.set, recorded.seed)).as_ref()
     }
 
-    /// Takes the texts and claims of `current`. Returns false, and changes nothing, if `current` has other steps
-    /// or settings than the run had.
+    /// Adopts the texts and claims of `current`. Returns false, and changes nothing, if its steps or settings differ
+    /// from those of the run.
     pub(super) fn revise(&mut self, current: &Loaded) -> bool {
-        let of = &self.report.record.scenario;
-        let added = of.set.iter().filter(|set| may_add(set, &current.sets));
+        let recorded = &self.report.record.scenario;
+        let added = recorded.set.iter().filter(|set| may_add(set, &current.sets));
         let sets: Vec<_> = current.sets.iter().chain(added).cloned().collect();
         let now = match sets == current.sets {
-            true => Plan::new(current, of.seed).ok(),
-            false => plan(&current.text, &sets, of.seed),
+            true => Plan::new(current, recorded.seed).ok(),
+            false => plan(&current.text, &sets, recorded.seed),
         };
         let Some(now) = now else { return false };
-        if self.scenario != current.text || of.set != sets {
+        if self.scenario != current.text || recorded.set != sets {
             let Some(then) = self.plan().filter(|then| then.runs_like(&now)) else { return false };
-            if then.scenario != now.scenario && self.report.notes.iter().all(|note| note != REVISED)
+            if then.scenario != now.scenario
+                && self.report.notes.iter().all(|note| note != REVISION_NOTE)
             {
-                self.report.notes.to_mut().push(REVISED.to_owned());
+                self.report.notes.to_mut().push(REVISION_NOTE.to_owned());
             }
         }
         self.scenario.clone_from(&current.text);
-        let of = &mut self.report.record.to_mut().scenario;
-        (of.sha256, of.set, of.question) =
+        let recorded = &mut self.report.record.to_mut().scenario;
+        (recorded.sha256, recorded.set, recorded.question) =
             (now.sha256.clone(), sets, now.scenario.spec.question.clone());
         self.plan = Some(now).into();
         true
     }
 
-    /// `judged`, the evaluation of this run, as the results of a suite's run `name`.
+    /// Converts the evaluation of this run into the results of the suite entry `name`.
     pub(super) fn results(&self, name: &str, judged: Judged) -> RunResults {
         RunResults {
             claims: judged.claims,
@@ -166,10 +161,10 @@ fn plan(scenario: &str, sets: &[String], seed: u64) -> Option<Plan> {
     Plan::new(&load_text("scenario.yaml", scenario.to_owned(), None, sets).ok()?, seed).ok()
 }
 
-/// Whether a run of a suite may have `set` beside those `of_suite`: the command line chooses what is compared, as
-/// with `--kubernetes 1.36,1.37`, and the image of the nodes.
-fn may_add(set: &str, of_suite: &[String]) -> bool {
+/// Returns true if a run may have the override `set` in addition to `suite_sets`. The command line may choose the
+/// node image and the compared versions, as with `--kubernetes 1.36,1.37`.
+fn may_add(set: &str, suite_sets: &[String]) -> bool {
     let axes = [KUBERNETES, ETCD, DATASTORE].map(|axis| format!("matrix.{axis}="));
     let mut keys = axes.iter().map(String::as_str).chain(["cluster.image="]);
-    keys.any(|key| set.starts_with(key) && !of_suite.iter().any(|own| own.starts_with(key)))
+    keys.any(|key| set.starts_with(key) && !suite_sets.iter().any(|own| own.starts_with(key)))
 }

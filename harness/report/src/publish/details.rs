@@ -1,7 +1,7 @@
-//! Which details a published page keeps. They grow with each matrix cell, and `kab report` can draw them again.
+//! Trims a published page to a size budget. Details grow with each matrix cell, and `kab report` can restore them.
 //! The finding, the verdicts with their values, the warnings and the conditions always stay.
 
-use crate::html::html;
+use crate::output::html::html;
 use crate::page::Page;
 
 /// Bytes of HTML for all optional parts of a page.
@@ -12,25 +12,25 @@ type Remove = fn(&mut Page);
 /// The optional parts, the most useful first.
 const PARTS: [(&str, Remove); 10] = [
     ("the probes of each search", |page| page.searches.clear()),
-    ("the results of single steps", |page| page.found.clear()),
+    ("the results of single steps", |page| page.step_results.clear()),
     ("the systems side by side", |page| page.systems.clear()),
-    ("the tables of each load", |page| page.sections.clear()),
+    ("the tables of each load", |page| page.loads.clear()),
     ("the measurements of each claim by matrix cell", |page| {
         page.claims.iter_mut().chain(&mut page.controls).for_each(|card| card.cells.clear());
     }),
-    ("the operation log", |page| page.ledger.clear()),
+    ("the operation log", |page| page.operation_log.clear()),
     ("the flags of the servers", |page| page.programs.clear()),
     ("the list of all events", |page| page.events.clear()),
     ("the metrics of the servers", |page| page.servers.clear()),
     ("the charts of each load", |page| {
-        for section in &mut page.sections {
+        for section in &mut page.loads {
             section.distribution.clear();
             section.overtime.clear();
         }
     }),
 ];
 
-/// Removes the parts of `page` that exceed the budget. Returns the sentences that say so, if there are such parts.
+/// Removes the parts of `page` that exceed the budget. Returns a note that lists them, if there are any.
 pub(super) fn shorten(page: &mut Page) -> Result<Option<String>, askama::Error> {
     let mut left = BUDGET;
     let mut omitted = Vec::new();

@@ -1,4 +1,4 @@
-//! Replaces the files in a folder of published pages.
+//! Replaces the content of a published folder, and protects folders that kab did not publish.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use kab_evidence::folder::{FolderError, replace};
 
-use super::{PublishError, failed};
+use super::{PublishError, io_error};
 use crate::matrix::README_HEADING;
 
 pub(super) type Files = BTreeMap<PathBuf, Vec<u8>>;
@@ -20,12 +20,12 @@ pub(super) fn check_replaceable(folder: &Path) -> Result<(), PublishError> {
     }
 }
 
-/// Makes `files` the content of `folder`.
+/// Writes the changed `files`, and deletes all other visible files in `folder`.
 pub(super) fn write(folder: &Path, files: &Files) -> Result<(), FolderError> {
     for (path, content) in files {
         if fs::read(path).ok().as_ref() != Some(content) {
             let parent = path.parent().unwrap_or(folder);
-            fs::create_dir_all(parent).map_err(failed("creating", parent))?;
+            fs::create_dir_all(parent).map_err(io_error("creating", parent))?;
             replace(path, content)?;
         }
     }
@@ -38,7 +38,7 @@ fn remove_others(folder: &Path, files: &Files) -> Result<(), FolderError> {
         if !files.keys().any(|new| new.starts_with(&old)) {
             let removed =
                 if old.is_dir() { fs::remove_dir_all(&old) } else { fs::remove_file(&old) };
-            removed.map_err(failed("removing", &old))?;
+            removed.map_err(io_error("removing", &old))?;
         } else if !old.is_symlink() {
             remove_others(&old, files)?;
         }
@@ -46,7 +46,7 @@ fn remove_others(folder: &Path, files: &Files) -> Result<(), FolderError> {
     Ok(())
 }
 
-/// Without hidden ones: `.git` and `.nojekyll` belong to the user.
+/// Lists `folder` without hidden entries, because `.git` and `.nojekyll` belong to the user.
 fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> {
     let all = fs::read_dir(folder).into_iter().flatten().flatten();
     all.filter(|entry| !entry.file_name().to_string_lossy().starts_with('.'))

@@ -1,5 +1,4 @@
-//! The pages of a suite for others to read: without evidence files, and without the names of
-//! this machine's folders.
+//! The output of `kab publish`: a small, shareable copy of a suite's pages, without evidence files or local paths.
 //!
 //! ```text
 //! README.md          the findings, as GitHub shows them
@@ -29,39 +28,32 @@ use kab_verdict::Judged;
 
 pub use data::RunData;
 
-use crate::matrix::{Matrix, Report};
+use crate::ReportError;
+use crate::matrix::{Matrix, PUBLISHED_RECORD, Report};
+use crate::output::{html, markdown};
 use crate::page::Page;
 use crate::past::PastError;
-use crate::{ReportError, html, markdown};
-
-pub(crate) const RECORD: &str = "published.json";
 
 /// The pages could not be published.
 #[derive(Debug, thiserror::Error)]
 pub enum PublishError {
-    /// A page could not be made.
     #[error(transparent)]
     Report(#[from] ReportError),
-    /// A file could not be read or written.
     #[error(transparent)]
     Folder(#[from] FolderError),
-    /// The report of a run could not be read.
     #[error(transparent)]
     Past(#[from] PastError),
-    /// A folder has nothing to publish.
     #[error(
         "{0} has no report.json; name the folder of a suite or a run, or create the report with `kab report`"
     )]
     NoReport(String),
-    /// A single run has no place in the suite.
     #[error(
         "the published suite has no run named `{0}`; add it to the suite's file, and name that with `--suite`"
     )]
     NotInSuite(String),
-    /// The stored measurements do not belong to today's scenarios.
+    /// The scenarios have changed in more than texts and claims since these runs.
     #[error("these runs have other steps or settings than the suite has now: {}; run them again with its `set` and `systems`, and name their folders", .0.join(", "))]
     Outdated(Vec<String>),
-    /// The folder contains files of others.
     #[error(
         "{0} contains files that kab did not publish; name a new or empty folder, or one of \
          an earlier `kab publish`"
@@ -75,46 +67,41 @@ pub struct Publication {
     /// The runs that the pages show, in order.
     pub record: SuiteRecord,
     runs: BTreeMap<String, RunData>,
-    /// Runs that were named one by one.
-    single: Vec<String>,
+    /// The names of the runs that [`Self::replace`] added.
+    replacements: Vec<String>,
 }
 
 impl Publication {
-    /// A suite of which nothing has run.
+    /// Creates a publication without any run data.
     pub const fn new(record: SuiteRecord) -> Self {
-        Self { record, runs: BTreeMap::new(), single: Vec::new() }
+        Self { record, runs: BTreeMap::new(), replacements: Vec::new() }
     }
 
     /// Whether `folder` contains published pages.
     pub fn is_in(folder: &Path) -> bool {
-        folder.join(RECORD).exists()
+        folder.join(PUBLISHED_RECORD).exists()
     }
 
-    /// Reads the folder of a suite, or published pages; none if `folder` is neither.
-    ///
-    /// # Errors
-    /// If a file cannot be read.
+    /// Reads a suite folder or published pages. Returns `None` if `folder` is neither.
     pub fn read(folder: &Path) -> Result<Option<Self>, PublishError> {
-        let path = folder.join(RECORD);
-        let mut found = Self::new(if SuiteFolder::is_one(folder) {
+        let path = folder.join(PUBLISHED_RECORD);
+        let mut publication = Self::new(if SuiteFolder::exists(folder) {
             SuiteFolder::open(folder)?.1
         } else if Self::is_in(folder) {
             let record = fs::read(&path).and_then(|json| Ok(serde_json::from_slice(&json)?));
-            record.map_err(failed("reading", &path))?
+            record.map_err(io_error("reading", &path))?
         } else {
             return Ok(None);
         });
-        for entry in &found.record.runs {
+        for entry in &publication.record.runs {
             let data = RunData::read(&folder.join(&entry.name))?;
-            found.runs.extend(data.map(|data| (entry.name.clone(), data)));
+            publication.runs.extend(data.map(|data| (entry.name.clone(), data)));
         }
-        Ok(Some(found))
+        Ok(Some(publication))
     }
 
-    /// Puts the run in `folder` in the place that has the name of its folder, or else of its scenario.
-    ///
-    /// # Errors
-    /// If it has no report, or no place.
+    /// Uses the run in `folder` for the suite entry with the same folder name, or else the same scenario name.
+    /// Fails if the run has no report, or no entry matches.
     pub fn replace(&mut self, folder: &Path) -> Result<(), PublishError> {
         let data = RunData::read(folder)?
             .ok_or_else(|| PublishError::NoReport(folder.display().to_string()))?;
@@ -124,7 +111,7 @@ impl Publication {
         let entry = entry.or_else(|| entries.iter().find(|entry| entry.name == run.scenario.name));
         let name =
             entry.ok_or_else(|| PublishError::NotInSuite(run.scenario.name.clone()))?.name.clone();
-        self.single.push(name.clone());
+        self.replacements.push(name.clone());
         if run.clock.wall < self.record.began.wall && self.runs.is_empty() {
             self.record.began = run.clock;
         }
@@ -132,10 +119,7 @@ impl Publication {
         Ok(())
     }
 
-    /// Takes the texts and claims of each run from the scenario as it is in `suite`.
-    ///
-    /// # Errors
-    /// If a scenario has changed in more than that.
+    /// Updates the texts and claims of each run from `suite`. Fails if a scenario's steps or settings have changed.
     pub fn revise(&mut self, suite: &LoadedSuite) -> Result<(), PublishError> {
         let outdated = suite.runs.iter().filter(|run| {
             self.runs.get_mut(&run.name).is_some_and(|data| !data.revise(&run.loaded))
@@ -144,18 +128,15 @@ impl Publication {
         if outdated.is_empty() { Ok(()) } else { Err(PublishError::Outdated(outdated)) }
     }
 
-    /// Writes all pages to `to`, in place of those that were published there before. The limits that those had
-    /// stay beside the new ones.
-    ///
-    /// # Errors
-    /// If `to` contains anything else, or a file cannot be written.
+    /// Writes all pages to `to`, replacing an earlier publication but keeping its scaling limits for comparison.
+    /// Fails if `to` contains files that kab did not publish.
     pub fn write(mut self, to: &Path) -> Result<Matrix, PublishError> {
         folder::check_replaceable(to)?;
         let replaced = self.replaced_in(to);
         let mut files = folder::Files::new();
         let (mut reports, mut results) = (BTreeMap::new(), Vec::new());
         for entry in &mut self.record.runs {
-            // Both may name folders, and the data of the run has them.
+            // Both may contain local paths, and the run's data has a redacted copy.
             (entry.scenario, entry.set) = (entry.name.clone(), Vec::new());
             let Some(mut data) = self.runs.remove(&entry.name) else { continue };
             entry.seed = data.report.record.scenario.seed;
@@ -166,7 +147,7 @@ impl Publication {
             );
             files.insert(
                 folder.join(data::FILE),
-                data.compressed().map_err(failed("writing", &folder))?,
+                data.compressed().map_err(io_error("writing", &folder))?,
             );
             let (record, thresholds) = (judged.record.clone(), judged.thresholds.clone());
             reports.insert(
@@ -176,34 +157,31 @@ impl Publication {
             results.push(data.results(&entry.name, judged));
         }
         let mut matrix = Matrix::of(&self.record, |name| reports.remove(name), &results);
-        matrix.remember(to, &replaced);
-        files.extend(
-            matrix
-                .published_files(to)?
-                .into_iter()
-                .map(|(name, text)| (to.join(name), text.into())),
-        );
+        matrix.load_earlier_limits(to, &replaced);
+        for (name, text) in matrix.published_files(to)? {
+            files.insert(to.join(name), text.into());
+        }
         files.insert(to.join(html::STYLE_FILE), html::STYLE.into());
         files.insert(
-            to.join(RECORD),
+            to.join(PUBLISHED_RECORD),
             serde_json::to_vec_pretty(&self.record).map_err(ReportError::from)?,
         );
         folder::write(to, &files)?;
         Ok(matrix)
     }
 
-    /// The single runs that take the place of other runs in the folder `pages`.
+    /// Returns the replacements that differ from the runs already published in `pages`.
     fn replaced_in(&self, pages: &Path) -> Vec<String> {
         let is_another = |name: &&String| {
             let old = RunData::read_published(&pages.join(name)).ok().flatten();
             old.zip(self.runs.get(*name))
                 .is_some_and(|(old, new)| old.report.record.run != new.report.record.run)
         };
-        self.single.iter().filter(is_another).cloned().collect()
+        self.replacements.iter().filter(is_another).cloned().collect()
     }
 }
 
-/// The files that show one run, by name.
+/// Renders the files of one run, as name and content.
 fn pages(judged: &Judged) -> Result<Vec<(String, String)>, ReportError> {
     let mut page = Page { in_suite: true, ..Page::of(judged) };
     let omitted = details::shorten(&mut page)?;
@@ -215,7 +193,7 @@ fn pages(judged: &Judged) -> Result<Vec<(String, String)>, ReportError> {
     Ok(files)
 }
 
-fn failed(action: &'static str, path: &Path) -> impl FnOnce(std::io::Error) -> FolderError {
+fn io_error(action: &'static str, path: &Path) -> impl FnOnce(std::io::Error) -> FolderError {
     let path = path.to_owned();
     move |source| FolderError::Io { action, path, source }
 }

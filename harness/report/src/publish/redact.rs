@@ -1,9 +1,8 @@
 //! Removes the names of this machine's folders from published files.
 
-/// `text` with paths below the folder `suite` relative to it, `~` for the home folder of any user, and
-/// `$TMPDIR` for the folder of temporary data.
-pub(super) fn without_folders(text: &str, suite: &str) -> String {
-    let text = without_old_folders(&text.replace(&format!("{suite}/"), ""));
+/// Makes paths below `suite` relative, and replaces home folders with `~` and the temporary folder with `$TMPDIR`.
+pub(super) fn redact_paths(text: &str, suite: &str) -> String {
+    let text = strip_run_prefixes(&text.replace(&format!("{suite}/"), ""));
     let mut parts = text.split("/home/");
     let mut out = parts.next().unwrap_or_default().to_owned();
     for part in parts {
@@ -14,8 +13,8 @@ pub(super) fn without_folders(text: &str, suite: &str) -> String {
     out.replace("/root/", "~/").replace("/var/tmp/", "$TMPDIR/")
 }
 
-/// `text` with the folders of runs without those that they were in when they ran: a suite can be moved.
-fn without_old_folders(text: &str) -> String {
+/// Strips the absolute prefix from paths of the form `RUN/cells/`. The suite may have been moved since it ran.
+fn strip_run_prefixes(text: &str) -> String {
     const CELLS: &str = "/cells/";
     let Some((before, rest)) = text.rsplit_once(CELLS) else { return text.to_owned() };
     let parts = before.split(CELLS).map(|part| {
@@ -38,7 +37,7 @@ mod tests {
     #[test]
     fn home_folders_are_not_published() {
         let page = "--cert=/home/ann.b/.cache/kab/x --key=/root/y, \"/home/c\" and /usr/home";
-        let without = |page| without_folders(page, "/srv/nightly");
+        let without = |page| redact_paths(page, "/srv/nightly");
         assert_eq!(without(page), "--cert=~/.cache/kab/x --key=~/y, \"~\" and /usr/home");
         assert_eq!(without("-D /var/tmp/kab-run-1/data"), "-D $TMPDIR/kab-run-1/data");
         assert_eq!(

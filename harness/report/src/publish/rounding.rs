@@ -1,5 +1,5 @@
-//! The points of charts are most of a run's data, and their last digits do not compress. No claim reads them,
-//! so published data keeps only the digits that a chart shows.
+//! Rounds chart points in published data. They are most of its size, their last digits do not compress, and no claim
+//! reads them.
 
 use kab_verdict::server::{Line, OverTime};
 use kab_verdict::timeline::Timeline;
@@ -17,19 +17,19 @@ pub(super) fn round_charts(cell: &mut CellMeasurements) {
 
 fn round_timeline(timeline: &mut Timeline) {
     for point in timeline.response.iter_mut().chain(&mut timeline.lag) {
-        point.at = multiple(point.at, MILLISECOND);
-        (point.p50, point.max) = (latency(point.p50), latency(point.max));
-        point.p99 = point.p99.map(latency);
+        point.at = round_to(point.at, MILLISECOND);
+        (point.p50, point.max) = (round_latency(point.p50), round_latency(point.max));
+        point.p99 = point.p99.map(round_latency);
     }
     let Timeline { response_curve, service_curve, lag_curve, .. } = timeline;
     for point in [response_curve, service_curve, lag_curve].into_iter().flatten() {
-        point.value = latency(point.value);
+        point.value = round_latency(point.value);
     }
 }
 
 fn round_line(line: &mut Line) {
     for (at, value) in &mut line.points {
-        *at = multiple(*at, 10 * MILLISECOND);
+        *at = round_to(*at, 10 * MILLISECOND);
         *value = format!("{value:.2e}").parse().unwrap_or(*value);
     }
     // A chart adds up the lines of small processes by time, so a line may have each time only once.
@@ -41,13 +41,13 @@ fn round_line(line: &mut Line) {
     });
 }
 
-/// `value` with three significant digits.
-fn latency(value: Nanos) -> Nanos {
+/// Rounds to three significant digits.
+fn round_latency(value: Nanos) -> Nanos {
     let exponent = value.0.unsigned_abs().checked_ilog10().unwrap_or(0);
-    multiple(value, 10_i64.pow(exponent.saturating_sub(2)))
+    round_to(value, 10_i64.pow(exponent.saturating_sub(2)))
 }
 
-fn multiple(value: Nanos, unit: i64) -> Nanos {
+fn round_to(value: Nanos, unit: i64) -> Nanos {
     Nanos(value.0.saturating_add(unit / 2).div_euclid(unit).saturating_mul(unit))
 }
 
@@ -60,8 +60,8 @@ mod tests {
         for (exact, rounded) in
             [(0, 0), (87, 87), (3_028_964, 3_030_000), (999_600, 1_000_000), (-1_234, -1_230)]
         {
-            assert_eq!(latency(Nanos(exact)), Nanos(rounded));
-            assert_eq!(latency(Nanos(rounded)), Nanos(rounded));
+            assert_eq!(round_latency(Nanos(exact)), Nanos(rounded));
+            assert_eq!(round_latency(Nanos(rounded)), Nanos(rounded));
         }
     }
 

@@ -1,0 +1,137 @@
+//! The command line, defined with clap. Doc comments in this module are the text of `--help` and of
+//! `docs/commands.md`.
+
+mod cluster;
+mod results;
+mod run;
+mod self_test;
+
+use std::path::PathBuf;
+
+use clap::{Parser, Subcommand};
+
+pub use cluster::{
+    AssetArgs, Assets, Clean, ClusterArgs, Down, ServerArgs, Servers, Up, UpProvider,
+};
+pub use results::{Compare, Export, FailOn, History, Publish, Report};
+pub use run::{Init, List, Resume, Run};
+pub use self_test::{Bench, Calibrate};
+
+/// Tests Kubernetes as an application backend, and reports where it fails and what it costs.
+#[derive(Debug, Parser)]
+#[command(
+    name = "kab",
+    version,
+    after_help = "\
+Examples:
+  kab list
+  kab run quickstart
+  kab run quickstart --dry-run
+  kab run quickstart --system naive,hardened,conventional
+  kab run suite:quick
+  kab run quickstart --set steps.write.load.rate=80/s --out reports/fast
+  kab report reports/fast
+  kab compare reports/slow reports/fast
+
+Exit codes:
+  0    all claims have the expected result
+  1    a claim has another result than the scenario expects
+  2    wrong arguments, or a mistake in the scenario
+  3    inconclusive, or the measurements are not reliable
+  4    the cluster did not start, or the run failed
+  130  interrupted"
+)]
+pub struct Cli {
+    /// The command to run.
+    #[command(subcommand)]
+    pub command: Command,
+    /// Print more details to stderr; repeat the option for even more.
+    #[arg(short, long, global = true, action = clap::ArgAction::Count)]
+    pub verbose: u8,
+}
+
+/// The subcommands. Hidden ones are started only by kab itself.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// List the scenarios.
+    List(List),
+    /// Write a scenario for your CRD.
+    Init(Init),
+    /// Run a scenario or a suite, and create a report.
+    Run(Box<Run>),
+    /// Resume a killed, interrupted, or failed run.
+    Resume(Resume),
+    /// Re-evaluate a past run and regenerate its report, without a cluster.
+    Report(Report),
+    /// Copy the pages of a suite for others, without evidence files and names of local folders.
+    Publish(Publish),
+    /// Compare two past runs or suites: which verdicts and numbers changed.
+    Compare(Compare),
+    /// Draw the most important numbers of past suites over time.
+    History(History),
+    /// Write what a run or suite measured as CSV or Prometheus text.
+    Export(Export),
+    /// Start a cluster that keeps running, and print the path of its kubeconfig.
+    Up(Up),
+    /// Stop a cluster that `kab up` started.
+    Down(Down),
+    /// Remove files, containers and objects that a killed kab left behind.
+    Clean(Clean),
+    /// Check kab's measurements against a test server, and find its maximum load rate.
+    Calibrate(Calibrate),
+    /// Show which etcd and kube-apiserver kab uses, and download or build them if missing.
+    Assets(Assets),
+    /// Compare kab's load generator with other load tools on the same server.
+    Bench(Bench),
+    /// Print a JSON schema.
+    Schema {
+        /// The file format.
+        #[arg(value_enum)]
+        of: FileFormat,
+    },
+    /// Print a completion script for your shell.
+    Completions {
+        /// The shell.
+        #[arg(value_enum)]
+        shell: clap_complete::Shell,
+    },
+    /// Run one process of the system under test.
+    #[command(hide = true)]
+    App {
+        /// The process: gateway, webhook, informer or null.
+        name: String,
+        /// Its configuration, a JSON file.
+        #[arg(long)]
+        config: PathBuf,
+    },
+    /// Send a part of a load; reads and writes messages as lines of JSON.
+    #[command(hide = true)]
+    Worker {
+        /// Exchange messages with this address instead of stdin and stdout.
+        #[arg(long, value_name = "ADDRESS")]
+        connect: Option<std::net::SocketAddr>,
+    },
+    /// Run one task of `kab bench`, and print its result as JSON.
+    #[command(hide = true)]
+    BenchWorker {
+        /// Its configuration, a JSON file.
+        #[arg(long)]
+        config: PathBuf,
+    },
+    /// Keep the cluster of `kab up` running.
+    #[command(hide = true)]
+    Hold(Up),
+}
+
+/// The published schemas.
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+pub enum FileFormat {
+    /// Scenario files.
+    Scenario,
+    /// Suite files.
+    Suite,
+    /// record.json of a run.
+    Record,
+    /// report.json of a run.
+    Report,
+}

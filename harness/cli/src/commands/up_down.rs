@@ -1,0 +1,149 @@
+//! `kab up` and `kab down`: start and stop a cluster that outlives the command.
+//!
+//! kab's child processes exit with their parent, so `kab up` starts `kab hold` in the background to own them.
+
+use std::ffi::OsString;
+
+use kab_lab::kind::Kind;
+use kab_lab::local::{ComponentSpec, Local, LocalSpec};
+use kab_lab::process::Supervisor;
+use kab_lab::progress::Progress;
+use kab_lab::state::{DownOutcome, Labs, ShutdownListener, ShutdownReason, start_keeper};
+use kab_scenario::model::{Cluster, KindConfig, Minor, Provider};
+
+use super::assets::finder_for_version;
+use super::block_on;
+use super::print;
+use crate::args::{Down, Up, UpProvider};
+use crate::exit::{Exit, Failure, OrExit};
+use crate::progress::StderrProgress;
+
+/// Starts `kab hold` in the background, and returns when the cluster is ready.
+pub fn up(args: &Up) -> Result<Exit, Failure> {
+    let progress = StderrProgress::new();
+    let labs = Labs::from_env().or_exit(Exit::Environment)?;
+    let has_node_options =
+        args.workers > 0 || args.node_image.is_some() || args.kind_config.is_some();
+    if has_node_options && args.provider == UpProvider::Local {
+        return Err(Failure::usage("only a kind cluster has nodes; add `--provider kind`"));
+    }
+    if args.provider == UpProvider::Local {
+        // Downloads and builds take minutes, so do them here, where the user sees the progress.
+        let finder = finder_for_version(&args.assets, args.kubernetes.as_deref())?;
+        finder.find(true, &progress).or_exit(Exit::Environment)?;
+    }
+    let program = std::env::current_exe().or_exit(Exit::Environment)?;
+    let mut hold: Vec<OsString> = vec!["hold".into(), "--name".into(), args.name.clone().into()];
+    if let Some(dir) = &args.assets.dir {
+        hold.extend(["--assets".into(), dir.clone().into()]);
+    }
+    hold.extend(args.kubernetes.iter().flat_map(|minor| ["--kubernetes".into(), minor.into()]));
+    match args.provider {
+        UpProvider::Local => {
+            progress.status("starting etcd, kube-apiserver and kube-controller-manager");
+        }
+        UpProvider::Kind => {
+            let workers = args.workers.to_string();
+            hold.extend(["--provider", "kind", "--workers", &workers].map(OsString::from));
+            hold.extend(args.node_image.iter().flat_map(|i| ["--node-image".into(), i.into()]));
+            hold.extend(args.kind_config.iter().flat_map(|f| ["--kind-config".into(), f.into()]));
+            progress.status("creating a kind cluster; this takes about a minute");
+        }
+    }
+    let keeper =
+        start_keeper(&program, hold, &labs.keeper_log(&args.name)).or_exit(Exit::Environment)?;
+    progress.status(&format!(
+        "control plane {:?} is ready; it runs until process {} exits",
+        args.name, keeper.pid
+    ));
+    let down =
+        if args.name == "default" { String::new() } else { format!(" --name {}", args.name) };
+    anstream::eprintln!("\n  export KUBECONFIG={}\n  kab down{down}\n", keeper.ready_line);
+    print(&keeper.ready_line)?;
+    Ok(Exit::AsExpected)
+}
+
+/// `kab hold`: runs the control plane until a signal arrives or a component exits.
+pub fn hold(args: &Up) -> Result<Exit, Failure> {
+    if args.provider == UpProvider::Kind {
+        return hold_kind(args);
+    }
+    let labs = Labs::from_env().or_exit(Exit::Environment)?;
+    let progress = StderrProgress::new();
+    let finder = finder_for_version(&args.assets, args.kubernetes.as_deref())?;
+    let assets = finder.find(true, &progress).or_exit(Exit::Environment)?;
+    block_on(async {
+        let mut shutdown = ShutdownListener::new().or_exit(Exit::Environment)?;
+        let dir = labs.create(Some(&args.name)).or_exit(Exit::Environment)?;
+        let supervisor = Supervisor::new().or_exit(Exit::Environment)?;
+        let mut deaths = supervisor.deaths();
+        // Deleting a namespace needs the controller manager.
+        let controller_manager = Some(ComponentSpec::default());
+        let spec = LocalSpec { controller_manager, ..LocalSpec::default() };
+        let local = Local::start(&spec, &assets, dir.path(), &supervisor, &progress)
+            .await
+            .or_exit(Exit::Environment)?;
+        local.record_in(&dir).or_exit(Exit::Environment)?;
+        print(&format!("{}", local.kubeconfig().display()))?;
+        match shutdown.wait(&mut deaths).await {
+            ShutdownReason::Signal(name) => progress.status(&format!("{name}: stopping")),
+            ShutdownReason::Death(death) => {
+                progress.status(&format!("{} exited unexpectedly: {}", death.name, death.exit));
+            }
+        }
+        local.stop().await;
+        Ok(Exit::AsExpected)
+    })
+}
+
+/// Runs a kind cluster until a signal arrives. The components in its nodes are not monitored.
+fn hold_kind(args: &Up) -> Result<Exit, Failure> {
+    let labs = Labs::from_env().or_exit(Exit::Environment)?;
+    let config = args.kind_config.as_ref().map(|file| {
+        let text = super::read_user_file(file)?;
+        match kab_scenario::parse_yaml(&file.display().to_string(), text) {
+            Ok(serde_json::Value::Object(config)) => Ok(KindConfig(config)),
+            Ok(_) => Err(anyhow::anyhow!("{} is not a valid kind configuration", file.display())),
+            Err(problems) => Err(anyhow::anyhow!("{}", problems.render(super::problem_style()))),
+        }
+        .or_exit(Exit::Usage)
+    });
+    let cluster = Cluster {
+        provider: Provider::Kind,
+        workers: args.workers,
+        kubernetes: args.kubernetes.as_deref().and_then(Minor::from_name),
+        image: args.node_image.clone(),
+        kind: config.transpose()?,
+        ..Cluster::default()
+    };
+    block_on(async {
+        let mut shutdown = ShutdownListener::new().or_exit(Exit::Environment)?;
+        let dir = labs.create(Some(&args.name)).or_exit(Exit::Environment)?;
+        let supervisor = Supervisor::new().or_exit(Exit::Environment)?;
+        let (evidence, logs) = (dir.path().join("evidence"), dir.path().join("logs"));
+        let spec = kab_runner::kind_spec(&cluster, evidence, logs).or_exit(Exit::Environment)?;
+        let progress = StderrProgress::new();
+        let creation = Kind::create(&spec, &dir, &supervisor, &progress);
+        let mut deaths = supervisor.deaths();
+        let kind = tokio::select! {
+            kind = creation => kind.or_exit(Exit::Environment)?,
+            _ = shutdown.wait(&mut deaths) => return Ok(Exit::Interrupted),
+        };
+        dir.record_cluster(&kind.server(), kind.kubeconfig()).or_exit(Exit::Environment)?;
+        print(&format!("{}", kind.kubeconfig().display()))?;
+        shutdown.wait(&mut deaths).await;
+        Ok(Exit::AsExpected)
+    })
+}
+
+/// Stops the named cluster, or removes its files if it is no longer running.
+pub fn down(args: &Down) -> Result<Exit, Failure> {
+    let labs = Labs::from_env().or_exit(Exit::Environment)?;
+    match labs.down(&args.name).or_exit(Exit::Environment)? {
+        DownOutcome::Stopped { .. } => anstream::eprintln!("stopped {:?}", args.name),
+        DownOutcome::Leftover { .. } => {
+            anstream::eprintln!("{:?} was not running; removed its files", args.name);
+        }
+    }
+    Ok(Exit::AsExpected)
+}

@@ -1,0 +1,129 @@
+//! Display names and symbols for systems, matrix cells, verdicts and classes of findings.
+
+use std::collections::BTreeMap;
+
+use kab_evidence::record::{CellRecord, Verdict};
+use kab_verdict::axes::{Axes, axes};
+use kab_verdict::experiment::Class;
+use kab_verdict::tone::{Tone, truth};
+
+use crate::ordered;
+
+/// Returns the display name of a system under test.
+pub fn system(id: &str) -> &str {
+    match id {
+        "naive" => "Kubernetes, typical design",
+        "hardened" => "Kubernetes, hardened",
+        "hardenedPolicy" => "Kubernetes, hardened with policies",
+        "conventional" => "PostgreSQL and NATS",
+        "bare" => "Kubernetes, no application",
+        other => other,
+    }
+}
+
+/// Explains each of these systems in one sentence.
+pub fn systems<'a>(ids: impl IntoIterator<Item = &'a str>) -> String {
+    let mut lines = Vec::new();
+    for id in ordered::unique(ids) {
+        let what = match id {
+            "naive" => "custom resources with defects that are often seen",
+            "hardened" => {
+                "custom resources with general best practice, but without remedies for single findings"
+            }
+            "hardenedPolicy" => {
+                "the hardened design, with a ValidatingAdmissionPolicy in place of the webhook"
+            }
+            "conventional" => "a database and a broker behind a REST API",
+            "bare" => "clients use the API server directly",
+            _ => continue,
+        };
+        lines.push(format!("{} (`{id}`): {what}.", system(id)));
+    }
+    lines.join(" ")
+}
+
+/// How a verdict is displayed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Status {
+    /// Selects the colour.
+    pub tone: Tone,
+    /// A symbol that is readable without colour.
+    pub sign: &'static str,
+    /// A short label, such as "no problem".
+    pub words: &'static str,
+}
+
+impl Status {
+    /// Returns "problem", "no problem" or "not decided".
+    pub const fn of(tone: Tone) -> Self {
+        let (sign, words) = match tone {
+            Tone::Bad => ("✗", "problem"),
+            Tone::Good => ("✓", "no problem"),
+            Tone::Neutral => ("?", "not decided"),
+        };
+        Self { tone, sign, words }
+    }
+
+    /// Like [`Self::of`], but shows the plain verdict if the claim does not call it good or bad.
+    pub const fn of_verdict(tone: Tone, verdict: Verdict) -> Self {
+        match (tone, verdict) {
+            (Tone::Neutral, Verdict::Confirmed) => Self { tone, sign: "•", words: "confirmed" },
+            (Tone::Neutral, Verdict::Refuted) => Self { tone, sign: "•", words: "refuted" },
+            _ => Self::of(tone),
+        }
+    }
+
+    /// Returns the status of a control check. It is always neutral, because it tests the scenario and not a system.
+    pub fn of_control(verdict: Verdict, as_expected: bool) -> Self {
+        let (sign, words) = match verdict {
+            Verdict::Inconclusive => ("?", "not decided"),
+            _ if as_expected => ("•", "passed"),
+            _ => ("!", "failed"),
+        };
+        Self { tone: Tone::Neutral, sign, words }
+    }
+}
+
+/// Returns the sentence that follows a claim's status. A neutral claim does not use `otherwise`, because after the
+/// label "refuted" it would read as its opposite.
+pub(crate) fn sentence(
+    statement: &str,
+    otherwise: Option<&str>,
+    tone: Tone,
+    verdict: Verdict,
+) -> String {
+    truth(statement, otherwise.filter(|_| tone != Tone::Neutral), verdict)
+}
+
+/// Returns the name and the explanation of a class of findings.
+pub const fn class(class: Class) -> (&'static str, &'static str) {
+    match class {
+        Class::Inherent => {
+            ("inherent", "no remedy within Kubernetes worked, or only another system helps")
+        }
+        Class::RemedyNotTested => {
+            ("remedy not tested", "this run does not show whether a remedy works")
+        }
+        Class::Avoidable => ("avoidable", "a measured remedy removes the problem, or reduces it"),
+        Class::Shared => ("shared", "PostgreSQL and NATS have the problem, too"),
+        Class::ByDesign => ("by design", "documented behaviour without a measured harm"),
+    }
+}
+
+/// Returns the display name of a matrix cell: `Kubernetes, typical design (rate 40/s)`.
+pub(crate) fn cell_name(cell: &CellRecord) -> String {
+    let (system, axes) = (system(&cell.system), axes(&cell.axes, ""));
+    if axes.is_empty() { system.to_owned() } else { format!("{system} ({axes})") }
+}
+
+/// Names a system and all axis values but `except`: `Kubernetes, hardened, size 10kB`.
+pub(crate) fn system_with_axes(id: &str, values: &Axes, except: &str) -> String {
+    let (system, others) = (system(id), axes(values, except));
+    if others.is_empty() { system.to_owned() } else { format!("{system}, {others}") }
+}
+
+/// Lists components with their versions: `etcd 3.7.0, kubernetes v1.37.0`.
+pub(crate) fn versions(versions: &BTreeMap<String, String>) -> String {
+    let each: Vec<_> = versions.iter().map(|(name, version)| format!("{name} {version}")).collect();
+    each.join(", ")
+}

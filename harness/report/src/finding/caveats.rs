@@ -1,0 +1,92 @@
+//! The caveats printed beside a finding: how reliable it is, and which conditions bias its timings.
+
+use kab_evidence::record::RunRecord;
+use kab_verdict::axes::sentence;
+use kab_verdict::risk::Risk;
+use kab_verdict::value::grouped;
+
+use super::{headline_cell, lead_system};
+
+/// Describes how reliable the finding is: sample count, confidence interval, control checks and repetitions.
+pub fn certainty(risk: &Risk) -> Vec<String> {
+    let risk = risk.found();
+    let Some((_, system)) = lead_system(&risk) else { return Vec::new() };
+    let number = headline_cell(&risk, system).and_then(|cell| cell.number.as_ref());
+    let mut sentences = Vec::new();
+    if let Some(samples) = number.and_then(|number| number.samples) {
+        sentences.push(format!("{} samples.", grouped(samples)));
+    }
+    match number.and_then(|number| Some((number.range.as_ref()?, number.samples))) {
+        Some((range, Some(_))) => sentences.push(format!("95 % interval: {range}.")),
+        Some((range, None)) => sentences.push(format!("{}.", sentence(range))),
+        None => {}
+    }
+    sentences.push(match (risk.controls, risk.controls_held) {
+        (0, _) => "The scenario has no control check.".to_owned(),
+        (all, held) if all == held => "All control checks passed.".to_owned(),
+        _ => "A control check FAILED.".to_owned(),
+    });
+    match &risk.one_outcome {
+        _ if risk.both_outcomes => sentences.push("The first claim came out both ways.".to_owned()),
+        Some(reason) => {
+            sentences
+                .push(format!("The first claim had only one outcome: {}", reason.replace('`', "")));
+        }
+        None => {}
+    }
+    sentences.push("Measured once: another run may give other numbers.".to_owned());
+    sentences
+}
+
+/// Returns true if a verdict depends on the speed of the servers.
+pub fn is_timed(record: &RunRecord) -> bool {
+    const TIMINGS: [&str; 9] = [
+        "response",
+        "service",
+        "lag",
+        "latency",
+        "took",
+        "ready",
+        "capacity",
+        "goodput",
+        "waterfall",
+    ];
+    let paths = record.verdicts.iter().flat_map(|verdict| verdict.measurements.keys());
+    paths.flat_map(|path| path.split('.').skip(1)).any(|part| TIMINGS.contains(&part))
+}
+
+/// Warns about durability settings that make timings incomparable between systems, or with production.
+pub fn durability_warnings(record: &RunRecord) -> Vec<String> {
+    if !is_timed(record) {
+        return Vec::new();
+    }
+    let conditions = &record.conditions;
+    let has = |database: bool| {
+        record.cells.iter().any(|cell| (cell.system == "conventional") == database)
+    };
+    let mut sentences = Vec::new();
+    if conditions.etcd_members > 0 && !conditions.fsync && has(false) {
+        let warning = match has(true) {
+            true => {
+                "etcd ran without fsync, PostgreSQL with it: this favours Kubernetes wherever writes are timed."
+            }
+            false => "etcd ran without fsync: in production, writes take longer.",
+        };
+        sentences.push(warning.to_owned());
+    }
+    if conditions.host.file_system == "tmpfs" {
+        sentences.push("All data was in memory: in production, writes take longer.".to_owned());
+    }
+    sentences
+}
+
+/// Warns if the load generator and the servers shared CPU cores, which slows all systems alike.
+pub fn shared_cores_warning(record: &RunRecord) -> Option<String> {
+    let conditions = &record.conditions;
+    (conditions.provider == "local" && conditions.host.cores > 0).then(|| {
+        format!(
+            "The load generator and all servers shared {} CPU cores: with cores of its own, each system does better.",
+            conditions.host.cores
+        )
+    })
+}

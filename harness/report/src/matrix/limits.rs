@@ -1,0 +1,73 @@
+//! The table "How far it scales" on the front page: the results of all threshold searches in a suite.
+
+use kab_scenario::model::LimitScope;
+use kab_verdict::axes::axis;
+
+use super::Matrix;
+use crate::display::thresholds;
+
+pub(super) const LIMITS_CAPTION: &str = "Each limit is the highest tested value below the first failure. It holds for its own load, \
+    duration and objective on this machine, so other scenarios find other limits. Do not combine the limits.";
+
+/// The limits that one run found for one quantity, formatted for display.
+pub(super) struct LimitGroup {
+    pub run: String,
+    pub what: String,
+    pub objective: String,
+    pub scope: LimitScope,
+    /// With several other axes, one limit for each value of the first. Otherwise a single limit.
+    pub limits: Vec<Limit>,
+}
+
+/// The highest value that works, and the lowest that does not.
+pub(super) struct Limit {
+    /// The axis value that this limit applies to, such as `one core`.
+    pub variant: String,
+    pub passed: String,
+    pub failed: String,
+    /// False if all tested values passed.
+    pub is_found: bool,
+    pub used_up: Option<String>,
+    /// The range over this and earlier runs, if they disagree.
+    pub range: Option<String>,
+    /// Memory and durability at the limit.
+    pub footprint: String,
+}
+
+impl Matrix {
+    /// Groups the limits of all runs by run and quantity.
+    pub(super) fn limit_groups(&self) -> Vec<LimitGroup> {
+        let mut groups: Vec<LimitGroup> = Vec::new();
+        let limits = self
+            .rows()
+            .flat_map(|row| row.thresholds.iter().map(move |threshold| (row, threshold)));
+        for (row, threshold) in limits {
+            let mut others = threshold.others.clone();
+            let within = if others.len() > 1 { others.pop_first() } else { None };
+            let system = Some(threshold.system.as_str()).filter(|_| self.systems.len() > 1);
+            let what = thresholds::quantity(&threshold.what, system, &others);
+            let [passed, failed] = thresholds::ends(threshold);
+            let within = within.map(|(name, value)| axis(&name, &value));
+            let limit = Limit {
+                variant: within.unwrap_or_default(),
+                passed,
+                failed,
+                is_found: threshold.failed.is_some(),
+                used_up: threshold.used_up.clone(),
+                range: self.range(&row.name, threshold),
+                footprint: thresholds::footprint(threshold),
+            };
+            match groups.iter_mut().find(|group| group.run == row.name && group.what == what) {
+                Some(group) => group.limits.push(limit),
+                None => groups.push(LimitGroup {
+                    run: row.name.clone(),
+                    what,
+                    objective: threshold.objective.clone(),
+                    scope: threshold.scope,
+                    limits: vec![limit],
+                }),
+            }
+        }
+        groups
+    }
+}

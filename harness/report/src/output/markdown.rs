@@ -1,0 +1,225 @@
+//! `report.md`: a run's report in GitHub Markdown. It has the tables of the HTML page, but only the main charts.
+
+use std::fmt::Write as _;
+
+use kab_verdict::number::Number;
+use kab_verdict::tone::Tone;
+
+use crate::display::markdown::{escape, escape_prose, one_line, render, table, table_row};
+use crate::finding::Finding;
+use crate::page::{Card, Figure, LoadSection, Page, SearchSection, SystemsSection};
+
+/// Renders `report.md`.
+pub fn markdown(page: &Page) -> String {
+    render(|out| write(out, page))
+}
+
+fn write(out: &mut String, page: &Page) -> std::fmt::Result {
+    match &page.finding {
+        Some(found) => finding(out, page, found)?,
+        None => {
+            writeln!(out, "# {}\n\n**{}**", escape(&page.scenario), escape_prose(&page.answer.0))?;
+        }
+    }
+    if !page.validity_problems.is_empty() {
+        writeln!(out, "\n## These measurements are not valid\n")?;
+        for (item, reasons) in &page.validity_problems {
+            reasons
+                .iter()
+                .try_for_each(|why| writeln!(out, "- {}: {}", escape(item), escape_prose(why)))?;
+        }
+    }
+    page.costs.iter().try_for_each(|item| table(out, item))?;
+    writeln!(out, "\n## What was tested\n\n{}\n", escape(&page.question))?;
+    if page.claims.is_empty() {
+        writeln!(out, "No claim was evaluated.")?;
+    }
+    page.claims.iter().try_for_each(|claim| card(out, claim))?;
+    if !page.controls.is_empty() {
+        writeln!(out, "\n{}:\n", page.checks())?;
+        page.controls.iter().try_for_each(|claim| card(out, claim))?;
+    }
+    page.notes.iter().try_for_each(|note| writeln!(out, "\n> {}", escape(note)))?;
+    page.systems.iter().try_for_each(|item| systems(out, item))?;
+    page.thresholds.iter().try_for_each(|item| table(out, item))?;
+    if !page.curves.is_empty() {
+        writeln!(out, "\n## Over the matrix")?;
+        for (figure, numbers) in &page.curves {
+            image(out, page, figure)?;
+            table(out, numbers)?;
+        }
+    }
+    page.loads.iter().try_for_each(|item| section(out, item))?;
+    page.searches.iter().try_for_each(|item| search(out, item))?;
+    page.step_results.iter().try_for_each(|item| table(out, item))?;
+    if !page.servers.is_empty() {
+        writeln!(out, "\n## What the servers did")?;
+        for item in &page.servers {
+            writeln!(out, "\n{}", escape(&item.title))?;
+            table(out, &item.table)?;
+        }
+    }
+    if !page.operation_log.is_empty() {
+        writeln!(out, "\n## Operation log")?;
+    }
+    page.operation_log.iter().try_for_each(|item| table(out, item))?;
+    writeln!(out, "\n## Events\n")?;
+    if page.incidents.is_empty() {
+        writeln!(out, "No process exited unexpectedly, and there were no warnings.")?;
+    }
+    for event in &page.incidents {
+        writeln!(out, "- {}: {}", escape(&event.at), escape(&event.text))?;
+    }
+    writeln!(out, "\n## Conditions\n\n{}\n", escape(&page.fidelity))?;
+    pairs(out, &page.conditions)?;
+    writeln!(out, "\n## Method\n\n{}\n", escape(&page.method))?;
+    page.limitations.iter().try_for_each(|limit| writeln!(out, "- {}", escape(limit)))?;
+    writeln!(out, "\n## Reproduce this run\n\n```sh\n{}\n```\n", page.command.replace('`', "'"))?;
+    writeln!(out, "Run {}, started {}.\n", escape(&page.run), escape(&page.began))?;
+    pairs(out, &page.input)
+}
+
+/// Writes the top of the report: the result, its reliability, and the mitigation.
+fn finding(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
+    writeln!(
+        out,
+        "# {}\n\n**{} {}**",
+        escape_prose(&found.title),
+        found.status.sign,
+        found.verdict
+    )?;
+    if let Some((name, meaning)) = found.class_words() {
+        writeln!(out, "\nClass: **{name}** ({meaning}).")?;
+    }
+    if let Some(source) = &found.documented {
+        writeln!(out, "\nDocumented: [{}]({}).", escape(&source.says), source.url)?;
+    }
+    if let Some(scenario) = &found.part_of {
+        writeln!(out, "\nSame cause as {}.", escape(scenario))?;
+    }
+    if let Some(number) = &found.number {
+        let contrast = number.contrast.as_ref().map(|text| format!("; {text}")).unwrap_or_default();
+        let (what, cell) = (escape(&number.what), escape(&number.measured_in));
+        writeln!(out, "\n{what}: **{}** ({cell}){}.", escape(&number.text), escape(&contrast))?;
+    }
+    if found.status.tone == Tone::Neutral {
+        writeln!(out, "\n{}", escape_prose(&page.answer.0))?;
+    }
+    found.extent.iter().try_for_each(|line| writeln!(out, "\n- {}.", escape(line)))?;
+    page.headline_chart.iter().try_for_each(|figure| image(out, page, figure))?;
+    if !found.arms.is_empty() {
+        writeln!(out, "\n| {} | Result | |\n|---|---:|---|", escape(found.what()))?;
+        for arm in &found.arms {
+            let notes: Vec<_> = arm.notes.iter().map(|note| escape_prose(note)).collect();
+            let (name, value) = (escape(&arm.name), escape(arm.value()));
+            writeln!(out, "| {name} | **{} {value}** | {} |", arm.status.sign, notes.join("<br>"))?;
+        }
+    } else if found.systems.len() > 1 {
+        let column = |text: String| if found.has_numbers() { text + "|" } else { String::new() };
+        let what = column(format!(" {} ", escape(found.what())));
+        writeln!(out, "\n| system | |{what}\n|---|---|{}", column("---:".to_owned()))?;
+        for row in &found.systems {
+            let number = row.number.as_ref().map_or_else(|| "–".to_owned(), Number::with_range);
+            let (system, status) = (escape(&row.system), row.status);
+            let number = column(format!(" {} ", escape(&number)));
+            writeln!(out, "| {system} | {} {} |{number}", status.sign, status.words)?;
+        }
+    }
+    page.bias_warnings.iter().try_for_each(|line| writeln!(out, "\n> {}", escape(line)))?;
+    if let Some(mitigation) = &found.mitigation {
+        writeln!(out, "\nWhat to do: {}", escape_prose(mitigation))?;
+    }
+    writeln!(out, "\nCertainty: {}", escape(&page.certainty.join(" ")))?;
+    writeln!(
+        out,
+        "\nValid for {}. Measure your own: `{}`",
+        escape(&page.valid_for),
+        one_line(&page.own_cluster_command)
+    )?;
+    if !page.known_cases.is_empty() {
+        let known = page.known_cases.iter().map(|(says, url)| format!("[{}]({url})", escape(says)));
+        writeln!(out, "\nKnown cases: {}.", known.collect::<Vec<_>>().join("; "))?;
+    }
+    Ok(())
+}
+
+/// Embeds `figure` if it is also written as an SVG file.
+fn image(out: &mut String, page: &Page, figure: &Figure) -> std::fmt::Result {
+    let Some((file, _)) = page.leading_figures().find(|(_, candidate)| *candidate == figure) else {
+        return Ok(());
+    };
+    writeln!(out, "\n![{}: {}]({file})", escape(&figure.title), escape(&figure.description))
+}
+
+fn systems(out: &mut String, section: &SystemsSection) -> std::fmt::Result {
+    writeln!(out, "\n## {}", escape(&section.title))?;
+    for numbers in [&section.numbers, &section.processes, &section.differences] {
+        table(out, numbers)?;
+    }
+    section.load_warnings.iter().try_for_each(|note| writeln!(out, "\n> {}", escape(note)))?;
+    writeln!(out)?;
+    pairs(out, &section.limitations)?;
+    writeln!(out, "\n{}", escape(&section.method))
+}
+
+fn card(out: &mut String, card: &Card) -> std::fmt::Result {
+    for outcome in &card.outcomes {
+        let cells = match outcome.cells.as_str() {
+            "" => String::new(),
+            cells => format!(" ({})", escape(cells)),
+        };
+        let status = outcome.status;
+        writeln!(
+            out,
+            "- **{} {}**{cells}: {}",
+            status.sign,
+            status.words,
+            escape_prose(&outcome.sentence)
+        )?;
+        for reason in &outcome.reasons {
+            writeln!(out, "  - {}", escape_prose(reason))?;
+        }
+    }
+    card.extent.iter().try_for_each(|line| writeln!(out, "  - {}.", escape(line)))?;
+    card.surprises
+        .iter()
+        .try_for_each(|line| writeln!(out, "  **Not as expected.** {}", escape(line)))?;
+    if let Some(origin) = &card.threshold {
+        writeln!(out, "  - Threshold: {}", escape_prose(origin))?;
+    }
+    Ok(())
+}
+
+fn section(out: &mut String, section: &LoadSection) -> std::fmt::Result {
+    writeln!(out, "\n## {}\n", escape(&section.title))?;
+    writeln!(out, "| | |\n|---|---:|")?;
+    for tile in &section.tiles {
+        let note =
+            if tile.note.is_empty() { String::new() } else { format!(" ({})", escape(&tile.note)) };
+        let mark = if tile.bad { "**" } else { "" };
+        writeln!(out, "| {} | {mark}{}{mark}{note} |", tile.label, escape(&tile.value))?;
+    }
+    table(out, &section.latencies)?;
+    writeln!(out, "\n{}", escape(&section.composition))?;
+    section.kinds.iter().try_for_each(|kinds| table(out, kinds))?;
+    for (figure, segments) in &section.chains {
+        table(out, segments)?;
+        writeln!(out, "\n{}", escape(&figure.caption))?;
+    }
+    if let Some((words, parts)) = &section.apiserver {
+        writeln!(out, "\n{}", escape(words))?;
+        table(out, parts)?;
+    }
+    Ok(())
+}
+
+fn search(out: &mut String, search: &SearchSection) -> std::fmt::Result {
+    writeln!(out, "\n## {}\n\n{}", escape(&search.title), escape(&search.summary))?;
+    writeln!(out, "\nObjective: `{}`", one_line(&search.objective))?;
+    table(out, &search.probes)
+}
+
+fn pairs(out: &mut String, pairs: &[(String, String)]) -> std::fmt::Result {
+    writeln!(out, "| | |\n|---|---|")?;
+    pairs.iter().try_for_each(|(name, value)| table_row(out, &[name, value]))
+}

@@ -1,0 +1,7 @@
+//! The formats of a run's report. [`document`] serializes the measurements; the others lay out a
+//! [`Page`](crate::page::Page).
+
+pub mod document;
+pub mod html;
+pub mod markdown;
+pub mod terminal;

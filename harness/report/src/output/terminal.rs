@@ -1,0 +1,154 @@
+//! The summary that kab prints after a run: the verdicts, and the tables that compare systems and costs.
+
+use kab_verdict::tone::Tone;
+
+use crate::display::labels::Status;
+use crate::display::prose::Fragment;
+use crate::display::table::Table;
+use crate::finding::Finding;
+use crate::page::{Card, Page};
+
+/// Renders the finding, followed by the result of each claim.
+pub fn verdicts(page: &Page) -> String {
+    let mut lines = vec![match &page.finding {
+        Some(found) => {
+            format!("{}: {}", coloured(found.status, found.verdict), plain_text(&found.title))
+        }
+        None => plain_text(&page.answer.0),
+    }];
+    page.finding.iter().for_each(|found| summary(found, &mut lines));
+    lines.push(String::new());
+    page.claims.iter().chain(&page.controls).for_each(|card| claim(card, &mut lines));
+    lines.join("\n") + "\n"
+}
+
+/// Appends the class of the finding, and its number in each arm.
+fn summary(found: &Finding, lines: &mut Vec<String>) {
+    lines.extend(found.class_words().map(|(name, meaning)| format!("  Class: {name} ({meaning})")));
+    lines.extend(found.number.iter().map(|number| match found.arms.is_empty() {
+        true => sanitize(&format!("  {}: {} ({})", number.what, number.text, number.measured_in)),
+        false => sanitize(&format!("  {}:", number.what)),
+    }));
+    let width = found.arms.iter().map(|arm| arm.value().chars().count()).max().unwrap_or(0);
+    for arm in &found.arms {
+        let value = coloured(arm.status, &format!("{:>width$}", sanitize(arm.value())));
+        lines.push(format!("    {value}  {}", sanitize(&arm.name)));
+        lines.extend(
+            arm.notes.iter().map(|note| format!("{:width$}          {}", "", plain_text(note))),
+        );
+    }
+}
+
+fn claim(card: &Card, lines: &mut Vec<String>) {
+    let check = if card.control { "control check " } else { "" };
+    for outcome in &card.outcomes {
+        let cells = match outcome.cells.as_str() {
+            "" => String::new(),
+            cells => format!(" [{}]", sanitize(cells)),
+        };
+        let (status, sentence) = (outcome.status, plain_text(&outcome.sentence));
+        let status = coloured(status, &format!("{check}{}", status.words));
+        lines.push(format!("{status}: {sentence}{cells}"));
+        lines.extend(outcome.reasons.iter().map(|reason| format!("  {}", plain_text(reason))));
+    }
+    lines.extend(card.extent.iter().map(|line| format!("  {}.", sanitize(line))));
+    lines
+        .extend(card.surprises.iter().map(|line| format!("  Not as expected. {}", sanitize(line))));
+}
+
+/// Prefixes `text` with the status symbol, in red for a problem and green for none. The caller strips the ANSI
+/// codes if colours are off.
+fn coloured(status: Status, text: &str) -> String {
+    let colour = match status.tone {
+        Tone::Bad => 31,
+        Tone::Good => 32,
+        Tone::Neutral => 90,
+    };
+    format!("\x1b[{colour}m{} {text}\x1b[0m", status.sign)
+}
+
+fn plain_text(fragments: &[Fragment]) -> String {
+    fragments.iter().map(|part| sanitize(&part.text)).collect()
+}
+
+/// Renders the comparison of systems and the cost tables. Empty if the page has neither.
+pub fn side_by_side(page: &Page) -> String {
+    let sections = page.systems.iter();
+    let tables =
+        sections.map(|item| format!("{}\n\n{}", sanitize(&item.title), aligned(&item.numbers)));
+    let costs =
+        page.costs.iter().map(|item| format!("{}\n\n{}", sanitize(&item.caption), aligned(item)));
+    tables.chain(costs).collect::<Vec<_>>().join("\n")
+}
+
+/// Renders `table` with aligned columns. A cell may span several lines.
+fn aligned(table: &Table) -> String {
+    let mut lines: Vec<Vec<String>> = vec![table.head.iter().map(|head| sanitize(head)).collect()];
+    for row in &table.rows {
+        let cells: Vec<Vec<&str>> = std::iter::once(row.name.as_str())
+            .chain(row.cells.iter().map(String::as_str))
+            .map(|cell| cell.lines().collect())
+            .collect();
+        let height = cells.iter().map(Vec::len).max().unwrap_or(1);
+        for line in 0..height {
+            let part = |cell: &Vec<&str>| sanitize(cell.get(line).copied().unwrap_or_default());
+            lines.push(cells.iter().map(part).collect());
+        }
+    }
+    let wide = |column: usize| {
+        lines.iter().filter_map(|line| line.get(column)).map(|cell| cell.chars().count()).max()
+    };
+    let widths: Vec<usize> =
+        (0..table.head.len()).map(|column| wide(column).unwrap_or_default()).collect();
+    let mut out = String::new();
+    for line in &lines {
+        let cells =
+            line.iter().zip(&widths).enumerate().map(|(column, (cell, width))| match column {
+                0 => format!("{cell:<width$}"),
+                _ => format!("{cell:>width$}"),
+            });
+        out.push_str(cells.collect::<Vec<_>>().join("   ").trim_end());
+        out.push('\n');
+    }
+    out
+}
+
+/// Removes control characters, so that untrusted text cannot send escape sequences.
+fn sanitize(text: &str) -> String {
+    text.chars().filter(|c| !c.is_control()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::display::table::Row;
+
+    #[test]
+    fn a_problem_is_red_and_has_a_sign() {
+        let render = |tone| coloured(Status::of(tone), "said");
+        assert_eq!(render(Tone::Bad), "\x1b[31m✗ said\x1b[0m");
+        assert_eq!(render(Tone::Good), "\x1b[32m✓ said\x1b[0m");
+    }
+
+    #[test]
+    fn columns_are_aligned() {
+        let row = |name: &str, cells: [&str; 2]| Row {
+            swatch: None,
+            name: name.into(),
+            cells: cells.map(str::to_owned).into(),
+        };
+        let table = Table {
+            caption: String::new(),
+            head: ["", "naive", "hardened"].map(str::to_owned).into(),
+            rows: vec![row("p99", ["1.00 µs\n0.9 to 2", "no data"]), row("lo\u{7}st", ["0", "10"])],
+        };
+        let expected = [
+            "          naive   hardened",
+            "p99     1.00 µs    no data",
+            "       0.9 to 2",
+            "lost          0         10",
+            "",
+        ];
+        assert_eq!(aligned(&table), expected.join("\n"));
+    }
+}

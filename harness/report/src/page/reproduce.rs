@@ -1,0 +1,88 @@
+//! The commands and inputs with which a reader can repeat a run.
+
+use kab_evidence::record::RunRecord;
+
+/// The table of inputs truncates longer settings.
+const MAX_SETTING_CHARS: usize = 100;
+
+/// Step verbs that can run on any existing cluster.
+const PORTABLE_VERBS: [&str; 8] =
+    ["seed", "load", "search", "subscribe", "wait", "check", "contend", "transfer"];
+
+/// Returns the command that repeats the run. A scenario that is not built in is read from the run folder.
+pub(super) fn command(record: &RunRecord) -> String {
+    let scenario = &record.scenario;
+    let is_built_in = kab_scenario::catalogue::is_built_in(&scenario.name);
+    let what = if is_built_in { &scenario.name } else { "scenario.yaml" };
+    let mut command = format!("kab run {} --seed {}", shell_quote(what), scenario.seed);
+    // `--operator` sets two fields, with all manifests.
+    let is_from_operator =
+        |set: &&String| set.starts_with("entity={") || set.starts_with("operator={");
+    if scenario.set.iter().any(|set| is_from_operator(&set)) {
+        command.push_str(" --operator FILE");
+    }
+    for set in scenario.set.iter().filter(|set| !is_from_operator(set)) {
+        command.push_str(&format!(" --set {}", shell_quote(set)));
+    }
+    command
+}
+
+/// Returns the command that runs the scenario on the reader's cluster if its steps allow that, or else locally.
+pub(super) fn own_cluster_command(record: &RunRecord, tests_operator: bool) -> String {
+    let is_built_in = kab_scenario::catalogue::is_built_in(&record.scenario.name);
+    let name = if is_built_in { &record.scenario.name } else { "scenario.yaml" };
+    let mut steps = record.cells.iter().flat_map(|cell| &cell.steps);
+    let existing = steps.all(|step| PORTABLE_VERBS.contains(&step.verb.as_str()));
+    let options = match (tests_operator, existing) {
+        (true, _) => " --operator FILE",
+        (false, true) => " --provider existing --context CONTEXT",
+        (false, false) => "",
+    };
+    format!("kab run {}{options}", shell_quote(name))
+}
+
+/// Returns the table rows that identify the run's scenario, seed and settings.
+pub(super) fn input(record: &RunRecord) -> Vec<(String, String)> {
+    let scenario = &record.scenario;
+    let set: Vec<_> = scenario.set.iter().map(|set| truncate(set)).collect();
+    let set = if set.is_empty() { "none".to_owned() } else { set.join(", ") };
+    [
+        ("run", record.run.clone()),
+        ("kab", record.kab_version.clone()),
+        ("scenario", scenario.name.clone()),
+        ("SHA-256 of the scenario", scenario.sha256.clone()),
+        ("seed", scenario.seed.to_string()),
+        ("settings (--set)", set),
+    ]
+    .map(|(label, value)| (label.to_owned(), value))
+    .to_vec()
+}
+
+/// Truncates a setting, which can contain a whole manifest.
+fn truncate(set: &str) -> String {
+    match set.char_indices().nth(MAX_SETTING_CHARS) {
+        Some((end, _)) => format!("{}…", &set[..end]),
+        None => set.to_owned(),
+    }
+}
+
+/// Quotes `text` as one shell word.
+fn shell_quote(text: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=:,%+@".contains(c);
+    if !text.is_empty() && text.chars().all(plain) {
+        return text.to_owned();
+    }
+    format!("'{}'", text.replace('\'', "'\\''"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_word_stays_one_word_in_a_shell() {
+        assert_eq!(shell_quote("steps.write.load.rate=40/s"), "steps.write.load.rate=40/s");
+        assert_eq!(shell_quote("a b"), "'a b'");
+        assert_eq!(shell_quote("$(x)'"), "'$(x)'\\'''");
+    }
+}

@@ -1,0 +1,48 @@
+//! Tables for steps other than loads: the values that a step reports itself, and the responses to `request` steps.
+
+use kab_evidence::record::CellRecord;
+use kab_verdict::value::grouped;
+
+use super::CellPair;
+use crate::display::labels::cell_name;
+use crate::display::numbers::{or_no_data, percentile};
+use crate::display::table::Table;
+
+/// Returns both tables for each cell, except empty ones.
+pub(super) fn tables<'a>(cells: impl Iterator<Item = CellPair<'a>>) -> Vec<Table> {
+    let both = cells.flat_map(|(cell, measured)| {
+        let mut found = Table::new(
+            format!("What the steps measured: {}", cell_name(cell)),
+            &["step", "measurement", "value"],
+        );
+        for step in &measured.found {
+            for (name, value) in step.formatted() {
+                found.row(step.step.clone(), vec![name, value]);
+            }
+        }
+        [found, requests((cell, measured))]
+    });
+    both.filter(|table| !table.rows.is_empty()).collect()
+}
+
+fn requests((cell, measured): (&CellRecord, &kab_verdict::CellMeasurements)) -> Table {
+    let head = ["step", "last request", "last response", "requests", "p50", "p99", "longest"];
+    let mut table = Table::new(format!("Single requests: {}", cell_name(cell)), &head);
+    for request in &measured.attempts {
+        let status =
+            request.status.map_or_else(|| "no response".to_owned(), |status| status.to_string());
+        let path: String = request.path.chars().take(90).collect();
+        table.row(
+            request.step.clone(),
+            vec![
+                format!("{} {path}", request.method),
+                format!("{status}, {}", request.class),
+                grouped(request.attempts),
+                percentile(request.response.p50, &request.response, 2),
+                percentile(request.response.p99, &request.response, 100),
+                or_no_data(request.response.max),
+            ],
+        );
+    }
+    table
+}

@@ -1,0 +1,101 @@
+//! Tests backward compatibility: runs that earlier versions of kab stored must keep their verdicts and render
+//! completely. Add a fixture for each new version of a format.
+
+use std::fs;
+
+use kab_evidence::folder::RunFolder;
+use kab_evidence::record::{SchemaVersion, Verdict, VerdictRecord};
+use kab_evidence::suite::SuiteFolder;
+
+use crate::files::copy_fixture;
+
+fn verdicts(of: &[VerdictRecord]) -> Vec<(String, String, Verdict)> {
+    of.iter().map(|v| (v.claim.clone(), v.cell.clone(), v.verdict)).collect()
+}
+
+#[test]
+fn old_runs_keep_their_verdicts_and_render() {
+    for name in ["quickstart", "watch-fan-out"] {
+        let dir = copy_fixture(&format!("version-2/{name}"));
+        let folder = RunFolder::open(dir.path()).unwrap();
+        let stored = folder.read_record().unwrap();
+        assert_eq!(stored.schema_version, SchemaVersion(2));
+        assert!(!stored.verdicts.is_empty() && !stored.cells.is_empty());
+
+        let rendered = kab_report::render(&folder).unwrap();
+        let current = &rendered.judged.record;
+        assert_eq!(verdicts(&current.verdicts), verdicts(&stored.verdicts), "{name}");
+        assert_eq!(current.cells.len(), stored.cells.len());
+        for file in [&rendered.html, &rendered.markdown, &rendered.json] {
+            assert!(fs::read_to_string(file).unwrap().contains(name), "{}", file.display());
+        }
+    }
+}
+
+#[test]
+fn fields_of_a_report_keep_their_names() {
+    fn names(value: &serde_json::Value, at: &str, into: &mut Vec<String>) {
+        match value {
+            serde_json::Value::Object(fields) => {
+                for (name, value) in fields {
+                    into.push(format!("{at}/{name}"));
+                    names(value, &format!("{at}/{name}"), into);
+                }
+            }
+            serde_json::Value::Array(items) => {
+                items.iter().for_each(|item| names(item, &format!("{at}/*"), into));
+            }
+            _ => {}
+        }
+    }
+    let dir = copy_fixture("version-2/quickstart");
+    let folder = RunFolder::open(dir.path()).unwrap();
+    let read = || serde_json::from_slice(&fs::read(folder.report_path("json")).unwrap()).unwrap();
+    let (mut stored, mut current) = (Vec::new(), Vec::new());
+    names(&read(), "", &mut stored);
+    kab_report::render(&folder).unwrap();
+    names(&read(), "", &mut current);
+    let missing: Vec<_> = stored.iter().filter(|name| !current.contains(name)).collect();
+    assert!(stored.len() > 300 && missing.is_empty(), "{missing:?}");
+}
+
+#[test]
+fn a_suite_of_e29a8d0_keeps_its_verdicts_limits_and_junit_results() {
+    let dir = copy_fixture("e29a8d0");
+    let (folder, record) = SuiteFolder::open(dir.path()).unwrap();
+    let junit = || -> Vec<String> {
+        let text = fs::read_to_string(dir.path().join("junit.xml")).unwrap();
+        text.lines()
+            .filter(|line| line.contains("<test") || line.contains("<failure"))
+            .map(str::to_owned)
+            .collect()
+    };
+    let stored = junit();
+    for entry in &record.runs {
+        let run = RunFolder::open(&folder.run(&entry.name)).unwrap();
+        let current = kab_report::render(&run).unwrap().judged.record;
+        assert_eq!(verdicts(&current.verdicts), verdicts(&run.read_record().unwrap().verdicts));
+    }
+    kab_report::matrix::render_matrix(&folder, &record).unwrap();
+    assert_eq!(junit(), stored);
+
+    // The old reports can also be published without regenerating them.
+    let (old, pages) = (copy_fixture("e29a8d0"), tempfile::tempdir().unwrap());
+    let matrix = crate::suite::publish(old.path(), pages.path()).unwrap();
+    let limit = matrix.rows().find_map(|row| row.thresholds.first()?.passed.as_ref()).unwrap();
+    assert_eq!(limit.value, 1);
+}
+
+#[test]
+fn an_old_suite_renders() {
+    let dir = copy_fixture("version-2/suite");
+    let (folder, record) = SuiteFolder::open(dir.path()).unwrap();
+    let rendered = kab_report::matrix::render_matrix(&folder, &record).unwrap();
+    let page = fs::read_to_string(&rendered.html).unwrap();
+    assert_eq!(record.runs.len(), 6);
+    for run in &record.runs {
+        assert!(page.contains(&run.name), "{} is not on the page", run.name);
+    }
+    let judged = rendered.matrix.rows().filter(|row| !row.cells.is_empty()).count();
+    assert_eq!(judged, 4, "two of the six have no report");
+}

@@ -34,7 +34,7 @@ pub use model::{defect, entity, rules};
 pub use net::{broker, client, outbound};
 pub use outbox::{consumer, relay};
 pub use process::{Readiness, Ready, announce, any_loopback_port, prepare, read, terminated};
-use process::{SHUTDOWN_TIMEOUT, Shutdown, endpoint, listen};
+use process::{SHUTDOWN_TIMEOUT, Stop, endpoint, listen};
 use spans::Spans;
 
 /// Runs the app called `name` with the configuration file `config` until SIGTERM.

@@ -16,7 +16,7 @@ use crate::client::install_tls_provider;
 use crate::error::{AppError, io_error};
 
 /// A cloneable future that resolves on SIGTERM.
-pub(crate) type Shutdown = Shared<BoxFuture<'static, ()>>;
+pub(crate) type Stop = Shared<BoxFuture<'static, ()>>;
 
 /// How long requests in flight can continue after SIGTERM.
 pub(crate) const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);

@@ -24,9 +24,7 @@ use crate::spans::Spans;
 use crate::store::kubernetes::KubernetesStore;
 use crate::store::postgres::PostgresStore;
 use crate::store::{Entity, Notice, NoticeStore, Store, Timed};
-use crate::{
-    AppError, SHUTDOWN_TIMEOUT, Shutdown, announce, any_loopback_port, io_error, terminated,
-};
+use crate::{AppError, SHUTDOWN_TIMEOUT, Stop, announce, any_loopback_port, io_error, terminated};
 
 mod changes;
 mod list;
@@ -96,7 +94,7 @@ struct Gateway<S> {
     store: S,
     pod_name: String,
     spans: Arc<Spans>,
-    stop: Shutdown,
+    stop: Stop,
     /// [`Defect::OneStatus`]: every error is a 400, and a create returns 200 instead of 201.
     one_status: bool,
     /// [`Defect::UnboundedList`]: lists have no limit.
@@ -132,7 +130,7 @@ pub(crate) async fn serve<S: Store + NoticeStore>(
     let listener = super::listen(config.listen)
         .map_err(io_error(format!("listening on {}", config.listen)))?;
     let address = listener.local_addr().map_err(io_error("reading the listening address"))?;
-    let stop: Shutdown = terminated()?.boxed().shared();
+    let stop: Stop = terminated()?.boxed().shared();
     let mut gateway =
         Gateway::new(store, &config.defects, config.pod_name.clone(), spans, stop.clone());
     gateway.unique_messages = config.unique_messages;
@@ -180,13 +178,7 @@ fn router<S: Store + NoticeStore>(gateway: Gateway<S>) -> Router {
 }
 
 impl<S> Gateway<S> {
-    fn new(
-        store: S,
-        defects: &Defects,
-        pod_name: String,
-        spans: Arc<Spans>,
-        stop: Shutdown,
-    ) -> Self {
+    fn new(store: S, defects: &Defects, pod_name: String, spans: Arc<Spans>, stop: Stop) -> Self {
         Self {
             store,
             pod_name,

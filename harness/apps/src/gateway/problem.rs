@@ -216,18 +216,14 @@ fn problem(view: &ProblemView<'_>) -> Response {
 
 /// Handler for unknown paths.
 pub(super) async fn no_route(uri: http::Uri) -> Response {
-    problem(
-        &ProblemKind::NoRoute
-            .view(&format!("this API has no path {}; see /openapi.json", uri.path())),
-    )
+    let detail = format!("this API has no path {}; see /openapi.json", uri.path());
+    problem(&ProblemKind::NoRoute.view(&detail))
 }
 
 /// Handler for unsupported methods.
 pub(super) async fn no_method(method: http::Method, uri: http::Uri) -> Response {
-    problem(
-        &ProblemKind::NoMethod
-            .view(&format!("{} does not support {method}; see /openapi.json", uri.path())),
-    )
+    let detail = format!("{} does not support {method}; see /openapi.json", uri.path());
+    problem(&ProblemKind::NoMethod.view(&detail))
 }
 
 /// Builds a JSON response.

@@ -26,10 +26,8 @@ impl<S> Gateway<S> {
         axum::body::to_bytes(body, BODY_LIMIT).await.map_err(|e| {
             let reason = e.to_string();
             let too_long = e.into_inner().is::<LengthLimitError>();
-            self.reject(
-                if too_long { ProblemKind::TooLarge } else { ProblemKind::BadRequest },
-                &reason,
-            )
+            let kind = if too_long { ProblemKind::TooLarge } else { ProblemKind::BadRequest };
+            self.reject(kind, &reason)
         })
     }
 

@@ -61,7 +61,7 @@ fn unrouted(
     });
     let client = Client::new(apiserver, "default");
     let store = KubernetesStore::new(client, "ns", defects);
-    let stop: Shutdown = std::future::pending().boxed().shared();
+    let stop: Stop = std::future::pending().boxed().shared();
     let spans = Arc::new(Spans::disabled());
     (Gateway::new(store, defects, "pod".into(), spans, stop), received)
 }

@@ -7,7 +7,7 @@
 use k8s_openapi::api::core::v1::Event;
 use tokio::sync::mpsc;
 
-use super::Shutdown;
+use super::Stop;
 use super::notify::Notifier;
 use super::progress::Progress;
 use super::recorder::changed;
@@ -20,7 +20,7 @@ pub(super) async fn run(
     recorder: &mpsc::UnboundedSender<Event>,
     mut queue: mpsc::UnboundedReceiver<Update>,
     progress: &Progress,
-    stop: Shutdown,
+    stop: Stop,
 ) -> Result<(), AppError> {
     let handling = async {
         while let Some(update) = queue.recv().await {

@@ -24,7 +24,7 @@ use crate::client::connect;
 use crate::defect::{Defect, Defects, has_status};
 use crate::entity::Todo;
 use crate::spans::Spans;
-use crate::{AppError, Shutdown, announce, terminated};
+use crate::{AppError, Stop, announce, terminated};
 
 mod cache;
 mod callback;
@@ -113,7 +113,7 @@ pub const EVENT_SOURCE: &str = "todos-informer";
 /// Runs until SIGTERM or a fatal error.
 pub(super) async fn run(config: InformerConfig, spans: Arc<Spans>) -> Result<(), AppError> {
     let client = connect(&config.kubeconfig).await?;
-    let stop: Shutdown = terminated()?.boxed().shared();
+    let stop: Stop = terminated()?.boxed().shared();
     let (recorder, events) = mpsc::unbounded_channel();
     let events_api = Api::namespaced(client.clone(), &config.namespace);
     let mut background = JoinSet::new();
@@ -123,7 +123,7 @@ pub(super) async fn run(config: InformerConfig, spans: Arc<Spans>) -> Result<(),
     if informer.needs_lease() {
         informer.run_with_lease().await
     } else {
-        informer.run_without_lease().await
+        informer.watch_and_deliver(Start::Listing, None).await.map(drop)
     }
 }
 
@@ -132,7 +132,7 @@ struct Informer {
     client: Client,
     notifier: Arc<Notifier>,
     recorder: mpsc::UnboundedSender<Event>,
-    stop: Shutdown,
+    stop: Stop,
     /// Whether the readiness line was printed.
     announced: bool,
 }
@@ -153,10 +153,6 @@ impl Informer {
     /// Returns true if the informer stores its position or elects a leader.
     fn needs_lease(&self) -> bool {
         !self.has(Defect::ReplayOnStart) || !self.has(Defect::EveryReplicaNotifies)
-    }
-
-    async fn run_without_lease(&mut self) -> Result<(), AppError> {
-        self.watch_and_deliver(Start::Listing, None).await.map(drop)
     }
 
     /// Competes for the Lease, and notifies while this replica is the leader.
@@ -206,13 +202,11 @@ impl Informer {
             resync: (!no_retry).then(|| Duration::from_secs(self.config.delivery.resync_s)),
         };
         let cache = Cache::new(self.has(Defect::ReplayOnStart), has_status(&self.config.defects));
-        let watch_recorder = WatchRecorder::open(self.config.subscriber, &self.config.namespace)?;
+        let log = WatchRecorder::open(self.config.subscriber, &self.config.namespace)?;
         let (updates, queue) = mpsc::unbounded_channel();
         let (established, watching) = oneshot::channel();
         let mut reader = JoinSet::new();
-        reader.spawn(
-            Reflector::new(todos, options, cache, updates, established, watch_recorder).run(),
-        );
+        reader.spawn(Reflector::new(todos, options, cache, updates, established, log).run());
 
         let unsaved = Progress::default();
         let (leader, progress) =

@@ -17,7 +17,7 @@ use super::dead_letter::DeadLetters;
 use super::notify::Notifier;
 use super::progress::{Progress, Ticket};
 use super::reflector::{ReceivedChange, Update};
-use super::{Delivery, Shutdown};
+use super::{Delivery, Stop};
 use crate::AppError;
 
 /// How long attempts in flight can continue after SIGTERM.
@@ -47,7 +47,7 @@ pub(super) async fn run(
     recorder: mpsc::UnboundedSender<Event>,
     mut updates: mpsc::UnboundedReceiver<Update>,
     progress: &Progress,
-    stop: Shutdown,
+    stop: Stop,
 ) -> Result<(), AppError> {
     let slots = usize::try_from(notifier.config.delivery.parallel).unwrap_or(1).max(1);
     let worker = Arc::new(Worker {
@@ -221,7 +221,7 @@ mod tests {
             let (recorder, _events) = mpsc::unbounded_channel();
             let (sender, updates) = mpsc::unbounded_channel();
             let (end, ended) = oneshot::channel::<()>();
-            let stop: Shutdown = ended.map(drop).boxed().shared();
+            let stop: Stop = ended.map(drop).boxed().shared();
             let progress = Progress::default();
             sender.send(created()).unwrap();
             let subscribing = async {

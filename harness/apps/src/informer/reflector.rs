@@ -81,7 +81,7 @@ pub(super) struct Reflector {
     /// Signalled when the first watch is open.
     established: Option<oneshot::Sender<()>>,
     cache: Cache,
-    watch_recorder: WatchRecorder,
+    log: WatchRecorder,
 }
 
 impl Reflector {
@@ -91,9 +91,9 @@ impl Reflector {
         cache: Cache,
         out: mpsc::UnboundedSender<Update>,
         established: oneshot::Sender<()>,
-        watch_recorder: WatchRecorder,
+        log: WatchRecorder,
     ) -> Self {
-        Self { todos, options, out, established: Some(established), cache, watch_recorder }
+        Self { todos, options, out, established: Some(established), cache, log }
     }
 
     /// Runs until the receiver of the changes is dropped.
@@ -111,7 +111,7 @@ impl Reflector {
             match self.list().await {
                 Ok(revision) => self.watch_from(revision).await,
                 Err(e) => {
-                    self.watch_recorder.list_failed(&e);
+                    self.log.list_failed(&e);
                     tracing::warn!(cause = root_cause(&e), "the list failed");
                 }
             }
@@ -126,7 +126,7 @@ impl Reflector {
         let exact = ListParams::default().at(&then).matching(VersionMatch::Exact).limit(PAGE_SIZE);
         let todos = match self.list_paged(exact).await {
             Ok((todos, _)) => {
-                self.watch_recorder.listed(Mono::now(), &then, &todos);
+                self.log.listed(Mono::now(), &then, &todos);
                 Some(todos)
             }
             Err(e) => {
@@ -147,7 +147,7 @@ impl Reflector {
             self.list_current().await?
         };
         let at = Mono::now();
-        self.watch_recorder.listed(at, &revision, &todos);
+        self.log.listed(at, &revision, &todos);
         let deltas = self.cache.on_list(revision.parse().unwrap_or_default(), todos);
         self.emit(deltas, at);
         Ok(revision)
@@ -206,38 +206,30 @@ impl Reflector {
     /// Watches from `revision`, and reconnects until a new list is needed.
     async fn watch_from(&mut self, mut revision: String) {
         loop {
-            self.watch_recorder.requested(&revision);
+            self.log.requested(&revision);
             let stream = match self.todos.watch(&WatchParams::default(), &revision).await {
                 Ok(stream) => stream,
                 // The API server is overloaded or still starting. Like client-go, retry from the
                 // same revision.
                 Err(kube::Error::Api(status)) if status.code == 429 => {
-                    self.watch_recorder.ended(
-                        StreamEnd::Refused,
-                        Some(status.code),
-                        &status.message,
-                    );
+                    self.log.ended(StreamEnd::Refused, Some(status.code), &status.message);
                     tokio::time::sleep(RETRY_DELAY).await;
                     continue;
                 }
                 Err(kube::Error::Api(status)) => {
-                    self.watch_recorder.ended(
-                        StreamEnd::Refused,
-                        Some(status.code),
-                        &status.message,
-                    );
+                    self.log.ended(StreamEnd::Refused, Some(status.code), &status.message);
                     tracing::warn!(code = status.code, message = status.message, "no watch");
                     return;
                 }
                 // The API server is unreachable, but may still have this revision when it returns.
                 Err(e) => {
-                    self.watch_recorder.ended(StreamEnd::Unconnected, None, &root_cause(&e));
+                    self.log.ended(StreamEnd::Unconnected, None, &root_cause(&e));
                     tracing::warn!(cause = root_cause(&e), "no watch");
                     tokio::time::sleep(RETRY_DELAY).await;
                     continue;
                 }
             };
-            self.watch_recorder.opened();
+            self.log.opened();
             if let Some(established) = self.established.take() {
                 let _ = established.send(());
             }
@@ -276,36 +268,32 @@ impl Reflector {
                 Ok(WatchEvent::Deleted(todo)) => (WatchKind::Deleted, ChangeKind::Deleted, todo),
                 Ok(WatchEvent::Bookmark(bookmark)) => {
                     revision.clone_from(&bookmark.metadata.resource_version);
-                    self.watch_recorder.bookmark(at, revision);
+                    self.log.bookmark(at, revision);
                     let deltas = self.cache.on_bookmark(revision.parse().unwrap_or_default());
                     self.emit_missed(deltas, at);
                     continue;
                 }
                 // 410: the revision was compacted away.
                 Ok(WatchEvent::Error(status)) => {
-                    self.watch_recorder.ended(
-                        StreamEnd::Failed,
-                        Some(status.code),
-                        &status.message,
-                    );
+                    self.log.ended(StreamEnd::Failed, Some(status.code), &status.message);
                     tracing::warn!(code = status.code, message = status.message, "watch ended");
                     return WatchEnd::Lost;
                 }
                 Err(e) => {
-                    self.watch_recorder.ended(StreamEnd::Lost, None, &root_cause(&e));
+                    self.log.ended(StreamEnd::Lost, None, &root_cause(&e));
                     tracing::warn!(cause = root_cause(&e), "the watch ended with an error");
                     broken = true;
                     break;
                 }
             };
-            self.watch_recorder.event(at, kind, &todo);
+            self.log.event(at, kind, &todo);
             revision.clear();
             revision.push_str(todo.revision());
             let deltas = self.cache.on_event(change, todo);
             self.emit(deltas, at);
         }
         if !broken {
-            self.watch_recorder.ended(StreamEnd::Closed, None, "");
+            self.log.ended(StreamEnd::Closed, None, "");
         }
         let too_short = events == 0 && Mono::now().since(began) < MIN_WATCH_DURATION;
         if too_short { WatchEnd::Lost } else { WatchEnd::Closed }

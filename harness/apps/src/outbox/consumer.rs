@@ -24,7 +24,7 @@ use crate::broker::{
 };
 use crate::outbound::{HttpClient, IDEMPOTENCY_KEY, idempotency_key, root_cause};
 use crate::spans::Spans;
-use crate::{AppError, SHUTDOWN_TIMEOUT, Shutdown, announce, endpoint, terminated};
+use crate::{AppError, SHUTDOWN_TIMEOUT, Stop, announce, endpoint, terminated};
 
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -133,7 +133,7 @@ impl Consumer {
         slot: usize,
         source: PullConsumer,
         config: &ConsumerConfig,
-        stop: &Shutdown,
+        stop: &Stop,
     ) {
         let mut source = Some(source);
         loop {
@@ -162,11 +162,7 @@ impl Consumer {
     ///
     /// Fetches one change at a time. A change buffered behind a slow subscriber would be
     /// redelivered to another replica, and after a crash it would be delayed by [`ACK_WAIT`].
-    async fn deliver_from(
-        &self,
-        source: &PullConsumer,
-        stop: &Shutdown,
-    ) -> Result<(), BrokerError> {
+    async fn deliver_from(&self, source: &PullConsumer, stop: &Stop) -> Result<(), BrokerError> {
         let messages = source.stream().heartbeat(HEARTBEAT_INTERVAL).max_messages_per_batch(1);
         let messages = messages.messages().await;
         let mut messages =

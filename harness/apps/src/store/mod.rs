@@ -109,6 +109,9 @@ pub struct Change {
     pub entity: Entity,
 }
 
+/// Changes in order. The stream ends after an error.
+pub type ChangeStream = BoxStream<'static, Result<Change, StoreError>>;
+
 /// Where a stream of changes starts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Position {
@@ -250,10 +253,7 @@ pub trait Store: Send + Sync + 'static {
 
     /// Streams each change after `from` once, in order. If the stream ends, resume it from the
     /// revision of the last change.
-    fn changes(
-        &self,
-        from: Position,
-    ) -> impl Future<Output = Timed<BoxStream<'static, Result<Change, StoreError>>>> + Send;
+    fn changes(&self, from: Position) -> impl Future<Output = Timed<ChangeStream>> + Send;
 }
 
 /// A notification that the application received for a Todo.

@@ -7,11 +7,7 @@ pub(crate) fn escaped(text: &str) -> String {
         if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
             escaped.push(char::from(byte));
         } else {
-            escaped.push('%');
-            for nibble in [byte >> 4, byte & 15] {
-                let digit = char::from_digit(nibble.into(), 16).unwrap_or_default();
-                escaped.push(digit.to_ascii_uppercase());
-            }
+            escaped.push_str(&format!("%{byte:02X}"));
         }
     }
     escaped

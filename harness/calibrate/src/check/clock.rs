@@ -7,7 +7,7 @@ use kab_evidence::calibration::Finding;
 use kab_evidence::id::OpId;
 use kab_verdict::value::grouped;
 
-use super::{FindingBuilder, LoadPlan};
+use super::{Check, LoadPlan};
 use crate::observed::Observed;
 use crate::server::evidence::ReceivedRequest;
 
@@ -27,13 +27,13 @@ pub fn one_clock(plan: &LoadPlan, observed: &Observed) -> Finding {
         let in_order = sent <= request.received && request.received <= answered && answered <= done;
         contradicted += u64::from(!in_order);
     }
-    let mut check = FindingBuilder {
+    let mut check = Check {
         truth: "request sent <= request received <= response sent <= response received, for each \
                 operation"
             .to_owned(),
         observed: format!("{} of {} contradict it", grouped(contradicted), grouped(compared)),
         tolerance: "none: both processes read CLOCK_MONOTONIC".to_owned(),
-        ..FindingBuilder::default()
+        ..Check::default()
     };
     check.fail_if(compared == 0, || "no request is in the logs of both processes".to_owned());
     check.fail_if(contradicted > 0, || format!("{} are not in this order", grouped(contradicted)));
@@ -45,21 +45,21 @@ mod tests {
     use kab_evidence::calibration::Status;
     use kab_evidence::clock::Mono;
 
-    use super::super::synthetic::SyntheticTrial;
+    use super::super::synthetic::FakeTrial;
     use super::*;
 
-    fn status(trial: &SyntheticTrial) -> Status {
+    fn status(trial: &FakeTrial) -> Status {
         one_clock(&trial.plan(), &trial.observed()).status
     }
 
     #[test]
     fn instants_in_order_pass() {
-        assert_eq!(status(&SyntheticTrial::flawless()), Status::Pass);
+        assert_eq!(status(&FakeTrial::flawless()), Status::Pass);
     }
 
     #[test]
     fn a_clock_that_differs_fails() {
-        let mut trial = SyntheticTrial::flawless();
+        let mut trial = FakeTrial::flawless();
         // Simulates a generator whose clock is one second ahead.
         for record in &mut trial.oplog {
             let ahead = |at: Mono| Mono::from_nanos(at.nanos() + 1_000_000_000);
@@ -71,14 +71,14 @@ mod tests {
 
     #[test]
     fn one_receipt_before_the_sending_fails() {
-        let mut trial = SyntheticTrial::flawless();
+        let mut trial = FakeTrial::flawless();
         trial.requests[4].received = Mono::from_nanos(trial.oplog[4].intended.nanos() - 1);
         assert_eq!(status(&trial), Status::Fail);
     }
 
     #[test]
     fn nothing_in_common_fails() {
-        let mut trial = SyntheticTrial::flawless();
+        let mut trial = FakeTrial::flawless();
         trial.requests.clear();
         assert_eq!(status(&trial), Status::Fail);
     }

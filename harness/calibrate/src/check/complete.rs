@@ -9,14 +9,14 @@ use kab_evidence::id::OpId;
 use kab_evidence::oplog::{OpRecord, Outcome};
 use kab_verdict::value::grouped;
 
-use super::{FindingBuilder, LoadPlan};
+use super::{Check, LoadPlan};
 use crate::observed::Observed;
 
 /// Compares the schedule, the operation log and the server's log.
 pub fn complete(plan: &LoadPlan, observed: &Observed) -> Finding {
     let Observed { oplog, requests, measured, .. } = observed;
     let expected = plan.due.len() as u64;
-    let mut check = FindingBuilder {
+    let mut check = Check {
         truth: format!(
             "{} requests, each once in the operation log and once at the server",
             grouped(expected)
@@ -27,7 +27,7 @@ pub fn complete(plan: &LoadPlan, observed: &Observed) -> Finding {
             grouped(requests.len() as u64)
         ),
         tolerance: "none".to_owned(),
-        ..FindingBuilder::default()
+        ..Check::default()
     };
     let recorded = measured.ops.as_ref().map_or(0, |ops| ops.recorded);
     check.fail_if(recorded != expected || expected == 0, || {
@@ -96,21 +96,21 @@ fn must_be_seen(record: &OpRecord) -> bool {
 mod tests {
     use kab_evidence::calibration::Status;
 
-    use super::super::synthetic::{SyntheticTrial, ms};
+    use super::super::synthetic::{FakeTrial, ms};
     use super::*;
 
-    fn status(trial: &SyntheticTrial) -> Status {
+    fn status(trial: &FakeTrial) -> Status {
         complete(&trial.plan(), &trial.observed()).status
     }
 
     #[test]
     fn a_complete_log_passes() {
-        assert_eq!(status(&SyntheticTrial::flawless()), Status::Pass);
+        assert_eq!(status(&FakeTrial::flawless()), Status::Pass);
     }
 
     #[test]
     fn a_thinned_schedule_fails() {
-        let mut trial = SyntheticTrial::flawless();
+        let mut trial = FakeTrial::flawless();
         // Simulates a generator that skips operations when it is late.
         trial.oplog.truncate(700);
         trial.requests.truncate(700);
@@ -119,21 +119,21 @@ mod tests {
 
     #[test]
     fn a_lost_line_fails() {
-        let mut trial = SyntheticTrial::flawless();
+        let mut trial = FakeTrial::flawless();
         trial.oplog.remove(17);
         assert_eq!(status(&trial), Status::Fail);
     }
 
     #[test]
     fn a_moved_schedule_fails() {
-        let mut trial = SyntheticTrial::flawless();
+        let mut trial = FakeTrial::flawless();
         trial.oplog[500].intended = trial.oplog[500].intended.plus(ms(1));
         assert_eq!(status(&trial), Status::Fail);
     }
 
     #[test]
     fn a_hidden_retry_fails() {
-        let mut trial = SyntheticTrial::flawless();
+        let mut trial = FakeTrial::flawless();
         let repeated = trial.requests[3].clone();
         trial.requests.push(repeated);
         assert_eq!(status(&trial), Status::Fail);
@@ -141,21 +141,21 @@ mod tests {
 
     #[test]
     fn an_acknowledgement_that_the_server_never_gave_fails() {
-        let mut trial = SyntheticTrial::flawless();
+        let mut trial = FakeTrial::flawless();
         trial.requests.remove(3);
         assert_eq!(status(&trial), Status::Fail);
     }
 
     #[test]
     fn a_doubled_line_fails() {
-        let mut trial = SyntheticTrial::flawless();
+        let mut trial = FakeTrial::flawless();
         trial.oplog[9] = trial.oplog[8].clone();
         assert_eq!(status(&trial), Status::Fail);
     }
 
     #[test]
     fn an_empty_log_fails() {
-        let mut trial = SyntheticTrial::flawless();
+        let mut trial = FakeTrial::flawless();
         trial.oplog.clear();
         trial.requests.clear();
         trial.due.clear();

@@ -7,9 +7,7 @@ use kab_verdict::Nanos;
 use kab_verdict::distribution::{Sorted, Summary};
 use kab_verdict::value::grouped;
 
-use super::{
-    FindingBuilder, LoadPlan, SEND_DELAY_LIMIT, format_duration, format_nanos, signed_nanos,
-};
+use super::{Check, LoadPlan, SEND_DELAY_LIMIT, format_duration, format_nanos, signed_nanos};
 use crate::observed::Observed;
 
 /// Allowed overhead per operation: the send delay limit, plus the same for the round trip.
@@ -31,7 +29,7 @@ pub(super) struct Bounds {
 /// Checks each response time and the reported percentiles, and fills in `check`. `bounds` receives
 /// an operation's scheduled offset from the start.
 pub(super) fn check_response_times(
-    check: &mut FindingBuilder,
+    check: &mut Check,
     plan: &LoadPlan,
     observed: &Observed,
     bounds: impl Fn(Duration) -> Bounds,
@@ -71,12 +69,10 @@ pub(super) fn check_response_times(
     let (min, max) = (Sorted::from(min).summary(), Sorted::from(max).summary());
     check_percentiles(check, &observed.measured.response.all, &min, &max);
     check.truth = format!(
-        "{} responses over {}; p50 {}, p90 {}, p99 {}",
+        "{} responses over {}; {}",
         grouped(min_late),
         format_duration(LATE_THRESHOLD),
-        format_nanos(min.p50),
-        format_nanos(min.p90),
-        format_nanos(min.p99)
+        format_percentiles(&min)
     );
     check.observed =
         format!("{} late; {}", grouped(late), format_percentiles(&observed.measured.response.all));
@@ -84,7 +80,7 @@ pub(super) fn check_response_times(
 
 /// Checks that p50, p90 and p99 of `reported` lie between those of `min` and `max`.
 pub(super) fn check_percentiles(
-    check: &mut FindingBuilder,
+    check: &mut Check,
     reported: &Summary,
     min: &Summary,
     max: &Summary,

@@ -4,7 +4,7 @@
 use kab_evidence::calibration::Finding;
 use kab_verdict::value::grouped;
 
-use super::{FindingBuilder, LoadPlan};
+use super::{Check, LoadPlan};
 use crate::observed::Observed;
 
 /// Checks a trial in which the server rejected every `nth` request with `status`.
@@ -16,7 +16,7 @@ pub fn rejections(plan: &LoadPlan, observed: &Observed, nth: u64, status: u16) -
     let at_server =
         observed.requests.iter().filter(|request| request.status == Some(status)).count() as u64;
     let response = &observed.measured.response;
-    let mut check = FindingBuilder {
+    let mut check = Check {
         truth: format!("{} rejected, and all of them in the percentiles", grouped(expected)),
         observed: format!(
             "{} are {class}; the server gave {}; response times of {}, of {} ok",
@@ -26,7 +26,7 @@ pub fn rejections(plan: &LoadPlan, observed: &Observed, nth: u64, status: u16) -
             grouped(response.ok.count)
         ),
         tolerance: "none".to_owned(),
-        ..FindingBuilder::default()
+        ..Check::default()
     };
     check.fail_if(at_server != expected, || "the test server did not follow its script".to_owned());
     check.fail_if(counted != expected, || format!("{} were counted", grouped(counted)));
@@ -45,7 +45,7 @@ pub fn resets(plan: &LoadPlan, observed: &Observed, nth: u64) -> Finding {
     let ops = observed.measured.ops.clone().unwrap_or_default();
     let at_server =
         observed.requests.iter().filter(|request| request.status.is_none()).count() as u64;
-    let mut check = FindingBuilder {
+    let mut check = Check {
         truth: format!("{} with an unknown outcome, none failed", grouped(expected)),
         observed: format!(
             "{} with an unknown outcome, {} failed, {} dropped; the server reset {}",
@@ -55,7 +55,7 @@ pub fn resets(plan: &LoadPlan, observed: &Observed, nth: u64) -> Finding {
             grouped(at_server)
         ),
         tolerance: "none".to_owned(),
-        ..FindingBuilder::default()
+        ..Check::default()
     };
     check.fail_if(at_server != expected, || "the test server did not follow its script".to_owned());
     check.fail_if(ops.indeterminate != expected, || {
@@ -75,12 +75,12 @@ mod tests {
     use kab_evidence::calibration::Status;
     use kab_evidence::oplog::Outcome;
 
-    use super::super::synthetic::SyntheticTrial;
+    use super::super::synthetic::FakeTrial;
     use super::*;
 
     /// Returns a trial in which every tenth request ends as given.
-    fn trial(outcome: Outcome, class: &str, status: Option<u16>) -> SyntheticTrial {
-        let mut trial = SyntheticTrial::flawless();
+    fn trial(outcome: Outcome, class: &str, status: Option<u16>) -> FakeTrial {
+        let mut trial = FakeTrial::flawless();
         for i in (9..1000).step_by(10) {
             trial.oplog[i].outcome = outcome;
             trial.oplog[i].class = class.to_owned();
@@ -92,7 +92,7 @@ mod tests {
     #[test]
     fn rejections_must_be_counted_exactly() {
         let status =
-            |trial: &SyntheticTrial| rejections(&trial.plan(), &trial.observed(), 10, 429).status;
+            |trial: &FakeTrial| rejections(&trial.plan(), &trial.observed(), 10, 429).status;
         let good = || trial(Outcome::Failed, "http-429", Some(429));
         assert_eq!(status(&good()), Status::Pass);
         let mut one_more = good();
@@ -109,12 +109,12 @@ mod tests {
             record.class = "http-201".into();
         }
         assert_eq!(status(&retried), Status::Fail);
-        assert_eq!(status(&SyntheticTrial::flawless()), Status::Fail, "the server did not refuse");
+        assert_eq!(status(&FakeTrial::flawless()), Status::Fail, "the server did not refuse");
     }
 
     #[test]
     fn exact_resets_pass_and_others_fail() {
-        let status = |trial: &SyntheticTrial| resets(&trial.plan(), &trial.observed(), 10).status;
+        let status = |trial: &FakeTrial| resets(&trial.plan(), &trial.observed(), 10).status;
         let good = || trial(Outcome::Indeterminate, "connection-lost", None);
         assert_eq!(status(&good()), Status::Pass);
         // Simulates a generator that treats a reset as a certain failure.
@@ -122,6 +122,6 @@ mod tests {
         let mut one_less = good();
         one_less.oplog[9].outcome = Outcome::Ok;
         assert_eq!(status(&one_less), Status::Fail);
-        assert_eq!(status(&SyntheticTrial::flawless()), Status::Fail, "the server did not reset");
+        assert_eq!(status(&FakeTrial::flawless()), Status::Fail, "the server did not reset");
     }
 }

@@ -5,7 +5,7 @@ use kab_evidence::oplog::Outcome;
 use kab_verdict::value::grouped;
 
 use super::stall::Stall;
-use super::{FindingBuilder, LoadPlan, SEND_DELAY_LIMIT};
+use super::{Check, LoadPlan, SEND_DELAY_LIMIT};
 use crate::observed::Observed;
 
 /// Checks that exactly `bound` requests are in flight during a stall, and that all others scheduled
@@ -19,7 +19,7 @@ pub fn in_flight_bound(plan: &LoadPlan, observed: &Observed, bound: u64, stall: 
         + plan.count(|due| due + SEND_DELAY_LIMIT >= until && due <= until + SEND_DELAY_LIMIT);
     let ops = observed.measured.ops.clone().unwrap_or_default();
     let peak = peak(observed);
-    let mut check = FindingBuilder {
+    let mut check = Check {
         truth: format!(
             "{} scheduled in the pause, {} in flight, {} dropped",
             grouped(due),
@@ -28,7 +28,7 @@ pub fn in_flight_bound(plan: &LoadPlan, observed: &Observed, bound: u64, stall: 
         ),
         observed: format!("{} dropped, at most {} in flight", grouped(ops.missed), grouped(peak)),
         tolerance: format!("{edge}: those scheduled within 1 ms of the start or end of the pause"),
-        ..FindingBuilder::default()
+        ..Check::default()
     };
     check.fail_if(expected == 0, || "the pause is too short to drop requests".to_owned());
     check.fail_if(peak > bound, || format!("{} were in flight at once", grouped(peak)));
@@ -72,21 +72,17 @@ mod tests {
 
     use kab_evidence::calibration::Status;
 
-    use super::super::synthetic::{SyntheticTrial, ms};
+    use super::super::synthetic::{FakeTrial, ms};
     use super::*;
 
     const STALL: Stall = Stall { at: Duration::from_secs(3), lasts: Duration::from_secs(2) };
 
     /// 100/s for 10 s. Of the 200 operations in the stall, those beyond `bound` are dropped.
-    fn bounded(bound: usize) -> SyntheticTrial {
+    fn bounded(bound: usize) -> FakeTrial {
         let held = |due: Duration| due >= STALL.at && due < STALL.at + STALL.lasts;
         let end = STALL.at + STALL.lasts;
         let mut trial =
-            SyntheticTrial::with_responses(
-                100,
-                1000,
-                |due| if held(due) { end } else { due + ms(1) },
-            );
+            FakeTrial::with_responses(100, 1000, |due| if held(due) { end } else { due + ms(1) });
         for record in &mut trial.oplog[300 + bound..500] {
             record.outcome = Outcome::Missed;
             (record.sent, record.done) = (None, None);
@@ -96,9 +92,8 @@ mod tests {
 
     #[test]
     fn the_exact_number_passes_and_another_fails() {
-        let status = |trial: &SyntheticTrial| {
-            in_flight_bound(&trial.plan(), &trial.observed(), 50, STALL).status
-        };
+        let status =
+            |trial: &FakeTrial| in_flight_bound(&trial.plan(), &trial.observed(), 50, STALL).status;
         assert_eq!(status(&bounded(50)), Status::Pass);
         assert_eq!(status(&bounded(40)), Status::Fail, "too many missed");
         assert_eq!(status(&bounded(60)), Status::Fail, "too few missed");

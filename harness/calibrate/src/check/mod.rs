@@ -84,14 +84,14 @@ struct Deviation {
 
 /// Collects the results of one check, and turns them into a [`Finding`].
 #[derive(Debug, Default)]
-struct FindingBuilder {
+struct Check {
     truth: String,
     observed: String,
     tolerance: String,
     deviations: Vec<Deviation>,
 }
 
-impl FindingBuilder {
+impl Check {
     /// Adds a deviation that only a bug in kab can cause.
     fn fail_if(&mut self, condition: bool, message: impl FnOnce() -> String) {
         if condition {
@@ -162,10 +162,10 @@ const fn to_f64(n: u64) -> f64 {
 mod tests {
     use super::*;
 
-    fn check(deviations: &[bool]) -> FindingBuilder {
+    fn check(deviations: &[bool]) -> Check {
         let deviations =
             deviations.iter().map(|&timing_only| Deviation { message: "odd".into(), timing_only });
-        FindingBuilder { deviations: deviations.collect(), ..FindingBuilder::default() }
+        Check { deviations: deviations.collect(), ..Check::default() }
     }
 
     #[test]

@@ -6,20 +6,20 @@ use kab_evidence::oplog::Outcome;
 use kab_verdict::value::grouped;
 
 use super::envelope::SLACK;
-use super::{FindingBuilder, LoadPlan, format_duration};
+use super::{Check, LoadPlan, format_duration};
 use crate::observed::Observed;
 use crate::server::evidence::Outage;
 
 /// Checks a trial with one outage. Uses the times in the server's log, because on a busy machine
 /// they are later than scripted.
 pub fn outage(plan: &LoadPlan, observed: &Observed) -> Finding {
-    let mut check = FindingBuilder {
+    let mut check = Check {
         tolerance: format!(
             "requests in flight at the start of the outage, or sent within {} after its end, can \
              succeed or fail",
             format_duration(SLACK)
         ),
-        ..FindingBuilder::default()
+        ..Check::default()
     };
     match observed.outages.as_slice() {
         [outage] => check_outcomes(&mut check, observed, *outage),
@@ -39,7 +39,7 @@ pub fn outage(plan: &LoadPlan, observed: &Observed) -> Finding {
     check.finish("rejected connections", &plan.description, &observed.machine)
 }
 
-fn check_outcomes(check: &mut FindingBuilder, observed: &Observed, outage: Outage) {
+fn check_outcomes(check: &mut Check, observed: &Observed, outage: Outage) {
     let Outage { left, closed, back } = outage;
     let (mut during, mut outside, mut unsent, mut either) = (0_u64, 0_u64, 0_u64, 0_u64);
     let (mut not_failed, mut not_ok) = (0_u64, 0_u64);
@@ -80,12 +80,12 @@ fn check_outcomes(check: &mut FindingBuilder, observed: &Observed, outage: Outag
 mod tests {
     use kab_evidence::calibration::Status;
 
-    use super::super::synthetic::{SyntheticTrial, ms};
+    use super::super::synthetic::{FakeTrial, ms};
     use super::*;
 
     /// Returns a trial with an outage from operation 400 to 600.
-    fn trial(outcome: Outcome) -> SyntheticTrial {
-        let mut trial = SyntheticTrial::flawless();
+    fn trial(outcome: Outcome) -> FakeTrial {
+        let mut trial = FakeTrial::flawless();
         for record in &mut trial.oplog[400..600] {
             record.outcome = outcome;
         }
@@ -94,7 +94,7 @@ mod tests {
         trial
     }
 
-    fn status(trial: &SyntheticTrial) -> Status {
+    fn status(trial: &FakeTrial) -> Status {
         outage(&trial.plan(), &trial.observed()).status
     }
 

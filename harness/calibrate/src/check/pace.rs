@@ -5,7 +5,7 @@ use kab_verdict::Nanos;
 use kab_verdict::value::grouped;
 
 use super::{
-    FindingBuilder, LoadPlan, SEND_DELAY_LIMIT, format_duration, format_nanos, signed_nanos, to_f64,
+    Check, LoadPlan, SEND_DELAY_LIMIT, format_duration, format_nanos, signed_nanos, to_f64,
 };
 use crate::observed::Observed;
 
@@ -20,11 +20,11 @@ pub fn achieved_rate(plan: &LoadPlan, observed: &Observed) -> Finding {
     };
     let expected = to_f64(plan.due.len().saturating_sub(1) as u64) / span.max(f64::MIN_POSITIVE);
     let achieved = observed.measured.rate.map(|rate| rate.achieved);
-    let mut check = FindingBuilder {
+    let mut check = Check {
         truth: format!("{expected:.1}/s"),
         observed: achieved.map_or_else(|| "no data".to_owned(), |rate| format!("{rate:.1}/s")),
         tolerance: "0.1 %".to_owned(),
-        ..FindingBuilder::default()
+        ..Check::default()
     };
     check.fail_if(achieved.is_none(), || "no rate was measured".to_owned());
     let error = achieved.map_or(0.0, |rate| rate / expected - 1.0);
@@ -36,7 +36,7 @@ pub fn achieved_rate(plan: &LoadPlan, observed: &Observed) -> Finding {
 /// Checks that no operation is sent early, and that the p99 send delay is below the limit.
 pub fn send_delay(plan: &LoadPlan, observed: &Observed) -> Finding {
     let late = &observed.measured.lateness;
-    let mut check = FindingBuilder {
+    let mut check = Check {
         truth: "sent at the scheduled time, never before".to_owned(),
         observed: format!(
             "late p50 {}, p99 {}, max {} of {}",
@@ -46,7 +46,7 @@ pub fn send_delay(plan: &LoadPlan, observed: &Observed) -> Finding {
             grouped(late.count)
         ),
         tolerance: format!("p99 below {}", format_duration(SEND_DELAY_LIMIT)),
-        ..FindingBuilder::default()
+        ..Check::default()
     };
     check.fail_if(late.p99.is_none(), || "too few operations were sent for a p99".to_owned());
     let early = |record: &&kab_evidence::oplog::OpRecord| {
@@ -65,23 +65,23 @@ mod tests {
     use kab_evidence::calibration::Status;
     use kab_evidence::clock::Mono;
 
-    use super::super::synthetic::{SyntheticTrial, ms};
+    use super::super::synthetic::{FakeTrial, ms};
     use super::*;
     use crate::machine::MachineLoad;
 
-    fn both(trial: &SyntheticTrial) -> [Status; 2] {
+    fn both(trial: &FakeTrial) -> [Status; 2] {
         let (plan, observed) = (trial.plan(), trial.observed());
         [achieved_rate(&plan, &observed).status, send_delay(&plan, &observed).status]
     }
 
     #[test]
     fn in_time_passes() {
-        assert_eq!(both(&SyntheticTrial::flawless()), [Status::Pass; 2]);
+        assert_eq!(both(&FakeTrial::flawless()), [Status::Pass; 2]);
     }
 
     #[test]
     fn falling_behind_fails_and_on_a_busy_machine_is_invalid() {
-        let mut trial = SyntheticTrial::flawless();
+        let mut trial = FakeTrial::flawless();
         for (i, record) in trial.oplog.iter_mut().enumerate() {
             // A rate one percent too low.
             let late = ms(1) * u32::try_from(i).unwrap() / 100;
@@ -94,7 +94,7 @@ mod tests {
 
     #[test]
     fn a_few_late_sends_fail_only_the_send_delay() {
-        let mut trial = SyntheticTrial::flawless();
+        let mut trial = FakeTrial::flawless();
         for record in &mut trial.oplog[100..120] {
             record.sent = record.sent.map(|sent| sent.plus(ms(3)));
         }
@@ -103,12 +103,10 @@ mod tests {
 
     #[test]
     fn too_fast_and_too_early_fail_on_any_machine() {
-        let mut trial =
-            SyntheticTrial { machine: MachineLoad::busy(), ..SyntheticTrial::flawless() };
+        let mut trial = FakeTrial { machine: MachineLoad::busy(), ..FakeTrial::flawless() };
         trial.oplog[5].sent = Some(Mono::from_nanos(trial.oplog[5].intended.nanos() - 1));
         assert_eq!(both(&trial), [Status::Pass, Status::Fail]);
-        let mut trial =
-            SyntheticTrial { machine: MachineLoad::busy(), ..SyntheticTrial::flawless() };
+        let mut trial = FakeTrial { machine: MachineLoad::busy(), ..FakeTrial::flawless() };
         let start = trial.start;
         for record in &mut trial.oplog {
             let nanos = record.intended.since(start).as_nanos() * 99 / 100;
@@ -121,8 +119,7 @@ mod tests {
 
     #[test]
     fn an_empty_log_fails() {
-        let mut trial =
-            SyntheticTrial { machine: MachineLoad::busy(), ..SyntheticTrial::flawless() };
+        let mut trial = FakeTrial { machine: MachineLoad::busy(), ..FakeTrial::flawless() };
         trial.oplog.clear();
         assert_eq!(both(&trial), [Status::Fail; 2]);
     }

@@ -7,7 +7,7 @@ use kab_evidence::calibration::Finding;
 use kab_verdict::Nanos;
 
 use super::envelope::SLACK;
-use super::{FindingBuilder, LoadPlan, format_duration, format_nanos, to_f64};
+use super::{Check, LoadPlan, format_duration, format_nanos, to_f64};
 use crate::observed::Observed;
 
 /// Consecutive waits are correlated, so the standard error comes from this many batch means.
@@ -40,7 +40,7 @@ pub fn queue(plan: &LoadPlan, observed: &Observed, rate: f64, service: Duration)
     let too_slow = pairs().filter(|(done, earliest)| *done > **earliest + SLACK).count() as u64;
 
     let seconds = |s: f64| Nanos::from_seconds(s).to_string();
-    let mut check = FindingBuilder {
+    let mut check = Check {
         truth: format!("mean wait {} in theory, load {load:.2}", seconds(theory)),
         observed: format!(
             "mean response {}, less the service time: {}",
@@ -53,7 +53,7 @@ pub fn queue(plan: &LoadPlan, observed: &Observed, rate: f64, service: Duration)
             seconds(error),
             format_duration(SLACK)
         ),
-        ..FindingBuilder::default()
+        ..Check::default()
     };
     let all = plan.due.len();
     check.fail_if(done.len() != all, || format!("{} of {all} ended", done.len()));
@@ -97,12 +97,12 @@ fn standard_error(samples: &[f64]) -> f64 {
 mod tests {
     use kab_evidence::calibration::Status;
 
-    use super::super::synthetic::{SyntheticTrial, ms};
+    use super::super::synthetic::{FakeTrial, ms};
     use super::*;
 
     /// 250/s for 40 s with a service time of 2 ms: a utilization of 50 %.
-    fn queued(gap: impl Fn(f64) -> f64) -> SyntheticTrial {
-        let mut trial = SyntheticTrial::with_responses(250, 10_000, |due| due);
+    fn queued(gap: impl Fn(f64) -> f64) -> FakeTrial {
+        let mut trial = FakeTrial::with_responses(250, 10_000, |due| due);
         let (mut at, mut free) = (Duration::ZERO, Duration::ZERO);
         let mut random = 0x9e37_79b9_7f4a_7c15_u64;
         for i in 0..trial.due.len() {
@@ -121,7 +121,7 @@ mod tests {
         trial
     }
 
-    fn status(trial: &SyntheticTrial) -> Status {
+    fn status(trial: &FakeTrial) -> Status {
         queue(&trial.plan(), &trial.observed(), 250.0, ms(2)).status
     }
 

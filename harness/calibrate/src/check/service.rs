@@ -6,7 +6,7 @@ use kab_evidence::calibration::Finding;
 use kab_verdict::distribution::Sorted;
 
 use super::envelope::{self, Bounds, SLACK};
-use super::{FindingBuilder, LoadPlan, format_duration, signed_nanos};
+use super::{Check, LoadPlan, format_duration, signed_nanos};
 use crate::observed::Observed;
 
 /// Checks a trial whose service times cycle through `steps` equal steps up to `longest`. The
@@ -18,11 +18,11 @@ pub fn percentiles(plan: &LoadPlan, observed: &Observed, longest: Duration, step
     let max: Vec<_> = min.iter().map(|nanos| nanos + signed_nanos(SLACK)).collect();
     let (min, max) = (Sorted::from(min).summary(), Sorted::from(max).summary());
     let service = &observed.measured.service.all;
-    let mut check = FindingBuilder {
+    let mut check = Check {
         truth: envelope::format_percentiles(&min),
         observed: envelope::format_percentiles(service),
         tolerance: format!("{} for sending and receiving", format_duration(SLACK)),
-        ..FindingBuilder::default()
+        ..Check::default()
     };
     let all = plan.due.len() as u64;
     check.fail_if(service.count != all, || format!("{} have a service time", service.count));
@@ -43,7 +43,7 @@ pub fn slow_start(
     extra: Duration,
     lasts: Duration,
 ) -> Finding {
-    let mut check = FindingBuilder::default();
+    let mut check = Check::default();
     envelope::check_response_times(&mut check, plan, observed, |due| {
         let left = lasts.saturating_sub(due).as_secs_f64() / lasts.as_secs_f64();
         let min = extra.mul_f64(left).saturating_sub(Duration::from_nanos(2));
@@ -57,14 +57,14 @@ pub fn slow_start(
 mod tests {
     use kab_evidence::calibration::Status;
 
-    use super::super::synthetic::{SyntheticTrial, ms};
+    use super::super::synthetic::{FakeTrial, ms};
     use super::*;
     use crate::machine::MachineLoad;
 
     /// 1,000 operations that take 0.2 to 20 ms.
-    fn rising() -> SyntheticTrial {
+    fn rising() -> FakeTrial {
         let mut n = 0;
-        SyntheticTrial::with_responses(1000, 1000, |due| {
+        FakeTrial::with_responses(1000, 1000, |due| {
             n += 1;
             due + ms(20) * ((n - 1) % 100 + 1) / 100 + Duration::from_micros(300)
         })
@@ -72,11 +72,10 @@ mod tests {
 
     #[test]
     fn the_known_percentiles_pass_and_others_fail() {
-        let status = |trial: &SyntheticTrial| {
-            percentiles(&trial.plan(), &trial.observed(), ms(20), 100).status
-        };
+        let status =
+            |trial: &FakeTrial| percentiles(&trial.plan(), &trial.observed(), ms(20), 100).status;
         assert_eq!(status(&rising()), Status::Pass);
-        let fast = SyntheticTrial { machine: MachineLoad::busy(), ..SyntheticTrial::flawless() };
+        let fast = FakeTrial { machine: MachineLoad::busy(), ..FakeTrial::flawless() };
         assert_eq!(status(&fast), Status::Fail, "faster than the server");
         // Simulates a generator that omits slow operations.
         let mut cut = rising();
@@ -92,12 +91,12 @@ mod tests {
     #[test]
     fn a_slow_start_is_seen_as_it_fades() {
         let fading = |due: Duration| due + ms(200) - due / 5 + Duration::from_micros(300);
-        let trial = SyntheticTrial::with_responses(1000, 1000, fading);
-        let status = |trial: &SyntheticTrial| {
+        let trial = FakeTrial::with_responses(1000, 1000, fading);
+        let status = |trial: &FakeTrial| {
             let plan = trial.plan();
             slow_start(&plan, &trial.observed(), ms(200), Duration::from_secs(1)).status
         };
         assert_eq!(status(&trial), Status::Pass);
-        assert_eq!(status(&SyntheticTrial::flawless()), Status::Fail);
+        assert_eq!(status(&FakeTrial::flawless()), Status::Fail);
     }
 }

@@ -9,7 +9,7 @@ use kab_evidence::calibration::Finding;
 use kab_verdict::value::{grouped, percent};
 
 use super::envelope::{self, Bounds, LATE_THRESHOLD, SLACK};
-use super::{FindingBuilder, LoadPlan, format_duration, read_time, to_f64};
+use super::{Check, LoadPlan, format_duration, read_time, to_f64};
 use crate::observed::Observed;
 
 /// A period in which the server is unresponsive.
@@ -50,7 +50,7 @@ impl Stall {
 pub fn stall(plan: &LoadPlan, observed: &Observed, stall: Stall) -> Finding {
     let delayed = plan.count(|due| due >= stall.at && due < stall.end());
     let read_time = read_time(delayed);
-    let mut check = FindingBuilder::default();
+    let mut check = Check::default();
     envelope::check_response_times(&mut check, plan, observed, |due| stall.bounds(due, read_time));
     check.truth = format!("{} scheduled in the pause: {}", grouped(delayed), check.truth);
     check.tolerance = tolerance(delayed, read_time);
@@ -71,7 +71,7 @@ pub fn pauses(plan: &LoadPlan, observed: &Observed, first: Stall, every: Duratio
     let share = to_f64(delayed) / to_f64(total.max(1));
     let in_one = plan.count(|due| due >= first.at && due < first.end());
     let read_time = read_time(in_one);
-    let mut check = FindingBuilder::default();
+    let mut check = Check::default();
     envelope::check_response_times(&mut check, plan, observed, |due| {
         let [this, next] = near(due).map(|pause| pause.bounds(due, read_time));
         Bounds { min: this.min.max(next.min), max: this.max.max(next.max) }
@@ -103,7 +103,7 @@ pub fn omission(
 ) -> Finding {
     let min_late = plan.count(|due| stall.wait(due) > LATE_THRESHOLD);
     let (open_late, closed_late) = (envelope::count_late(open), envelope::count_late(closed));
-    let mut check = FindingBuilder {
+    let mut check = Check {
         truth: format!(
             "open loop: at least {} late responses; closed loop of {users}: {users}, one a user",
             grouped(min_late)
@@ -119,7 +119,7 @@ pub fn omission(
             "late means more than {}; the closed loop may show 1 % of the open loop's more",
             format_duration(LATE_THRESHOLD)
         ),
-        ..FindingBuilder::default()
+        ..Check::default()
     };
     check.fail_if(open_late < min_late, || {
         "the open loop hides requests that the pause delayed".to_owned()
@@ -137,18 +137,18 @@ mod tests {
     use kab_evidence::calibration::Status;
     use kab_evidence::clock::Mono;
 
-    use super::super::synthetic::{SyntheticTrial, ms};
+    use super::super::synthetic::{FakeTrial, ms};
     use super::*;
     use crate::machine::MachineLoad;
 
     /// Two of the ten seconds of a test trial at 100/s.
     const STALL: Stall = Stall { at: Duration::from_secs(3), lasts: Duration::from_secs(2) };
 
-    fn stalled() -> SyntheticTrial {
-        SyntheticTrial::with_responses(100, 1000, |due| due + STALL.wait(due) + ms(1))
+    fn stalled() -> FakeTrial {
+        FakeTrial::with_responses(100, 1000, |due| due + STALL.wait(due) + ms(1))
     }
 
-    fn status(trial: &SyntheticTrial) -> Status {
+    fn status(trial: &FakeTrial) -> Status {
         stall(&trial.plan(), &trial.observed(), STALL).status
     }
 
@@ -167,7 +167,7 @@ mod tests {
     #[test]
     fn service_time_in_place_of_response_time_fails_on_any_machine() {
         // Simulates a generator that starts timing after the wait.
-        let mut trial = SyntheticTrial { machine: MachineLoad::busy(), ..stalled() };
+        let mut trial = FakeTrial { machine: MachineLoad::busy(), ..stalled() };
         for record in &mut trial.oplog {
             record.sent = record.done.map(|done| Mono::from_nanos(done.nanos() - 1_000_000));
             record.intended = record.sent.unwrap();
@@ -194,7 +194,7 @@ mod tests {
     #[test]
     fn much_later_than_the_server_fails_and_on_a_busy_machine_is_invalid() {
         let slow = |due: Duration| due + STALL.wait(due) + ms(300);
-        let mut trial = SyntheticTrial::with_responses(100, 1000, slow);
+        let mut trial = FakeTrial::with_responses(100, 1000, slow);
         assert_eq!(status(&trial), Status::Fail);
         trial.machine = MachineLoad::busy();
         assert_eq!(status(&trial), Status::Invalid);
@@ -208,12 +208,12 @@ mod tests {
             let delayed = due >= first.at && into < 50;
             due + if delayed { ms(50) - ms(1) * u32::try_from(into).unwrap() } else { ms(0) }
         };
-        let trial = SyntheticTrial::with_responses(1000, 5000, |due| truth(due) + ms(1));
+        let trial = FakeTrial::with_responses(1000, 5000, |due| truth(due) + ms(1));
         let finding = pauses(&trial.plan(), &trial.observed(), first, ms(500));
         assert_eq!(finding.status, Status::Pass, "{finding:?}");
         assert!(finding.truth.starts_with("500 scheduled in a pause (10.0 %)"), "{finding:?}");
         // Simulates a generator that hides the pauses.
-        let omitting = SyntheticTrial::with_responses(1000, 5000, |due| due + ms(1));
+        let omitting = FakeTrial::with_responses(1000, 5000, |due| due + ms(1));
         let finding = pauses(&omitting.plan(), &omitting.observed(), first, ms(500));
         assert_eq!(finding.status, Status::Fail);
     }
@@ -222,15 +222,15 @@ mod tests {
     fn a_closed_loop_hides_what_an_open_one_shows() {
         let open = stalled();
         // One user, who sends each request after the previous response.
-        let closed = SyntheticTrial::with_responses(100, 800, |due| {
+        let closed = FakeTrial::with_responses(100, 800, |due| {
             due + if due == STALL.at { STALL.lasts } else { ms(0) } + ms(1)
         });
-        let status = |open: &SyntheticTrial, closed: &SyntheticTrial| {
+        let status = |open: &FakeTrial, closed: &FakeTrial| {
             omission(&open.plan(), &open.observed(), &closed.observed(), 1, STALL).status
         };
         assert_eq!(status(&open, &closed), Status::Pass);
         assert_eq!(status(&closed, &closed), Status::Fail, "an open loop that is none");
-        assert_eq!(status(&open, &SyntheticTrial::flawless()), Status::Fail, "there was no stall");
+        assert_eq!(status(&open, &FakeTrial::flawless()), Status::Fail, "there was no stall");
         assert_eq!(status(&open, &open), Status::Fail, "a closed loop that is none");
     }
 }

@@ -19,7 +19,7 @@ pub(crate) fn ms(n: u64) -> Duration {
 }
 
 /// The schedule and the logs of both the generator and the server.
-pub(crate) struct SyntheticTrial {
+pub(crate) struct FakeTrial {
     pub start: Mono,
     pub due: Vec<Mono>,
     pub oplog: Vec<OpRecord>,
@@ -28,7 +28,7 @@ pub(crate) struct SyntheticTrial {
     pub machine: MachineLoad,
 }
 
-impl SyntheticTrial {
+impl FakeTrial {
     /// Returns a trial with 1,000 operations in one second, and immediate responses.
     pub(crate) fn flawless() -> Self {
         Self::with_responses(1000, 1000, |due| due + Duration::from_micros(200))
@@ -53,7 +53,7 @@ impl SyntheticTrial {
         };
         for (i, offset) in (0..).zip(offsets) {
             let (due, done) = (start.plus(offset), start.plus(done(offset)));
-            let op = trial.op(i);
+            let op = OpId::new(1, i);
             trial.due.push(due);
             trial.requests.push(ReceivedRequest {
                 op: Some(op),
@@ -79,10 +79,6 @@ impl SyntheticTrial {
             });
         }
         trial
-    }
-
-    pub(crate) fn op(&self, index: u64) -> OpId {
-        OpId::new(1, index)
     }
 
     pub(crate) fn plan(&self) -> LoadPlan {

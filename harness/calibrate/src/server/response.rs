@@ -61,7 +61,7 @@ impl Body for ResponseBody {
 }
 
 /// Generates objects of the configured size, each with a new UID.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct ObjectFactory {
     /// Fills each object up to the configured size.
     padding: String,
@@ -73,12 +73,7 @@ pub(super) struct ObjectFactory {
 
 impl ObjectFactory {
     pub(super) fn new(objects: &Objects, server: u32) -> Self {
-        let mut factory = Self {
-            padding: String::new(),
-            listed: Bytes::new(),
-            server,
-            next_uid: AtomicU64::new(0),
-        };
+        let mut factory = Self { server, ..Self::default() };
         let bare = factory.object("listed-00000000", 0, 0).len();
         factory.padding = "x".repeat(objects.bytes.saturating_sub(bare));
         let mut listed = Vec::new();

@@ -29,7 +29,7 @@ pub(super) struct Feed {
     capacity: usize,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct State {
     events: VecDeque<Event>,
     /// Number of events removed from the buffer.
@@ -80,15 +80,7 @@ impl WatchParams {
 
 impl Feed {
     pub(super) fn new(capacity: usize, log: Arc<EventLog>) -> Self {
-        let state = State {
-            events: VecDeque::new(),
-            evicted: 0,
-            evicted_rv: 0,
-            rv: FIRST_RV,
-            waiting: Vec::new(),
-            streams: 0,
-            open: 0,
-        };
+        let state = State { rv: FIRST_RV, ..State::default() };
         Self { state: Mutex::new(state), log, capacity }
     }
 

@@ -5,7 +5,7 @@
 //! status. Listed entities have an empty revision there.
 
 use bytes::Bytes;
-use futures::stream::{BoxStream, StreamExt};
+use futures::stream::StreamExt;
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
@@ -21,8 +21,8 @@ use crate::gateway::{CHANGES_PATH, TODO_PATH, TRANSACTIONS_PATH};
 use crate::outbound::{HttpClient, root_cause};
 use crate::store::url::escaped;
 use crate::store::{
-    Change, Draft, Entity, Limitation, Page, Position, Query, Revision, Store, StoreError, Timed,
-    Write,
+    ChangeStream, Draft, Entity, Limitation, Page, Position, Query, Revision, Store, StoreError,
+    Timed, Write,
 };
 
 mod errors;
@@ -242,10 +242,7 @@ impl Store for RemoteStore {
         })
     }
 
-    async fn changes(
-        &self,
-        from: Position,
-    ) -> Timed<BoxStream<'static, Result<Change, StoreError>>> {
+    async fn changes(&self, from: Position) -> Timed<ChangeStream> {
         let path = match from {
             Position::Now => CHANGES_PATH.to_owned(),
             Position::After(revision) => format!("{CHANGES_PATH}?after={}", escaped(&revision.0)),

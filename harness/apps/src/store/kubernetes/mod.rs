@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::StreamExt;
-use futures::stream::BoxStream;
 use http::Method;
 use kab_evidence::id::OpId;
 use kube::Client;
@@ -17,8 +16,8 @@ use serde_json::Value;
 
 use super::url::escaped;
 use super::{
-    Change, Draft, Entity, Limitation, Page, Position, Query, Revision, Store, StoreError, Timed,
-    Write,
+    ChangeStream, Draft, Entity, Limitation, Page, Position, Query, Revision, Store, StoreError,
+    Timed, Write,
 };
 use crate::defect::{Defect, Defects};
 use crate::entity::{Todo, is_name, name_of};
@@ -180,9 +179,7 @@ fn entity_to_delete(
     let entity = todo.entity_lossy();
     match expected {
         Some(expected) if *expected != entity.revision => Err(revision_mismatch(code, expected)),
-        _ => {
-            Ok((entity, object::delete_body(&todo.metadata.resource_version).map_err(unreadable)?))
-        }
+        _ => Ok((entity, object::delete_body(&todo.metadata.resource_version))),
     }
 }
 
@@ -343,10 +340,7 @@ impl Store for KubernetesStore {
         Timed::unsent(StoreError::Unsupported(reason.to_owned()))
     }
 
-    async fn changes(
-        &self,
-        from: Position,
-    ) -> Timed<BoxStream<'static, Result<Change, StoreError>>> {
+    async fn changes(&self, from: Position) -> Timed<ChangeStream> {
         let at = match from {
             Position::After(revision) if is_version(&revision.0) => revision.0,
             Position::After(revision) => {

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 
 use kab_evidence::id::OpId;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::entity::{API_VERSION, KIND, code_of};
 use crate::store::{Draft, Entity, Revision, StoreError};
@@ -87,17 +87,8 @@ pub(super) fn update_body(
 }
 
 /// Encodes `DeleteOptions` that delete only the given resourceVersion.
-pub(super) fn delete_body(version: &str) -> Result<Vec<u8>, serde_json::Error> {
-    #[derive(Serialize)]
-    struct Options<'a> {
-        preconditions: Preconditions<'a>,
-    }
-    #[derive(Serialize)]
-    #[serde(rename_all = "camelCase")]
-    struct Preconditions<'a> {
-        resource_version: &'a str,
-    }
-    serde_json::to_vec(&Options { preconditions: Preconditions { resource_version: version } })
+pub(super) fn delete_body(version: &str) -> Vec<u8> {
+    json!({ "preconditions": { "resourceVersion": version } }).to_string().into_bytes()
 }
 
 /// A Todo in a response. With `Spec = Value`, decoding accepts a malformed spec.
@@ -237,7 +228,6 @@ pub(super) fn unreadable(reason: impl std::fmt::Display) -> StoreError {
 #[cfg(test)]
 mod tests {
     use kab_evidence::id::OP_ANNOTATION;
-    use serde_json::json;
 
     use super::*;
 

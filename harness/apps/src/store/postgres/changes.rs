@@ -6,12 +6,12 @@
 use std::collections::VecDeque;
 
 use futures::StreamExt;
-use futures::stream::{self, BoxStream};
+use futures::stream;
 use tokio_postgres::{Config, Statement};
 
 use super::rows::{ENTITY_COLUMNS, change, number};
 use super::{Listener, QueryError, errors};
-use crate::store::{Change, Position, StoreError};
+use crate::store::{Change, ChangeStream, Position, StoreError};
 
 /// Maximum number of rows per query.
 const BATCH_SIZE: i64 = 500;
@@ -37,7 +37,7 @@ pub(super) async fn open(
     config: &Config,
     tenant: String,
     from: Position,
-) -> Result<BoxStream<'static, Result<Change, StoreError>>, StoreError> {
+) -> Result<ChangeStream, StoreError> {
     let reader = Reader::open(config, tenant, from).await.map_err(errors::from_read)?;
     let changes = stream::unfold(Some(reader), |reader| async {
         let mut reader = reader?;

@@ -16,13 +16,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use deadpool_postgres::{Manager, ManagerConfig, Object, Pool, RecyclingMethod, Runtime};
-use futures::stream::BoxStream;
 use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
 use tokio_postgres::NoTls;
 
 use super::{
-    Change, Draft, Entity, Limitation, Page, Position, Query, Revision, StoreError, Timed,
+    ChangeStream, Draft, Entity, Limitation, Page, Position, Query, Revision, StoreError, Timed,
 };
 use super::{Store, Write};
 use notifier::Notifier;
@@ -88,6 +87,25 @@ impl PostgresStore {
         self.pool.get().await.map_err(errors::from_pool)
     }
 
+    /// Runs `query` on a pooled connection. Its timestamps exclude the wait for the connection.
+    async fn with_connection<T, F>(
+        &self,
+        is_write: bool,
+        query: impl FnOnce(Object) -> F,
+    ) -> Timed<T>
+    where
+        F: Future<Output = Result<T, StoreError>>,
+    {
+        let started = Mono::now();
+        match self.connection().await {
+            Ok(connection) => {
+                let sent = Mono::now();
+                self.finish(sent, query(connection).await, is_write)
+            }
+            Err(error) => self.finish(started, Err(error), false),
+        }
+    }
+
     /// Adds the timestamps to a result, and wakes listeners after a successful write.
     fn finish<T>(&self, sent: Mono, result: Result<T, StoreError>, is_write: bool) -> Timed<T> {
         let done = Mono::now();
@@ -115,36 +133,24 @@ impl Store for PostgresStore {
     }
 
     async fn create(&self, op: Option<OpId>, draft: &Draft<'_>) -> Timed<Entity> {
-        let started = Mono::now();
-        let connection = match self.connection().await {
-            Ok(connection) => connection,
-            Err(error) => return self.finish(started, Err(error), false),
-        };
-        let sent = Mono::now();
-        let result = statements::create(&connection, op, draft).await;
-        self.finish(sent, result.map_err(errors::from_write), true)
+        self.with_connection(true, |connection| async move {
+            statements::create(&connection, op, draft).await.map_err(errors::from_write)
+        })
+        .await
     }
 
     async fn get(&self, _op: Option<OpId>, code: &str) -> Timed<Entity> {
-        let started = Mono::now();
-        let connection = match self.connection().await {
-            Ok(connection) => connection,
-            Err(error) => return self.finish(started, Err(error), false),
-        };
-        let sent = Mono::now();
-        let result = statements::get(&connection, code).await;
-        self.finish(sent, result.map_err(errors::from_read), false)
+        self.with_connection(false, |connection| async move {
+            statements::get(&connection, code).await.map_err(errors::from_read)
+        })
+        .await
     }
 
     async fn list(&self, _op: Option<OpId>, query: &Query) -> Timed<Page> {
-        let started = Mono::now();
-        let connection = match self.connection().await {
-            Ok(connection) => connection,
-            Err(error) => return self.finish(started, Err(error), false),
-        };
-        let sent = Mono::now();
-        let result = statements::list(&connection, query).await;
-        self.finish(sent, result.map_err(errors::from_read), false)
+        self.with_connection(false, |connection| async move {
+            statements::list(&connection, query).await.map_err(errors::from_read)
+        })
+        .await
     }
 
     async fn update(
@@ -153,14 +159,10 @@ impl Store for PostgresStore {
         draft: &Draft<'_>,
         expected: Option<&Revision>,
     ) -> Timed<Entity> {
-        let started = Mono::now();
-        let connection = match self.connection().await {
-            Ok(connection) => connection,
-            Err(error) => return self.finish(started, Err(error), false),
-        };
-        let sent = Mono::now();
-        let result = statements::update(&connection, op, draft, expected).await;
-        self.finish(sent, result.map_err(errors::from_write), true)
+        self.with_connection(true, |connection| async move {
+            statements::update(&connection, op, draft, expected).await.map_err(errors::from_write)
+        })
+        .await
     }
 
     async fn delete(
@@ -169,31 +171,20 @@ impl Store for PostgresStore {
         code: &str,
         expected: Option<&Revision>,
     ) -> Timed<Entity> {
-        let started = Mono::now();
-        let connection = match self.connection().await {
-            Ok(connection) => connection,
-            Err(error) => return self.finish(started, Err(error), false),
-        };
-        let sent = Mono::now();
-        let result = statements::delete(&connection, op, code, expected).await;
-        self.finish(sent, result.map_err(errors::from_write), true)
+        self.with_connection(true, |connection| async move {
+            statements::delete(&connection, op, code, expected).await.map_err(errors::from_write)
+        })
+        .await
     }
 
     async fn transact(&self, op: Option<OpId>, writes: &[Write<'_>]) -> Timed<Vec<Entity>> {
-        let started = Mono::now();
-        let mut connection = match self.connection().await {
-            Ok(connection) => connection,
-            Err(error) => return self.finish(started, Err(error), false),
-        };
-        let sent = Mono::now();
-        let result = transaction::run(&mut connection, op, writes).await;
-        self.finish(sent, result, true)
+        self.with_connection(true, |mut connection| async move {
+            transaction::run(&mut connection, op, writes).await
+        })
+        .await
     }
 
-    async fn changes(
-        &self,
-        from: Position,
-    ) -> Timed<BoxStream<'static, Result<Change, StoreError>>> {
+    async fn changes(&self, from: Position) -> Timed<ChangeStream> {
         let started = Mono::now();
         let result = changes::open(&self.config, self.tenant.clone(), from).await;
         self.finish(started, result, false)

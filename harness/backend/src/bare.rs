@@ -1,119 +1,100 @@
-//! The control plane alone, with the definition of somebody's own entity in it, if there
-//! is one: no gateway, no webhook, no informer.
+//! The `bare` system: an API server with the user's own CRD, if any.
+//!
+//! It has no gateway, webhook or informer, so loads measure the control plane alone.
 
 use std::fmt;
 use std::path::PathBuf;
 
-use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kab_evidence::id::OP_ANNOTATION;
 use kab_evidence::store::StoredEntity;
 use kube::Client;
-use kube::api::{Api, ApiResource, DynamicObject, ListParams, ObjectMeta};
+use kube::api::{Api, ApiResource, DynamicObject, ListParams};
 use kube::core::GroupVersionKind;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::client::connect;
 use crate::defect::Defects;
-use crate::deploy::access::{Rule, grant, grant_cluster};
-use crate::deploy::{DeployError, DeploySpec, all_metadata, apply, await_established, poll_until};
+use crate::deploy::access::{FULL_ACCESS, Rule, grant, grant_cluster_admin};
+use crate::deploy::{
+    DeployError, DeploySpec, MANAGER, all_metadata, apply, apply_namespace, await_established,
+    poll_until, stored_entity,
+};
 
-/// Who applies the objects.
-const MANAGER: &str = "kab";
-
-/// What is on trial is the entity, and not who may write it: in its namespace,
-/// where there is nothing else, whoever asks may do everything.
-pub(crate) const LOAD: &[Rule] = &[Rule { group: "*", resource: "*", verbs: &["*"] }];
-
-/// What bare watchers may do.
+/// Read-only access for watchers.
 const WATCHER: &[Rule] = &[Rule { group: "*", resource: "*", verbs: &["get", "list", "watch"] }];
 
-/// An entity of somebody's own.
+/// The user's custom resource type.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Own {
-    /// The API group.
+pub struct CustomEntity {
     pub group: String,
-    /// The version that is spoken.
+    /// The API version that requests use.
     pub version: String,
-    /// The kind.
     pub kind: String,
-    /// The resource.
+    /// The resource name in URLs, such as `widgets`.
     pub plural: String,
-    /// Whether its objects are in a namespace.
     pub namespaced: bool,
 }
 
-/// A namespace, and a definition that is in force.
-pub struct Deployed {
+/// A deployed `bare` system: a namespace and, optionally, a served CRD.
+pub struct BareSystem {
     spec: DeploySpec,
     client: Client,
     resource: Option<ApiResource>,
-    /// Whether the entities are in a namespace.
     namespaced: bool,
     defects: Defects,
 }
 
-impl fmt::Debug for Deployed {
+impl fmt::Debug for BareSystem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut shown = f.debug_struct("Deployed");
-        shown.field("spec", &self.spec).field("resource", &self.resource).finish_non_exhaustive()
+        let mut debug = f.debug_struct("BareSystem");
+        debug.field("spec", &self.spec).field("resource", &self.resource).finish_non_exhaustive()
     }
 }
 
-impl Deployed {
-    /// Makes the namespace, applies the definition of `entity`, if there is one, and waits
-    /// until its collection is served.
-    ///
-    /// # Errors
-    /// If the apiserver refuses it, or does not serve it.
+impl BareSystem {
+    /// Creates the namespace. If `entity` is given, applies its CRD and waits until it is served.
     pub async fn deploy(
         spec: &DeploySpec,
-        entity: Option<(&Own, &Value)>,
+        entity: Option<(&CustomEntity, &Value)>,
     ) -> Result<Self, DeployError> {
         let client = connect(&spec.kubeconfig).await?;
-        let name = &spec.namespace;
-        let namespace =
-            json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name } });
-        apply::<Namespace>(&Api::all(client.clone()), MANAGER, name, &namespace).await?;
+        apply_namespace(&client, &spec.namespace).await?;
         let resource = match entity {
-            Some((own, definition)) => Some(define(spec, &client, own, definition).await?),
+            Some((entity, definition)) => {
+                Some(install_crd(spec, &client, entity, definition).await?)
+            }
             None => None,
         };
-        let namespaced = entity.is_none_or(|(own, _)| own.namespaced);
+        let namespaced = entity.is_none_or(|(entity, _)| entity.namespaced);
         Ok(Self { spec: spec.clone(), client, resource, namespaced, defects: Defects::none() })
     }
 
-    /// The namespace of the entities.
     pub fn namespace(&self) -> &str {
         &self.spec.namespace
     }
 
-    /// What is wrong with it: nothing that has a name.
     pub const fn defects(&self) -> &Defects {
         &self.defects
     }
 
-    /// Kubeconfig of account `index` for whoever writes: an ordinary service
-    /// account, so that the apiserver treats it as any other.
+    /// Creates the service account for load `index` and returns the path of its kubeconfig.
     ///
-    /// # Errors
-    /// If the apiserver refuses it.
+    /// The account has full access, because this system tests the resource and not RBAC. It is
+    /// an ordinary account, so API Priority and Fairness applies to it.
     pub async fn load_account(&self, index: u16) -> Result<PathBuf, DeployError> {
         let name = format!("load-{index}");
         match self.namespaced {
-            true => grant(&self.spec, &self.client, MANAGER, &name, LOAD).await,
-            false => grant_cluster(&self.spec, &self.client, MANAGER, &name).await,
+            true => grant(&self.spec, &self.client, MANAGER, &name, FULL_ACCESS).await,
+            false => grant_cluster_admin(&self.spec, &self.client, MANAGER, &name).await,
         }
     }
 
-    /// Kubeconfig of an account that may only read and watch.
-    ///
-    /// # Errors
-    /// If the apiserver refuses it.
+    /// Creates the service account for watchers and returns the path of its kubeconfig.
+    /// The account is read-only unless the resource is cluster-scoped.
     pub async fn watch_account(&self) -> Result<PathBuf, DeployError> {
         match self.namespaced {
             true => grant(&self.spec, &self.client, MANAGER, "watcher", WATCHER).await,
-            false => grant_cluster(&self.spec, &self.client, MANAGER, "watcher").await,
+            false => grant_cluster_admin(&self.spec, &self.client, MANAGER, "watcher").await,
         }
     }
 
@@ -121,35 +102,32 @@ impl Deployed {
         entities(&self.client, self.namespaced.then_some(self.namespace()), resource)
     }
 
-    /// Every entity that the apiserver has now.
-    ///
-    /// # Errors
-    /// If it does not tell.
+    /// Lists all stored entities.
     pub async fn stored(&self) -> Result<Vec<StoredEntity>, DeployError> {
         let Some(resource) = &self.resource else { return Ok(Vec::new()) };
         let action = format!("listing {} of {}", resource.plural, self.spec.namespace);
         let all = all_metadata(&self.entities(resource)).await.map_err(DeployError::api(action))?;
-        Ok(all.into_iter().map(stored).collect())
+        Ok(all.into_iter().map(stored_entity).collect())
     }
 }
 
-/// Applies `definition`, of which `own` is spoken, and waits until it is served.
-async fn define(
+/// Applies the CRD `definition` and waits until the API server serves `entity`.
+async fn install_crd(
     spec: &DeploySpec,
     client: &Client,
-    own: &Own,
+    entity: &CustomEntity,
     definition: &Value,
 ) -> Result<ApiResource, DeployError> {
     let definitions: Api<CustomResourceDefinition> = Api::all(client.clone());
-    let called = definition["metadata"]["name"].as_str().unwrap_or_default();
-    apply(&definitions, MANAGER, called, &as_written(definition)).await?;
-    await_established(client, called).await?;
-    let gvk = GroupVersionKind::gvk(&own.group, &own.version, &own.kind);
-    let resource = ApiResource::from_gvk_with_plural(&gvk, &own.plural);
-    let namespace = own.namespaced.then_some(spec.namespace.as_str());
+    let name = definition["metadata"]["name"].as_str().unwrap_or_default();
+    apply(&definitions, MANAGER, name, &without_server_fields(definition)).await?;
+    await_established(client, name).await?;
+    let gvk = GroupVersionKind::gvk(&entity.group, &entity.version, &entity.kind);
+    let resource = ApiResource::from_gvk_with_plural(&gvk, &entity.plural);
+    let namespace = entity.namespaced.then_some(spec.namespace.as_str());
     let entities = entities(client, namespace, &resource);
     let one = ListParams::default().limit(1);
-    poll_until(format!("{called} is served"), async || entities.list(&one).await.is_ok()).await?;
+    poll_until(format!("{name} is served"), async || entities.list(&one).await.is_ok()).await?;
     Ok(resource)
 }
 
@@ -164,20 +142,8 @@ fn entities(
     }
 }
 
-/// What the ledger is compared with.
-pub(crate) fn stored(entity: ObjectMeta) -> StoredEntity {
-    let op = entity.annotations.as_ref().and_then(|own| own.get(OP_ANNOTATION)?.parse().ok());
-    StoredEntity {
-        op,
-        name: entity.name.unwrap_or_default(),
-        uid: entity.uid.unwrap_or_default(),
-        rv: entity.resource_version.unwrap_or_default(),
-    }
-}
-
-/// `definition` without what an apiserver has added to it: one that was printed
-/// by another cluster can be applied here.
-fn as_written(definition: &Value) -> Value {
+/// Removes server-set fields, so that a CRD exported from another cluster can be applied.
+fn without_server_fields(definition: &Value) -> Value {
     let mut definition = definition.clone();
     if let Some(fields) = definition.as_object_mut() {
         fields.remove("status");
@@ -191,10 +157,11 @@ fn as_written(definition: &Value) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     #[test]
-    fn what_a_cluster_has_added_is_left_out() {
-        let printed = json!({
+    fn server_fields_are_removed() {
+        let exported = json!({
             "kind": "CustomResourceDefinition", "spec": { "group": "g.io" }, "status": {},
             "metadata": { "name": "a", "uid": "u", "resourceVersion": "7", "managedFields": [] },
         });
@@ -202,6 +169,6 @@ mod tests {
             "kind": "CustomResourceDefinition", "spec": { "group": "g.io" },
             "metadata": { "name": "a" },
         });
-        assert_eq!(as_written(&printed), expected);
+        assert_eq!(without_server_fields(&exported), expected);
     }
 }

@@ -1,14 +1,16 @@
-//! A system deployed as its users would: by an operator that is told what is
-//! wanted. Where the cluster has no nodes, the stand-in runs its pods.
+//! Deploys a system as its users would: starts the operator and applies a [`K8sAsBackend`].
+//!
+//! Here the operator is a local process, and [`StandIn`] runs the pods. For clusters with nodes,
+//! see [`crate::pods`].
 
 use std::fmt;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
-use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kab_lab::process::{Child, Supervisor};
+use kab_scenario::model::Admission;
 use kube::api::{Api, Patch, PatchParams};
 use kube::runtime::wait;
 use kube::{Client, Resource};
@@ -16,36 +18,29 @@ use serde_json::json;
 
 use crate::client::connect;
 use crate::controller::{
-    BackendSpec, CertificateConfig, DEFINITION, K8sAsBackend, OperatorConfig, Reach, definition,
+    Addressing, BackendSpec, CertificateConfig, DEFINITION, K8sAsBackend, OperatorConfig,
+    definition,
 };
+pub use crate::deploy::FIRST;
 use crate::deploy::process::start;
-use crate::deploy::{DeployError, DeploySpec, TIMEOUT, apply};
-use crate::kubernetes::admission::await_in_force;
-use crate::standin::{Container, StandIn, StandInSpec};
-use crate::system::Admission;
-
-/// The instance that [`deploy`] makes.
-pub const FIRST: &str = "kab01";
-
-/// Who applies instances, on behalf of whoever wants them.
-const MANAGER: &str = "kab";
+use crate::deploy::{DeployError, DeploySpec, MANAGER, TIMEOUT, apply, apply_namespace};
+use crate::kubernetes::admission::await_webhook_active;
+use crate::standin::{Container, StandIn};
 
 /// How long an instance, or an operator, may take to become ready.
-pub(crate) const READY_WITHIN: Duration = Duration::from_secs(60);
+pub(crate) const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What an operator is to be like.
+/// Operator settings that tests override.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Options {
-    /// About the webhook servers' certificates.
     pub certificates: CertificateConfig,
     /// See [`OperatorConfig::die_after`].
     pub die_after: Option<u32>,
 }
 
-/// An operator, the stand-in for its pods, and the instances it has made.
-/// The processes end with it and the supervisor; the objects stay until the
-/// instances are deleted.
-pub struct OperatorDeployed {
+/// An operator that runs as a local process, with the stand-in for its pods. The processes stop
+/// with this value and the supervisor. Objects stay until their instance is deleted.
+pub struct LocalOperator {
     spec: DeploySpec,
     client: Client,
     operator: Child,
@@ -53,23 +48,21 @@ pub struct OperatorDeployed {
     first: K8sAsBackend,
 }
 
-/// Puts an operator into a cluster and has it make the instance [`FIRST`] of
-/// the system that `spec` names; when this returns, it is ready, and its
-/// webhook, if it has one, in force.
+/// Starts the operator and creates the instance [`FIRST`]. Waits until the instance is ready and
+/// its webhook, if any, is active.
 ///
 /// # Errors
-/// If the cluster refuses something, the operator does not start, or the
-/// instance does not become ready: then its conditions are part of the error.
+/// If the instance does not become ready, the error includes its conditions.
 #[boxed(?Send)]
 pub async fn deploy(
     spec: &DeploySpec,
     supervisor: &Supervisor,
-) -> Result<OperatorDeployed, DeployError> {
-    deploy_with(spec, &Options::default(), &instance(spec), supervisor).await
+) -> Result<LocalOperator, DeployError> {
+    deploy_with(spec, &Options::default(), &instance_spec(spec), supervisor).await
 }
 
-/// What the instance of `spec` is wanted to be, unless a scenario has wishes.
-pub fn instance(spec: &DeploySpec) -> BackendSpec {
+/// Returns the default instance spec for a system: one replica of version 1.0.0.
+pub fn instance_spec(spec: &DeploySpec) -> BackendSpec {
     BackendSpec {
         size: 1,
         product_version: "1.0.0".to_owned(),
@@ -80,36 +73,29 @@ pub fn instance(spec: &DeploySpec) -> BackendSpec {
     }
 }
 
-/// The same with an operator and an instance to one's own liking.
-///
-/// # Errors
-/// As for [`deploy`].
+/// Like [`deploy`], with custom settings for the operator and the first instance.
 #[boxed(?Send)]
 pub async fn deploy_with(
     spec: &DeploySpec,
     options: &Options,
     first: &BackendSpec,
     supervisor: &Supervisor,
-) -> Result<OperatorDeployed, DeployError> {
+) -> Result<LocalOperator, DeployError> {
     let client = connect(&spec.kubeconfig).await?;
     install(&client).await?;
-    make_namespace(&client, &spec.namespace).await?;
-    let standin = StandIn::start(StandInSpec::of(spec)).await?;
+    apply_namespace(&client, &spec.namespace).await?;
+    let standin = StandIn::start(spec.clone()).await?;
     let operator = start_operator(spec, options, supervisor).await?;
     apply_spec(&client, &spec.namespace, FIRST, first).await?;
-    let ready = await_ready(&client, &spec.namespace, FIRST, || standin.troubles()).await?;
-    let deployed = OperatorDeployed { spec: spec.clone(), client, operator, standin, first: ready };
+    let ready = await_ready(&client, &spec.namespace, FIRST, || standin.problems()).await?;
+    let deployed = LocalOperator { spec: spec.clone(), client, operator, standin, first: ready };
     if first.variant.admission() == Some(Admission::Webhook) {
-        await_in_force(spec, &deployed.client).await?;
+        await_webhook_active(spec, &deployed.client).await?;
     }
     Ok(deployed)
 }
 
-/// Puts the definition of `K8sAsBackend` in place, and waits until it is
-/// served.
-///
-/// # Errors
-/// If the cluster refuses it, or does not serve it.
+/// Installs the `K8sAsBackend` CRD and waits until it is served.
 #[boxed(?Send)]
 pub async fn install(client: &Client) -> Result<(), DeployError> {
     let definitions: Api<CustomResourceDefinition> = Api::all(client.clone());
@@ -119,18 +105,15 @@ pub async fn install(client: &Client) -> Result<(), DeployError> {
     let what = || format!("{DEFINITION} is served");
     match tokio::time::timeout(TIMEOUT, established).await {
         Ok(Ok(_)) => {}
-        _ => return Err(DeployError::InVain { what: what() }),
+        _ => return Err(DeployError::Timeout { what: what() }),
     }
-    // Its path is served a moment later.
+    // The API server serves a CRD shortly after it is established.
     let instances: Api<K8sAsBackend> = Api::all(client.clone());
     let served = async || instances.list(&Default::default()).await.is_ok();
     crate::deploy::poll_until(what(), served).await
 }
 
 /// Starts an operator as a process called `operator`.
-///
-/// # Errors
-/// If it does not start.
 #[boxed]
 pub async fn start_operator(
     spec: &DeploySpec,
@@ -140,7 +123,7 @@ pub async fn start_operator(
     let config = OperatorConfig {
         kubeconfig: spec.kubeconfig.clone(),
         namespace: None,
-        reach: Reach::Annotated,
+        reach: Addressing::Annotated,
         certificates: CertificateConfig {
             shared_folder: Some(spec.work_dir.join("certificates")),
             ..options.certificates.clone()
@@ -151,102 +134,88 @@ pub async fn start_operator(
     Ok(start(spec, supervisor, "operator", "operator", &config).await?.child)
 }
 
-pub(crate) async fn make_namespace(client: &Client, name: &str) -> Result<(), DeployError> {
-    let namespaces: Api<Namespace> = Api::all(client.clone());
-    let namespace =
-        json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name } });
-    apply(&namespaces, MANAGER, name, &namespace).await
-}
-
-/// Says what is wanted of an instance; the operator makes it so.
+/// Creates or updates a `K8sAsBackend`, without waiting for the operator.
 pub(crate) async fn apply_spec(
     client: &Client,
     namespace: &str,
     name: &str,
-    wanted: &BackendSpec,
+    desired: &BackendSpec,
 ) -> Result<K8sAsBackend, DeployError> {
     let instances: Api<K8sAsBackend> = Api::namespaced(client.clone(), namespace);
     let object = json!({
         "apiVersion": K8sAsBackend::api_version(&()), "kind": K8sAsBackend::kind(&()),
-        "metadata": { "name": name }, "spec": wanted,
+        "metadata": { "name": name }, "spec": desired,
     });
     let params = PatchParams::apply(MANAGER).force();
     let applied = instances.patch(name, &params, &Patch::Apply(&object)).await;
     applied.map_err(DeployError::api(format!("applying K8sAsBackend {namespace}/{name}")))
 }
 
-/// Waits until the operator has found the instance, as it is wanted now, to
-/// be ready. `troubles` says what keeps its pods from running.
+/// Waits until the instance's current generation is ready. On timeout, `problems` supplies
+/// details about its pods.
 pub(crate) async fn await_ready(
     client: &Client,
     namespace: &str,
     name: &str,
-    troubles: impl FnOnce() -> Vec<String>,
+    problems: impl FnOnce() -> Vec<String>,
 ) -> Result<K8sAsBackend, DeployError> {
     let instances: Api<K8sAsBackend> = Api::namespaced(client.clone(), namespace);
     let ready = |backend: Option<&K8sAsBackend>| backend.is_some_and(K8sAsBackend::is_ready);
     let waiting = wait::await_condition(instances.clone(), name, ready);
-    if let Ok(Ok(Some(backend))) = tokio::time::timeout(READY_WITHIN, waiting).await {
+    if let Ok(Ok(Some(backend))) = tokio::time::timeout(READY_TIMEOUT, waiting).await {
         return Ok(backend);
     }
     let why = match instances.get_opt(name).await {
-        Ok(Some(backend)) => explanation(&backend, troubles()),
+        Ok(Some(backend)) => describe_conditions(&backend, problems()),
         Ok(None) => "this instance does not exist".to_owned(),
         Err(error) => format!("its conditions cannot be read: {error}"),
     };
     Err(DeployError::NotReady {
         instance: format!("{namespace}/{name}"),
-        within: READY_WITHIN,
+        within: READY_TIMEOUT,
         why,
     })
 }
 
-fn explanation(backend: &K8sAsBackend, troubles: Vec<String>) -> String {
+fn describe_conditions(backend: &K8sAsBackend, problems: Vec<String>) -> String {
     let conditions = backend.status.iter().flat_map(|status| &status.conditions);
-    let mut said: Vec<String> = conditions
+    let mut messages: Vec<String> = conditions
         .map(|condition| {
             let (type_, status) = (&condition.type_, &condition.status);
             format!("{type_} is {status} ({}) {}", condition.reason, condition.message)
         })
         .collect();
-    if said.is_empty() {
-        said.push("the operator has not reported a status; check that it is running".to_owned());
+    if messages.is_empty() {
+        messages
+            .push("the operator has not reported a status; check that it is running".to_owned());
     }
-    said.extend(troubles);
-    said.join("; ")
+    messages.extend(problems);
+    messages.join("; ")
 }
 
-impl OperatorDeployed {
-    /// Has an instance made, or changed, and waits until it is ready.
-    ///
-    /// # Errors
-    /// If the apiserver refuses it, or it does not become ready.
+impl LocalOperator {
+    /// Creates or updates an instance, and waits until it is ready.
     #[boxed]
-    pub async fn make(
+    pub async fn apply_instance(
         &self,
         namespace: &str,
         name: &str,
-        wanted: &BackendSpec,
+        desired: &BackendSpec,
     ) -> Result<K8sAsBackend, DeployError> {
-        make_namespace(&self.client, namespace).await?;
-        apply_spec(&self.client, namespace, name, wanted).await?;
-        await_ready(&self.client, namespace, name, || self.standin.troubles()).await
+        apply_namespace(&self.client, namespace).await?;
+        apply_spec(&self.client, namespace, name, desired).await?;
+        await_ready(&self.client, namespace, name, || self.standin.problems()).await
     }
 
-    /// Where the gateway of the first instance takes requests.
+    /// Returns the gateway URL of the first instance.
     pub fn gateway_url(&self) -> &str {
         let addresses = self.first.status.iter().flat_map(|status| &status.addresses);
         addresses.map(String::as_str).next().unwrap_or_default()
     }
 
-    /// The same as an address; none if the instance says none that is one.
+    /// Returns that URL as a socket address, or `None` if it is not one.
     pub fn gateway_address(&self) -> Option<SocketAddr> {
         self.gateway_url().strip_prefix("http://")?.trim_end_matches('/').parse().ok()
-    }
-
-    /// The namespace of the first instance.
-    pub fn namespace(&self) -> &str {
-        &self.spec.namespace
     }
 
     /// The operator's process.
@@ -254,10 +223,7 @@ impl OperatorDeployed {
         &self.operator
     }
 
-    /// Starts another operator in place of one that has ended.
-    ///
-    /// # Errors
-    /// If it does not start.
+    /// Starts a new operator process after the previous one has exited.
     #[boxed]
     pub async fn restart_operator(
         &mut self,
@@ -268,13 +234,12 @@ impl OperatorDeployed {
         Ok(())
     }
 
-    /// What stands in for its pods.
     pub const fn standin(&self) -> &StandIn {
         &self.standin
     }
 
-    /// All containers of the first instance's namespace called `name`
-    /// (`gateway`, `informer`, `webhook`) of `instance`.
+    /// Returns the containers of `instance` named `name` (`gateway`, `informer` or `webhook`).
+    /// Searches only the first instance's namespace.
     pub fn containers(&self, instance: &str, name: &str) -> Vec<Container> {
         let mut all = self.standin.containers();
         let of = |container: &Container| {
@@ -287,12 +252,12 @@ impl OperatorDeployed {
         all
     }
 
-    /// The process of one of them.
+    /// Returns the process of the first such container.
     pub fn child(&self, instance: &str, name: &str) -> Option<Child> {
         self.containers(instance, name).into_iter().next().map(|container| container.child)
     }
 
-    /// Name and process id of the operator and of each container.
+    /// Returns the name and PID of the operator and of each container.
     pub fn pids(&self) -> Vec<(String, u32)> {
         let containers = self.standin.containers();
         let containers = containers.iter().map(|container| {
@@ -301,19 +266,18 @@ impl OperatorDeployed {
         std::iter::once(("operator".to_owned(), self.operator.pid())).chain(containers).collect()
     }
 
-    /// Stops the operator and all pods, each in order, `grace` at most. The
-    /// objects stay.
+    /// Stops the operator and all pods, allowing each `grace` to exit. The objects stay.
     #[boxed]
     pub async fn stop(self, grace: Duration) {
-        // First, or it would have the pods' ends told as trouble.
+        // Stop the operator first, or it would report the exiting pods as a problem.
         self.operator.stop(grace).await;
         self.standin.stop(grace).await;
     }
 }
 
-impl fmt::Debug for OperatorDeployed {
+impl fmt::Debug for LocalOperator {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut shown = f.debug_struct("OperatorDeployed");
-        shown.field("spec", &self.spec).field("pids", &self.pids()).finish_non_exhaustive()
+        let mut debug = f.debug_struct("LocalOperator");
+        debug.field("spec", &self.spec).field("pids", &self.pids()).finish_non_exhaustive()
     }
 }

@@ -1,4 +1,6 @@
-//! A cluster as the load's own transport reaches it.
+//! Turns a kubeconfig into a [`Peer`]: the address, TLS settings and credentials for `kab-wire`.
+//!
+//! Loads and raw watchers use that client instead of kube's, to control exactly when they send.
 
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
@@ -11,63 +13,39 @@ use kube::config::Config;
 
 use crate::client::{ClientError, config, config_of};
 
-/// What answers are asked to be encoded in, unless somebody wants another.
+/// The default `Accept` header.
 const JSON: &str = "application/json";
 
-/// A peer could not be made of a kubeconfig.
+/// A kubeconfig could not be turned into a [`Peer`].
 #[derive(Debug, thiserror::Error)]
 pub enum PeerError {
-    /// The kubeconfig cannot be used.
     #[error(transparent)]
     Client(#[from] ClientError),
-    /// Its server has no address.
+    /// The host name could not be resolved.
     #[error("cannot find the address of {server}, which is named in kubeconfig {}: {why}", path.display())]
     Address {
-        /// The file.
         path: PathBuf,
         /// The host name of the server, or of its proxy.
         server: String,
-        /// What is wrong.
         why: String,
     },
-    /// Its credentials are of a kind that only kube's own client understands.
+    /// The token file could not be read.
     #[error(
         "cannot use the credentials in kubeconfig {}: {why}; a load needs a certificate or a token \
          in the file", path.display()
     )]
-    Credentials {
-        /// The file.
-        path: PathBuf,
-        /// What is wrong.
-        why: String,
-    },
+    Credentials { path: PathBuf, why: String },
 }
 
-/// The apiserver of the kubeconfig at `path`, as its user: with the user's
-/// certificate, or its token in a header. Answers are asked for in JSON.
-///
-/// # Errors
-/// If the file is none, its server has no address, or its user neither
-/// certificate nor token.
+/// Returns the API server of the kubeconfig at `path`. Requests authenticate with the user's
+/// certificate or token, and accept JSON.
 #[boxed]
 pub async fn peer(path: &Path, protocol: Protocol) -> Result<Peer, PeerError> {
-    accepting(path, protocol, JSON).await
+    from_config(path, &config(path).await?, protocol, JSON)
 }
 
-/// The same, asked for answers of the media types `accept`, in every request.
-///
-/// # Errors
-/// As [`peer`].
-#[boxed]
-pub async fn accepting(path: &Path, protocol: Protocol, accept: &str) -> Result<Peer, PeerError> {
-    peer_with(path, &config(path).await?, protocol, accept)
-}
-
-/// The same for the kubeconfig `text`, called `name` in messages: for whoever
-/// was sent it.
-///
-/// # Errors
-/// As [`peer`].
+/// Like [`peer`], for a worker that received the kubeconfig as `text`.
+/// `name` identifies it in errors, and `accept` is the `Accept` header.
 #[boxed]
 pub async fn peer_of(
     name: &Path,
@@ -75,10 +53,10 @@ pub async fn peer_of(
     protocol: Protocol,
     accept: &str,
 ) -> Result<Peer, PeerError> {
-    peer_with(name, &config_of(name, text).await?, protocol, accept)
+    from_config(name, &config_of(name, text).await?, protocol, accept)
 }
 
-fn peer_with(
+fn from_config(
     path: &Path,
     config: &Config,
     protocol: Protocol,
@@ -107,10 +85,11 @@ fn peer_with(
 }
 
 fn address(path: &Path, host: &str, port: u16) -> Result<SocketAddr, PeerError> {
-    let bad =
+    let unresolved =
         |why: String| PeerError::Address { path: path.to_owned(), server: host.to_owned(), why };
-    let mut found = (host, port).to_socket_addrs().map_err(|error| bad(error.to_string()))?;
-    found.next().ok_or_else(|| bad("it has no address".to_owned()))
+    let mut found =
+        (host, port).to_socket_addrs().map_err(|error| unresolved(error.to_string()))?;
+    found.next().ok_or_else(|| unresolved("it has no address".to_owned()))
 }
 
 fn token(path: &Path, config: &Config) -> Result<Option<String>, PeerError> {

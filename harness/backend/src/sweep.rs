@@ -1,5 +1,6 @@
-//! Takes everything that the lab has put into a cluster out again: for clusters that
-//! live on.
+//! Removes everything that kab created from a cluster that outlives the run.
+//!
+//! Objects are found by label, so this also cleans up after a run that was killed.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -20,82 +21,77 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 
 use crate::controller::{K8sAsBackend, MANAGED_SELECTOR, OPERATOR};
-use crate::deploy::{DeployError, LAB_LABEL, POLL, delete, poll_until};
-use crate::pods::OPERATORS;
-use crate::stuck_deletion;
+use crate::deploy::stuck_deletion;
+use crate::deploy::{DeployError, LAB_LABEL, POLL_INTERVAL, delete, poll_until};
+use crate::pods::OPERATOR_NAMESPACE;
 
-/// How long it may take until all of it is gone: a namespace goes only after everything
-/// in it.
-const TIMEOUT: Duration = Duration::from_secs(900);
+/// Generous, because a namespace is deleted only after all its objects.
+const DELETE_TIMEOUT: Duration = Duration::from_secs(900);
 
-/// Deletes all that has the lab's label, or that of what its operators make, and waits
-/// until it is gone; what it was, as `Kind name`.
-///
-/// # Errors
-/// If the apiserver refuses, or something stays.
+/// Deletes all objects of kab and its operator, and waits until they are removed.
+/// Returns them as `Kind name`.
 #[boxed(?Send)]
 pub async fn sweep(client: &Client) -> Result<Vec<String>, DeployError> {
-    let mut found = Vec::new();
+    let mut deleted = Vec::new();
     uncordon(client).await?;
-    release(client).await?;
-    // First what stands in the way of the rest.
-    all::<ValidatingWebhookConfiguration>(client, &mut found).await?;
-    all::<ValidatingAdmissionPolicyBinding>(client, &mut found).await?;
-    all::<ValidatingAdmissionPolicy>(client, &mut found).await?;
-    all::<CustomResourceDefinition>(client, &mut found).await?;
-    all::<FlowSchema>(client, &mut found).await?;
-    all::<PriorityLevelConfiguration>(client, &mut found).await?;
-    all::<ClusterRoleBinding>(client, &mut found).await?;
-    all::<ClusterRole>(client, &mut found).await?;
-    all::<Namespace>(client, &mut found).await?;
-    Ok(found)
+    stop_operator(client).await?;
+    // Admission goes first, because it could block the other deletions.
+    delete_all::<ValidatingWebhookConfiguration>(client, &mut deleted).await?;
+    delete_all::<ValidatingAdmissionPolicyBinding>(client, &mut deleted).await?;
+    delete_all::<ValidatingAdmissionPolicy>(client, &mut deleted).await?;
+    delete_all::<CustomResourceDefinition>(client, &mut deleted).await?;
+    delete_all::<FlowSchema>(client, &mut deleted).await?;
+    delete_all::<PriorityLevelConfiguration>(client, &mut deleted).await?;
+    delete_all::<ClusterRoleBinding>(client, &mut deleted).await?;
+    delete_all::<ClusterRole>(client, &mut deleted).await?;
+    delete_all::<Namespace>(client, &mut deleted).await?;
+    Ok(deleted)
 }
 
-/// Whether [`sweep`] would remove `object`, as the apiserver gives it.
-pub fn is_the_labs(object: &serde_json::Value) -> bool {
+/// Returns true if `object` has one of the labels that [`sweep`] selects.
+pub fn is_owned_by_kab(object: &serde_json::Value) -> bool {
     let labels = &object["metadata"]["labels"];
     let managed = MANAGED_SELECTOR.split_once('=').is_some_and(|(label, by)| labels[label] == by);
     managed || !labels[LAB_LABEL].is_null()
 }
 
-/// Ends the operator, which would put everything back, and lets go of its instances,
-/// which wait for it.
-async fn release(client: &Client) -> Result<(), DeployError> {
+/// Stops the operator, which would recreate objects, and removes the finalizers of its instances.
+async fn stop_operator(client: &Client) -> Result<(), DeployError> {
     let namespaces: Api<Namespace> = Api::all(client.clone());
-    let there = namespaces.get_metadata_opt(OPERATORS).await;
-    if there.map_err(DeployError::api("searching kab's operator"))?.is_none() {
+    let existing = namespaces.get_metadata_opt(OPERATOR_NAMESPACE).await;
+    if existing.map_err(DeployError::api("searching kab's operator"))?.is_none() {
         return Ok(());
     }
-    let deployments: Api<Deployment> = Api::namespaced(client.clone(), OPERATORS);
+    let deployments: Api<Deployment> = Api::namespaced(client.clone(), OPERATOR_NAMESPACE);
     delete(&deployments, OPERATOR).await?;
-    let pods: Api<Pod> = Api::namespaced(client.clone(), OPERATORS);
+    let pods: Api<Pod> = Api::namespaced(client.clone(), OPERATOR_NAMESPACE);
     let all = ListParams::default();
-    // One that is about to end would hold on to them again.
+    // A terminating operator could still add the finalizers again.
     poll_until("kab's operator has exited".to_owned(), async || {
         pods.list_metadata(&all).await.is_ok_and(|pods| pods.items.is_empty())
     })
     .await?;
     let instances: Api<K8sAsBackend> = Api::all(client.clone());
-    // None are served where there never was an operator.
+    // The list fails if the CRD was never installed.
     let Ok(instances) = instances.list(&ListParams::default()).await else { return Ok(()) };
-    let free = Patch::Merge(json!({ "metadata": { "finalizers": null } }));
+    let no_finalizers = Patch::Merge(json!({ "metadata": { "finalizers": null } }));
     for instance in instances {
         let namespace = instance.namespace().unwrap_or_default();
-        let own: Api<K8sAsBackend> = Api::namespaced(client.clone(), &namespace);
-        match own.patch(&instance.name_any(), &PatchParams::default(), &free).await {
+        let api: Api<K8sAsBackend> = Api::namespaced(client.clone(), &namespace);
+        match api.patch(&instance.name_any(), &PatchParams::default(), &no_finalizers).await {
             Err(kube::Error::Api(status)) if status.code == 404 => {}
-            freed => {
-                drop(freed.map_err(DeployError::api("removing the finalizer of an instance"))?);
+            patched => {
+                drop(patched.map_err(DeployError::api("removing the finalizer of an instance"))?);
             }
         }
     }
     Ok(())
 }
 
-/// Has nodes take pods again that a run that was killed has cordoned.
+/// Uncordons the nodes that a killed run left cordoned.
 async fn uncordon(client: &Client) -> Result<(), DeployError> {
     let nodes: Api<Node> = Api::all(client.clone());
-    // Whoever may not see them has cordoned none.
+    // A client that cannot list nodes has not cordoned any.
     let cordoned = nodes.list_metadata(&ListParams::default().labels(LAB_LABEL)).await;
     for node in cordoned.map(|nodes| nodes.items).unwrap_or_default() {
         cordon(client, &node.name_any(), false).await?;
@@ -103,10 +99,7 @@ async fn uncordon(client: &Client) -> Result<(), DeployError> {
     Ok(())
 }
 
-/// Keeps new pods from a node, or lets them come again. Which it is, is written on it.
-///
-/// # Errors
-/// If the apiserver refuses.
+/// Cordons or uncordons a node. A cordoned node gets a label, so that [`sweep`] can revert it.
 #[boxed]
 pub async fn cordon(client: &Client, node: &str, cordoned: bool) -> Result<(), DeployError> {
     let nodes: Api<Node> = Api::all(client.clone());
@@ -119,18 +112,20 @@ pub async fn cordon(client: &Client, node: &str, cordoned: bool) -> Result<(), D
     patched.map(drop).map_err(DeployError::api(format!("cordoning node {node}")))
 }
 
-async fn all<K>(client: &Client, found: &mut Vec<String>) -> Result<(), DeployError>
+/// Deletes kab's objects of type `K`, adds them to `deleted`, and waits until they are removed.
+async fn delete_all<K>(client: &Client, deleted: &mut Vec<String>) -> Result<(), DeployError>
 where
     K: Resource<DynamicType = (), Scope = ClusterResourceScope> + Clone + DeserializeOwned + Debug,
 {
     let api: Api<K> = Api::all(client.clone());
     let list = || async {
         let mut names = Vec::new();
-        for ours in [LAB_LABEL, MANAGED_SELECTOR] {
-            let listed = api.list_metadata(&ListParams::default().labels(ours)).await;
+        for selector in [LAB_LABEL, MANAGED_SELECTOR] {
+            let listed = api.list_metadata(&ListParams::default().labels(selector)).await;
             let what = || format!("searching each {} of kab", K::kind(&()));
             let listed = match listed {
-                // An older cluster has no such kind; and whoever may not see them has made none.
+                // Older clusters lack some types, and a client that cannot list a type created
+                // none.
                 Err(kube::Error::Api(status)) if [403, 404].contains(&status.code) => continue,
                 listed => listed.map_err(|error| DeployError::api(what())(error))?,
             };
@@ -140,21 +135,21 @@ where
     };
     for name in list().await? {
         delete(&api, &name).await?;
-        found.push(format!("{} {name}", K::kind(&())));
+        deleted.push(format!("{} {name}", K::kind(&())));
     }
-    let gone = async {
+    let removal = async {
         while let Some(name) = list().await?.first() {
-            // One at a time is enough: those that are not stuck go by themselves.
+            // Retrying the first is enough, because CRDs that are not stuck disappear anyway.
             if K::kind(&()) == CustomResourceDefinition::kind(&()) {
                 let retried = stuck_deletion::retry(client, name).await;
                 retried.map_err(DeployError::api(format!("deleting {name}")))?;
             }
-            tokio::time::sleep(POLL * 10).await;
+            tokio::time::sleep(POLL_INTERVAL * 10).await;
         }
         Ok(())
     };
-    let gone = tokio::time::timeout(TIMEOUT, gone).await;
-    gone.unwrap_or_else(|_| {
-        Err(DeployError::InVain { what: format!("each {} of kab is deleted", K::kind(&())) })
+    let removal = tokio::time::timeout(DELETE_TIMEOUT, removal).await;
+    removal.unwrap_or_else(|_| {
+        Err(DeployError::Timeout { what: format!("each {} of kab is deleted", K::kind(&())) })
     })
 }

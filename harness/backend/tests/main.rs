@@ -1,20 +1,23 @@
-//! Every integration test of this crate, in one program: a program links in seconds.
+//! All integration tests of this crate, in one binary so that it is linked only once.
 
-// Helpers of tests are tests, to everybody but clippy.
+// Clippy does not recognise helper functions as test code.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
 
 mod conformance;
-mod conventional;
-mod conventional_system;
-#[path = "support/conventional.rs"]
-mod databases;
-mod delivery;
-mod hardened;
-mod kubectl;
-mod naive;
+mod conventional {
+    mod delivery;
+    mod postgres;
+    mod system;
+}
+mod kubernetes {
+    mod conformance;
+    mod defects;
+    mod delivery;
+    mod hardened;
+    mod kubectl;
+    mod naive;
+    mod rules;
+}
 mod operator;
-mod postgres;
 mod preconditions;
-mod rules;
 mod support;
-mod switches;

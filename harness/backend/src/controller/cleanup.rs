@@ -1,5 +1,4 @@
-//! What becomes of the objects of an instance that is no more, or that wants
-//! them no more.
+//! Deletes the objects that an instance no longer needs, and all of them when it is deleted.
 
 use std::collections::BTreeSet;
 
@@ -8,40 +7,39 @@ use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, Preconditions
 use serde_json::json;
 
 use super::context::Context;
-use super::kinds::{self, Kind};
+use super::kinds::{self, ResourceType};
 use super::names::{MANAGED_BY, Names};
 use super::objects::SHARED_WEBHOOK;
 use super::pass::Failure;
 use super::resource::K8sAsBackend;
 use crate::entity::CRD_NAME;
 
-/// Deletes all objects of the instance but those that are wanted, by their
-/// titles. Also those in its namespace: not every cluster has a garbage
-/// collector, and nothing of an instance may judge writes once its server is
-/// gone.
+/// Deletes the instance's objects, except those in `keep` (as `Kind name`).
+///
+/// Owner references are not enough: some clusters have no garbage collector, and a webhook
+/// must not stay registered after its server has stopped.
 pub(super) async fn prune(
     context: &Context,
     names: &Names,
-    wanted: &BTreeSet<&str>,
+    keep: &BTreeSet<&str>,
 ) -> Result<(), Failure> {
-    for kind in kinds::OF_AN_INSTANCE {
+    for kind in kinds::OWNED {
         let api = kind.api(&context.client, &names.namespace);
         let found = api.list_metadata(&ListParams::default().labels(&names.all())).await;
         let found = found.map_err(Failure::of("listing", format!("{}s", kind.kind)))?;
         for object in found {
             let title = format!("{} {}", kind.kind, object.name_any());
-            if !wanted.contains(title.as_str()) && object.metadata.deletion_timestamp.is_none() {
+            if !keep.contains(title.as_str()) && object.metadata.deletion_timestamp.is_none() {
                 delete(context, names, kind, &object.name_any(), object.uid()).await?;
             }
         }
     }
     let shared = format!("{} {SHARED_WEBHOOK}", kinds::WEBHOOK.kind);
-    if wanted.contains(shared.as_str()) { Ok(()) } else { withdraw(context, names).await }
+    if keep.contains(shared.as_str()) { Ok(()) } else { leave_shared_webhook(context, names).await }
 }
 
-/// Takes this instance's webhook out of the configuration that instances
-/// share, and deletes that if nobody else's is in it.
-async fn withdraw(context: &Context, names: &Names) -> Result<(), Failure> {
+/// Removes the instance's webhook from the shared configuration, and deletes that if it is empty.
+async fn leave_shared_webhook(context: &Context, names: &Names) -> Result<(), Failure> {
     let title = || format!("{} {SHARED_WEBHOOK}", kinds::WEBHOOK.kind);
     let api = kinds::WEBHOOK.api(&context.client, "");
     let manager = names.manager();
@@ -51,20 +49,21 @@ async fn withdraw(context: &Context, names: &Names) -> Result<(), Failure> {
     if !entries.any(|entry| entry.manager.as_ref() == Some(&manager)) {
         return Ok(());
     }
-    let nothing = json!({
+    let empty = json!({
         "apiVersion": kinds::WEBHOOK.api_version(), "kind": kinds::WEBHOOK.kind,
         "metadata": { "name": SHARED_WEBHOOK },
     });
     let params = PatchParams::apply(&manager).force();
-    let left = api.patch(SHARED_WEBHOOK, &params, &Patch::Apply(&nothing)).await;
-    let left = left.map_err(Failure::of("removing the finalizer of", title()))?;
-    context.wrote();
-    if left.data["webhooks"].as_array().is_none_or(Vec::is_empty) {
-        // Not if another instance has come in the meantime.
-        let same = Preconditions { resource_version: left.resource_version(), uid: left.uid() };
-        let params = DeleteParams { preconditions: Some(same), ..DeleteParams::default() };
+    let remaining = api.patch(SHARED_WEBHOOK, &params, &Patch::Apply(&empty)).await;
+    let remaining = remaining.map_err(Failure::of("removing the finalizer of", title()))?;
+    context.count_write();
+    if remaining.data["webhooks"].as_array().is_none_or(Vec::is_empty) {
+        // The preconditions fail if another instance has just added its webhook.
+        let unchanged =
+            Preconditions { resource_version: remaining.resource_version(), uid: remaining.uid() };
+        let params = DeleteParams { preconditions: Some(unchanged), ..DeleteParams::default() };
         match api.delete(SHARED_WEBHOOK, &params).await {
-            Ok(_) => context.wrote(),
+            Ok(_) => context.count_write(),
             Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
             Err(error) => return Err(Failure::of("deleting", title())(error)),
         }
@@ -72,8 +71,8 @@ async fn withdraw(context: &Context, names: &Names) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Deletes everything that is the instance's, and the Todo's definition, with
-/// all Todos there are, if there is no other instance.
+/// Deletes all objects of the instance. The last instance also deletes the Todo CRD, and so all
+/// Todos.
 pub(super) async fn clean_up(
     context: &Context,
     backend: &K8sAsBackend,
@@ -93,11 +92,11 @@ pub(super) async fn clean_up(
     let title = format!("{} {CRD_NAME}", kinds::DEFINITION.kind);
     let found = definitions.get_metadata_opt(CRD_NAME).await;
     let found = found.map_err(Failure::of("reading", title))?;
-    let ours = |labels: &std::collections::BTreeMap<String, String>| {
+    let is_managed = |labels: &std::collections::BTreeMap<String, String>| {
         labels.get("app.kubernetes.io/managed-by").is_some_and(|by| by == MANAGED_BY)
     };
     match found {
-        Some(found) if ours(found.labels()) => {
+        Some(found) if is_managed(found.labels()) => {
             delete(context, names, &kinds::DEFINITION, CRD_NAME, found.uid()).await
         }
         _ => Ok(()),
@@ -107,16 +106,16 @@ pub(super) async fn clean_up(
 async fn delete(
     context: &Context,
     names: &Names,
-    kind: &Kind,
+    kind: &ResourceType,
     name: &str,
     uid: Option<String>,
 ) -> Result<(), Failure> {
     let api = kind.api(&context.client, &names.namespace);
-    let same = Preconditions { uid, resource_version: None };
-    let params = DeleteParams { preconditions: Some(same), ..DeleteParams::background() };
+    let unchanged = Preconditions { uid, resource_version: None };
+    let params = DeleteParams { preconditions: Some(unchanged), ..DeleteParams::background() };
     match api.delete(name, &params).await {
         Ok(_) => {
-            context.wrote();
+            context.count_write();
             Ok(())
         }
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => Ok(()),

@@ -1,4 +1,4 @@
-//! What all reconciliations of an operator share.
+//! State that all reconciliations share: the client, the configuration, and retry backoff.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -12,17 +12,17 @@ use kube::runtime::reflector::Store;
 use super::OperatorConfig;
 use super::resource::K8sAsBackend;
 
-/// How soon an instance is tried again after a first failure, and at most.
-const FIRST_RETRY: Duration = Duration::from_millis(500);
-const LAST_RETRY: Duration = Duration::from_secs(60);
+/// Bounds of the exponential backoff after a failed reconciliation.
+const MIN_BACKOFF: Duration = Duration::from_millis(500);
+const MAX_BACKOFF: Duration = Duration::from_secs(60);
 
 pub(super) struct Context {
     pub(super) client: Client,
     pub(super) config: OperatorConfig,
     pub(super) recorder: Recorder,
-    /// All instances that this operator sees.
+    /// Cache of all watched instances.
     pub(super) instances: Store<K8sAsBackend>,
-    /// Failures in a row of each instance, by its UID.
+    /// Consecutive failures, by instance UID.
     failures: Mutex<HashMap<String, u32>>,
     writes: AtomicU32,
 }
@@ -44,26 +44,26 @@ impl Context {
         }
     }
 
-    /// An object was made, changed or deleted. If that is where this operator
-    /// is to die, it does, with nothing written and nobody told.
-    pub(super) fn wrote(&self) {
+    /// Counts a create, update or delete. Aborts the process at [`OperatorConfig::die_after`],
+    /// without writing a status or an Event.
+    pub(super) fn count_write(&self) {
         let writes = self.writes.fetch_add(1, Ordering::Relaxed) + 1;
         if self.config.die_after == Some(writes) {
             std::process::abort();
         }
     }
 
-    /// An instance is as it should be.
+    /// Resets the instance's backoff.
     pub(super) fn succeeded(&self, uid: &str) {
         self.failures.lock().unwrap_or_else(PoisonError::into_inner).remove(uid);
     }
 
-    /// It is not; how long to wait before it is tried again.
+    /// Counts a failure and returns the delay before the next attempt.
     pub(super) fn failed(&self, uid: &str) -> Duration {
         let mut failures = self.failures.lock().unwrap_or_else(PoisonError::into_inner);
         let count = failures.entry(uid.to_owned()).or_default();
-        let wait = FIRST_RETRY.saturating_mul(1 << (*count).min(16));
+        let wait = MIN_BACKOFF.saturating_mul(1 << (*count).min(16));
         *count += 1;
-        wait.min(LAST_RETRY)
+        wait.min(MAX_BACKOFF)
     }
 }

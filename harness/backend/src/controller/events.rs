@@ -1,40 +1,40 @@
-//! What an operator tells of its doings, as Events on the instance.
+//! Records the operator's actions as Kubernetes Events on the instance.
 
 use k8s_openapi::api::core::v1::ObjectReference;
 use kube::runtime::events::{Event, EventType};
 use kube::{Resource, ResourceExt};
 
 use super::context::Context;
-use super::pass::{Done, Failure, Pass, cause};
+use super::pass::{ChangeKind, Failure, Pass, cause};
 use super::resource::K8sAsBackend;
 
-/// Tells what a pass has done. That it cannot be told does not hinder it.
-pub(super) async fn tell(backend: &K8sAsBackend, pass: &Pass<'_>) {
-    let all = |done: Done| pass.told.iter().filter(move |told| told.done == done);
-    for (done, reason, action, verb) in [
-        (Done::Made, "Created", "Create", "created"),
-        (Done::Changed, "Changed", "Change", "changed"),
+/// Records the changes and failures of a pass. An Event that cannot be written is only logged.
+pub(super) async fn record_pass(backend: &K8sAsBackend, pass: &Pass<'_>) {
+    let all = |kind: ChangeKind| pass.changes.iter().filter(move |change| change.kind == kind);
+    for (kind, reason, action, verb) in [
+        (ChangeKind::Created, "Created", "Create", "created"),
+        (ChangeKind::Changed, "Changed", "Change", "changed"),
     ] {
-        // Events that are about the same are counted, and only the first one's note
-        // is kept: so each names the first of its objects.
-        let Some(first) = all(done).next() else { continue };
-        let titles = all(done).map(|told| told.title.as_str()).collect::<Vec<_>>().join(", ");
+        // The recorder merges similar Events and keeps only the first note. Naming the first
+        // object keeps the Events apart.
+        let Some(first) = all(kind).next() else { continue };
+        let titles = all(kind).map(|change| change.title.as_str()).collect::<Vec<_>>().join(", ");
         let (note, object) = (format!("{verb} {titles}"), Some(first.object.clone()));
         publish(pass.context, backend, reason, action, note, object).await;
     }
-    for told in &pass.told {
-        // With one action, a change would be counted as another deletion.
-        let (action, found) = match told.done {
-            Done::Repaired => ("Repair", "was changed by another client; the operator restored it"),
-            Done::Recreated => (
-                "Recreate",
-                "was deleted by another client; the operator created \
-                                             it again",
-            ),
-            Done::Made | Done::Changed => continue,
+    for change in &pass.changes {
+        // The actions differ, or the recorder would merge a repair with a recreation.
+        let (action, description) = match change.kind {
+            ChangeKind::Repaired => {
+                ("Repair", "was changed by another client; the operator restored it")
+            }
+            ChangeKind::Recreated => {
+                ("Recreate", "was deleted by another client; the operator created it again")
+            }
+            ChangeKind::Created | ChangeKind::Changed => continue,
         };
-        let note = format!("{} {found}", told.title);
-        let object = Some(told.object.clone());
+        let note = format!("{} {description}", change.title);
+        let object = Some(change.object.clone());
         publish(pass.context, backend, "DriftRepaired", action, note, object).await;
     }
     for failure in &pass.failures {
@@ -42,17 +42,18 @@ pub(super) async fn tell(backend: &K8sAsBackend, pass: &Pass<'_>) {
     }
 }
 
-/// Tells that every replica runs another version now.
+/// Records that all replicas run the new version.
 pub(super) async fn upgraded(context: &Context, backend: &K8sAsBackend, from: &str) {
     let note = format!("upgraded from {from} to {}", backend.spec.product_version);
     publish(context, backend, "Upgraded", "Upgrade", note, None).await;
 }
 
 async fn failed(context: &Context, backend: &K8sAsBackend, failure: &Failure) {
-    // What it is about makes it another event than the last failure's.
-    let about = ObjectReference { name: Some(failure.object.clone()), ..Default::default() };
+    // The related object keeps this Event apart from those of other failures.
+    let reference = ObjectReference { name: Some(failure.object.clone()), ..Default::default() };
     let note = failure.to_string();
-    send(context, backend, EventType::Warning, "Failed", failure.action, note, Some(about)).await;
+    send(context, backend, EventType::Warning, "Failed", failure.action, note, Some(reference))
+        .await;
 }
 
 async fn publish(
@@ -75,7 +76,7 @@ async fn send(
     note: String,
     secondary: Option<ObjectReference>,
 ) {
-    // The apiserver refuses notes longer than 1 kB.
+    // The API server rejects notes longer than 1 kB.
     let note = note.chars().take(900).collect();
     let event = Event {
         type_,
@@ -84,11 +85,11 @@ async fn send(
         action: action.to_owned(),
         secondary,
     };
-    // The recorder counts, with their first note, events of the same reason on
-    // the same objects. Other news come with another version of the instance.
-    let mut about = backend.object_ref(&());
-    about.resource_version = backend.resource_version();
-    if let Err(error) = context.recorder.publish(&event, &about).await {
+    // The recorder merges Events with the same reason and objects. The resource version keeps
+    // those of different passes apart.
+    let mut reference = backend.object_ref(&());
+    reference.resource_version = backend.resource_version();
+    if let Err(error) = context.recorder.publish(&event, &reference).await {
         tracing::warn!(reason, cause = cause(&error), "cannot record the Event");
     }
 }

@@ -1,19 +1,19 @@
-//! The kinds of objects that an operator makes, and how they are reached.
+//! The Kubernetes resource types that the operator manages.
+//!
+//! One table drives its watches, its RBAC rules and its cleanup, without API discovery.
 
 use kube::Client;
 use kube::api::{Api, ApiResource, DynamicObject};
 use kube::core::GroupVersionKind;
 use serde_json::{Value, json};
 
-/// A kind of object.
+/// A Kubernetes resource type.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Kind {
+pub(super) struct ResourceType {
     group: &'static str,
     version: &'static str,
-    /// What it is called in an object's `kind`.
     pub(super) kind: &'static str,
     plural: &'static str,
-    /// Whether its objects are in namespaces.
     pub(super) namespaced: bool,
 }
 
@@ -22,60 +22,63 @@ const fn namespaced(
     version: &'static str,
     kind: &'static str,
     plural: &'static str,
-) -> Kind {
-    Kind { group, version, kind, plural, namespaced: true }
+) -> ResourceType {
+    ResourceType { group, version, kind, plural, namespaced: true }
 }
 
-const fn clusterwide(
+const fn cluster_scoped(
     group: &'static str,
     version: &'static str,
     kind: &'static str,
     plural: &'static str,
-) -> Kind {
-    Kind { group, version, kind, plural, namespaced: false }
+) -> ResourceType {
+    ResourceType { group, version, kind, plural, namespaced: false }
 }
 
 const ADMISSION: &str = "admissionregistration.k8s.io";
 const FLOW: &str = "flowcontrol.apiserver.k8s.io";
 const RBAC: &str = "rbac.authorization.k8s.io";
 
-pub(super) static DEFINITION: Kind = clusterwide(
+pub(super) static DEFINITION: ResourceType = cluster_scoped(
     "apiextensions.k8s.io",
     "v1",
     "CustomResourceDefinition",
     "customresourcedefinitions",
 );
-pub(super) static PRIORITY_LEVEL: Kind =
-    clusterwide(FLOW, "v1", "PriorityLevelConfiguration", "prioritylevelconfigurations");
-pub(super) static FLOW_SCHEMA: Kind = clusterwide(FLOW, "v1", "FlowSchema", "flowschemas");
-pub(super) static WEBHOOK: Kind = clusterwide(
+pub(super) static PRIORITY_LEVEL: ResourceType =
+    cluster_scoped(FLOW, "v1", "PriorityLevelConfiguration", "prioritylevelconfigurations");
+pub(super) static FLOW_SCHEMA: ResourceType =
+    cluster_scoped(FLOW, "v1", "FlowSchema", "flowschemas");
+pub(super) static WEBHOOK: ResourceType = cluster_scoped(
     ADMISSION,
     "v1",
     "ValidatingWebhookConfiguration",
     "validatingwebhookconfigurations",
 );
-pub(super) static POLICY: Kind =
-    clusterwide(ADMISSION, "v1", "ValidatingAdmissionPolicy", "validatingadmissionpolicies");
-pub(super) static POLICY_BINDING: Kind = clusterwide(
+pub(super) static POLICY: ResourceType =
+    cluster_scoped(ADMISSION, "v1", "ValidatingAdmissionPolicy", "validatingadmissionpolicies");
+pub(super) static POLICY_BINDING: ResourceType = cluster_scoped(
     ADMISSION,
     "v1",
     "ValidatingAdmissionPolicyBinding",
     "validatingadmissionpolicybindings",
 );
-pub(super) static SERVICE_ACCOUNT: Kind = namespaced("", "v1", "ServiceAccount", "serviceaccounts");
-pub(super) static ROLE: Kind = namespaced(RBAC, "v1", "Role", "roles");
-pub(super) static ROLE_BINDING: Kind = namespaced(RBAC, "v1", "RoleBinding", "rolebindings");
-pub(super) static CONFIG_MAP: Kind = namespaced("", "v1", "ConfigMap", "configmaps");
-pub(super) static SECRET: Kind = namespaced("", "v1", "Secret", "secrets");
-pub(super) static DEPLOYMENT: Kind = namespaced("apps", "v1", "Deployment", "deployments");
-pub(super) static SERVICE: Kind = namespaced("", "v1", "Service", "services");
-pub(super) static INGRESS: Kind = namespaced("networking.k8s.io", "v1", "Ingress", "ingresses");
-pub(super) static QUOTA: Kind = namespaced("", "v1", "ResourceQuota", "resourcequotas");
+pub(super) static SERVICE_ACCOUNT: ResourceType =
+    namespaced("", "v1", "ServiceAccount", "serviceaccounts");
+pub(super) static ROLE: ResourceType = namespaced(RBAC, "v1", "Role", "roles");
+pub(super) static ROLE_BINDING: ResourceType =
+    namespaced(RBAC, "v1", "RoleBinding", "rolebindings");
+pub(super) static CONFIG_MAP: ResourceType = namespaced("", "v1", "ConfigMap", "configmaps");
+pub(super) static SECRET: ResourceType = namespaced("", "v1", "Secret", "secrets");
+pub(super) static DEPLOYMENT: ResourceType = namespaced("apps", "v1", "Deployment", "deployments");
+pub(super) static SERVICE: ResourceType = namespaced("", "v1", "Service", "services");
+pub(super) static INGRESS: ResourceType =
+    namespaced("networking.k8s.io", "v1", "Ingress", "ingresses");
+pub(super) static QUOTA: ResourceType = namespaced("", "v1", "ResourceQuota", "resourcequotas");
 
-/// All of them; in this order they are taken down: first what stands in the
-/// way of writes, last what the apps need to end in order. The Todo's
-/// definition is not among them: it is no single instance's.
-pub(super) static OF_AN_INSTANCE: [&Kind; 14] = [
+/// The types that an instance owns, in deletion order: first those that can block writes, last
+/// those that the apps need to shut down cleanly. Excludes the Todo CRD, which instances share.
+pub(super) static OWNED: [&ResourceType; 14] = [
     &WEBHOOK,
     &POLICY_BINDING,
     &POLICY,
@@ -92,8 +95,7 @@ pub(super) static OF_AN_INSTANCE: [&Kind; 14] = [
     &SERVICE_ACCOUNT,
 ];
 
-impl Kind {
-    /// What an object of it says in `apiVersion`.
+impl ResourceType {
     pub(super) fn api_version(&self) -> String {
         if self.group.is_empty() {
             self.version.to_owned()
@@ -102,18 +104,17 @@ impl Kind {
         }
     }
 
-    /// How the apiserver knows it.
     pub(super) fn resource(&self) -> ApiResource {
         let gvk = GroupVersionKind::gvk(self.group, self.version, self.kind);
         ApiResource::from_gvk_with_plural(&gvk, self.plural)
     }
 
-    /// A rule that allows `verbs` with it.
+    /// Returns an RBAC rule that allows `verbs` on this type.
     pub(super) fn rule(&self, verbs: &[&str]) -> Value {
         json!({ "apiGroups": [self.group], "resources": [self.plural], "verbs": verbs })
     }
 
-    /// Its objects in `namespace`, if it is of that sort, else in the cluster.
+    /// Returns the API for this type. Cluster-scoped types ignore `namespace`.
     pub(super) fn api(&self, client: &Client, namespace: &str) -> Api<DynamicObject> {
         if self.namespaced {
             Api::namespaced_with(client.clone(), namespace, &self.resource())
@@ -122,16 +123,11 @@ impl Kind {
         }
     }
 
-    /// Its objects wherever they are.
-    pub(super) fn everywhere(&self, client: &Client) -> Api<DynamicObject> {
-        Api::all_with(client.clone(), &self.resource())
-    }
-
-    /// Its objects in `namespace`, or everywhere if none is given.
+    /// Returns the API to watch: in `namespace`, or in all namespaces.
     pub(super) fn watched(&self, client: &Client, namespace: Option<&str>) -> Api<DynamicObject> {
         match namespace {
             Some(namespace) => self.api(client, namespace),
-            None => self.everywhere(client),
+            None => Api::all_with(client.clone(), &self.resource()),
         }
     }
 }

@@ -1,4 +1,5 @@
-//! What puts an operator into a cluster: its account, what that may do, and itself.
+//! The manifest that installs the operator as a pod: service account, RBAC, configuration,
+//! Deployment.
 
 use serde_json::{Value, json};
 
@@ -6,11 +7,10 @@ use super::hash::hash;
 use super::objects::CONFIG_HASH;
 use super::{DEFINITION, GROUP, OperatorConfig, kinds};
 
-/// What the operator's objects are called.
+/// The name of every object in the manifest.
 pub const OPERATOR: &str = "kab-operator";
 
-/// The objects of an operator in `namespace` that runs `image`, in the order in which
-/// they are to be made; the definition of [`super::K8sAsBackend`] comes before them.
+/// Returns the operator's objects in creation order. Install the [`super::K8sAsBackend`] CRD first.
 pub fn manifest(namespace: &str, image: &str, config: &OperatorConfig) -> Vec<Value> {
     let account = json!({ "kind": "ServiceAccount", "name": OPERATOR, "namespace": namespace });
     let role = json!({
@@ -39,12 +39,12 @@ pub fn manifest(namespace: &str, image: &str, config: &OperatorConfig) -> Vec<Va
     });
     let config = serde_json::to_string(config).unwrap_or_default();
     let deployment = json!({ "spec": {
-        // Two would undo nothing of each other's, but do everything twice.
+        // Two replicas would not conflict, but would do all work twice.
         "replicas": 1,
         "strategy": { "type": "Recreate" },
         "selector": { "matchLabels": labels },
         "template": {
-            // It reads its configuration only once.
+            // The operator reads its configuration only at startup, so a change must restart it.
             "metadata": { "labels": labels, "annotations": { CONFIG_HASH: hash(&json!(config)) } },
             "spec": {
                 "serviceAccountName": OPERATOR,
@@ -68,18 +68,18 @@ pub fn manifest(namespace: &str, image: &str, config: &OperatorConfig) -> Vec<Va
     ]
 }
 
-/// What an operator does in a cluster, and nothing else. That it may give away more than
-/// it has (`escalate`, `bind`) is what it takes to make other accounts: whoever runs
-/// pods in its namespace has the cluster.
+/// Returns the operator's minimal RBAC rules. It needs `escalate` and `bind` to create the apps'
+/// roles, so any user who can run pods in its namespace can take over the cluster.
 fn rules() -> Vec<Value> {
-    let every = ["get", "list", "watch", "create", "update", "patch", "delete"];
-    let kinds = kinds::OF_AN_INSTANCE.into_iter().chain([&kinds::DEFINITION]);
-    let mut rules: Vec<_> = kinds.map(|kind| kind.rule(&every)).collect();
+    let all_verbs = ["get", "list", "watch", "create", "update", "patch", "delete"];
+    let kinds = kinds::OWNED.into_iter().chain([&kinds::DEFINITION]);
+    let mut rules: Vec<_> = kinds.map(|kind| kind.rule(&all_verbs)).collect();
     let (plural, _) = DEFINITION.split_once('.').unwrap_or_default();
-    let own = [plural.to_owned(), format!("{plural}/status"), format!("{plural}/finalizers")];
+    let backend_resources =
+        [plural.to_owned(), format!("{plural}/status"), format!("{plural}/finalizers")];
     rules.extend([
-        json!({ "apiGroups": [GROUP], "resources": own, "verbs": every }),
-        // To count what a quota limits.
+        json!({ "apiGroups": [GROUP], "resources": backend_resources, "verbs": all_verbs }),
+        // To write the first status of a quota.
         json!({ "apiGroups": [""], "resources": ["resourcequotas/status"], "verbs": ["patch"] }),
         json!({ "apiGroups": [crate::entity::GROUP], "resources": ["todos"], "verbs": ["list"] }),
         json!({

@@ -1,5 +1,7 @@
-//! The operator: makes of every `K8sAsBackend` a running instance, and keeps
-//! it one.
+//! The operator's process: reconciles each [`K8sAsBackend`] into a running instance of the system.
+//!
+//! `resource` defines the custom resource, `objects` derives the desired objects from it, and
+//! `reconcile` applies them. This file sets up the watches.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -16,10 +18,8 @@ use serde::{Deserialize, Serialize};
 use crate::client::connect;
 use kab_apps::{AppError, announce, terminated};
 
-mod certificates;
 mod cleanup;
 mod context;
-mod count;
 mod events;
 pub(crate) mod hash;
 mod kinds;
@@ -27,80 +27,80 @@ mod manifest;
 mod names;
 mod objects;
 mod pass;
+mod quota;
 mod reconcile;
 mod resource;
+mod rotation;
 mod status;
 mod tls;
 
 pub use manifest::{OPERATOR, manifest};
-pub use names::{INSTANCE_LABEL, MANAGED_SELECTOR, NAMESPACE_LABEL};
+pub use names::{ADDRESS_ANNOTATION, INSTANCE_LABEL, MANAGED_SELECTOR, NAMESPACE_LABEL};
 pub use resource::{BackendSpec, BackendStatus, DEFINITION, GROUP, K8sAsBackend, definition};
 
-pub(crate) use objects::{observe, requests, spans_volume};
-pub(crate) use status::lacks;
+pub(crate) use status::pending_rollout;
 
-use certificates::Schedule;
 use context::Context;
+use rotation::Schedule;
 
-/// Changes that come together are looked at together.
+/// Changes within this interval trigger only one reconciliation.
 const DEBOUNCE: Duration = Duration::from_millis(50);
 
-/// Instances that are looked at at the same time.
+/// Interval between reconciliations when nothing changes.
+const RESYNC_INTERVAL: Duration = Duration::from_secs(300);
+
+/// Maximum number of concurrent reconciliations.
 const CONCURRENCY: u16 = 4;
 
-/// What an operator needs to know.
+/// The operator's configuration file.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct OperatorConfig {
-    /// How to reach the apiserver, and as whom; left out in a pod.
+    /// Empty in a pod, which uses its service account.
     #[serde(default)]
     pub kubeconfig: PathBuf,
-    /// Where it looks for instances; everywhere if left out.
+    /// The namespace to watch; by default, all.
     #[serde(default)]
     pub namespace: Option<String>,
-    /// How pods are reached.
     #[serde(default)]
-    pub reach: Reach,
-    /// About the webhook servers' certificates.
+    pub reach: Addressing,
     #[serde(default)]
     pub certificates: CertificateConfig,
-    /// A folder of every node into which the pods write what they saw of each
-    /// operation; none where nobody measures.
+    /// The directory on each node to which pods write their spans. `None` disables spans.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spans: Option<PathBuf>,
-    /// After how many objects made, changed or deleted it is to die at once,
-    /// for tests of what comes after.
+    /// Aborts the process after this many object writes, to test crash recovery.
     #[serde(default)]
     pub die_after: Option<u32>,
 }
 
-/// How pods are reached.
+/// How clients and the API server address an instance's pods.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub enum Reach {
-    /// By their Services.
+pub enum Addressing {
+    /// Through Services.
     #[default]
     Service,
-    /// By the address that is written on their Deployment, as the lab's
-    /// stand-in for pods does.
+    /// Through the Deployment's [`ADDRESS_ANNOTATION`], in clusters without nodes.
     Annotated,
 }
 
-/// When certificates are changed.
+/// Rotation settings for webhook certificates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct CertificateConfig {
-    /// How long one is used.
+    /// How long each certificate is served.
     pub rotate_after_seconds: u64,
-    /// How long a new authority is registered before its certificate is used.
+    /// How long a new CA is registered before its certificate is served.
     pub settle_seconds: u64,
-    /// Where instances with that defect share theirs; `kab-certificates` in
-    /// the folder for temporary files if left out.
+    /// Where instances with the `sharedCertificate` defect store their certificate.
+    /// Defaults to `kab-certificates` in the temporary directory.
     pub shared_folder: Option<PathBuf>,
 }
 
 impl Default for CertificateConfig {
-    /// A month; and what a node takes at most to bring a Secret to its pods.
+    /// Rotates monthly, and allows the longest time that a kubelet takes to update a mounted
+    /// Secret.
     fn default() -> Self {
         Self { rotate_after_seconds: 30 * 24 * 3600, settle_seconds: 120, shared_folder: None }
     }
@@ -140,13 +140,13 @@ pub(super) async fn run(config: OperatorConfig) -> Result<(), AppError> {
         .graceful_shutdown_on(stop)
         .run(reconcile::reconcile, reconcile::retry, context.into())
         .for_each(|handled| async move {
-            // What an instance fails of is told where it is retried.
+            // `reconcile::retry` logs reconciliation errors.
             if let Err(error @ controller::Error::QueueError(_)) = handled {
                 tracing::warn!(%error, "a watch ended; starting it again");
             }
         });
     let ready = async {
-        // It ends only with the controller.
+        // This fails only when the controller has stopped.
         let _ = store.wait_until_ready().await;
         announce(None)?;
         std::future::pending::<Result<(), AppError>>().await
@@ -157,7 +157,7 @@ pub(super) async fn run(config: OperatorConfig) -> Result<(), AppError> {
     }
 }
 
-/// Whatever happens to an object of an instance calls for a look at it.
+/// Triggers a reconciliation whenever a managed object changes.
 fn watch_objects(
     mut controller: Controller<K8sAsBackend>,
     client: &Client,
@@ -165,20 +165,20 @@ fn watch_objects(
     store: &Store<K8sAsBackend>,
 ) -> Controller<K8sAsBackend> {
     let managed = watcher::Config::default().labels(MANAGED_SELECTOR);
-    for kind in kinds::OF_AN_INSTANCE.into_iter().chain([&kinds::DEFINITION]) {
+    for kind in kinds::OWNED.into_iter().chain([&kinds::DEFINITION]) {
         let store = store.clone();
         controller = controller.watches_with(
             kind.watched(client, namespace),
             kind.resource(),
             managed.clone(),
-            move |object| concerned(&object, &store),
+            move |object| owners(&object, &store),
         );
     }
     controller
 }
 
-/// Whose object it is: what names no instance is everybody's.
-fn concerned(object: &DynamicObject, store: &Store<K8sAsBackend>) -> Vec<ObjectRef<K8sAsBackend>> {
+/// Returns the instances that own `object`. One without instance labels belongs to all.
+fn owners(object: &DynamicObject, store: &Store<K8sAsBackend>) -> Vec<ObjectRef<K8sAsBackend>> {
     let labels = object.labels();
     match (labels.get(INSTANCE_LABEL), labels.get(NAMESPACE_LABEL)) {
         (Some(name), Some(namespace)) => vec![ObjectRef::new(name).within(namespace)],

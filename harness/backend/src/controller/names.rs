@@ -1,4 +1,4 @@
-//! What the objects of an instance are called, and how they are labelled.
+//! Names and labels of an instance's objects, chosen so that instances never collide.
 
 use kube::ResourceExt;
 use serde_json::{Value, json};
@@ -6,72 +6,73 @@ use serde_json::{Value, json};
 use super::resource::K8sAsBackend;
 pub use crate::entity::INSTANCE_LABEL;
 
-/// Who made it: the value of `app.kubernetes.io/managed-by`.
+/// The Deployment annotation with the address of its pods, in clusters without nodes.
+pub const ADDRESS_ANNOTATION: &str = "kab.dev/address";
+
+/// The value of the `app.kubernetes.io/managed-by` label.
 pub const MANAGED_BY: &str = "kab-operator";
 
-/// The label that names the namespace of the instance, which an object without
-/// a namespace does not say otherwise.
+/// The label with the instance's namespace, which cluster-scoped objects do not otherwise have.
 pub const NAMESPACE_LABEL: &str = "k8s-as-backend.example.com/namespace";
 
-/// The label that names the part of the instance.
 pub(crate) const COMPONENT_LABEL: &str = "app.kubernetes.io/component";
 
-/// Selects whatever an operator has made.
+/// Selects all objects that the operator manages.
 pub const MANAGED_SELECTOR: &str = "app.kubernetes.io/managed-by=kab-operator";
 
-/// Longest name of an instance: a Service's name, which is made from it, has
-/// 63 characters at most.
-const LONGEST: usize = 40;
+/// Maximum length of an instance name. Service names derive from it and are limited to 63.
+const MAX_NAME_LEN: usize = 40;
 
-/// An instance, as its objects are named after it.
+/// Derives object names and labels from an instance's namespace and name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Names {
     pub(super) namespace: String,
     pub(super) instance: String,
 }
 
-/// The instance's name cannot be part of its objects' names.
+/// The instance name is not valid as part of a Service name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "an instance cannot be named {0:?}: use at most {LONGEST} characters (a-z, 0-9 and -), \
+    "an instance cannot be named {0:?}: use at most {MAX_NAME_LEN} characters (a-z, 0-9 and -), \
      starting with a letter; create it again with another name"
 )]
-pub(super) struct BadName(String);
+pub(super) struct InvalidName(String);
 
 impl Names {
-    pub(super) fn of(backend: &K8sAsBackend) -> Result<Self, BadName> {
+    pub(super) fn of(backend: &K8sAsBackend) -> Result<Self, InvalidName> {
         let instance = backend.name_any();
-        let letters = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-        let begins = instance.starts_with(|c: char| c.is_ascii_lowercase());
-        if !begins || instance.len() > LONGEST || !instance.chars().all(letters) {
-            return Err(BadName(instance));
+        let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+        let starts_with_letter = instance.starts_with(|c: char| c.is_ascii_lowercase());
+        if !starts_with_letter || instance.len() > MAX_NAME_LEN || !instance.chars().all(is_allowed)
+        {
+            return Err(InvalidName(instance));
         }
         Ok(Self { namespace: backend.namespace().unwrap_or_default(), instance })
     }
 
-    /// An object in the namespace: `kab01-app`.
-    pub(super) fn local(&self, part: &str) -> String {
-        format!("{}-{part}", self.instance)
+    /// Returns the name of a namespaced object, such as `kab01-app`.
+    pub(super) fn local(&self, suffix: &str) -> String {
+        format!("{}-{suffix}", self.instance)
     }
 
-    /// An object of the cluster. Namespaces have no dots in their names, so
-    /// no two instances share it.
+    /// Returns the name for cluster-scoped objects. It is unique, because namespaces contain no
+    /// dots.
     pub(super) fn global(&self) -> String {
         format!("{}.{}.{}", self.namespace, self.instance, super::resource::GROUP)
     }
 
-    /// Where a Service of it is found from within the cluster.
-    pub(super) fn host(&self, part: &str) -> String {
-        format!("{}.{}.svc", self.local(part), self.namespace)
+    /// Returns the in-cluster DNS name of a Service.
+    pub(super) fn host(&self, suffix: &str) -> String {
+        format!("{}.{}.svc", self.local(suffix), self.namespace)
     }
 
-    /// Who applies what several instances have a part in: each keeps to its
-    /// own.
+    /// Returns the instance's field manager for shared objects, so that it owns only its own
+    /// fields.
     pub(super) fn manager(&self) -> String {
         format!("{MANAGED_BY}.{}.{}", self.namespace, self.instance)
     }
 
-    /// The labels of an object that is this instance's alone.
+    /// Returns the labels of an object that this instance does not share.
     pub(super) fn labels(&self, component: &str) -> Value {
         let mut labels = self.selector(component);
         labels["app.kubernetes.io/name"] = json!("k8s-as-backend");
@@ -80,14 +81,14 @@ impl Names {
         labels
     }
 
-    /// What the pods of `component` are found by.
+    /// Returns the labels that select the pods of `component`.
     pub(super) fn selector(&self, component: &str) -> Value {
         let mut labels = json!({ COMPONENT_LABEL: component });
         labels[INSTANCE_LABEL] = json!(self.instance);
         labels
     }
 
-    /// Selects whatever is this instance's alone.
+    /// Returns a label selector for all objects that only this instance owns.
     pub(super) fn all(&self) -> String {
         format!(
             "{MANAGED_SELECTOR},{INSTANCE_LABEL}={},{NAMESPACE_LABEL}={}",
@@ -101,7 +102,7 @@ mod tests {
     use super::*;
     use crate::controller::resource::BackendSpec;
 
-    fn named(name: &str) -> Result<Names, BadName> {
+    fn named(name: &str) -> Result<Names, InvalidName> {
         let spec: BackendSpec = serde_json::from_value(json!({ "productVersion": "1" })).unwrap();
         let mut backend = K8sAsBackend::new(name, spec);
         backend.metadata.namespace = Some("shop".into());
@@ -109,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn names_say_whose_an_object_is() {
+    fn names_identify_the_instance() {
         let names = named("kab01").unwrap();
         assert_eq!(names.local("app"), "kab01-app");
         assert_eq!(names.global(), "shop.kab01.k8s-as-backend.example.com");
@@ -117,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_no_service_can_have_is_refused() {
+    fn invalid_service_names_are_rejected() {
         for bad in ["1st", "a.b", "", &"x".repeat(41)] {
             assert!(named(bad).is_err(), "{bad}");
         }

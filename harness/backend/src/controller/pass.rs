@@ -1,5 +1,7 @@
-//! One pass over the objects of an instance: each is brought into line, and
-//! what had to be done to it is known.
+//! Applies desired objects, and records whether each was created, updated or repaired.
+//!
+//! An annotation holds the hash of the last applied state. If an apply changes an object whose
+//! hash is current, another client has modified it.
 
 use std::collections::BTreeSet;
 
@@ -12,21 +14,19 @@ use super::context::Context;
 use super::hash::hash;
 use super::kinds;
 use super::names::MANAGED_BY;
-use super::objects::{Desired, Plan};
+use super::objects::{Desired, InstancePlan};
 use super::resource::{GROUP, K8sAsBackend};
 use crate::defect::Defect;
-use crate::stuck_deletion;
+use crate::deploy::stuck_deletion;
 
-/// How often an object is read again that changes between being read and
-/// being brought into line, before it is left to a later pass.
-const ATTEMPTS: u32 = 8;
+/// Attempts to apply an object that keeps changing concurrently. After that, a later pass retries.
+const MAX_ATTEMPTS: u32 = 8;
 
-/// What had to be done to an object.
+/// Why an object had to be written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Done {
-    /// It was not there yet.
-    Made,
-    /// Something else is wanted of it than before.
+pub(super) enum ChangeKind {
+    Created,
+    /// The desired state changed.
     Changed,
     /// Another client had changed it.
     Repaired,
@@ -34,15 +34,15 @@ pub(super) enum Done {
     Recreated,
 }
 
-/// What was done to which object.
+/// A write to one object, to be reported as an Event.
 #[derive(Debug)]
-pub(super) struct Told {
-    pub(super) done: Done,
+pub(super) struct Change {
+    pub(super) kind: ChangeKind,
     pub(super) title: String,
     pub(super) object: ObjectReference,
 }
 
-/// What went wrong with one object.
+/// A failed operation on one object.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{action} {object} failed: {cause}")]
 pub(super) struct Failure {
@@ -61,80 +61,84 @@ impl Failure {
     }
 }
 
-/// Why an attempt to bring an object into line came to nothing.
+/// Why one attempt to apply an object failed.
 #[derive(Debug)]
-enum Refusal {
-    /// It is no longer as it was read.
-    Overtaken(kube::Error),
+enum ApplyError {
+    /// The object changed after it was read.
+    Conflict(kube::Error),
     Failed(Failure),
 }
 
-impl From<Failure> for Refusal {
+impl From<Failure> for ApplyError {
     fn from(failure: Failure) -> Self {
         Self::Failed(failure)
     }
 }
 
-/// What the apiserver said, without the frame that kube puts around it.
+/// Returns the API server's message, or the root cause, without kube's wrapping text.
 pub(super) fn cause(error: &kube::Error) -> String {
     match error {
         kube::Error::Api(status) => format!("{} ({})", status.message, status.code),
-        other => crate::app::outbound::root_cause(other),
+        other => crate::root_cause(other),
     }
 }
 
-/// A pass, and what came of it so far.
+/// One reconciliation of one instance, with its results so far.
 pub(super) struct Pass<'a> {
     pub(super) context: &'a Context,
-    pub(super) plan: Plan<'a>,
-    /// What was there after the last pass.
+    pub(super) plan: InstancePlan<'a>,
+    /// The objects that existed after the previous pass, as `Kind name`.
     known: BTreeSet<&'a str>,
-    /// What is there now, in the order in which it was made.
+    /// The objects that exist now, in creation order.
     pub(super) present: Vec<String>,
-    pub(super) told: Vec<Told>,
+    pub(super) changes: Vec<Change>,
     pub(super) failures: Vec<Failure>,
 }
 
 impl<'a> Pass<'a> {
-    pub(super) fn new(context: &'a Context, backend: &'a K8sAsBackend, plan: Plan<'a>) -> Self {
+    pub(super) fn new(
+        context: &'a Context,
+        backend: &'a K8sAsBackend,
+        plan: InstancePlan<'a>,
+    ) -> Self {
         let objects = backend.status.iter().flat_map(|status| &status.objects);
         Self {
             context,
             plan,
             known: objects.map(String::as_str).collect(),
             present: Vec::new(),
-            told: Vec::new(),
+            changes: Vec::new(),
             failures: Vec::new(),
         }
     }
 
-    /// Brings one object into line. If that fails, it is noted, and the pass
-    /// goes on: what can be in place, should be.
+    /// Applies one object. On failure, records it and returns `None`, so that the pass can
+    /// continue.
     pub(super) async fn put(&mut self, desired: &Desired) -> Option<DynamicObject> {
-        self.put_after(desired, false).await
+        self.put_regenerated(desired, false).await
     }
 
-    /// The same for one whose content is made anew because it was `tampered`
-    /// with.
-    pub(super) async fn put_after(
+    /// Like [`Self::put`]. `tampered` means that the content was regenerated because another client
+    /// modified it, so the write counts as a repair.
+    pub(super) async fn put_regenerated(
         &mut self,
         desired: &Desired,
         tampered: bool,
     ) -> Option<DynamicObject> {
         match self.apply(desired, tampered).await {
-            Ok((object, done)) => {
-                if let Some(done) = done {
-                    self.context.wrote();
+            Ok((object, kind)) => {
+                if let Some(kind) = kind {
+                    self.context.count_write();
                     let object = reference(desired, &object);
-                    self.told.push(Told { done, title: desired.title(), object });
+                    self.changes.push(Change { kind, title: desired.title(), object });
                 }
                 self.present.push(desired.title());
                 Some(object)
             }
             Err(failure) => {
                 self.failures.push(failure);
-                // Still known, or it would seem new to the next pass, and its
-                // deletion by somebody else would not be told.
+                // Keep the object listed. Otherwise the next pass would treat it as new, and would
+                // not report that another client deleted it.
                 if self.known.contains(desired.title().as_str()) {
                     self.present.push(desired.title());
                 }
@@ -143,29 +147,29 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// One as it is, whatever is wanted of it; none if that cannot be read.
+    /// Returns the object's current state, or `None` if it cannot be read.
     pub(super) async fn live(&self, desired: &Desired) -> Option<DynamicObject> {
         self.read(desired).await.ok().flatten()
     }
 
-    /// What is done to an object is told from how it was before, so that must
-    /// be what it is done to: if somebody comes in between, all begins anew.
+    /// Reads and applies the object. Starts over on a conflict, because the change is classified
+    /// by comparison with the state that was read.
     async fn apply(
         &self,
         desired: &Desired,
         tampered: bool,
-    ) -> Result<(DynamicObject, Option<Done>), Failure> {
-        let mut left = ATTEMPTS;
+    ) -> Result<(DynamicObject, Option<ChangeKind>), Failure> {
+        let mut attempts_left = MAX_ATTEMPTS;
         loop {
-            left -= 1;
+            attempts_left -= 1;
             let before = self.read(desired).await?;
             match self.attempt(desired, before, tampered).await {
                 Ok(applied) => return Ok(applied),
-                Err(Refusal::Overtaken(_)) if left > 0 => {}
-                Err(Refusal::Overtaken(error)) => {
+                Err(ApplyError::Conflict(_)) if attempts_left > 0 => {}
+                Err(ApplyError::Conflict(error)) => {
                     return Err(Failure::of("applying", desired.title())(error));
                 }
-                Err(Refusal::Failed(failure)) => return Err(failure),
+                Err(ApplyError::Failed(failure)) => return Err(failure),
             }
         }
     }
@@ -181,7 +185,7 @@ impl<'a> Pass<'a> {
         desired: &Desired,
         before: Option<DynamicObject>,
         tampered: bool,
-    ) -> Result<(DynamicObject, Option<Done>), Refusal> {
+    ) -> Result<(DynamicObject, Option<ChangeKind>), ApplyError> {
         let (title, names) = (desired.title(), &self.plan.names);
         let api = desired.kind.api(&self.context.client, &names.namespace);
         if before.as_ref().is_some_and(|object| object.metadata.deletion_timestamp.is_some()) {
@@ -198,19 +202,19 @@ impl<'a> Pass<'a> {
         if let Some(before) = &before
             && self.plan.has(Defect::MakeOnceOperator)
         {
-            // Defect 14: what is there stays; only the size is looked at.
+            // With this defect, only the replica count of an existing object is updated.
             if desired.kind != &kinds::DEPLOYMENT {
                 return Ok((before.clone(), None));
             }
             desired.body["spec"]["template"] = before.data["spec"]["template"].clone();
         }
-        let (manager, mark) = if desired.shared && desired.kind == &kinds::WEBHOOK {
+        let (manager, hash_key) = if desired.shared && desired.kind == &kinds::WEBHOOK {
             (names.manager(), format!("{GROUP}/applied-{}", hash(&json!(names.manager()))))
         } else {
             (MANAGED_BY.to_owned(), format!("{GROUP}/applied"))
         };
         let hash = hash(&json!([desired.body, desired.labels]));
-        let mut object = self.plan.object(&desired, &json!({ mark.as_str(): hash }));
+        let mut object = self.plan.object(&desired, &json!({ hash_key.as_str(): hash }));
         if let Some(before) = &before {
             object["metadata"]["uid"] = json!(before.metadata.uid);
             object["metadata"]["resourceVersion"] = json!(before.metadata.resource_version);
@@ -218,42 +222,44 @@ impl<'a> Pass<'a> {
         let params = PatchParams::apply(&manager).force();
         let after = match api.patch(&desired.name, &params, &Patch::Apply(&object)).await {
             Err(kube::Error::Api(status)) if status.code == 409 => {
-                return Err(Refusal::Overtaken(kube::Error::Api(status)));
+                return Err(ApplyError::Conflict(kube::Error::Api(status)));
             }
             after => after.map_err(Failure::of("applying", &title))?,
         };
         let known = self.known.contains(title.as_str());
-        let marked = before.as_ref().map(|before| {
-            before.metadata.annotations.as_ref().and_then(|all| all.get(&mark)) == Some(&hash)
+        let hash_is_current = before.as_ref().map(|before| {
+            before.metadata.annotations.as_ref().and_then(|all| all.get(&hash_key)) == Some(&hash)
         });
-        let done = match marked {
-            None if known => Some(Done::Recreated),
-            None => Some(Done::Made),
+        let kind = match hash_is_current {
+            None if known => Some(ChangeKind::Recreated),
+            None => Some(ChangeKind::Created),
             Some(_) if before.as_ref().map(content) == Some(content(&after)) => None,
-            Some(true) => Some(Done::Repaired),
-            Some(false) if tampered => Some(Done::Repaired),
-            Some(false) if known && unmarked(before.as_ref(), &mark) => Some(Done::Repaired),
-            Some(false) => Some(Done::Changed),
+            Some(true) => Some(ChangeKind::Repaired),
+            Some(false) if tampered => Some(ChangeKind::Repaired),
+            Some(false) if known && lacks_annotation(before.as_ref(), &hash_key) => {
+                Some(ChangeKind::Repaired)
+            }
+            Some(false) => Some(ChangeKind::Changed),
         };
-        Ok((after, done))
+        Ok((after, kind))
     }
 }
 
-/// Whether somebody took the mark off.
-fn unmarked(object: Option<&DynamicObject>, mark: &str) -> bool {
+/// Returns true if the hash annotation was removed.
+fn lacks_annotation(object: Option<&DynamicObject>, hash_key: &str) -> bool {
     let annotations = object.and_then(|object| object.metadata.annotations.as_ref());
-    annotations.is_none_or(|all| !all.contains_key(mark))
+    annotations.is_none_or(|all| !all.contains_key(hash_key))
 }
 
-/// What an object says, without what the apiserver keeps about it.
+/// Returns the object without its status and the API server's bookkeeping fields.
 fn content(object: &DynamicObject) -> Value {
     let mut value = serde_json::to_value(object).unwrap_or_default();
     if let Some(object) = value.as_object_mut() {
         object.remove("status");
     }
     if let Some(metadata) = value["metadata"].as_object_mut() {
-        for kept in ["managedFields", "resourceVersion", "generation"] {
-            metadata.remove(kept);
+        for key in ["managedFields", "resourceVersion", "generation"] {
+            metadata.remove(key);
         }
     }
     value

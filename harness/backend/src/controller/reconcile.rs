@@ -1,47 +1,37 @@
-//! What is wanted of an instance, made so.
+//! Reconciles one instance: applies its objects, prunes obsolete ones, and writes Events and
+//! status.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
-use k8s_openapi::api::admissionregistration::v1::ValidatingWebhookConfiguration;
-use kab_evidence::clock;
 use kube::api::{Api, DynamicObject, Patch, PatchParams};
 use kube::runtime::controller::Action;
 use kube::runtime::finalizer::{self, Event, finalizer};
 use kube::{Resource, ResourceExt};
 use serde_json::json;
 
-use super::certificates::{Chain, Schedule, Step};
 use super::cleanup::{clean_up, prune};
 use super::context::Context;
-use super::count;
-use super::events;
-use super::names::{BadName, Names};
-use super::objects::{APP, Desired, Plan, SHARED_WEBHOOK, WEBHOOK};
+use super::names::{ADDRESS_ANNOTATION, InvalidName, Names};
+use super::objects::{APP, Desired, InstancePlan, WEBHOOK};
 use super::pass::{Failure, Pass, cause};
 use super::resource::{GROUP, K8sAsBackend};
-use super::status::{Found, lacks, status};
-use super::{Reach, kinds, tls};
+use super::rotation::TlsState;
+use super::status::{Observed, pending_rollout, status};
+use super::{Addressing, RESYNC_INTERVAL, events, kinds, quota, tls};
 use crate::defect::Defect;
-use crate::standin::ADDRESS_ANNOTATION;
 
-/// Holds up the deletion of an instance until its objects are gone.
+/// Blocks the deletion of an instance until its objects are deleted.
 pub(super) const FINALIZER: &str = "k8s-as-backend.example.com/cleanup";
 
-/// How often an instance is looked at when nothing calls for it.
-const RESYNC: Duration = Duration::from_secs(300);
-
-/// An instance could not be made what it is wanted to be.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ReconcileError {
-    /// Something could not be brought into line, made or deleted.
+    /// Some objects could not be applied or deleted.
     #[error("{}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
     Objects(Vec<Failure>),
-    /// Its objects cannot be named after it.
     #[error(transparent)]
-    Name(#[from] BadName),
-    /// Its finalizer could not be set or taken away.
+    Name(#[from] InvalidName),
+    /// The finalizer could not be added or removed.
     #[error("cannot remove the finalizer yet: {0}")]
     Finalizer(String),
 }
@@ -65,20 +55,20 @@ pub(super) async fn reconcile(
     let uid = backend.uid().unwrap_or_default();
     let namespace = backend.namespace().unwrap_or_default();
     let api: Api<K8sAsBackend> = Api::namespaced(context.client.clone(), &namespace);
-    let held = backend.finalizers().iter().any(|finalizer| finalizer == FINALIZER);
-    // Defect 14: nobody waits for the end, and nothing is cleaned up.
-    if backend.spec.defects().has(Defect::MakeOnceOperator) && !held {
+    let has_finalizer = backend.finalizers().iter().any(|finalizer| finalizer == FINALIZER);
+    // With this defect, the operator sets no finalizer and cleans up nothing.
+    if backend.spec.defects().has(Defect::MakeOnceOperator) && !has_finalizer {
         if backend.metadata.deletion_timestamp.is_some() {
             return Ok(Action::await_change());
         }
-        let action = bring_into_line(&context, &backend).await?;
+        let action = apply_instance(&context, &backend).await?;
         context.succeeded(&uid);
         return Ok(action);
     }
     let handled = finalizer(&api, FINALIZER, backend, async |event| match event {
-        Event::Apply(backend) => bring_into_line(&context, &backend).await,
+        Event::Apply(backend) => apply_instance(&context, &backend).await,
         Event::Cleanup(backend) => {
-            // One that cannot be named has no objects.
+            // An instance with an invalid name has no objects.
             if let Ok(names) = Names::of(&backend) {
                 let cleaned = clean_up(&context, &backend, &names).await;
                 cleaned.map_err(|failure| ReconcileError::Objects(vec![failure]))?;
@@ -102,7 +92,7 @@ pub(super) fn retry(
     Action::requeue(wait)
 }
 
-async fn bring_into_line(
+async fn apply_instance(
     context: &Context,
     backend: &K8sAsBackend,
 ) -> Result<Action, ReconcileError> {
@@ -111,75 +101,78 @@ async fn bring_into_line(
         Err(error) => {
             let (object, cause) = (backend.name_any(), error.to_string());
             let failures = vec![Failure { action: "naming", object, cause }];
-            report(context, backend, Found { failures, ..Found::default() }).await?;
+            write_status(context, backend, Observed { failures, ..Observed::default() }).await?;
             return Ok(Action::await_change());
         }
     };
-    let plan = Plan::new(backend, names).watched(context.config.spans.as_deref());
+    let plan = InstancePlan::new(backend, names).with_spans(context.config.spans.as_deref());
     let mut pass = Pass::new(context, backend, plan);
-    let mut next_look = RESYNC;
-    if leads(context, backend) {
+    let mut requeue_after = RESYNC_INTERVAL;
+    if is_oldest(context, backend) {
         let definition = pass.plan.definition();
         pass.put(&definition).await;
     }
-    put_all(&mut pass, Plan::foundation).await;
-    if let Err(failure) = count::first(context, &pass.plan).await {
+    put_all(&mut pass, InstancePlan::prerequisites).await;
+    if let Err(failure) = quota::initialize_status(context, &pass.plan).await {
         pass.failures.push(failure);
     }
-    let chain = if pass.plan.webhook() {
-        let (chain, wait) = certificate(&mut pass).await;
-        next_look = next_look.min(wait);
-        chain
+    let certificates = if pass.plan.webhook() {
+        let (certificates, wait) = tls::reconcile(&mut pass).await;
+        requeue_after = requeue_after.min(wait);
+        certificates
     } else {
         None
     };
-    let deployments = put_all(&mut pass, Plan::workloads).await;
-    let mut found = Found::default();
+    let deployments = put_all(&mut pass, InstancePlan::workloads).await;
+    let mut observed = Observed::default();
     let address = |component: &str| {
         let name = pass.plan.names.local(component);
         let object = deployments.iter().find(|object| object.name_any() == name)?;
         object.annotations().get(ADDRESS_ANNOTATION).cloned()
     };
     let (app, server) = (address(APP), address(WEBHOOK));
-    found.address = match context.config.reach {
-        Reach::Service => Some(format!("http://{}", pass.plan.names.host(APP))),
-        Reach::Annotated => app.map(|address| format!("http://{address}")),
+    observed.address = match context.config.reach {
+        Addressing::Service => Some(format!("http://{}", pass.plan.names.host(APP))),
+        Addressing::Annotated => app.map(|address| format!("http://{address}")),
     };
-    // Its pods are told to be ready a moment before it is told where.
-    if found.address.is_none() && backend.spec.size > 0 {
-        found.waiting.push(unaddressed(&pass, APP));
+    // The stand-in reports ready pods just before it annotates their address.
+    if observed.address.is_none() && backend.spec.size > 0 {
+        observed.waiting.push(no_address_message(&pass, APP));
     }
-    for desired in judges(&pass, chain.as_ref(), server, &mut found.waiting) {
+    for desired in admission_objects(&pass, certificates.as_ref(), server, &mut observed.waiting) {
         pass.put(&desired).await;
     }
-    found.waiting.extend(deployments.iter().filter_map(lacks));
+    observed.waiting.extend(deployments.iter().filter_map(pending_rollout));
 
-    let seen = backend.status.as_ref().map(|status| status.observed_generation);
-    let complete = pass.failures.is_empty() && found.waiting.is_empty();
+    let observed_generation = backend.status.as_ref().map(|status| status.observed_generation);
+    let complete = pass.failures.is_empty() && observed.waiting.is_empty();
     let make_once = pass.plan.has(Defect::MakeOnceOperator);
-    // Only once what comes instead is in place.
-    if complete && !make_once && (seen != backend.metadata.generation || !backend.is_ready()) {
-        let wanted: BTreeSet<&str> = pass.present.iter().map(String::as_str).collect();
-        if let Err(failure) = prune(context, &pass.plan.names, &wanted).await {
+    // Prune old objects only after their replacements are ready.
+    if complete
+        && !make_once
+        && (observed_generation != backend.metadata.generation || !backend.is_ready())
+    {
+        let desired: BTreeSet<&str> = pass.present.iter().map(String::as_str).collect();
+        if let Err(failure) = prune(context, &pass.plan.names, &desired).await {
             pass.failures.push(failure);
         }
     }
-    events::tell(backend, &pass).await;
-    found.present = pass.present;
-    found.failures.clone_from(&pass.failures);
-    report(context, backend, found).await?;
+    events::record_pass(backend, &pass).await;
+    observed.present = pass.present;
+    observed.failures.clone_from(&pass.failures);
+    write_status(context, backend, observed).await?;
     if pass.failures.is_empty() {
-        Ok(Action::requeue(next_look))
+        Ok(Action::requeue(requeue_after))
     } else {
         Err(ReconcileError::Objects(pass.failures))
     }
 }
 
-/// Puts what `part` of the plan wants; the Deployments among it, as they are:
-/// one that cannot be changed runs on, at its address.
+/// Applies one part of the plan and returns its Deployments. If an update fails, returns the
+/// existing Deployment, which keeps serving at its address.
 async fn put_all<'a>(
     pass: &mut Pass<'a>,
-    part: impl Fn(&Plan<'a>) -> Vec<Desired>,
+    part: impl Fn(&InstancePlan<'a>) -> Vec<Desired>,
 ) -> Vec<DynamicObject> {
     let mut deployments = Vec::new();
     for desired in part(&pass.plan) {
@@ -194,9 +187,9 @@ async fn put_all<'a>(
     deployments
 }
 
-/// Whether this instance decides what the definition says: the oldest does,
-/// or two that want different ones would undo each other's for ever.
-fn leads(context: &Context, backend: &K8sAsBackend) -> bool {
+/// Returns true for the oldest instance. Only it applies the shared CRD, because instances with
+/// different schemas would overwrite each other forever.
+fn is_oldest(context: &Context, backend: &K8sAsBackend) -> bool {
     let age = |backend: &K8sAsBackend| {
         (backend.creation_timestamp(), backend.namespace(), backend.name_any())
     };
@@ -206,115 +199,41 @@ fn leads(context: &Context, backend: &K8sAsBackend) -> bool {
     !others.any(|other| age(&other) < mine)
 }
 
-/// What judges writes, as far as it can be put in place.
-fn judges(
+/// Returns the policy or webhook configuration, or nothing if the webhook cannot be registered yet.
+fn admission_objects(
     pass: &Pass<'_>,
-    chain: Option<&Chain>,
+    certificates: Option<&TlsState>,
     server: Option<String>,
     waiting: &mut Vec<String>,
 ) -> Vec<Desired> {
     if !pass.plan.webhook() {
         return pass.plan.policies().into();
     }
-    // Without a certificate the failure is told already.
-    let Some(chain) = chain else { return Vec::new() };
+    // The missing certificate is already recorded as a failure.
+    let Some(certificates) = certificates else { return Vec::new() };
     match (pass.context.config.reach, server) {
-        (Reach::Service, _) => vec![pass.plan.registration(None, &chain.authorities)],
-        (Reach::Annotated, Some(server)) => {
-            vec![pass.plan.registration(Some(&server), &chain.authorities)]
+        (Addressing::Service, _) => vec![pass.plan.registration(None, &certificates.authorities)],
+        (Addressing::Annotated, Some(server)) => {
+            vec![pass.plan.registration(Some(&server), &certificates.authorities)]
         }
-        (Reach::Annotated, None) => {
-            waiting.push(unaddressed(pass, WEBHOOK));
+        (Addressing::Annotated, None) => {
+            waiting.push(no_address_message(pass, WEBHOOK));
             Vec::new()
         }
     }
 }
 
-fn unaddressed(pass: &Pass<'_>, component: &str) -> String {
+fn no_address_message(pass: &Pass<'_>, component: &str) -> String {
     format!("Deployment {} has no address yet", pass.plan.names.local(component))
 }
 
-/// The webhook server's certificate, in its Secret; and when to look at it
-/// again.
-async fn certificate(pass: &mut Pass<'_>) -> (Option<Chain>, Duration) {
-    let config = &pass.context.config.certificates;
-    let (schedule, now) = (config.schedule(), clock::wall());
-    match chain(pass, schedule).await {
-        Ok((chain, tampered)) => {
-            let secret = pass.plan.secret(&chain);
-            let wait = match chain.step(schedule, now, Some(&chain.authorities)) {
-                Step::Keep(wait) => wait,
-                Step::Stage | Step::Promote => schedule.settle,
-            };
-            let put = pass.put_after(&secret, tampered).await;
-            (put.map(|_| chain), wait)
-        }
-        Err(failure) => {
-            pass.failures.push(failure);
-            (None, RESYNC)
-        }
-    }
-}
-
-/// The chain that is wanted now, and whether somebody else wrote into the one
-/// that was there.
-async fn chain(pass: &Pass<'_>, schedule: Schedule) -> Result<(Chain, bool), Failure> {
-    let (plan, context, now) = (&pass.plan, pass.context, clock::wall());
-    let name = plan.names.local("tls");
-    let title = format!("Secret {name}");
-    let secrets = kinds::SECRET.api(&context.client, &plan.names.namespace);
-    let live = secrets.get_opt(&name).await.map_err(Failure::of("reading", &title))?;
-    let registered = registered(pass).await?;
-    let make = || {
-        let made = if plan.has(Defect::SharedCertificate) {
-            plan.shared_certificate(&context.config.certificates.shared_folder(), schedule)
-        } else {
-            plan.certificate(schedule)
-        };
-        made.map_err(|error| Failure {
-            action: "filling",
-            object: title.clone(),
-            cause: error.to_string(),
-        })
-    };
-    let chain = live.as_ref().and_then(tls::read);
-    let Some(chain) = chain else {
-        let believed = live.as_ref().and_then(tls::authorities).or(registered);
-        let chain = Chain::first(make()?, believed.as_deref().unwrap_or_default(), now);
-        return Ok((chain, live.is_some()));
-    };
-    let fixed = plan.has(Defect::MakeOnceOperator) || plan.has(Defect::SharedCertificate);
-    let step = chain.step(schedule, now, registered.as_deref());
-    let chain = match step {
-        Step::Stage if !fixed => chain.staged(make()?, now),
-        Step::Promote if !fixed => chain.promoted(now),
-        _ => chain,
-    };
-    Ok((chain, false))
-}
-
-/// Whom the apiserver believes to be this instance's webhook server.
-async fn registered(pass: &Pass<'_>) -> Result<Option<String>, Failure> {
-    let names = &pass.plan.names;
-    let configurations: Api<ValidatingWebhookConfiguration> = Api::all(pass.context.client.clone());
-    let shared = pass.plan.has(Defect::SharedWebhook);
-    let name = if shared { SHARED_WEBHOOK.to_owned() } else { names.global() };
-    let title = format!("{} {name}", kinds::WEBHOOK.kind);
-    let found = configurations.get_opt(&name).await.map_err(Failure::of("reading", title))?;
-    let mut hooks = found.and_then(|found| found.webhooks).unwrap_or_default().into_iter();
-    let ours = format!("{}.{}.", names.instance, names.namespace);
-    let hook = hooks.find(|hook| hook.name.starts_with(&ours));
-    let bundle = hook.and_then(|hook| hook.client_config.ca_bundle);
-    Ok(bundle.and_then(|bundle| String::from_utf8(bundle.0).ok()))
-}
-
-/// Writes the status, if it says anything new.
-async fn report(
+/// Writes the instance's status if it has changed.
+async fn write_status(
     context: &Context,
     backend: &K8sAsBackend,
-    found: Found,
+    observed: Observed,
 ) -> Result<(), ReconcileError> {
-    let status = status(backend, found);
+    let status = status(backend, observed);
     if backend.status.as_ref() == Some(&status) {
         return Ok(());
     }
@@ -327,8 +246,8 @@ async fn report(
     let params = PatchParams { field_manager: Some(GROUP.to_owned()), ..Default::default() };
     match api.patch_status(&name, &params, &Patch::Merge(&patch)).await {
         Ok(_) => {}
-        // It was deleted meanwhile, without a finalizer.
-        Err(kube::Error::Api(answer)) if answer.code == 404 => return Ok(()),
+        // The instance had no finalizer and was just deleted.
+        Err(kube::Error::Api(response)) if response.code == 404 => return Ok(()),
         Err(error) => {
             let failure = Failure::of("writing the status of", format!("K8sAsBackend {name}"));
             return Err(ReconcileError::Objects(vec![failure(error)]));

@@ -1,12 +1,14 @@
-//! `K8sAsBackend`: what an instance is wanted to be, and how it is.
+//! The `K8sAsBackend` custom resource: the desired and the observed state of one instance.
+//!
+//! The doc comments of spec and status become the descriptions in the deployed CRD.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use kab_scenario::model::System;
 use kube::{CustomResource, CustomResourceExt};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
 use crate::defect::{Defect, Defects};
-use crate::system::System;
 
 /// API group of the operator's own resource.
 pub const GROUP: &str = "k8s-as-backend.example.com";
@@ -86,8 +88,8 @@ const fn hardened() -> System {
     System::Hardened
 }
 
-/// A value that is none of these would be refused only by whoever decodes it:
-/// the operator, which then could not read any instance at all.
+/// Restricts `variant` in the schema. One unknown value would otherwise keep the operator from
+/// decoding the whole list of instances.
 fn variants(_: &mut SchemaGenerator) -> Schema {
     let names = System::ALL.into_iter().filter(|variant| variant.on_kubernetes());
     json_schema!({ "type": "string", "enum": names.map(System::name).collect::<Vec<_>>() })
@@ -121,24 +123,24 @@ fn conditions(_: &mut SchemaGenerator) -> Schema {
 }
 
 impl BackendSpec {
-    /// What is wrong with it.
+    /// Returns the configured defects, or by default those of the variant.
     pub fn defects(&self) -> Defects {
         self.defects.clone().unwrap_or_else(|| Defects::of(self.variant))
     }
 
-    /// What its pods run.
+    /// Returns the configured image, or by default `kab:PRODUCT_VERSION`.
     pub fn image(&self) -> String {
         self.image.clone().unwrap_or_else(|| format!("kab:{}", self.product_version))
     }
 }
 
 impl K8sAsBackend {
-    /// The condition called `type_`, if the operator has said anything of it.
+    /// Returns the status condition of this type, if the operator has set it.
     pub fn condition(&self, type_: &str) -> Option<&Condition> {
         self.status.as_ref()?.conditions.iter().find(|condition| condition.type_ == type_)
     }
 
-    /// Whether the operator has found this very generation to be ready.
+    /// Returns true if the current generation is `Ready`.
     pub fn is_ready(&self) -> bool {
         let generation = self.metadata.generation;
         self.condition("Ready")
@@ -146,9 +148,9 @@ impl K8sAsBackend {
     }
 }
 
-/// The definition of `K8sAsBackend`, to be applied before an operator starts.
+/// Returns the `K8sAsBackend` CRD, which must be installed before the operator starts.
 pub fn definition() -> serde_json::Value {
-    // A definition has nothing in it that JSON does not have.
+    // Serializing a CRD cannot fail.
     serde_json::to_value(K8sAsBackend::crd()).unwrap_or_default()
 }
 
@@ -158,19 +160,19 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn what_is_left_out_is_hardened_and_small() {
+    fn default_is_one_hardened_replica() {
         let spec: BackendSpec = serde_json::from_value(json!({ "productVersion": "1" })).unwrap();
         assert_eq!((spec.size, spec.variant), (1, System::Hardened));
         assert_eq!(spec.defects(), Defects::none());
         assert_eq!(spec.image(), "kab:1");
         let naive = BackendSpec { variant: System::Naive, ..spec };
         assert_eq!(naive.defects(), Defects::all());
-        let mended = BackendSpec { defects: Some(Defects::none()), ..naive };
-        assert_eq!(mended.defects(), Defects::none());
+        let fixed = BackendSpec { defects: Some(Defects::none()), ..naive };
+        assert_eq!(fixed.defects(), Defects::none());
     }
 
     #[test]
-    fn the_definition_is_named_as_said_and_knows_the_defects_by_name() {
+    fn crd_lists_defects_and_variants() {
         let definition = definition();
         assert_eq!(definition["metadata"]["name"], DEFINITION);
         assert_eq!(definition["spec"]["group"], GROUP);

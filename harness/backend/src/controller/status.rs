@@ -1,4 +1,4 @@
-//! How an instance is, in conditions that say why.
+//! Computes an instance's status, with its `Ready`, `Progressing` and `Degraded` conditions.
 
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
@@ -9,25 +9,24 @@ use kube::api::DynamicObject;
 use super::pass::Failure;
 use super::resource::{BackendStatus, K8sAsBackend};
 
-/// What a pass found.
+/// The state of an instance after a pass.
 #[derive(Debug, Default)]
-pub(super) struct Found {
-    /// What could not be brought into line.
+pub(super) struct Observed {
     pub(super) failures: Vec<Failure>,
-    /// What is still under way.
+    /// One message for each unfinished rollout.
     pub(super) waiting: Vec<String>,
-    /// Where the gateway takes requests.
+    /// The gateway's URL.
     pub(super) address: Option<String>,
-    /// What is there.
+    /// The existing objects, as `Kind name`.
     pub(super) present: Vec<String>,
 }
 
-/// What a Deployment still lacks; none if all of its pods are as it wants.
-pub(crate) fn lacks(object: &DynamicObject) -> Option<String> {
+/// Describes a Deployment's unfinished rollout. Returns `None` if all pods are updated and ready.
+pub(crate) fn pending_rollout(object: &DynamicObject) -> Option<String> {
     let value = serde_json::to_value(object).unwrap_or_default();
     let deployment: Deployment = serde_json::from_value(value).unwrap_or_default();
     let name = deployment.metadata.name.unwrap_or_default();
-    let wanted = deployment.spec.and_then(|spec| spec.replicas).unwrap_or(1);
+    let desired = deployment.spec.and_then(|spec| spec.replicas).unwrap_or(1);
     let status = deployment.status.unwrap_or_default();
     if status.observed_generation < deployment.metadata.generation {
         return Some(format!("the status of Deployment {name} is not known yet"));
@@ -35,21 +34,21 @@ pub(crate) fn lacks(object: &DynamicObject) -> Option<String> {
     let count = |count: Option<i32>| count.unwrap_or(0);
     let (ready, updated) = (count(status.ready_replicas), count(status.updated_replicas));
     let all = count(status.replicas);
-    (ready != wanted || updated != wanted || all != wanted).then(|| {
-        format!("Deployment {name}: {ready} of {wanted} replicas ready, {updated} up to date")
+    (ready != desired || updated != desired || all != desired).then(|| {
+        format!("Deployment {name}: {ready} of {desired} replicas ready, {updated} up to date")
     })
 }
 
-/// The status that says what was found.
-pub(super) fn status(backend: &K8sAsBackend, found: Found) -> BackendStatus {
+/// Returns the new status. A condition that has not changed keeps its transition time.
+pub(super) fn status(backend: &K8sAsBackend, observed: Observed) -> BackendStatus {
     let before = backend.status.clone().unwrap_or_default();
     let generation = backend.metadata.generation;
-    let failures = found.failures.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
-    let waiting = found.waiting.join("; ");
+    let failures = observed.failures.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
+    let waiting = observed.waiting.join("; ");
     let (degraded, progressing) = (!failures.is_empty(), !waiting.is_empty());
     let ready = !degraded && !progressing;
-    let condition = |type_: &str, is_so: bool, reason: &str, message: &str| {
-        let status = if is_so { "True" } else { "False" };
+    let condition = |type_: &str, is_true: bool, reason: &str, message: &str| {
+        let status = if is_true { "True" } else { "False" };
         let same = before.conditions.iter().find(|old| old.type_ == type_ && old.status == status);
         let now = Timestamp::from_second(clock::wall().as_second()).unwrap_or_default();
         Condition {
@@ -66,13 +65,9 @@ pub(super) fn status(backend: &K8sAsBackend, found: Found) -> BackendStatus {
         match (degraded, progressing) {
             (true, _) => condition("Ready", false, "Degraded", &failures),
             (false, true) => condition("Ready", false, "Progressing", &waiting),
-            (false, false) => condition(
-                "Ready",
-                true,
-                "AsWanted",
-                "everything has the desired \
-                state",
-            ),
+            (false, false) => {
+                condition("Ready", true, "AsWanted", "everything has the desired state")
+            }
         },
         if progressing {
             condition("Progressing", true, "RollingOut", &waiting)
@@ -90,8 +85,8 @@ pub(super) fn status(backend: &K8sAsBackend, found: Found) -> BackendStatus {
         conditions,
         observed_generation: generation.unwrap_or_default(),
         product_version: version.or(before.product_version),
-        addresses: found.address.into_iter().collect(),
-        objects: found.present,
+        addresses: observed.address.into_iter().collect(),
+        objects: observed.present,
     }
 }
 
@@ -115,21 +110,21 @@ mod tests {
         let full = json!({
             "observedGeneration": 3, "replicas": 2, "updatedReplicas": 2, "readyReplicas": 2,
         });
-        assert_eq!(lacks(&deployment(full.clone())), None);
+        assert_eq!(pending_rollout(&deployment(full.clone())), None);
         for (field, value) in [
             ("observedGeneration", 2),
             ("replicas", 3),
             ("updatedReplicas", 1),
             ("readyReplicas", 1),
         ] {
-            let mut lacking = full.clone();
-            lacking[field] = json!(value);
-            assert!(lacks(&deployment(lacking)).is_some(), "{field}");
+            let mut incomplete = full.clone();
+            incomplete[field] = json!(value);
+            assert!(pending_rollout(&deployment(incomplete)).is_some(), "{field}");
         }
     }
 
     #[test]
-    fn conditions_say_which_object_and_keep_their_time() {
+    fn conditions_name_the_object_and_keep_their_time() {
         let backend: K8sAsBackend = serde_json::from_value(json!({
             "apiVersion": "k8s-as-backend.example.com/v1alpha1", "kind": "K8sAsBackend",
             "metadata": { "name": "kab01", "generation": 2 },
@@ -137,9 +132,9 @@ mod tests {
         }))
         .unwrap();
         let failure = Failure { action: "applying", object: "Role r".into(), cause: "no".into() };
-        let found = Found { failures: vec![failure], ..Found::default() };
+        let observed = Observed { failures: vec![failure], ..Observed::default() };
         let mut failed = backend.clone();
-        failed.status = Some(status(&backend, found));
+        failed.status = Some(status(&backend, observed));
         assert!(!failed.is_ready());
         let degraded = failed.condition("Degraded").unwrap();
         assert_eq!(
@@ -149,10 +144,10 @@ mod tests {
         assert_eq!(failed.status.as_ref().unwrap().product_version, None);
 
         let mut ready = failed.clone();
-        ready.status = Some(status(&failed, Found::default()));
+        ready.status = Some(status(&failed, Observed::default()));
         assert!(ready.is_ready());
         assert_eq!(ready.status.as_ref().unwrap().product_version.as_deref(), Some("2"));
-        let again = status(&ready, Found::default());
+        let again = status(&ready, Observed::default());
         assert_eq!(Some(again), ready.status);
     }
 }

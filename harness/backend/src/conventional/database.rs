@@ -1,4 +1,5 @@
-//! A database of one instance's own, and the roles that may enter it.
+//! Creates and administers an instance's PostgreSQL database and roles. The tables are in
+//! `schema.sql`.
 
 use async_recursion::async_recursion as boxed;
 use kab_evidence::store::StoredEntity;
@@ -7,43 +8,41 @@ use serde_json::Value;
 use tokio_postgres::{Client, NoTls};
 use uuid::Uuid;
 
-use super::ConventionalError;
+use crate::deploy::DatabaseError;
 use crate::rules::{LONGEST_DELAY_DAYS, LONGEST_MESSAGE, YEARS};
-use crate::store::postgres::POOL_SIZE;
 
 const SCHEMA: &str = include_str!("schema.sql");
 
 /// Rows in one statement of a bulk insert: with the longest messages, about 100 MB.
-const BATCH: usize = 100;
+const BATCH_SIZE: usize = 100;
 
-/// A database that is ready for use.
+/// An instance's database, with a connection URL for each role.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Database {
     name: String,
     admin: String,
-    inside: String,
+    database_admin: String,
     gateway: String,
     relay: String,
 }
 
 impl Database {
-    /// Makes one on the server whose administrator's URL is `admin`.
-    ///
-    /// # Errors
-    /// If the server refuses.
+    /// Creates a database with a random name, its roles and its tables. `admin` is the
+    /// administrator's URL.
     #[boxed]
-    pub async fn create(admin: &str) -> Result<Self, ConventionalError> {
+    pub async fn create(admin: &str) -> Result<Self, DatabaseError> {
         let name = format!("kab_{}", &secret()[..8]);
         let server = connect(admin).await?;
-        let failed = ConventionalError::sql("creating roles and a database");
+        let failed = DatabaseError::sql("creating roles and a database");
         let (gateway, relay) = (secret(), secret());
-        // No statement of these takes parameters; all of it is hexadecimal.
+        // These statements cannot take parameters. The generated values are hexadecimal, so they
+        // are safe.
         let roles = format!(
             "CREATE ROLE {name}_owner NOLOGIN; GRANT {name}_owner TO CURRENT_USER; \
              CREATE ROLE {name}_gateway LOGIN PASSWORD '{gateway}'; \
              CREATE ROLE {name}_relay LOGIN PASSWORD '{relay}';"
         );
-        let made = async {
+        let created = async {
             server.0.batch_execute(&roles).await?;
             server
                 .0
@@ -51,72 +50,60 @@ impl Database {
                     "CREATE DATABASE {name} ENCODING 'UTF8' TEMPLATE template0"
                 ))
                 .await?;
-            let doors = format!(
+            let grants = format!(
                 "REVOKE ALL ON DATABASE {name} FROM PUBLIC; \
                  GRANT CREATE ON DATABASE {name} TO {name}_owner; \
                  GRANT CONNECT ON DATABASE {name} TO {name}_gateway, {name}_relay;"
             );
-            server.0.batch_execute(&doors).await
+            server.0.batch_execute(&grants).await
         };
-        made.await.map_err(failed)?;
+        created.await.map_err(failed)?;
         let database = Self {
-            inside: with(admin, None, &name)?,
-            gateway: with(admin, Some((&format!("{name}_gateway"), &gateway)), &name)?,
-            relay: with(admin, Some((&format!("{name}_relay"), &relay)), &name)?,
+            database_admin: rewrite_url(admin, None, &name)?,
+            gateway: rewrite_url(admin, Some((&format!("{name}_gateway"), &gateway)), &name)?,
+            relay: rewrite_url(admin, Some((&format!("{name}_relay"), &relay)), &name)?,
             admin: admin.to_owned(),
             name,
         };
-        let inside = connect(&database.inside).await?;
-        let failed = ConventionalError::sql("creating the tables");
-        inside.0.batch_execute(&schema(&database.name)).await.map_err(failed)?;
+        let connection = connect(&database.database_admin).await?;
+        let failed = DatabaseError::sql("creating the tables");
+        connection.0.batch_execute(&schema(&database.name)).await.map_err(failed)?;
         Ok(database)
     }
 
-    /// Has it refuse two entities of a tenant with the same message.
-    ///
-    /// # Errors
-    /// If the server refuses.
-    pub async fn make_messages_unique(&self) -> Result<(), ConventionalError> {
-        let inside = connect(&self.inside).await?;
-        // Of a digest: an index takes no long texts.
-        let text = "CREATE UNIQUE INDEX todo_message ON kab.todo (tenant, md5(message))";
-        let made = inside.0.batch_execute(text).await;
-        made.map_err(ConventionalError::sql("creating the unique index"))
+    /// Adds a constraint that a tenant's messages are unique.
+    pub async fn make_messages_unique(&self) -> Result<(), DatabaseError> {
+        let connection = connect(&self.database_admin).await?;
+        // Index a digest, because index entries have a size limit.
+        let sql = "CREATE UNIQUE INDEX todo_message ON kab.todo (tenant, md5(message))";
+        let created = connection.0.batch_execute(sql).await;
+        created.map_err(DatabaseError::sql("creating the unique index"))
     }
 
-    /// The URL of whoever works for one tenant.
+    /// Returns the URL for the gateway's role, which sees one tenant at a time.
     pub fn gateway_url(&self) -> &str {
         &self.gateway
     }
 
-    /// The URL of whoever publishes what happened.
+    /// Returns the URL for the relay's role, which reads the outbox of all tenants.
     pub fn relay_url(&self) -> &str {
         &self.relay
     }
 
-    /// The URL of the administrator, in this database.
+    /// Returns the administrator's URL for this database.
     pub fn admin_url(&self) -> &str {
-        &self.inside
+        &self.database_admin
     }
 
-    /// How many connections a gateway has.
-    pub const fn pool(&self) -> u32 {
-        POOL_SIZE
-    }
-
-    /// Everything that `tenant` has now.
-    ///
-    /// # Errors
-    /// If the database does not tell.
+    /// Lists all entities of `tenant`.
     #[boxed]
-    pub async fn stored(&self, tenant: &str) -> Result<Vec<StoredEntity>, ConventionalError> {
-        let inside = connect(&self.inside).await?;
+    pub async fn stored(&self, tenant: &str) -> Result<Vec<StoredEntity>, DatabaseError> {
+        let connection = connect(&self.database_admin).await?;
         let read = async {
             let set = "SELECT set_config('app.tenant', $1, false)";
-            inside.0.query(set, &[&tenant]).await?;
-            let text =
-                "SELECT code, id, revision, op FROM kab.todo WHERE tenant = $1 ORDER BY code";
-            let rows = inside.0.query(text, &[&tenant]).await?;
+            connection.0.query(set, &[&tenant]).await?;
+            let sql = "SELECT code, id, revision, op FROM kab.todo WHERE tenant = $1 ORDER BY code";
+            let rows = connection.0.query(sql, &[&tenant]).await?;
             rows.iter()
                 .map(|row| {
                     let op: Option<&str> = row.try_get(3)?;
@@ -129,21 +116,18 @@ impl Database {
                 })
                 .collect::<Result<_, tokio_postgres::Error>>()
         };
-        read.await.map_err(ConventionalError::sql("listing the stored entities"))
+        read.await.map_err(DatabaseError::sql("listing the stored entities"))
     }
 
-    /// Inserts `todos`, each with `code`, `message`, `when` and `op`, in one transaction. They get no
-    /// lines in the outbox, so subscribers do not receive them.
-    ///
-    /// # Errors
-    /// If the database rejects one.
+    /// Inserts `todos`, each with `code`, `message`, `when` and `op`, in one transaction. They get
+    /// no outbox rows, so subscribers do not receive them.
     pub async fn insert_all(
         &self,
         tenant: &str,
         todos: impl Iterator<Item = Value>,
-    ) -> Result<(), ConventionalError> {
-        let inside = connect(&self.inside).await?;
-        let (client, mut todos) = (&inside.0, todos.peekable());
+    ) -> Result<(), DatabaseError> {
+        let connection = connect(&self.database_admin).await?;
+        let (client, mut todos) = (&connection.0, todos.peekable());
         let inserted = async {
             client.query("SELECT set_config('app.tenant', $1, false)", &[&tenant]).await?;
             client.batch_execute("BEGIN; ALTER TABLE kab.todo DISABLE TRIGGER announce").await?;
@@ -152,34 +136,28 @@ impl Database {
                           AS todo(code text, message text, \"when\" timestamptz, op text)";
             let insert = client.prepare(insert).await?;
             while todos.peek().is_some() {
-                let batch: Value = todos.by_ref().take(BATCH).collect();
+                let batch: Value = todos.by_ref().take(BATCH_SIZE).collect();
                 client.execute(&insert, &[&batch]).await?;
             }
             client.batch_execute("ALTER TABLE kab.todo ENABLE TRIGGER announce; COMMIT").await?;
             // Otherwise autovacuum does this during the measurement.
             client.batch_execute("VACUUM ANALYZE kab.todo").await
         };
-        inserted.await.map_err(ConventionalError::sql("inserting the objects"))
+        inserted.await.map_err(DatabaseError::sql("inserting the objects"))
     }
 
     /// Reserves a revision: earlier changes have lower ones, and later changes higher ones.
-    ///
-    /// # Errors
-    /// If the query fails.
     #[boxed]
-    pub async fn next_revision(&self) -> Result<u64, ConventionalError> {
-        let inside = connect(&self.inside).await?;
-        let row = inside.0.query_one("SELECT nextval('kab.revision')", &[]).await;
+    pub async fn next_revision(&self) -> Result<u64, DatabaseError> {
+        let connection = connect(&self.database_admin).await?;
+        let row = connection.0.query_one("SELECT nextval('kab.revision')", &[]).await;
         let revision = row.and_then(|row| row.try_get::<_, i64>(0));
-        revision.map(i64::unsigned_abs).map_err(ConventionalError::sql("reading the revision"))
+        revision.map(i64::unsigned_abs).map_err(DatabaseError::sql("reading the revision"))
     }
 
-    /// Removes it, and its roles, whoever is still in it.
-    ///
-    /// # Errors
-    /// If the server refuses.
+    /// Drops the database and its roles, closing any open connections.
     #[boxed]
-    pub async fn drop(self) -> Result<(), ConventionalError> {
+    pub async fn drop(self) -> Result<(), DatabaseError> {
         let server = connect(&self.admin).await?;
         let name = &self.name;
         let removed = async {
@@ -187,7 +165,7 @@ impl Database {
             let roles = format!("DROP ROLE {name}_gateway, {name}_relay, {name}_owner");
             server.0.batch_execute(&roles).await
         };
-        removed.await.map_err(ConventionalError::sql("deleting the database"))
+        removed.await.map_err(DatabaseError::sql("deleting the database"))
     }
 }
 
@@ -202,46 +180,45 @@ fn schema(database: &str) -> String {
         .replace("{longest_delay_hours}", &(LONGEST_DELAY_DAYS * 24).to_string())
 }
 
-/// A connection, and the task that moves it.
-struct Connected(Client, tokio::task::JoinHandle<()>);
+/// A client and the task that drives its connection.
+struct Connection(Client, tokio::task::JoinHandle<()>);
 
-impl Drop for Connected {
+impl Drop for Connection {
     fn drop(&mut self) {
         self.1.abort();
     }
 }
 
-async fn connect(url: &str) -> Result<Connected, ConventionalError> {
+async fn connect(url: &str) -> Result<Connection, DatabaseError> {
     let connected = tokio_postgres::connect(url, NoTls).await;
     let (client, connection) =
-        connected.map_err(ConventionalError::sql("connecting as administrator"))?;
+        connected.map_err(DatabaseError::sql("connecting as administrator"))?;
     let task = tokio::spawn(async move {
         let _ = connection.await;
     });
-    Ok(Connected(client, task))
+    Ok(Connection(client, task))
 }
 
-/// The URL with another user and password, if given, and another database.
-fn with(
+/// Replaces the database in `url`, and also user and password if given.
+fn rewrite_url(
     url: &str,
     user: Option<(&str, &str)>,
     database: &str,
-) -> Result<String, ConventionalError> {
-    let bad = || ConventionalError::Url("postgres://user:password@host:port/database".to_owned());
-    let (scheme, rest) = url.split_once("://").ok_or_else(bad)?;
-    let (place, options) = match rest.split_once('?') {
-        Some((place, options)) => (place, format!("?{options}")),
+) -> Result<String, DatabaseError> {
+    let (scheme, rest) = url.split_once("://").ok_or(DatabaseError::InvalidUrl)?;
+    let (location, options) = match rest.split_once('?') {
+        Some((location, options)) => (location, format!("?{options}")),
         None => (rest, String::new()),
     };
-    let (credentials, place) = place.rsplit_once('@').unwrap_or(("", place));
-    let host = place.split_once('/').map_or(place, |(host, _)| host);
+    let (credentials, location) = location.rsplit_once('@').unwrap_or(("", location));
+    let host = location.split_once('/').map_or(location, |(host, _)| host);
     let credentials = match user {
         Some((user, password)) => format!("{user}:{password}@"),
         None if credentials.is_empty() => String::new(),
         None => format!("{credentials}@"),
     };
     if host.is_empty() {
-        return Err(bad());
+        return Err(DatabaseError::InvalidUrl);
     }
     Ok(format!("{scheme}://{credentials}{host}/{database}{options}"))
 }
@@ -254,15 +231,15 @@ mod tests {
     fn urls_get_another_user_and_database_and_keep_the_rest() {
         let admin = "postgres://postgres:se%40cret@127.0.0.1:5432/postgres?connect_timeout=5";
         assert_eq!(
-            with(admin, Some(("kab_1_gateway", "ab")), "kab_1").unwrap(),
+            rewrite_url(admin, Some(("kab_1_gateway", "ab")), "kab_1").unwrap(),
             "postgres://kab_1_gateway:ab@127.0.0.1:5432/kab_1?connect_timeout=5"
         );
         assert_eq!(
-            with(admin, None, "kab_1").unwrap(),
+            rewrite_url(admin, None, "kab_1").unwrap(),
             "postgres://postgres:se%40cret@127.0.0.1:5432/kab_1?connect_timeout=5"
         );
-        assert_eq!(with("postgres://host", None, "d").unwrap(), "postgres://host/d");
-        assert!(with("host=127.0.0.1 user=x", None, "d").is_err());
+        assert_eq!(rewrite_url("postgres://host", None, "d").unwrap(), "postgres://host/d");
+        assert!(rewrite_url("host=127.0.0.1 user=x", None, "d").is_err());
     }
 
     #[test]

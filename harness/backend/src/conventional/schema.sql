@@ -1,10 +1,9 @@
--- The conventional system's database. Run by an administrator in a database of
--- its own; {owner}, {gateway} and {relay} are roles that were made before.
+-- The conventional system's database. An administrator runs this in a new
+-- database, after creating the roles {owner}, {gateway} and {relay}.
 --
--- {owner} owns everything and cannot log in. {gateway} works for one tenant at
--- a time, which its session names in app.tenant; row-level security shows it
--- nothing else. {relay} reads what is to be published, of all tenants, and marks
--- it. Nobody who logs in may do more.
+-- {owner} owns all objects and cannot log in. {gateway} sets app.tenant for its
+-- session, and row-level security hides all other tenants. {relay} reads the
+-- outbox of all tenants and marks rows as published.
 
 CREATE SCHEMA kab AUTHORIZATION {owner};
 SET ROLE {owner};
@@ -17,7 +16,7 @@ CREATE TABLE kab.todo (
     id       uuid NOT NULL DEFAULT gen_random_uuid(),
     message  text NOT NULL,
     due      timestamptz NOT NULL,
-    -- Which state of it this is: the number of its line in the outbox.
+    -- The key of the outbox row for the last write.
     revision bigint NOT NULL,
     -- The operation that wrote this state, if it is known.
     op       text,
@@ -31,18 +30,16 @@ CREATE TABLE kab.todo (
         due >= '{first_year}-01-01 00:00:00+00' AND due < '{end_year}-01-01 00:00:00+00')
 );
 
--- "Which are due at ...?", page by page. "All, by code" has the primary key.
+-- For paged lists by due date. Unfiltered lists use the primary key.
 CREATE INDEX todo_due ON kab.todo (tenant, due, code);
 
--- What happened, a line a change, written in the transaction of the change. It
--- is what the relay publishes, and the history that changes are read from.
+-- One row for each change, written in the same transaction. The relay publishes
+-- these rows, and change streams read them.
 CREATE TABLE kab.outbox (
     revision  bigint PRIMARY KEY,
-    -- The transaction. Numbers of a sequence are drawn before the commit, so a
-    -- line with a lower number may appear after one with a higher. Whoever
-    -- reads on from a position reads in the order of (tx, revision), and only
-    -- transactions older than all that are under way: of those none can appear
-    -- any more.
+    -- Revisions are assigned before the commit, so a lower one can become
+    -- visible after a higher one. Streams therefore read in (tx, revision)
+    -- order, and only transactions that are older than all running ones.
     tx        xid8 NOT NULL DEFAULT pg_current_xact_id(),
     tenant    text COLLATE "C" NOT NULL,
     kind      text NOT NULL CHECK (kind IN ('created', 'updated', 'deleted')),
@@ -52,15 +49,14 @@ CREATE TABLE kab.outbox (
     due       timestamptz NOT NULL,
     op        text,
     at        timestamptz NOT NULL DEFAULT now(),
-    -- When the broker had it for sure; null until then. The relay takes what is
-    -- null, so that it cannot pass over a line that appears late.
+    -- When the broker acknowledged the change. The relay selects rows where
+    -- this is null, so it cannot skip one that commits late.
     published timestamptz
 );
 CREATE INDEX outbox_unpublished ON kab.outbox (revision) WHERE published IS NULL;
 CREATE INDEX outbox_history ON kab.outbox (tenant, tx, revision);
 
--- The last notification of each Todo that an application was given. It goes with
--- the Todo.
+-- The last notification that the application received for each Todo.
 CREATE TABLE kab.notification (
     tenant    text COLLATE "C" NOT NULL DEFAULT current_setting('app.tenant'),
     todo_id   uuid NOT NULL,
@@ -69,7 +65,7 @@ CREATE TABLE kab.notification (
     FOREIGN KEY (tenant, todo_id) REFERENCES kab.todo (tenant, id) ON DELETE CASCADE
 );
 
--- Before a row is written: its revision, and the rule about two states.
+-- Validates updates against the old row, and assigns the revision.
 CREATE FUNCTION kab.judge() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
@@ -82,7 +78,7 @@ BEGIN
             RAISE EXCEPTION 'due is put off too far'
                 USING ERRCODE = 'check_violation', CONSTRAINT = 'due_put_off';
         END IF;
-        -- Who does not say which operation this is, is not the one before.
+        -- An update without an operation ID must not inherit the previous one.
         IF NEW.op IS NOT DISTINCT FROM OLD.op THEN
             NEW.op := NULL;
         END IF;
@@ -93,7 +89,7 @@ END $$;
 CREATE TRIGGER judge BEFORE INSERT OR UPDATE ON kab.todo
     FOR EACH ROW EXECUTE FUNCTION kab.judge();
 
--- After it: its line in the outbox, whoever wrote the row.
+-- Adds an outbox row for every write, from any client.
 CREATE FUNCTION kab.announce() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
@@ -112,7 +108,7 @@ CREATE TRIGGER announce AFTER INSERT OR UPDATE OR DELETE ON kab.todo
     FOR EACH ROW EXECUTE FUNCTION kab.announce();
 REVOKE ALL ON FUNCTION kab.judge(), kab.announce() FROM PUBLIC;
 
--- Who sees which rows; the owner, too.
+-- Tenant isolation, which also applies to the owner.
 ALTER TABLE kab.todo ENABLE ROW LEVEL SECURITY;
 ALTER TABLE kab.todo FORCE ROW LEVEL SECURITY;
 CREATE POLICY tenant ON kab.todo
@@ -130,7 +126,7 @@ CREATE POLICY tenant ON kab.notification
     USING (tenant = current_setting('app.tenant', true))
     WITH CHECK (tenant = current_setting('app.tenant', true));
 
--- Who may do what.
+-- Least-privilege grants.
 GRANT USAGE ON SCHEMA kab TO {gateway}, {relay};
 GRANT SELECT, DELETE ON kab.todo TO {gateway};
 GRANT INSERT (tenant, code, message, due, op), UPDATE (message, due, op) ON kab.todo TO {gateway};

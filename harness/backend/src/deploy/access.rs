@@ -1,5 +1,4 @@
-//! Who an app is, and what it may do: a service account with a role of its
-//! own, and a kubeconfig with its token.
+//! Creates service accounts with their RBAC roles, tokens and kubeconfig files.
 
 use std::path::{Path, PathBuf};
 
@@ -11,30 +10,38 @@ use k8s_openapi::api::authorization::v1::{
 use k8s_openapi::api::core::v1::ServiceAccount;
 use k8s_openapi::api::rbac::v1::{ClusterRoleBinding, Role, RoleBinding};
 use kube::Client;
-use kube::api::{Api, PostParams};
+use kube::api::{Api, Patch, PatchParams, PostParams};
 use kube::config::Kubeconfig;
 use serde_json::json;
 
-use super::{DeployError, DeploySpec, apply, delete, poll_until, write_json};
+use super::{DeployError, DeploySpec, MANAGER, apply, delete, poll_until, write_json};
 use crate::client::{connect, connect_with_token};
-use crate::kubernetes::objects::INSTANCE_LABEL;
+use crate::entity::INSTANCE_LABEL;
 
-/// How long a token is good for, in seconds: longer than any run.
+/// Token lifetime, longer than any run.
 const TOKEN_SECONDS: i64 = 7 * 24 * 3600;
 
-/// Something an app may do in its namespace.
+/// An RBAC rule for one resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rule {
     /// The API group; empty for the core group.
     pub group: &'static str,
-    /// The resource.
     pub resource: &'static str,
-    /// What may be done with it.
     pub verbs: &'static [&'static str],
 }
 
-/// Makes the service account `name` with a role of `rules` and nothing else,
-/// waits until the apiserver honours it, and writes a kubeconfig for it.
+impl Rule {
+    /// Returns the rule as an entry of a Role's `rules`.
+    pub(crate) fn json(&self) -> serde_json::Value {
+        json!({ "apiGroups": [self.group], "resources": [self.resource], "verbs": self.verbs })
+    }
+}
+
+/// All verbs on all resources.
+pub(crate) const FULL_ACCESS: &[Rule] = &[Rule { group: "*", resource: "*", verbs: &["*"] }];
+
+/// Creates the service account `name` with exactly these permissions, and waits until they take
+/// effect. Returns the path of its kubeconfig. `manager` is the field manager.
 #[boxed(?Send)]
 pub async fn grant(
     spec: &DeploySpec,
@@ -47,82 +54,60 @@ pub async fn grant(
     let roles: Api<Role> = Api::namespaced(client.clone(), namespace);
     let bindings: Api<RoleBinding> = Api::namespaced(client.clone(), namespace);
     let role = role(namespace, name, rules);
-    let binding = binding((namespace, namespace), name, name, "Role", name);
+    let binding = binding(namespace, name, name, "Role", name);
     // Only an administrator may bind a role before it exists.
     apply(&roles, manager, name, &role).await?;
-    // A power that it had before under the same name.
-    let admins = admins_binding(name);
-    tokio::try_join!(apply(&bindings, manager, name, &binding), delete(&bindings, &admins))?;
-    give_kubeconfig(spec, client, manager, name, rules).await
+    // An earlier deployment may have bound the same account to `cluster-admin`.
+    let admin_binding = admin_binding_name(name);
+    tokio::try_join!(apply(&bindings, manager, name, &binding), delete(&bindings, &admin_binding))?;
+    create_account(spec, client, manager, name, rules).await
 }
 
-/// Makes the service account `name` and binds it to ClusterRole
-/// `cluster-admin`: in its namespace it may do everything (defect 1).
-pub async fn grant_everything(
+/// Like [`grant`], but binds `cluster-admin` within the namespace.
+pub async fn grant_namespace_admin(
     spec: &DeploySpec,
     client: &Client,
     manager: &str,
     name: &str,
 ) -> Result<PathBuf, DeployError> {
     let bindings: Api<RoleBinding> = Api::namespaced(client.clone(), &spec.namespace);
-    let admins = admins_binding(name);
-    let place = (spec.namespace.as_str(), spec.namespace.as_str());
-    let binding = binding(place, &admins, name, "ClusterRole", CLUSTER_ADMIN);
-    apply(&bindings, manager, &admins, &binding).await?;
-    let everything = [Rule { group: "*", resource: "*", verbs: &["*"] }];
-    give_kubeconfig(spec, client, manager, name, &everything).await
+    let admin_binding = admin_binding_name(name);
+    let binding = binding(&spec.namespace, &admin_binding, name, "ClusterRole", CLUSTER_ADMIN);
+    apply(&bindings, manager, &admin_binding, &binding).await?;
+    create_account(spec, client, manager, name, FULL_ACCESS).await
 }
 
-/// Makes the service account `name`, which may do everything in the whole cluster: objects of a
-/// cluster-scoped kind are in no namespace.
-pub async fn grant_cluster(
+/// Like [`grant`], but binds `cluster-admin` in the whole cluster, for cluster-scoped resources.
+pub async fn grant_cluster_admin(
     spec: &DeploySpec,
     client: &Client,
     manager: &str,
     name: &str,
 ) -> Result<PathBuf, DeployError> {
-    let place = (spec.namespace.as_str(), spec.namespace.as_str());
-    let called = format!("{}-{name}", spec.namespace);
-    let mut binding = binding(place, &called, name, "ClusterRole", CLUSTER_ADMIN);
+    let binding_name = format!("{}-{name}", spec.namespace);
+    let mut binding = binding(&spec.namespace, &binding_name, name, "ClusterRole", CLUSTER_ADMIN);
     binding["kind"] = "ClusterRoleBinding".into();
     let bindings: Api<ClusterRoleBinding> = Api::all(client.clone());
-    apply(&bindings, manager, &called, &binding).await?;
-    let everything = [Rule { group: "*", resource: "*", verbs: &["*"] }];
-    give_kubeconfig(spec, client, manager, name, &everything).await
+    apply(&bindings, manager, &binding_name, &binding).await?;
+    create_account(spec, client, manager, name, FULL_ACCESS).await
 }
 
-/// The role that may do everything.
 const CLUSTER_ADMIN: &str = "cluster-admin";
 
-/// A binding's role cannot be changed, so another role takes another binding.
-fn admins_binding(account: &str) -> String {
+/// `roleRef` is immutable, so the `cluster-admin` binding needs its own name.
+fn admin_binding_name(account: &str) -> String {
     format!("{account}-{CLUSTER_ADMIN}")
 }
 
-/// A client that is the service account `name` of `namespace`. If there is none, it
-/// is made, and may do what everybody may and nothing else. `admin` is the
-/// kubeconfig of somebody who may do everything.
-///
-/// # Errors
-/// If the cluster refuses.
+/// Returns a client for a service account, which is created without roles if it is missing.
+/// `admin` is the path of an administrator's kubeconfig.
 #[boxed]
 pub async fn client_of(admin: &Path, namespace: &str, name: &str) -> Result<Client, DeployError> {
-    let client = connect(admin).await?;
-    let accounts: Api<ServiceAccount> = Api::namespaced(client, namespace);
-    let there = accounts.get_metadata_opt(name).await;
-    let there = there.map_err(|e| DeployError::api(format!("searching account {name}"))(e))?;
-    if there.is_none() {
-        apply(&accounts, "kab", name, &account(namespace, name)).await?;
-    }
-    let token = token(&accounts, name).await?;
+    let token = ensure_account(admin, namespace, name).await?;
     Ok(connect_with_token(admin, token).await?)
 }
 
-/// Writes a kubeconfig for the service account `name` of `namespace` to the file `to`. If there is no
-/// such account, it is made.
-///
-/// # Errors
-/// If the cluster refuses, or the file cannot be written.
+/// Like [`client_of`], but writes a kubeconfig to the file `to`.
 #[boxed]
 pub async fn write_kubeconfig(
     admin: &Path,
@@ -130,17 +115,22 @@ pub async fn write_kubeconfig(
     name: &str,
     to: &Path,
 ) -> Result<(), DeployError> {
-    let accounts: Api<ServiceAccount> = Api::namespaced(connect(admin).await?, namespace);
-    let there = accounts.get_metadata_opt(name).await;
-    let there = there.map_err(|e| DeployError::api(format!("searching account {name}"))(e))?;
-    if there.is_none() {
-        apply(&accounts, "kab", name, &account(namespace, name)).await?;
-    }
-    let token = token(&accounts, name).await?;
+    let token = ensure_account(admin, namespace, name).await?;
     write_json(to, &kubeconfig(admin, namespace, name, &token)?)
 }
 
-async fn give_kubeconfig(
+/// Creates a service account if it is missing, and returns a token for it.
+async fn ensure_account(admin: &Path, namespace: &str, name: &str) -> Result<String, DeployError> {
+    let accounts: Api<ServiceAccount> = Api::namespaced(connect(admin).await?, namespace);
+    let existing = accounts.get_metadata_opt(name).await;
+    let existing = existing.map_err(DeployError::api(format!("searching account {name}")))?;
+    if existing.is_none() {
+        apply(&accounts, MANAGER, name, &account(namespace, name)).await?;
+    }
+    token(&accounts, name).await
+}
+
+async fn create_account(
     spec: &DeploySpec,
     client: &Client,
     manager: &str,
@@ -151,35 +141,27 @@ async fn give_kubeconfig(
     let accounts: Api<ServiceAccount> = Api::namespaced(client.clone(), namespace);
     apply(&accounts, manager, name, &account(namespace, name)).await?;
     let token = token(&accounts, name).await?;
-    await_honoured(client, namespace, name, rules).await?;
+    await_authorized(client, namespace, name, rules).await?;
     let path = spec.work_dir.join(format!("{name}.kubeconfig"));
     write_json(&path, &kubeconfig(&spec.kubeconfig, namespace, name, &token)?)?;
     Ok(path)
 }
 
-/// A service account of `instance`.
-pub(crate) fn account(instance: &str, name: &str) -> serde_json::Value {
-    json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata(instance, name) })
+fn account(namespace: &str, name: &str) -> serde_json::Value {
+    json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata(namespace, name) })
 }
 
-/// A role of `instance`.
-pub(crate) fn role(instance: &str, name: &str, rules: &[Rule]) -> serde_json::Value {
-    let rule = |rule: &Rule| {
-        json!({
-            "apiGroups": [rule.group], "resources": [rule.resource], "verbs": rule.verbs,
-        })
-    };
+fn role(namespace: &str, name: &str, rules: &[Rule]) -> serde_json::Value {
     json!({
         "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role",
-        "metadata": metadata(instance, name),
-        "rules": rules.iter().map(rule).collect::<Vec<_>>(),
+        "metadata": metadata(namespace, name),
+        "rules": rules.iter().map(Rule::json).collect::<Vec<_>>(),
     })
 }
 
-/// Gives `account` of `namespace`, where `instance` is, a role: its `kind` is
-/// `Role` or `ClusterRole`.
-pub(crate) fn binding(
-    (instance, namespace): (&str, &str),
+/// Returns a RoleBinding for `account`. `kind` is `Role` or `ClusterRole`.
+fn binding(
+    namespace: &str,
     name: &str,
     account: &str,
     kind: &str,
@@ -187,17 +169,17 @@ pub(crate) fn binding(
 ) -> serde_json::Value {
     json!({
         "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding",
-        "metadata": metadata(instance, name),
+        "metadata": metadata(namespace, name),
         "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": role },
         "subjects": [{ "kind": "ServiceAccount", "name": account, "namespace": namespace }],
     })
 }
 
-fn metadata(instance: &str, name: &str) -> serde_json::Value {
-    json!({ "name": name, "labels": { INSTANCE_LABEL: instance } })
+fn metadata(namespace: &str, name: &str) -> serde_json::Value {
+    json!({ "name": name, "labels": { INSTANCE_LABEL: namespace } })
 }
 
-/// A token of the account `name`.
+/// Requests a token for the service account `name`.
 pub(crate) async fn token(
     accounts: &Api<ServiceAccount>,
     name: &str,
@@ -209,14 +191,14 @@ pub(crate) async fn token(
         }),
         ..TokenRequest::default()
     };
-    let asked = accounts.create_token_request(name, &PostParams::default(), &request).await;
-    let answer = asked
-        .map_err(|e| DeployError::api(format!("requesting a token of ServiceAccount {name}"))(e))?;
-    Ok(answer.status.and_then(|status| status.token).unwrap_or_default())
+    let result = accounts.create_token_request(name, &PostParams::default(), &request).await;
+    let response =
+        result.map_err(DeployError::api(format!("requesting a token of ServiceAccount {name}")))?;
+    Ok(response.status.and_then(|status| status.token).unwrap_or_default())
 }
 
-/// The authorizer learns of roles from a watch of its own: a moment later.
-async fn await_honoured(
+/// Waits until the authorizer, which sees new roles after a short delay, allows all `rules`.
+async fn await_authorized(
     client: &Client,
     namespace: &str,
     name: &str,
@@ -229,8 +211,8 @@ async fn await_honoured(
             let review = review(&user, namespace, rule, verb);
             let what = format!("{user} may {verb} {}", rule.resource);
             let allowed = async || {
-                let asked = reviews.create(&PostParams::default(), &review).await;
-                asked.is_ok_and(|review| review.status.is_some_and(|status| status.allowed))
+                let result = reviews.create(&PostParams::default(), &review).await;
+                result.is_ok_and(|review| review.status.is_some_and(|status| status.allowed))
             };
             poll_until(what, allowed).await?;
         }
@@ -255,8 +237,8 @@ fn review(user: &str, namespace: &str, rule: &Rule, verb: &str) -> SubjectAccess
     }
 }
 
-/// The cluster of the admin's kubeconfig at `path`, with other credentials. It
-/// is written as JSON, which is YAML.
+/// Returns a kubeconfig with `token` for the current cluster of the kubeconfig at `path`.
+/// It is JSON, which is valid YAML.
 pub(crate) fn kubeconfig(
     path: &Path,
     namespace: &str,
@@ -283,4 +265,20 @@ pub(crate) fn kubeconfig(
         }],
         "current-context": user,
     }))
+}
+
+/// Returns the API server's reason if `client` may not grant `rules`, and otherwise `None`.
+///
+/// Applies a Role in a dry run. An access review is not enough, because a client may grant only
+/// the permissions that it has through RBAC.
+#[boxed]
+pub async fn grant_denial(client: &Client, rules: &[Rule]) -> Result<Option<String>, DeployError> {
+    let (namespace, name) = ("default", "kab-probe");
+    let roles: Api<Role> = Api::namespaced(client.clone(), namespace);
+    let params = PatchParams { dry_run: true, ..PatchParams::apply(MANAGER).force() };
+    match roles.patch(name, &params, &Patch::Apply(&role(namespace, name, rules))).await {
+        Ok(_) => Ok(None),
+        Err(kube::Error::Api(status)) if status.code == 403 => Ok(Some(status.message.clone())),
+        Err(error) => Err(DeployError::api("reading which permissions you can grant")(error)),
+    }
 }

@@ -1,4 +1,7 @@
-//! Who judges writes, and how to know that it does.
+//! Installs the webhook or policy that validates writes, and waits until it is active.
+//!
+//! The API server loads admission configuration after a short delay. Until then, it accepts
+//! writes without validation.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -14,14 +17,13 @@ use kube::Client;
 use kube::api::{Api, PostParams};
 use serde_json::json;
 
-use super::objects::policy::{self, PROBE_ANNOTATION, PROBE_REFUSED};
+use super::objects::policy::{self, PROBE_ANNOTATION, PROBE_MESSAGE};
 use super::objects::{cluster_name, webhook};
-use crate::deploy::{DeployError, DeploySpec, POLL, TIMEOUT, apply, poll_until};
+use crate::deploy::{DeployError, DeploySpec, POLL_INTERVAL, TIMEOUT, apply, poll_until};
 use crate::entity::Todo;
 
-/// Registers this instance's webhook: in a configuration of its own, or in the
-/// one that all share.
-pub(super) async fn register(
+/// Registers the instance's webhook, in its own configuration or in the shared one.
+pub(super) async fn register_webhook(
     spec: &DeploySpec,
     client: &Client,
     manager: &str,
@@ -29,8 +31,8 @@ pub(super) async fn register(
     authority: &str,
 ) -> Result<(), DeployError> {
     let (namespace, defects) = (&spec.namespace, &spec.defects);
-    let at = webhook::at_url(&format!("https://{address}/crd"), authority);
-    let mut hook = webhook::webhook(namespace, namespace, defects, at);
+    let client_config = webhook::at_url(&format!("https://{address}/crd"), authority);
+    let mut hook = webhook::webhook(namespace, namespace, defects, client_config);
     if let Some(seconds) = spec.limits.webhook_seconds {
         hook["timeoutSeconds"] = seconds.into();
     }
@@ -39,8 +41,8 @@ pub(super) async fn register(
     apply(&configurations, manager, &name, &webhook::configuration(&name, &[hook])).await
 }
 
-/// Makes this instance's policy, and binds it.
-pub(super) async fn set_policy(
+/// Applies the instance's ValidatingAdmissionPolicy and its binding.
+pub(super) async fn apply_policy(
     spec: &DeploySpec,
     client: &Client,
     manager: &str,
@@ -53,10 +55,10 @@ pub(super) async fn set_policy(
     apply(&bindings, manager, &name, &policy::binding(namespace, namespace, defects)).await
 }
 
-/// What the apiserver says while a quota has no status.
-pub(super) const UNCOUNTED: &str = "status unknown";
+/// Part of the API server's error message while a quota has no status.
+pub(super) const QUOTA_NOT_READY: &str = "status unknown";
 
-/// A Todo that breaks no rule.
+/// Returns a valid Todo for dry runs.
 pub(super) fn probe() -> Todo {
     let mut probe = Todo::default();
     probe.metadata.name = Some("kab-probe".to_owned());
@@ -70,12 +72,12 @@ fn annotated(key: &str, value: String) -> Todo {
     probe
 }
 
-/// Waits until the instance's webhook is really called: the apiserver learns of a configuration from a watch of its own, a moment
-/// later, and until then lets everything in unjudged.
-///
-/// Creates without storing (dry run), each with an operation id of its own,
-/// until the webhook's spans show one of them.
-pub(crate) async fn await_in_force(spec: &DeploySpec, client: &Client) -> Result<(), DeployError> {
+/// Waits until the API server calls the webhook: sends dry-run creates with unique operation IDs
+/// until one appears in the webhook's spans.
+pub(crate) async fn await_webhook_active(
+    spec: &DeploySpec,
+    client: &Client,
+) -> Result<(), DeployError> {
     let todos: Api<Todo> = Api::namespaced(client.clone(), &spec.namespace);
     let dry_run = PostParams { dry_run: true, ..PostParams::default() };
     let nonce = Mono::now().nanos();
@@ -84,20 +86,19 @@ pub(crate) async fn await_in_force(spec: &DeploySpec, client: &Client) -> Result
             let op = OpId::new(nonce, sequence);
             let probe = annotated(OP_ANNOTATION, op.to_string());
             match todos.create(&dry_run, &probe).await {
-                // Until somebody has counted, nothing can be created; and until every node
-                // knows the way to the webhook, and the webhook that to the gateway,
-                // nothing can be judged.
+                // Creates fail until the quota has a status, and until the nodes have routes to
+                // the webhook and the gateway.
                 Err(kube::Error::Api(status))
-                    if status.message.contains(UNCOUNTED) || status.code == 500 =>
+                    if status.message.contains(QUOTA_NOT_READY) || status.code == 500 =>
                 {
                     tracing::debug!(status.message, "the webhook is not active yet");
-                    tokio::time::sleep(POLL * 10).await;
+                    tokio::time::sleep(POLL_INTERVAL * 10).await;
                     continue;
                 }
                 created => created.map_err(DeployError::api("creating a Todo in a dry run"))?,
             };
-            // Spans are written a moment after the answer.
-            tokio::time::sleep(POLL).await;
+            // The webhook writes its span shortly after it responds.
+            tokio::time::sleep(POLL_INTERVAL).await;
             let mut seen = false;
             for spans in webhook_spans(spec) {
                 jsonl::for_each(&spans, |span: Span| {
@@ -113,29 +114,31 @@ pub(crate) async fn await_in_force(spec: &DeploySpec, client: &Client) -> Result
     };
     let what = || format!("the webhook of {} is active", spec.namespace);
     let in_time = tokio::time::timeout(TIMEOUT, probing).await;
-    in_time.unwrap_or_else(|_| Err(DeployError::InVain { what: what() }))
+    in_time.unwrap_or_else(|_| Err(DeployError::Timeout { what: what() }))
 }
 
-/// Where the processes of the instance's webhook write what they see.
+/// Returns the span files of the instance's webhook processes.
 fn webhook_spans(spec: &DeploySpec) -> Vec<PathBuf> {
     let prefix = format!("{}webhook-", spec.prefix);
     let files = std::fs::read_dir(&spec.spans_dir).into_iter().flatten().flatten();
-    let ours = files.filter(|file| file.file_name().to_string_lossy().starts_with(&prefix));
-    ours.map(|file| file.path()).collect()
+    let matching = files.filter(|file| file.file_name().to_string_lossy().starts_with(&prefix));
+    matching.map(|file| file.path()).collect()
 }
 
-/// Waits until the policy judges: until a dry run that it must refuse is
-/// refused, and one that it must not is taken.
-pub(crate) async fn await_judged(spec: &DeploySpec, client: &Client) -> Result<(), DeployError> {
+/// Waits until the policy rejects an invalid dry-run create and accepts a valid one.
+pub(crate) async fn await_policy_active(
+    spec: &DeploySpec,
+    client: &Client,
+) -> Result<(), DeployError> {
     let todos: Api<Todo> = Api::namespaced(client.clone(), &spec.namespace);
     let dry_run = PostParams { dry_run: true, ..PostParams::default() };
     let forbidden = annotated(PROBE_ANNOTATION, "true".to_owned());
     poll_until(format!("the policy of {} is active", spec.namespace), async || {
         let created = todos.create(&dry_run, &forbidden).await;
-        matches!(created, Err(kube::Error::Api(status)) if status.message.contains(PROBE_REFUSED))
+        matches!(created, Err(kube::Error::Api(status)) if status.message.contains(PROBE_MESSAGE))
     })
     .await?;
-    // And what it must not refuse is taken, once the quota has been counted.
+    // This also waits for the quota's first status.
     poll_until("a Todo that breaks no rule can be created".to_owned(), async || {
         todos.create(&dry_run, &probe()).await.is_ok()
     })

@@ -1,5 +1,5 @@
-//! The permissions that an account needs to deploy a system into a cluster, and to remove it:
-//! of the kinds that are created, and of what the system's accounts are granted.
+//! Computes the permissions that kab needs to deploy and remove a system, so that it can check
+//! them before it changes an existing cluster.
 
 use k8s_openapi::Resource;
 use k8s_openapi::api::admissionregistration::v1::{
@@ -10,14 +10,13 @@ use k8s_openapi::api::core::v1::{Namespace, ResourceQuota, ServiceAccount};
 use k8s_openapi::api::flowcontrol::v1::{FlowSchema, PriorityLevelConfiguration};
 use k8s_openapi::api::rbac::v1::{ClusterRole, Role, RoleBinding};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kab_scenario::model::{Admission, System};
 
-use super::ground::has_share;
 use super::objects::roles::{GATEWAY, INFORMER, LOAD, WATCHER};
-use crate::bare;
+use super::prerequisites::has_limits;
 use crate::defect::{Defect, Defects};
-use crate::deploy::access::Rule;
+use crate::deploy::access::{FULL_ACCESS, Rule};
 use crate::entity::{GROUP, PLURAL};
-use crate::system::{Admission, System};
 
 /// Verbs of [`crate::deploy::apply`].
 const APPLY: &[&str] = &["create", "patch"];
@@ -25,64 +24,59 @@ const APPLY: &[&str] = &["create", "patch"];
 /// Verbs of [`crate::sweep`].
 const SWEEP: &[&str] = &["list", "delete"];
 
-/// An account that asks the API server beside the system's own applications.
+/// A service account that a scenario needs in addition to those of the apps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Account {
-    /// That of a load.
     Load,
-    /// That of watchers.
     Watcher,
 }
 
-/// What decides which permissions are needed.
+/// The properties of a deployment that determine the required permissions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Needs {
-    /// The system.
     pub variant: System,
-    /// What is wrong with it.
     pub defects: Defects,
     /// Whether an operator deploys it.
     pub by_operator: bool,
-    /// The accounts beside those of its applications.
     pub accounts: Vec<Account>,
     /// Whether the cluster has a controller manager, which empties deleted namespaces.
     pub controllers: bool,
 }
 
 impl Needs {
-    /// All permissions, in no order; some more than once.
+    /// Returns all required permissions, unordered and possibly with duplicates.
     pub fn all(&self) -> Vec<Rule> {
-        // An operator grants whatever its instances ask for.
+        // The operator can grant any permission to its instances.
         if self.by_operator || self.variant == System::Bare {
-            return bare::LOAD.to_vec();
+            return FULL_ACCESS.to_vec();
         }
         let granted = self.granted();
         let mut cluster = vec![kind::<Namespace>(), kind::<CustomResourceDefinition>()];
-        let mut inside = vec![kind::<ServiceAccount>(), kind::<RoleBinding>()];
+        let mut namespaced = vec![kind::<ServiceAccount>(), kind::<RoleBinding>()];
         let mut rules = vec![
             // To see whether they exist.
-            kind::<Namespace>().may(&["get"]),
-            kind::<CustomResourceDefinition>().may(&["get", "watch"]),
-            kind::<ServiceAccount>().may(&["get"]),
-            Kind("", "serviceaccounts/token").may(&["create"]),
-            kind::<SubjectAccessReview>().may(&["create"]),
+            kind::<Namespace>().allow(&["get"]),
+            kind::<CustomResourceDefinition>().allow(&["get", "watch"]),
+            kind::<ServiceAccount>().allow(&["get"]),
+            GroupResource("", "serviceaccounts/token").allow(&["create"]),
+            kind::<SubjectAccessReview>().allow(&["create"]),
             // Dry runs, and the check of what is stored.
-            Kind(GROUP, PLURAL).may(&["create", "list"]),
+            GroupResource(GROUP, PLURAL).allow(&["create", "list"]),
         ];
         if self.defects.has(Defect::ClusterAdmin) {
-            rules.push(kind::<ClusterRole>().may(&["bind"]));
+            rules.push(kind::<ClusterRole>().allow(&["bind"]));
         }
         if !granted.is_empty() {
-            inside.push(kind::<Role>());
-            rules.push(kind::<RoleBinding>().may(&["delete"]));
+            namespaced.push(kind::<Role>());
+            rules.push(kind::<RoleBinding>().allow(&["delete"]));
         }
-        if has_share(self.variant) {
+        if has_limits(self.variant) {
             cluster.extend([kind::<FlowSchema>(), kind::<PriorityLevelConfiguration>()]);
-            inside.push(kind::<ResourceQuota>());
+            namespaced.push(kind::<ResourceQuota>());
             rules.extend([
-                kind::<FlowSchema>().may(&["get"]),
-                kind::<ResourceQuota>().may(&["get"]),
-                Kind("", "resourcequotas/status").may(&["patch"]),
+                kind::<FlowSchema>().allow(&["get"]),
+                kind::<ResourceQuota>().allow(&["get"]),
+                GroupResource("", "resourcequotas/status").allow(&["patch"]),
             ]);
         }
         match self.variant.admission() {
@@ -93,32 +87,33 @@ impl Needs {
             ]),
             None => {}
         }
-        rules.extend(cluster.iter().chain(&inside).map(|kind| kind.may(APPLY)));
-        rules.extend(cluster.iter().map(|kind| kind.may(SWEEP)));
+        rules.extend(cluster.iter().chain(&namespaced).map(|kind| kind.allow(APPLY)));
+        rules.extend(cluster.iter().map(|kind| kind.allow(SWEEP)));
         if !self.controllers {
-            // What the accounts create; the Todos are deleted with their definition.
-            let made = [GATEWAY, INFORMER, &self.of_accounts()].concat().into_iter();
-            let made = made.filter(|rule| rule.group != GROUP && rule.verbs.contains(&"create"));
-            inside.extend(made.map(|rule| Kind(rule.group, rule.resource)));
-            rules.extend(inside.iter().map(|kind| kind.may(&["deletecollection"])));
-            rules.push(Kind("", "namespaces/finalize").may(&["update"]));
+            // Objects that the accounts create. Todos are deleted with their CRD.
+            let created = [GATEWAY, INFORMER, &self.account_rules()].concat().into_iter();
+            let created =
+                created.filter(|rule| rule.group != GROUP && rule.verbs.contains(&"create"));
+            namespaced.extend(created.map(|rule| GroupResource(rule.group, rule.resource)));
+            rules.extend(namespaced.iter().map(|kind| kind.allow(&["deletecollection"])));
+            rules.push(GroupResource("", "namespaces/finalize").allow(&["update"]));
         }
         rules.extend(granted);
         rules
     }
 
-    /// What the roles of the system's accounts grant. Kubernetes lets an account grant only
-    /// permissions that it has.
+    /// Returns the permissions that kab grants to the system's accounts. Kubernetes lets a client
+    /// grant only permissions that it has.
     pub fn granted(&self) -> Vec<Rule> {
         match self.variant {
-            System::Bare => bare::LOAD.to_vec(),
-            // The applications have a role of the cluster's.
-            _ if self.defects.has(Defect::ClusterAdmin) => self.of_accounts(),
-            _ => [GATEWAY, INFORMER, &self.of_accounts()].concat(),
+            System::Bare => FULL_ACCESS.to_vec(),
+            // The apps are bound to the existing `cluster-admin` role.
+            _ if self.defects.has(Defect::ClusterAdmin) => self.account_rules(),
+            _ => [GATEWAY, INFORMER, &self.account_rules()].concat(),
         }
     }
 
-    fn of_accounts(&self) -> Vec<Rule> {
+    fn account_rules(&self) -> Vec<Rule> {
         let rules = self.accounts.iter().map(|account| match account {
             Account::Load => LOAD,
             Account::Watcher => WATCHER,
@@ -129,14 +124,14 @@ impl Needs {
 
 /// API group and resource.
 #[derive(Debug, Clone, Copy)]
-struct Kind(&'static str, &'static str);
+struct GroupResource(&'static str, &'static str);
 
-const fn kind<K: Resource>() -> Kind {
-    Kind(K::GROUP, K::URL_PATH_SEGMENT)
+const fn kind<K: Resource>() -> GroupResource {
+    GroupResource(K::GROUP, K::URL_PATH_SEGMENT)
 }
 
-impl Kind {
-    const fn may(self, verbs: &'static [&'static str]) -> Rule {
+impl GroupResource {
+    const fn allow(self, verbs: &'static [&'static str]) -> Rule {
         Rule { group: self.0, resource: self.1, verbs }
     }
 }

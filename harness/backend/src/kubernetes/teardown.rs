@@ -1,4 +1,4 @@
-//! Takes down what was made, for clusters that are used again.
+//! Removes one instance from a cluster, and leaves other instances running.
 
 use std::fmt::Debug;
 
@@ -12,35 +12,33 @@ use k8s_openapi::api::core::v1::{Event, Namespace, ResourceQuota, ServiceAccount
 use k8s_openapi::api::flowcontrol::v1::{FlowSchema, PriorityLevelConfiguration};
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kab_apps::informer::EVENT_SOURCE;
+use kab_scenario::model::Admission;
 use kube::Resource;
 use kube::api::{Api, DeleteParams, ListParams};
 use serde::de::DeserializeOwned;
 
 use super::objects::{INSTANCE_LABEL, cluster_name, webhook};
-use super::{Deployed, GRACE, ground, manager};
-use crate::app::informer::EVENT_SOURCE;
+use super::{KubernetesSystem, manager, prerequisites};
 use crate::defect::Defect;
-use crate::deploy::{DeployError, apply, delete, poll_until};
+use crate::deploy::{DeployError, GRACE, apply, delete, poll_until};
 use crate::entity::{CRD_NAME, Todo};
-use crate::system::Admission;
 
-impl Deployed {
-    /// Stops the processes and deletes what [`Self::deploy`] and what came
-    /// later made: this instance's webhook or policy, its share of the
-    /// apiserver, its Todos, quota, leases and identities, also those of loads
-    /// and watchers; the namespace only if it was not there before; the
-    /// definition, and with it every Todo of the cluster, only if moreover no
-    /// other instance has a judge in place.
+impl KubernetesSystem {
+    /// Stops the processes and deletes the instance's objects, including load and watcher accounts.
+    ///
+    /// Deletes the namespace and the CRD only if this instance created them. The CRD takes all
+    /// Todos with it, so it also stays while another instance has a webhook or policy.
     ///
     /// # Errors
-    /// If the apiserver refuses something; what comes after it then stays.
+    /// Stops at the first failed request, and leaves the remaining objects.
     #[boxed(?Send)]
     pub async fn teardown(self) -> Result<(), DeployError> {
-        // Informers first, or they would announce the deletions below.
-        for child in self.children.iter().rev() {
+        // Stop informers first, or they would notify subscribers of the deletions below.
+        for child in self.processes.children().iter().rev() {
             child.stop(GRACE).await;
         }
-        let last = self.withdraw_judge().await?;
+        let is_last = self.remove_admission().await?;
         let (client, namespace) = (&self.client, &self.spec.namespace);
         self.delete_todos().await?;
         self.delete_labelled::<RoleBinding>().await?;
@@ -48,24 +46,24 @@ impl Deployed {
         self.delete_labelled::<ServiceAccount>().await?;
         self.delete_labelled::<ResourceQuota>().await?;
         self.delete_labelled::<Lease>().await?;
-        let ours = ListParams::default().fields(&format!("source={EVENT_SOURCE}"));
-        self.delete_all::<Event>(&ours).await?;
-        if ground::has_share(self.spec.variant) {
+        let informer_events = ListParams::default().fields(&format!("source={EVENT_SOURCE}"));
+        self.delete_all::<Event>(&informer_events).await?;
+        if prerequisites::has_limits(self.spec.variant) {
             let name = cluster_name(namespace);
             delete::<FlowSchema>(&Api::all(client.clone()), &name).await?;
             delete::<PriorityLevelConfiguration>(&Api::all(client.clone()), &name).await?;
         }
-        if self.made.definition && last {
+        if self.created.definition && is_last {
             delete::<CustomResourceDefinition>(&Api::all(client.clone()), CRD_NAME).await?;
         }
-        if self.made.namespace {
+        if self.created.namespace {
             delete::<Namespace>(&Api::all(client.clone()), namespace).await?;
         }
         Ok(())
     }
 
-    /// The apiserver learns a moment later that the webhook is withdrawn. One that judges
-    /// deletions too, and fails closed, is asked in vain until then.
+    /// Retries while the API server still calls the removed webhook. A fail-closed webhook that
+    /// also matches deletes blocks them for that short time.
     async fn delete_todos(&self) -> Result<(), DeployError> {
         let namespace = &self.spec.namespace;
         let todos: Api<Todo> = Api::namespaced(self.client.clone(), namespace);
@@ -74,12 +72,12 @@ impl Deployed {
         poll_until(
             format!("the API server no longer calls the webhook of {namespace}"),
             async || {
-                let (how, which) = (DeleteParams::default(), ListParams::default());
-                let deleted = todos.delete_collection(&how, &which).await;
-                let asked = matches!(&deleted, Err(kube::Error::Api(status))
+                let (params, selector) = (DeleteParams::default(), ListParams::default());
+                let deleted = todos.delete_collection(&params, &selector).await;
+                let webhook_called = matches!(&deleted, Err(kube::Error::Api(status))
                 if status.message.contains("failed calling webhook"));
                 outcome = deleted.map(drop).map_err(DeployError::api(&action));
-                !asked
+                !webhook_called
             },
         )
         .await?;
@@ -97,7 +95,7 @@ impl Deployed {
         self.delete_all::<K>(&ListParams::default().labels(&label)).await
     }
 
-    async fn delete_all<K>(&self, which: &ListParams) -> Result<(), DeployError>
+    async fn delete_all<K>(&self, selector: &ListParams) -> Result<(), DeployError>
     where
         K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
             + Clone
@@ -106,14 +104,13 @@ impl Deployed {
     {
         let namespace = &self.spec.namespace;
         let all: Api<K> = Api::namespaced(self.client.clone(), namespace);
-        let deleted = all.delete_collection(&DeleteParams::default(), which).await;
+        let deleted = all.delete_collection(&DeleteParams::default(), selector).await;
         let action = || format!("deleting each {} of kab in {namespace}", K::kind(&()));
         deleted.map(drop).map_err(|e| DeployError::api(action())(e))
     }
 
-    /// Deletes this instance's webhook or policy; whether no other instance has
-    /// one.
-    async fn withdraw_judge(&self) -> Result<bool, DeployError> {
+    /// Deletes the instance's webhook or policy. Returns true if no other instance has one.
+    async fn remove_admission(&self) -> Result<bool, DeployError> {
         let (client, name) = (&self.client, cluster_name(&self.spec.namespace));
         let configurations: Api<ValidatingWebhookConfiguration> = Api::all(client.clone());
         let policies: Api<ValidatingAdmissionPolicy> = Api::all(client.clone());
@@ -134,15 +131,15 @@ impl Deployed {
             configurations.list_metadata(&everything),
             policies.list_metadata(&everything)
         )
-        .map_err(|e| DeployError::api("searching webhooks of other instances")(e))?;
-        let judges = webhooks.items.iter().map(|object| &object.metadata);
-        let mut judges = judges.chain(policies.items.iter().map(|object| &object.metadata));
-        Ok(!judges
+        .map_err(DeployError::api("searching webhooks of other instances"))?;
+        let validators = webhooks.items.iter().map(|object| &object.metadata);
+        let mut validators = validators.chain(policies.items.iter().map(|object| &object.metadata));
+        Ok(!validators
             .any(|other| other.name.as_ref().is_some_and(|name| name.ends_with(webhook::SHARED))))
     }
 
-    /// Takes this instance's webhook out of the configuration that all share,
-    /// and deletes that if no other instance has one in it.
+    /// Removes the instance's webhook from the shared configuration, and deletes that if it is
+    /// empty.
     async fn leave_shared(
         &self,
         configurations: &Api<ValidatingWebhookConfiguration>,
@@ -150,9 +147,9 @@ impl Deployed {
         let name = webhook::SHARED;
         let empty = webhook::configuration(name, &[]);
         apply(configurations, &manager(&self.spec), name, &empty).await?;
-        let left = configurations.get(name).await;
-        let left = left.map_err(|e| DeployError::api("reading the remaining webhooks")(e))?;
-        if left.webhooks.is_none_or(|webhooks| webhooks.is_empty()) {
+        let remaining = configurations.get(name).await;
+        let remaining = remaining.map_err(DeployError::api("reading the remaining webhooks"))?;
+        if remaining.webhooks.is_none_or(|webhooks| webhooks.is_empty()) {
             delete(configurations, name).await?;
         }
         Ok(())

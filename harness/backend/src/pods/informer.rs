@@ -1,18 +1,15 @@
-//! The informer of a subscriber, as pods.
+//! Runs a subscriber's informer as a Deployment, so that node faults affect notifications.
 
-use super::Deployed;
+use kab_apps::informer::InformerConfig;
+
+use super::KubernetesPods;
 use super::run::{App, run};
-use crate::app::informer::InformerConfig;
 use crate::deploy::DeployError;
 use crate::operator::FIRST;
 
-impl Deployed {
-    /// Starts the informer of subscriber `index`, which the cluster reaches at
-    /// `subscriber_url`, as so many pods. When this returns, the watch of one is
-    /// established, and the others watch too, or wait to take its place.
-    ///
-    /// # Errors
-    /// If the apiserver refuses them, or they do not start.
+impl KubernetesPods {
+    /// Starts informer pods for subscriber `index`, which the cluster reaches at `subscriber_url`.
+    /// On return, one is watching, and the others are watching or on standby.
     pub async fn add_informer(
         &self,
         index: u32,
@@ -21,7 +18,7 @@ impl Deployed {
     ) -> Result<(), DeployError> {
         let deploy = &self.spec.deploy;
         let config = InformerConfig {
-            // In a pod, its account's token is at hand.
+            // An empty path selects the pod's service account.
             kubeconfig: std::path::PathBuf::new(),
             namespace: deploy.namespace.clone(),
             subscriber: index,
@@ -36,7 +33,7 @@ impl Deployed {
             name: &format!("informer-{index}"),
             config: &config,
             replicas,
-            // That of the app, which the operator has made.
+            // The operator has created this account.
             account: Some(format!("{FIRST}-app")),
         };
         run(&informer, &self.spec, &self.client).await

@@ -1,14 +1,13 @@
-//! A system as it runs in production: in the cluster that it keeps its entities in, put
-//! there by its operator, and reached through Services.
+//! Runs a system as in production: in pods, deployed by its operator, and reached through Services.
 
 mod conventional;
-mod entry;
+mod health;
 mod informer;
-mod place;
+mod install;
+mod node_port;
 mod run;
-mod trouble;
 
-pub use trouble::unready;
+pub use health::describe_unready;
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
@@ -24,93 +23,81 @@ use crate::controller::{BackendSpec, K8sAsBackend};
 use crate::deploy::{DeployError, DeploySpec};
 use crate::kubernetes;
 
-pub use conventional::Conventional;
-pub use place::wanted;
-use run::wind_up;
+pub use conventional::ConventionalPods;
+pub use install::instance_spec;
+use run::stop_all;
 
-/// The operator's namespace.
-pub const OPERATORS: &str = "kab-system";
+pub const OPERATOR_NAMESPACE: &str = "kab-system";
 
-/// Where a system goes whose cluster runs its pods.
+/// Settings for a deployment in a cluster with nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PodsSpec {
-    /// The system. Its program is in `image`; the folder for spans is the one that the
-    /// nodes see at `spans`.
+    /// `image` replaces its `program`. The nodes mount its `spans_dir` at `spans`.
     pub deploy: DeploySpec,
-    /// The image of all pods, which the nodes have already.
+    /// The image of all pods. It must already be on the nodes.
     pub image: String,
-    /// The folder of every node into which pods write what they see.
+    /// The directory on each node to which pods write their spans.
     pub spans: PathBuf,
-    /// The address of a node, by which the system is reached from outside.
+    /// The address of the node through which kab reaches the gateway.
     pub node: IpAddr,
 }
 
-/// A system in place, whose processes are the cluster's to look after.
-pub struct Deployed {
+/// A deployed naive or hardened system whose apps run in pods.
+pub struct KubernetesPods {
     spec: PodsSpec,
     client: Client,
-    /// What it has in common with one whose apps are the lab's own processes: accounts,
-    /// and what is stored.
-    system: kubernetes::Deployed,
+    system: kubernetes::KubernetesSystem,
 }
 
-impl fmt::Debug for Deployed {
+impl fmt::Debug for KubernetesPods {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Deployed").field("spec", &self.spec).finish_non_exhaustive()
+        f.debug_struct("KubernetesPods").field("spec", &self.spec).finish_non_exhaustive()
     }
 }
 
-impl Deployed {
-    /// Where the gateway is reached: a port of a node.
+impl KubernetesPods {
+    /// Returns the gateway's NodePort address.
     pub const fn gateway(&self) -> SocketAddr {
         self.system.gateway()
     }
 
-    /// What it is as a system that keeps its entities in custom resources.
-    pub const fn system(&self) -> &kubernetes::Deployed {
+    /// Gives access to accounts and stored entities, which work as with local processes.
+    pub const fn system(&self) -> &kubernetes::KubernetesSystem {
         &self.system
     }
 
-    /// Has the operator make another instance, or change one, and waits until it is
-    /// ready.
-    ///
-    /// # Errors
-    /// If the apiserver refuses it, or it does not become ready.
+    /// Creates or updates an instance, and waits until it is ready.
     #[boxed]
-    pub async fn make(
+    pub async fn apply_instance(
         &self,
         namespace: &str,
         name: &str,
-        wanted: &BackendSpec,
+        desired: &BackendSpec,
     ) -> Result<K8sAsBackend, DeployError> {
-        place::instance(&self.client, namespace, name, wanted).await
+        install::apply_instance(&self.client, namespace, name, desired).await
     }
 
-    /// Waits until every pod of the instance runs and is ready, and the way in leads to
-    /// them, after a process in the control group `ended` did. For a moment the cluster
-    /// takes its pod for ready still.
-    ///
-    /// # Errors
-    /// If that does not come.
+    /// Waits until all pods are ready and reachable after the container in `exited_cgroup` exited.
+    /// Readiness alone is not enough, because the pod's status lags behind the exit.
     #[boxed(?Send)]
-    pub async fn settled(&self, ended: &str) -> Result<(), DeployError> {
+    pub async fn await_recovery(&self, exited_cgroup: &str) -> Result<(), DeployError> {
         let pods: Api<Pod> = Api::namespaced(self.client.clone(), self.system.namespace());
         let what = "every pod of the system is ready".to_owned();
-        let ready = |pod: &Pod| trouble::is_ready(pod) && !trouble::has_container(pod, ended);
+        let ready = |pod: &Pod| health::is_ready(pod) && !health::has_container(pod, exited_cgroup);
         crate::deploy::poll_until(what, async || {
             let pods = pods.list(&ListParams::default()).await;
             pods.is_ok_and(|pods| !pods.items.is_empty() && pods.iter().all(ready))
         })
         .await?;
-        entry::caught_up(self.spec.node, self.system.namespace(), &self.client).await
+        node_port::await_routing(self.spec.node, self.system.namespace(), &self.client).await
     }
 
-    /// Ends the operator and then the pods, each in order, `grace` at most, and keeps
-    /// their logs. The objects stay: they go with the cluster.
+    /// Saves the logs and stops the operator, then the apps, allowing each `grace` to exit.
+    /// The other objects are deleted with the cluster.
     #[boxed]
     pub async fn stop(self, grace: Duration) {
-        for namespace in [OPERATORS, self.system.namespace()] {
-            if let Err(error) = wind_up(namespace, &self.spec, &self.client, grace).await {
+        for namespace in [OPERATOR_NAMESPACE, self.system.namespace()] {
+            if let Err(error) = stop_all(namespace, &self.spec, &self.client, grace).await {
                 tracing::warn!(%error, "cannot stop the system's pods properly");
             }
         }

@@ -1,4 +1,5 @@
-//! Apps of kab's as pods: one Deployment each, with its configuration beside it.
+//! Starts and stops the apps that kab runs in pods without the operator: a Deployment and a
+//! ConfigMap for each.
 
 use std::time::Duration;
 
@@ -9,39 +10,30 @@ use kube::{Client, ResourceExt};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{PodsSpec, trouble};
-use crate::controller::{observe, requests, spans_volume};
-use crate::deploy::{DeployError, POLL, TIMEOUT, apply};
+use super::{PodsSpec, health};
+use crate::deploy::container::{app_container, enable_spans, spans_volume};
+use crate::deploy::{DeployError, GRACE, MANAGER, POLL_INTERVAL, TIMEOUT, apply};
 
-/// Who applies what is the lab's, not the operator's.
-pub(super) const MANAGER: &str = "kab";
-
-/// How long an app may take to end, in seconds.
-const TERMINATION: u32 = 5;
-
-/// An app to be run.
+/// An app to run as a Deployment.
 pub(super) struct App<'a, C> {
-    /// What kab calls it: `informer`.
+    /// The argument of `kab app`, such as `informer`.
     pub(super) app: &'a str,
-    /// What this one is called: `informer-0`.
+    /// The Deployment's name, such as `informer-0`.
     pub(super) name: &'a str,
     pub(super) config: &'a C,
     pub(super) replicas: u32,
-    /// As which service account, if it asks the apiserver.
+    /// The service account, if the app calls the API server.
     pub(super) account: Option<String>,
 }
 
 impl<'a, C> App<'a, C> {
-    /// A single one, called as its app, that has nothing to ask the apiserver.
-    pub(super) const fn one(app: &'a str, config: &'a C) -> Self {
+    /// Returns a single replica that is named after the app and has no API access.
+    pub(super) const fn single(app: &'a str, config: &'a C) -> Self {
         Self { app, name: app, config, replicas: 1, account: None }
     }
 }
 
-/// Runs `app`, and waits until each of its pods has said that it is ready.
-///
-/// # Errors
-/// If the apiserver refuses something, or a pod does not become ready.
+/// Deploys `app` and waits until all its pods are ready.
 pub(super) async fn run<C: Serialize>(
     app: &App<'_, C>,
     spec: &PodsSpec,
@@ -54,22 +46,12 @@ pub(super) async fn run<C: Serialize>(
         "metadata": { "name": name, "namespace": namespace },
         "data": { format!("{name}.json"): config },
     });
-    let mut container = json!({
-        "name": app.app,
-        "image": spec.image,
-        "imagePullPolicy": "IfNotPresent",
-        "resources": requests(),
-        "args": ["app", app.app, "--config", format!("/etc/kab/{name}.json")],
-        "env": [{
-            "name": "POD_NAME",
-            "valueFrom": { "fieldRef": { "apiVersion": "v1", "fieldPath": "metadata.name" } },
-        }],
-        "volumeMounts": [{ "name": "config", "mountPath": "/etc/kab", "readOnly": true }],
-    });
-    observe(&mut container, namespace, &spec.spans);
+    let (config_file, mounts) = (format!("/etc/kab/{name}.json"), [("config", "/etc/kab")]);
+    let mut container = app_container(app.app, &spec.image, &config_file, &mounts);
+    enable_spans(&mut container, namespace, &spec.spans);
     let labels = labels(name);
     let mut pod = json!({
-        "terminationGracePeriodSeconds": TERMINATION,
+        "terminationGracePeriodSeconds": GRACE.as_secs(),
         "automountServiceAccountToken": app.account.is_some(),
         "containers": [container],
         "volumes": [{ "name": "config", "configMap": { "name": name } }, spans_volume(&spec.spans)],
@@ -90,16 +72,16 @@ pub(super) async fn run<C: Serialize>(
     let deployments: Api<Deployment> = Api::namespaced(client.clone(), namespace);
     apply(&maps, MANAGER, name, &map).await?;
     apply(&deployments, MANAGER, name, &deployment).await?;
-    announced(name, app.replicas.max(1), namespace, client).await
+    await_ready(name, app.replicas.max(1), namespace, client).await
 }
 
-/// What the pods of the app called `name` are found by.
+/// Returns the labels that select the pods of the Deployment `name`.
 pub(super) fn labels(name: &str) -> Value {
     json!({ "app.kubernetes.io/name": name })
 }
 
-/// Waits until `count` pods called `name` have each printed that they are ready.
-async fn announced(
+/// Waits until `count` pods of `name` have logged their readiness message.
+async fn await_ready(
     name: &str,
     count: u32,
     namespace: &str,
@@ -113,13 +95,13 @@ async fn announced(
             let found = found.map_err(DeployError::api(format!("listing the pods of {name}")))?;
             let mut ready = 0;
             for pod in &found {
-                let said = pods.logs(&pod.name_any(), &LogParams::default()).await;
-                ready += u32::from(said.is_ok_and(|said| said.contains("{\"ready\"")));
+                let log = pods.logs(&pod.name_any(), &LogParams::default()).await;
+                ready += u32::from(log.is_ok_and(|log| log.contains("{\"ready\"")));
             }
             if ready >= count {
                 return Ok(());
             }
-            tokio::time::sleep(POLL * 5).await;
+            tokio::time::sleep(POLL_INTERVAL * 5).await;
         }
     };
     match tokio::time::timeout(TIMEOUT, all_ready).await {
@@ -127,56 +109,58 @@ async fn announced(
         Err(_) => Err(DeployError::NotReady {
             instance: format!("{namespace}/{name}"),
             within: TIMEOUT,
-            why: trouble::unready(client, namespace).await,
+            why: health::describe_unready(client, namespace).await,
         }),
     }
 }
 
-/// Keeps the logs of all pods in `namespace`, and ends them in order, `grace` at most.
-/// What does not end by then ends with the cluster.
-pub(super) async fn wind_up(
+/// Saves the logs of all pods in `namespace`, deletes the Deployments, and waits up to `grace`.
+/// Pods that take longer stop with the cluster.
+pub(super) async fn stop_all(
     namespace: &str,
     spec: &PodsSpec,
     client: &Client,
     grace: Duration,
 ) -> Result<(), DeployError> {
-    // An apiserver that stands still would never answer.
-    let ended = tokio::time::timeout(TIMEOUT, end(namespace, spec, client, grace)).await;
+    // The API server may be unresponsive.
+    let ended =
+        tokio::time::timeout(TIMEOUT, delete_deployments(namespace, spec, client, grace)).await;
     let what = || format!("the pods in {namespace} have stopped");
-    ended.unwrap_or_else(|_| Err(DeployError::InVain { what: what() }))
+    ended.unwrap_or_else(|_| Err(DeployError::Timeout { what: what() }))
 }
 
-async fn end(
+async fn delete_deployments(
     namespace: &str,
     spec: &PodsSpec,
     client: &Client,
     grace: Duration,
 ) -> Result<(), DeployError> {
-    keep_logs(namespace, spec, client).await?;
+    save_logs(namespace, spec, client).await?;
     let deployments: Api<Deployment> = Api::namespaced(client.clone(), namespace);
     let pods: Api<Pod> = Api::namespaced(client.clone(), namespace);
-    let (all, how) = (ListParams::default(), DeleteParams::foreground());
-    let deleted = deployments.delete_collection(&how, &all).await;
+    let (all, params) = (ListParams::default(), DeleteParams::foreground());
+    let deleted = deployments.delete_collection(&params, &all).await;
     deleted.map_err(DeployError::api(format!("stopping the pods in {namespace}")))?;
-    let gone = async {
+    let all_deleted = async {
         while pods.list(&all).await.is_ok_and(|pods| !pods.items.is_empty()) {
-            tokio::time::sleep(POLL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
-    let _ = tokio::time::timeout(grace, gone).await;
+    let _ = tokio::time::timeout(grace, all_deleted).await;
     Ok(())
 }
 
-/// What the pods in `namespace` have printed, a file each.
-async fn keep_logs(namespace: &str, spec: &PodsSpec, client: &Client) -> Result<(), DeployError> {
+/// Writes the log of each container in `namespace` to a file.
+async fn save_logs(namespace: &str, spec: &PodsSpec, client: &Client) -> Result<(), DeployError> {
     let pods: Api<Pod> = Api::namespaced(client.clone(), namespace);
     let all = pods.list(&ListParams::default()).await;
     for pod in all.map_err(DeployError::api(format!("listing the pods in {namespace}")))? {
         for container in pod.spec.iter().flat_map(|spec| &spec.containers) {
             let name = pod.name_any();
-            let of = LogParams { container: Some(container.name.clone()), ..LogParams::default() };
-            // One that never ran has none.
-            let Ok(text) = pods.logs(&name, &of).await else { continue };
+            let params =
+                LogParams { container: Some(container.name.clone()), ..LogParams::default() };
+            // A container that never started has no log.
+            let Ok(text) = pods.logs(&name, &params).await else { continue };
             let file = format!("{namespace}.{name}.{}.log", container.name);
             let path = spec.deploy.logs_dir.join(file);
             std::fs::write(&path, text).map_err(|source| DeployError::File {

@@ -1,4 +1,4 @@
-//! Containers as processes.
+//! Runs one container as a local process, and restarts it with exponential backoff.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -12,71 +12,71 @@ use super::{Shared, StandInError};
 use crate::deploy::process::readiness;
 use crate::deploy::{DeployError, TIMEOUT};
 
-/// How soon a container is started again, and at most; a node does the same
-/// from ten seconds to five minutes.
-const FIRST_BACKOFF: Duration = Duration::from_secs(1);
-const LAST_BACKOFF: Duration = Duration::from_secs(30);
+/// Bounds of the restart backoff. A kubelet uses ten seconds and five minutes.
+const MIN_BACKOFF: Duration = Duration::from_secs(1);
+const MAX_BACKOFF: Duration = Duration::from_secs(30);
 
-/// What a container's process is started with.
+/// The command line, environment and log file of a container's process.
 #[derive(Debug)]
-pub(super) struct Recipe {
+pub(super) struct Launch {
     pub(super) name: String,
-    /// The namespace of its pod.
     pub(super) namespace: String,
-    /// Pod and container, for messages and the log's name.
+    /// `pod/container`, for messages.
     pub(super) title: String,
     pub(super) args: Vec<OsString>,
     pub(super) env: Vec<(String, OsString)>,
     pub(super) log: PathBuf,
 }
 
-/// A container: its process, and how often it was started.
+/// A container's process and its restart backoff.
 #[derive(Debug)]
-pub(super) struct Process {
-    pub(super) recipe: Recipe,
+pub(super) struct ContainerProcess {
+    pub(super) launch: Launch,
     pub(super) child: Child,
     started: Mono,
     backoff: Duration,
 }
 
-impl Process {
-    /// Starts it, and waits until it is ready.
-    pub(super) async fn start(shared: &Shared, recipe: Recipe) -> Result<Self, StandInError> {
-        let child = spawn(shared, &recipe).await?;
-        Ok(Self { recipe, child, started: Mono::now(), backoff: FIRST_BACKOFF })
+impl ContainerProcess {
+    /// Starts the process and waits until it is ready.
+    pub(super) async fn start(shared: &Shared, launch: Launch) -> Result<Self, StandInError> {
+        let child = spawn(shared, &launch).await?;
+        Ok(Self { launch, child, started: Mono::now(), backoff: MIN_BACKOFF })
     }
 
-    pub(super) fn runs(&self) -> bool {
+    pub(super) fn is_running(&self) -> bool {
         self.child.has_ended().is_none()
     }
 
-    /// When one that has ended is to be started again.
+    /// Returns the earliest time for a restart.
     pub(super) fn due(&self) -> Mono {
         self.started.plus(self.backoff)
     }
 
-    /// Starts it again, later each time that it did not last.
+    /// Restarts the process. The backoff doubles, or resets if the last start was long ago.
     pub(super) async fn restart(&mut self, shared: &Shared) -> Result<(), StandInError> {
-        let lasted = Mono::now().since(self.started) > LAST_BACKOFF;
-        let longer = self.backoff.saturating_mul(2).min(LAST_BACKOFF);
-        self.backoff = if lasted { FIRST_BACKOFF } else { longer };
+        let was_stable = Mono::now().since(self.started) > MAX_BACKOFF;
+        let doubled = self.backoff.saturating_mul(2).min(MAX_BACKOFF);
+        self.backoff = if was_stable { MIN_BACKOFF } else { doubled };
         self.started = Mono::now();
-        self.child = spawn(shared, &self.recipe).await?;
+        self.child = spawn(shared, &self.launch).await?;
         Ok(())
     }
 }
 
-async fn spawn(shared: &Shared, recipe: &Recipe) -> Result<Child, StandInError> {
-    let spec = &shared.spec;
-    let mut child = ChildSpec::new(&recipe.title, &spec.program, &recipe.log)
+async fn spawn(shared: &Shared, launch: &Launch) -> Result<Child, StandInError> {
+    let (spec, namespace) = (&shared.spec, &launch.namespace);
+    // The span files of the first instance have no prefix.
+    let prefix = if *namespace == spec.namespace { String::new() } else { format!("{namespace}-") };
+    let mut child = ChildSpec::new(&launch.title, &spec.program, &launch.log)
         .args(&spec.leading_args)
-        .args(&recipe.args)
+        .args(&launch.args)
         .env(SPANS_DIR_ENV, &spec.spans_dir)
-        .env(SPANS_PREFIX_ENV, spec.prefix_of(&recipe.namespace))
+        .env(SPANS_PREFIX_ENV, prefix)
         .env_remove("KUBECONFIG")
         .lines()
         .unannounced();
-    for (name, value) in &recipe.env {
+    for (name, value) in &launch.env {
         child = child.env(name, value);
     }
     let child = shared.supervisor.spawn(child).map_err(DeployError::from)?;
@@ -88,8 +88,8 @@ async fn spawn(shared: &Shared, recipe: &Recipe) -> Result<Child, StandInError> 
         Ok(Err(error)) => Err(error.into()),
         Err(_) => {
             child.kill();
-            let what = format!("{} is ready", recipe.title);
-            Err(DeployError::InVain { what }.into())
+            let what = format!("{} is ready", launch.title);
+            Err(DeployError::Timeout { what }.into())
         }
     }
 }

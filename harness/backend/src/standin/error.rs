@@ -1,33 +1,22 @@
-//! Why a pod could not be run.
+//! Errors from running a pod as local processes. The stand-in logs them and retries.
 
 use crate::deploy::DeployError;
 
 /// A pod could not be run from its template.
 #[derive(Debug, thiserror::Error)]
 pub enum StandInError {
-    /// The apiserver did not give what the pod needs.
+    /// An object that the pod needs could not be read.
     #[error("{action} failed: {source}")]
-    Api {
-        /// What was attempted.
-        action: String,
-        /// What the apiserver said.
-        source: Box<kube::Error>,
-    },
-    /// The operating system refused something.
+    Api { action: String, source: Box<kube::Error> },
     #[error("{action} failed: {source}")]
-    Io {
-        /// What was attempted.
-        action: String,
-        /// What it said.
-        source: std::io::Error,
-    },
-    /// The template has something that only a node could do.
+    Io { action: String, source: std::io::Error },
+    /// The template uses a feature that needs a real node.
     #[error("{0}; kab's replacement for pods does not support this")]
-    Beyond(String),
-    /// Something that the pod is to reach is not there (yet).
+    Unsupported(String),
+    /// An object that the pod refers to does not exist yet.
     #[error("{0} does not exist")]
     Missing(String),
-    /// A token or a process could not be had.
+    /// A token could not be issued, or a process could not be started.
     #[error(transparent)]
     Deploy(#[from] DeployError),
 }

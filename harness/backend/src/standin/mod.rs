@@ -1,20 +1,14 @@
-//! What stands in for pods where a cluster has no nodes: each container of a
-//! Deployment's pods is run as a process, from the same template.
+//! Runs Deployments as local processes, so that the operator works in clusters without nodes.
 //!
-//! It does what a node and the controllers of workloads do, as far as an
-//! operator can tell: volumes become folders, accounts get tokens, replicas
-//! are counted, a changed template rolls the pods one by one, a Secret that
-//! changes reaches the pods that mount it, a container that ends is started
-//! again, ever later, and all of it is told in the Deployment's status.
+//! The stand-in imitates the kubelet and the Deployment controller as far as an operator can
+//! observe them. It mounts volumes as directories, issues tokens, scales and rolls pods, updates
+//! mounted Secrets, restarts containers with backoff, and writes the Deployment's status.
 //!
-//! There are no addresses of pods. All replicas of a Deployment listen at one
-//! port of the loopback address, among which the kernel deals out connections
-//! as a Service would; it is written on the Deployment, as
-//! [`ADDRESS_ANNOTATION`]. So a sidecar that speaks to the app in its own pod
-//! reaches any of the replicas.
+//! Pods have no IP addresses. All replicas of a Deployment share one loopback port, published in
+//! [`crate::controller::ADDRESS_ANNOTATION`], and the kernel balances connections as a Service
+//! would. So a sidecar that calls the app in its own pod can reach any replica.
 
 use std::collections::{BTreeMap, HashMap};
-use std::ffi::OsString;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -40,103 +34,46 @@ mod workload;
 
 pub use error::StandInError;
 
-/// The annotation of a Deployment that says where its pods listen.
-pub const ADDRESS_ANNOTATION: &str = "kab.dev/address";
-
-/// What a stand-in needs to know.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StandInSpec {
-    /// Kubeconfig of somebody who may do everything.
-    pub kubeconfig: PathBuf,
-    /// Selects the Deployments it runs, and the Secrets it follows.
-    pub selector: String,
-    /// Program of all containers, whatever their image...
-    pub program: PathBuf,
-    /// ... and its arguments before the container's own.
-    pub leading_args: Vec<OsString>,
-    /// Folder for the pods' volumes and tokens.
-    pub work_dir: PathBuf,
-    /// Folder for the apps' spans.
-    pub spans_dir: PathBuf,
-    /// Folder for the containers' logs.
-    pub logs_dir: PathBuf,
-    /// Whether a container that ends is started again.
-    pub restart: bool,
-    /// The namespace whose apps' spans are those of the first instance.
-    pub first: String,
-}
-
-impl StandInSpec {
-    /// For whatever an operator makes, by the means of `spec`.
-    pub fn of(spec: &DeploySpec) -> Self {
-        Self {
-            kubeconfig: spec.kubeconfig.clone(),
-            selector: crate::controller::MANAGED_SELECTOR.to_owned(),
-            program: spec.program.clone(),
-            leading_args: spec.leading_args.clone(),
-            work_dir: spec.work_dir.join("pods"),
-            spans_dir: spec.spans_dir.clone(),
-            logs_dir: spec.logs_dir.clone(),
-            restart: true,
-            first: spec.namespace.clone(),
-        }
-    }
-
-    /// What the files of spans of a pod in `namespace` begin with: of the first one
-    /// nothing, of every other its name.
-    fn prefix_of(&self, namespace: &str) -> String {
-        if namespace == self.first { String::new() } else { format!("{namespace}-") }
-    }
-}
-
-/// A container that runs, or has ended and was not started again yet.
+/// A container that is running or waiting for its restart.
 #[derive(Debug, Clone)]
 pub struct Container {
-    /// The namespace of its pod.
     pub namespace: String,
-    /// The Deployment that its pod is one of.
     pub deployment: String,
-    /// Its pod.
     pub pod: String,
-    /// What it is called in the pod.
     pub name: String,
-    /// Its process.
     pub child: Child,
 }
 
-/// Runs Deployments, until it is stopped or dropped; its processes end with it.
+/// Runs the operator's Deployments. Dropping it kills their processes.
 pub struct StandIn {
     shared: Arc<Shared>,
     tasks: JoinSet<()>,
 }
 
-/// A container's port, by namespace and Deployment.
+/// Namespace, Deployment name and container port.
 type Port = (String, String, u16);
 
-/// What the tasks of a stand-in share.
+/// State that the stand-in's tasks share.
 struct Shared {
     client: Client,
-    spec: StandInSpec,
+    spec: DeploySpec,
     supervisor: Supervisor,
-    /// By pod.
+    /// Keyed by pod name.
     containers: Mutex<BTreeMap<String, Vec<Container>>>,
-    /// Where each port is. The sockets keep the addresses from being given to
-    /// others; they do not listen.
+    /// The local address of each container port. The socket reserves it but does not listen.
     ports: Mutex<HashMap<Port, (SocketAddr, TcpSocket)>>,
-    /// Folders into which a Secret, by namespace and name, is mounted.
+    /// The directories in which each Secret is mounted, keyed by namespace and name.
     mounts: Mutex<HashMap<(String, String), Vec<PathBuf>>>,
-    /// What each Deployment lacks, by its name.
-    troubles: Mutex<BTreeMap<String, String>>,
-    pods: AtomicU32,
+    /// The last error of each Deployment, keyed by name.
+    problems: Mutex<BTreeMap<String, String>>,
+    pod_counter: AtomicU32,
 }
 
 impl StandIn {
-    /// Begins to run the Deployments that are there, and those to come.
-    ///
-    /// # Errors
-    /// If there is no client for the cluster, or no process can be started.
+    /// Starts to run existing and future Deployments. All containers run `spec.program`,
+    /// regardless of their image.
     #[boxed]
-    pub async fn start(spec: StandInSpec) -> Result<Self, DeployError> {
+    pub async fn start(spec: DeploySpec) -> Result<Self, DeployError> {
         let shared = Arc::new(Shared {
             client: connect(&spec.kubeconfig).await?,
             spec,
@@ -144,8 +81,8 @@ impl StandIn {
             containers: Mutex::default(),
             ports: Mutex::default(),
             mounts: Mutex::default(),
-            troubles: Mutex::default(),
-            pods: AtomicU32::new(0),
+            problems: Mutex::default(),
+            pod_counter: AtomicU32::new(0),
         });
         let mut tasks = JoinSet::new();
         tasks.spawn(watch::deployments(Arc::clone(&shared)));
@@ -153,22 +90,22 @@ impl StandIn {
         Ok(Self { shared, tasks })
     }
 
-    /// All containers, in the order of their pods' names.
+    /// Returns all containers, sorted by pod name.
     pub fn containers(&self) -> Vec<Container> {
         locked(&self.shared.containers).values().flatten().cloned().collect()
     }
 
-    /// Every end of a container that nobody asked for.
+    /// Subscribes to unexpected container exits.
     pub fn deaths(&self) -> Deaths {
         self.shared.supervisor.deaths()
     }
 
-    /// What keeps Deployments from being as they are wanted.
-    pub fn troubles(&self) -> Vec<String> {
-        locked(&self.shared.troubles).values().cloned().collect()
+    /// Returns the errors that currently keep pods from starting.
+    pub fn problems(&self) -> Vec<String> {
+        locked(&self.shared.problems).values().cloned().collect()
     }
 
-    /// Stops all containers, each in order, `grace` at most.
+    /// Stops all containers, allowing each `grace` to exit.
     #[boxed]
     pub async fn stop(mut self, grace: Duration) {
         self.tasks.shutdown().await;
@@ -184,7 +121,7 @@ impl Drop for StandIn {
 }
 
 impl Shared {
-    /// Where the pods of a Deployment listen in place of `port`.
+    /// Returns the local address for a Deployment's container port, reserving it on first use.
     fn address(
         &self,
         namespace: &str,
@@ -205,15 +142,15 @@ impl Shared {
         Ok(address)
     }
 
-    fn next_pod(&self, deployment: &str) -> String {
-        format!("{deployment}-{}", self.pods.fetch_add(1, Ordering::Relaxed))
+    fn next_pod_name(&self, deployment: &str) -> String {
+        format!("{deployment}-{}", self.pod_counter.fetch_add(1, Ordering::Relaxed))
     }
 }
 
-/// A loopback port, and the socket that keeps it.
+/// Reserves a loopback port for as long as the returned socket lives.
 fn reserve() -> std::io::Result<(SocketAddr, TcpSocket)> {
     let socket = TcpSocket::new_v4()?;
-    // First without, or the kernel may give a port that others share.
+    // Bind before setting SO_REUSEPORT, or the kernel may pick a port that is already shared.
     socket.bind(SocketAddr::from(([127, 0, 0, 1], 0)))?;
     socket.set_reuseport(true)?;
     Ok((socket.local_addr()?, socket))

@@ -1,5 +1,5 @@
-//! Addresses of the cluster's network, in the configurations of pods that
-//! have no such network.
+//! Rewrites Service names, container ports and mount paths in a pod's configuration to local ones,
+//! because local processes have no cluster network or mounts.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -13,17 +13,16 @@ use serde_json::Value;
 
 use super::{Shared, StandInError};
 
-/// What a pod sees around it.
-pub(super) struct Surroundings<'a> {
+/// A pod's namespace and port mapping.
+pub(super) struct PodNetwork<'a> {
     pub(super) namespace: &'a str,
-    /// Where the pod listens, by the port that it thinks it does.
+    /// Each container port with its local address.
     pub(super) ports: Vec<(u16, SocketAddr)>,
 }
 
-impl Surroundings<'_> {
-    /// A configuration with addresses and paths as they are here. What is not
-    /// JSON stays as it is.
-    pub(super) async fn localised(
+impl PodNetwork<'_> {
+    /// Rewrites all addresses and paths in the JSON `text`. Returns other text unchanged.
+    pub(super) async fn rewrite_config(
         &self,
         shared: &Shared,
         text: &str,
@@ -44,7 +43,7 @@ impl Surroundings<'_> {
         Ok(config.to_string())
     }
 
-    /// An address or a URL, as it is here.
+    /// Rewrites `host:port` or a URL if it points to a Service or to the pod itself.
     async fn address(&self, shared: &Shared, string: &str) -> Result<String, StandInError> {
         let (scheme, rest) = string
             .split_once("://")
@@ -73,7 +72,7 @@ fn collect<'a>(value: &'a mut Value, into: &mut Vec<&'a mut String>) {
     }
 }
 
-/// A path below one that is mounted, as it is here.
+/// Maps a path in a mounted volume to the local file. Returns `None` for other paths.
 pub(super) fn local_path(path: &str, mounted: &[(String, PathBuf)]) -> Option<String> {
     mounted.iter().find_map(|(from, to)| {
         let below = path.strip_prefix(from.as_str())?.strip_prefix('/')?;
@@ -81,7 +80,7 @@ pub(super) fn local_path(path: &str, mounted: &[(String, PathBuf)]) -> Option<St
     })
 }
 
-/// Where the pods behind a Service listen.
+/// Returns the local address of the pods behind a Service port.
 async fn resolve(
     shared: &Shared,
     namespace: &str,
@@ -100,7 +99,7 @@ async fn resolve(
         _ => None,
     };
     let target = target.ok_or_else(|| {
-        StandInError::Beyond(format!("Service {name} has no numeric target for port {port}"))
+        StandInError::Unsupported(format!("Service {name} has no numeric target for port {port}"))
     })?;
     let selector = spec.selector.unwrap_or_default();
     let deployments: Api<Deployment> = Api::namespaced(shared.client.clone(), namespace);

@@ -1,8 +1,7 @@
-//! A pod: containers that start and end together.
+//! Runs one pod as local processes: prepares its volumes and token, and starts its containers.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
-use std::time::Duration;
 
 use futures::future::{join_all, select_all, try_join_all};
 use k8s_openapi::api::apps::v1::Deployment;
@@ -11,14 +10,11 @@ use kab_evidence::clock::Mono;
 use kube::ResourceExt;
 use kube::api::Api;
 
-use super::container::{Process, Recipe};
-use super::network::{Surroundings, local_path};
+use super::container::{ContainerProcess, Launch};
+use super::network::{PodNetwork, local_path};
 use super::{Container, Shared, StandInError, locked, volumes};
 use crate::deploy::access::{kubeconfig, token};
-use crate::deploy::write_json;
-
-/// How long a container may take to end when it is told to.
-const GRACE: Duration = Duration::from_secs(5);
+use crate::deploy::{GRACE, write_json};
 
 /// A pod of a Deployment.
 #[derive(Debug)]
@@ -26,10 +22,10 @@ pub(super) struct Pod {
     name: String,
     namespace: String,
     deployment: String,
-    /// Of which template it is.
+    /// Hash of the pod template, which identifies outdated pods.
     pub(super) template: String,
     dir: PathBuf,
-    processes: Vec<Process>,
+    processes: Vec<ContainerProcess>,
 }
 
 impl Pod {
@@ -41,8 +37,8 @@ impl Pod {
     ) -> Result<Self, StandInError> {
         let (namespace, owner) =
             (deployment.namespace().unwrap_or_default(), deployment.name_any());
-        let name = shared.next_pod(&owner);
-        let dir = shared.spec.work_dir.join(&namespace).join(&name);
+        let name = shared.next_pod_name(&owner);
+        let dir = shared.spec.work_dir.join("pods").join(&namespace).join(&name);
         let missing = || StandInError::Missing(format!("the pod template of {owner}"));
         let spec = deployment.spec.as_ref().and_then(|spec| spec.template.spec.as_ref());
         let spec = spec.ok_or_else(missing)?;
@@ -51,27 +47,31 @@ impl Pod {
         match pod.run(shared, spec).await {
             Ok(processes) => {
                 pod.processes = processes;
-                pod.show(shared);
+                pod.publish_containers(shared);
                 Ok(pod)
             }
             Err(error) => {
-                volumes::discard(shared, &pod.dir);
+                volumes::remove_all(shared, &pod.dir);
                 Err(error)
             }
         }
     }
 
-    async fn run(&self, shared: &Shared, spec: &PodSpec) -> Result<Vec<Process>, StandInError> {
-        let mut around = Surroundings { namespace: &self.namespace, ports: Vec::new() };
+    async fn run(
+        &self,
+        shared: &Shared,
+        spec: &PodSpec,
+    ) -> Result<Vec<ContainerProcess>, StandInError> {
+        let mut network = PodNetwork { namespace: &self.namespace, ports: Vec::new() };
         for port in spec.containers.iter().flat_map(|container| container.ports.iter().flatten()) {
             let port = u16::try_from(port.container_port).unwrap_or_default();
-            around.ports.push((port, shared.address(&self.namespace, &self.deployment, port)?));
+            network.ports.push((port, shared.address(&self.namespace, &self.deployment, port)?));
         }
-        let mounted = volumes::fill(shared, &around, spec, &self.dir).await?;
+        let mounted = volumes::mount_all(shared, &network, spec, &self.dir).await?;
         let account = self.account(shared, spec).await?;
-        let recipe = |container| self.recipe(shared, container, &mounted, account.as_ref());
-        let recipes: Vec<Recipe> = spec.containers.iter().map(recipe).collect::<Result<_, _>>()?;
-        let starting = recipes.into_iter().map(|recipe| Process::start(shared, recipe));
+        let launch = |container| self.launch(shared, container, &mounted, account.as_ref());
+        let recipes: Vec<Launch> = spec.containers.iter().map(launch).collect::<Result<_, _>>()?;
+        let starting = recipes.into_iter().map(|launch| ContainerProcess::start(shared, launch));
         let started = join_all(starting).await;
         let failed = started.iter().any(Result::is_err);
         if failed {
@@ -81,7 +81,7 @@ impl Pod {
         started.into_iter().collect()
     }
 
-    /// A kubeconfig with the token of the pod's account, if it is to have one.
+    /// Writes a kubeconfig for the pod's service account, unless token mounting is disabled.
     async fn account(
         &self,
         shared: &Shared,
@@ -99,13 +99,13 @@ impl Pod {
         Ok(Some(path))
     }
 
-    fn recipe(
+    fn launch(
         &self,
         shared: &Shared,
         container: &core::Container,
         mounted: &[(String, PathBuf)],
         account: Option<&PathBuf>,
-    ) -> Result<Recipe, StandInError> {
+    ) -> Result<Launch, StandInError> {
         let local = |arg: &String| local_path(arg, mounted).unwrap_or_else(|| arg.clone()).into();
         let mut env = Vec::new();
         for variable in container.env.iter().flatten() {
@@ -115,7 +115,7 @@ impl Pod {
             env.push(("KUBECONFIG".to_owned(), account.into()));
         }
         let log = format!("{}.{}.{}.log", self.namespace, self.name, container.name);
-        Ok(Recipe {
+        Ok(Launch {
             name: container.name.clone(),
             namespace: self.namespace.clone(),
             title: format!("{}/{}", self.name, container.name),
@@ -131,56 +131,61 @@ impl Pod {
             (Some(value), _) => Ok(value.into()),
             (None, Some("metadata.name")) => Ok((&self.name).into()),
             (None, Some("metadata.namespace")) => Ok((&self.namespace).into()),
-            _ => Err(StandInError::Beyond(format!(
+            _ => Err(StandInError::Unsupported(format!(
                 "variable {} has no value and is neither the pod's name nor its namespace",
                 variable.name
             ))),
         }
     }
 
-    /// Whether all of it runs.
+    /// Returns true if all containers are running.
     pub(super) fn is_ready(&self) -> bool {
-        self.processes.iter().all(Process::runs)
+        self.processes.iter().all(ContainerProcess::is_running)
     }
 
-    /// When a container of it is to be started again, if one is.
+    /// Returns the time of the next restart, if a container has exited.
     pub(super) fn due(&self) -> Option<Mono> {
-        self.processes.iter().filter(|process| !process.runs()).map(Process::due).min()
+        self.processes
+            .iter()
+            .filter(|process| !process.is_running())
+            .map(ContainerProcess::due)
+            .min()
     }
 
-    /// Starts again whatever has ended and is due.
+    /// Restarts the exited containers whose backoff has passed.
     pub(super) async fn restart(&mut self, shared: &Shared) -> Result<(), StandInError> {
-        let due = |process: &&mut Process| !process.runs() && process.due() <= Mono::now();
+        let due =
+            |process: &&mut ContainerProcess| !process.is_running() && process.due() <= Mono::now();
         let restarts = self.processes.iter_mut().filter(due);
         let outcome = try_join_all(restarts.map(|process| process.restart(shared))).await;
-        self.show(shared);
+        self.publish_containers(shared);
         outcome.map(drop)
     }
 
-    /// Waits until a container that runs has ended.
-    pub(super) async fn loses_one(&self) {
-        let running = self.processes.iter().filter(|process| process.runs());
-        let ends: Vec<_> = running.map(|process| Box::pin(process.child.ended())).collect();
-        if ends.is_empty() {
+    /// Waits until a running container exits.
+    pub(super) async fn await_exit(&self) {
+        let running = self.processes.iter().filter(|process| process.is_running());
+        let exits: Vec<_> = running.map(|process| Box::pin(process.child.ended())).collect();
+        if exits.is_empty() {
             std::future::pending::<()>().await;
         }
-        select_all(ends).await;
+        select_all(exits).await;
     }
 
-    /// Ends it.
+    /// Stops the containers and deletes the volumes.
     pub(super) async fn stop(self, shared: &Shared) {
         join_all(self.processes.iter().map(|process| process.child.stop(GRACE))).await;
         locked(&shared.containers).remove(&self.name);
-        volumes::discard(shared, &self.dir);
+        volumes::remove_all(shared, &self.dir);
     }
 
-    /// Lets others see its containers.
-    fn show(&self, shared: &Shared) {
-        let container = |process: &Process| Container {
+    /// Updates the list that [`super::StandIn::containers`] returns.
+    fn publish_containers(&self, shared: &Shared) {
+        let container = |process: &ContainerProcess| Container {
             namespace: self.namespace.clone(),
             deployment: self.deployment.clone(),
             pod: self.name.clone(),
-            name: process.recipe.name.clone(),
+            name: process.launch.name.clone(),
             child: process.child.clone(),
         };
         let containers = self.processes.iter().map(container).collect();

@@ -1,4 +1,4 @@
-//! Volumes as folders.
+//! Writes a pod's ConfigMap and Secret volumes to local directories, in place of mounts.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -6,17 +6,17 @@ use std::path::{Path, PathBuf};
 use k8s_openapi::api::core::v1::{ConfigMap, PodSpec, Secret, Volume};
 use kube::api::Api;
 
-use super::network::Surroundings;
+use super::network::PodNetwork;
 use super::{Shared, StandInError, locked};
-use crate::deploy::write_owned;
+use crate::deploy::write_atomic;
 
 /// The folder of each volume, by the volume's name.
 pub(super) type Folders = BTreeMap<String, PathBuf>;
 
-/// Fills the volumes of a pod, in folders below `dir`.
-pub(super) async fn fill(
+/// Writes all volumes below `dir`. Returns each mount path with its local directory.
+pub(super) async fn mount_all(
     shared: &Shared,
-    around: &Surroundings<'_>,
+    network: &PodNetwork<'_>,
     pod: &PodSpec,
     dir: &Path,
 ) -> Result<Vec<(String, PathBuf)>, StandInError> {
@@ -26,12 +26,12 @@ pub(super) async fn fill(
     let mounted = mounted(pod, &folders);
     for volume in volumes {
         let folder = &folders[&volume.name];
-        one(shared, around, volume, folder, &mounted).await?;
+        write_volume(shared, network, volume, folder, &mounted).await?;
     }
     Ok(mounted)
 }
 
-/// Where each path that a container sees is really.
+/// Pairs each mount path with its local directory.
 fn mounted(pod: &PodSpec, folders: &Folders) -> Vec<(String, PathBuf)> {
     let mounts = pod.containers.iter().flat_map(|container| container.volume_mounts.iter());
     let mounts = mounts.flatten();
@@ -43,32 +43,32 @@ fn mounted(pod: &PodSpec, folders: &Folders) -> Vec<(String, PathBuf)> {
         .collect()
 }
 
-async fn one(
+async fn write_volume(
     shared: &Shared,
-    around: &Surroundings<'_>,
+    network: &PodNetwork<'_>,
     volume: &Volume,
     folder: &Path,
     mounted: &[(String, PathBuf)],
 ) -> Result<(), StandInError> {
-    let (client, namespace) = (shared.client.clone(), around.namespace);
+    let (client, namespace) = (shared.client.clone(), network.namespace);
     if let Some(source) = &volume.config_map {
         let maps: Api<ConfigMap> = Api::namespaced(client, namespace);
         let map = maps.get(&source.name).await;
         let map = map.map_err(StandInError::api(format!("reading ConfigMap {}", source.name)))?;
         for (name, text) in map.data.unwrap_or_default() {
-            let text = around.localised(shared, &text, mounted).await?;
+            let text = network.rewrite_config(shared, &text, mounted).await?;
             write(&folder.join(name), text.as_bytes())?;
         }
         return Ok(());
     }
     let name = volume.secret.as_ref().and_then(|source| source.secret_name.as_ref());
     let Some(name) = name else {
-        return Err(StandInError::Beyond(format!(
+        return Err(StandInError::Unsupported(format!(
             "volume {} is neither a ConfigMap nor a Secret",
             volume.name
         )));
     };
-    // First, so that no change is missed in between.
+    // Register before reading, so that no update is missed.
     let key = (namespace.to_owned(), name.clone());
     locked(&shared.mounts).entry(key).or_default().push(folder.to_owned());
     let secrets: Api<Secret> = Api::namespaced(client, namespace);
@@ -77,7 +77,7 @@ async fn one(
     write_secret(folder, &secret)
 }
 
-/// Writes a Secret's data, a file a key, none of which is ever half there.
+/// Writes each key of a Secret to a file, atomically.
 pub(super) fn write_secret(folder: &Path, secret: &Secret) -> Result<(), StandInError> {
     for (name, content) in secret.data.iter().flatten() {
         let (path, beside) = (folder.join(name), folder.join(format!(".{name}")));
@@ -88,8 +88,8 @@ pub(super) fn write_secret(folder: &Path, secret: &Secret) -> Result<(), StandIn
     Ok(())
 }
 
-/// Forgets the volumes of a pod that is gone, and deletes them.
-pub(super) fn discard(shared: &Shared, dir: &Path) {
+/// Unregisters and deletes the volumes of a stopped pod.
+pub(super) fn remove_all(shared: &Shared, dir: &Path) {
     for folders in locked(&shared.mounts).values_mut() {
         folders.retain(|folder| !folder.starts_with(dir));
     }
@@ -102,5 +102,5 @@ pub(super) fn discard(shared: &Shared, dir: &Path) {
 
 fn write(path: &Path, content: &[u8]) -> Result<(), StandInError> {
     let action = format!("writing {}", path.display());
-    write_owned(path, content).map_err(StandInError::io(action))
+    write_atomic(path, content).map_err(StandInError::io(action))
 }

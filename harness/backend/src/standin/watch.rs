@@ -1,4 +1,4 @@
-//! Which Deployments there are, and what becomes of the Secrets they mount.
+//! Watches the operator's Deployments and Secrets, and passes changes on to the local pods.
 
 use std::collections::{HashMap, HashSet};
 use std::pin::pin;
@@ -14,19 +14,20 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::{Shared, locked, volumes, workload};
+use crate::controller::MANAGED_SELECTOR;
 
 type Key = (String, String);
 
-/// Runs every Deployment in a task of its own.
+/// Runs each Deployment in its own task, and sends it every update.
 pub(super) async fn deployments(shared: Arc<Shared>) {
     let api: Api<Deployment> = Api::all(shared.client.clone());
-    let selected = watcher::Config::default().labels(&shared.spec.selector);
+    let selected = watcher::Config::default().labels(MANAGED_SELECTOR);
     let mut events = pin!(watcher(api, selected).default_backoff());
-    let mut wanted: HashMap<Key, watch::Sender<Option<Arc<Deployment>>>> = HashMap::new();
+    let mut senders: HashMap<Key, watch::Sender<Option<Arc<Deployment>>>> = HashMap::new();
     let mut listed: HashSet<Key> = HashSet::new();
     let mut running = JoinSet::new();
     while let Some(event) = events.next().await {
-        // Those that have ended need no more looking after.
+        // Reap finished tasks.
         while running.try_join_next().is_some() {}
         match event {
             Ok(watcher::Event::Init) => listed.clear(),
@@ -34,18 +35,18 @@ pub(super) async fn deployments(shared: Arc<Shared>) {
                 let key = key(&deployment);
                 listed.insert(key.clone());
                 let deployment = Some(Arc::new(deployment));
-                match wanted.get(&key) {
+                match senders.get(&key) {
                     Some(sender) => drop(sender.send_replace(deployment)),
                     None => {
                         let (sender, receiver) = watch::channel(deployment);
-                        wanted.insert(key.clone(), sender);
+                        senders.insert(key.clone(), sender);
                         running.spawn(workload::run(Arc::clone(&shared), key, receiver));
                     }
                 }
             }
-            // Its sender goes, and with it what it wanted.
-            Ok(watcher::Event::InitDone) => wanted.retain(|key, _| listed.contains(key)),
-            Ok(watcher::Event::Delete(deployment)) => drop(wanted.remove(&key(&deployment))),
+            // Dropping a sender stops that Deployment's task.
+            Ok(watcher::Event::InitDone) => senders.retain(|key, _| listed.contains(key)),
+            Ok(watcher::Event::Delete(deployment)) => drop(senders.remove(&key(&deployment))),
             Err(error) => tracing::warn!(%error, "the watch of Deployments ended with an error"),
         }
     }
@@ -55,10 +56,10 @@ fn key(deployment: &Deployment) -> Key {
     (deployment.namespace().unwrap_or_default(), deployment.name_any())
 }
 
-/// Brings changed Secrets to the pods that mount them.
+/// Rewrites mounted Secrets when they change.
 pub(super) async fn secrets(shared: Arc<Shared>) {
     let api: Api<Secret> = Api::all(shared.client.clone());
-    let selected = watcher::Config::default().labels(&shared.spec.selector);
+    let selected = watcher::Config::default().labels(MANAGED_SELECTOR);
     let mut changed = pin!(watcher(api, selected).default_backoff().applied_objects());
     while let Some(secret) = changed.next().await {
         match secret {

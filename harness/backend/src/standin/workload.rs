@@ -1,4 +1,5 @@
-//! A Deployment: as many pods of its template as it wants, told in its status.
+//! Imitates the Deployment controller: scales and rolls one Deployment's pods, and writes its
+//! status.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,18 +13,18 @@ use serde_json::{Value, json};
 use tokio::sync::watch;
 
 use super::pod::Pod;
-use super::{ADDRESS_ANNOTATION, Shared, StandInError, locked};
+use super::{Shared, StandInError, locked};
+use crate::controller::ADDRESS_ANNOTATION;
 use crate::controller::hash::hash;
 
-/// How soon a pod that could not be started is tried again, and at most.
-const FIRST_RETRY: Duration = Duration::from_millis(200);
-const LAST_RETRY: Duration = Duration::from_secs(10);
+/// Bounds of the backoff after a pod fails to start.
+const MIN_BACKOFF: Duration = Duration::from_millis(200);
+const MAX_BACKOFF: Duration = Duration::from_secs(10);
 
-/// What is to happen next.
+/// When to take the next step.
 enum Next {
-    /// There is more to do at once.
-    Again,
-    /// Nothing, until something changes, or until then.
+    Immediately,
+    /// After a change, or at the given time if that is earlier.
     Wait(Option<Mono>),
 }
 
@@ -32,19 +33,19 @@ struct Workload {
     api: Api<Deployment>,
     name: String,
     pods: Vec<Pod>,
-    /// Failures in a row.
+    /// Consecutive failed pod starts.
     failures: u32,
-    /// Before then no pod is started: the last could not be.
+    /// The end of the current backoff.
     not_before: Mono,
-    /// The status as last written, and of what.
+    /// The Deployment's UID and the status that was last written.
     written: Option<Value>,
 }
 
-/// Runs a Deployment until nobody wants it any more.
+/// Runs a Deployment until it is deleted.
 pub(super) async fn run(
     shared: Arc<Shared>,
     (namespace, name): (String, String),
-    mut wanted: watch::Receiver<Option<Arc<Deployment>>>,
+    mut desired: watch::Receiver<Option<Arc<Deployment>>>,
 ) {
     let api = Api::namespaced(shared.client.clone(), &namespace);
     let mut workload = Workload {
@@ -57,16 +58,16 @@ pub(super) async fn run(
         written: None,
     };
     loop {
-        let deployment = wanted.borrow_and_update().clone();
+        let deployment = desired.borrow_and_update().clone();
         let Some(deployment) = deployment else { break };
-        // What was lost is told before it is replaced, as a kubelet does.
-        workload.tell(&deployment).await;
+        // Report an exited container before replacing it, as a kubelet does.
+        workload.write_status(&deployment).await;
         let next = workload.step(&deployment).await;
-        workload.tell(&deployment).await;
+        workload.write_status(&deployment).await;
         let wake = match next {
-            Next::Again => {
-                // Unless its sender is gone: then it is deleted.
-                if wanted.has_changed().is_err() {
+            Next::Immediately => {
+                // A closed channel means that the Deployment was deleted.
+                if desired.has_changed().is_err() {
                     break;
                 }
                 continue;
@@ -74,17 +75,17 @@ pub(super) async fn run(
             Next::Wait(wake) => wake,
         };
         tokio::select! {
-            changed = wanted.changed() => if changed.is_err() { break },
-            () = workload.loses_one() => {}
-            () = until(wake) => {}
+            changed = desired.changed() => if changed.is_err() { break },
+            () = workload.await_exit() => {}
+            () = sleep_until(wake) => {}
         }
     }
     let Workload { pods, shared, name, .. } = workload;
     join_all(pods.into_iter().map(|pod| pod.stop(&shared))).await;
-    locked(&shared.troubles).remove(&name);
+    locked(&shared.problems).remove(&name);
 }
 
-async fn until(wake: Option<Mono>) {
+async fn sleep_until(wake: Option<Mono>) {
     match wake {
         Some(wake) => tokio::time::sleep(wake.since(Mono::now())).await,
         None => std::future::pending().await,
@@ -92,8 +93,8 @@ async fn until(wake: Option<Mono>) {
 }
 
 impl Workload {
-    /// Does one thing towards what is wanted. New pods come before old ones
-    /// go, one by one, as `maxSurge: 1, maxUnavailable: 0` says.
+    /// Starts, stops or restarts a pod. New pods start before old ones stop, one at a time, as with
+    /// `maxUnavailable: 0`.
     async fn step(&mut self, deployment: &Deployment) -> Next {
         let Some(spec) = &deployment.spec else { return Next::Wait(None) };
         let template = serde_json::to_value(&spec.template).unwrap_or_default();
@@ -105,12 +106,9 @@ impl Workload {
         }
         let old = self.pods.iter().position(|pod| pod.template != template);
         let surplus = old.or_else(|| (new > replicas).then(|| self.pods.len() - 1));
-        if let Some(place) = surplus {
-            self.pods.remove(place).stop(&self.shared).await;
-            return Next::Again;
-        }
-        if !self.shared.spec.restart {
-            return Next::Wait(None);
+        if let Some(index) = surplus {
+            self.pods.remove(index).stop(&self.shared).await;
+            return Next::Immediately;
         }
         self.restart(deployment).await
     }
@@ -123,7 +121,7 @@ impl Workload {
             Ok(pod) => {
                 self.pods.push(pod);
                 self.succeeded();
-                Next::Again
+                Next::Immediately
             }
             Err(error) => Next::Wait(Some(self.failed(&error))),
         }
@@ -135,50 +133,50 @@ impl Workload {
         if first > Mono::now() {
             return Next::Wait(Some(first));
         }
-        // Until it runs again it is not ready, however soon that is.
-        self.tell(deployment).await;
+        // Report the pod as unready, however fast it restarts.
+        self.write_status(deployment).await;
         let shared = Arc::clone(&self.shared);
         for pod in self.pods.iter_mut().filter(|pod| !pod.is_ready()) {
             if let Err(error) = pod.restart(&shared).await {
                 let trouble = format!("Deployment {}: {error}", self.name);
                 tracing::warn!(trouble, "cannot restart a container");
-                locked(&shared.troubles).insert(self.name.clone(), trouble);
+                locked(&shared.problems).insert(self.name.clone(), trouble);
             }
         }
-        Next::Again
+        Next::Immediately
     }
 
     fn succeeded(&mut self) {
         self.failures = 0;
-        locked(&self.shared.troubles).remove(&self.name);
+        locked(&self.shared.problems).remove(&self.name);
     }
 
-    /// Remembers what went wrong; when to try again.
+    /// Records the error and returns the time of the next attempt.
     fn failed(&mut self, error: &StandInError) -> Mono {
-        let wait = FIRST_RETRY.saturating_mul(1 << self.failures.min(16)).min(LAST_RETRY);
+        let wait = MIN_BACKOFF.saturating_mul(1 << self.failures.min(16)).min(MAX_BACKOFF);
         self.failures += 1;
         self.not_before = Mono::now().plus(wait);
         let trouble = format!("Deployment {}: {error}", self.name);
         tracing::warn!(trouble, "cannot start a pod");
-        locked(&self.shared.troubles).insert(self.name.clone(), trouble);
+        locked(&self.shared.problems).insert(self.name.clone(), trouble);
         self.not_before
     }
 
-    async fn loses_one(&self) {
-        let losses: Vec<_> = self.pods.iter().map(|pod| Box::pin(pod.loses_one())).collect();
-        if losses.is_empty() {
+    async fn await_exit(&self) {
+        let exits: Vec<_> = self.pods.iter().map(|pod| Box::pin(pod.await_exit())).collect();
+        if exits.is_empty() {
             std::future::pending::<()>().await;
         }
-        select_all(losses).await;
+        select_all(exits).await;
     }
 
-    /// Writes the status, and the address, if they are not written yet.
-    async fn tell(&mut self, deployment: &Deployment) {
+    /// Writes the status and the address annotation if they have changed.
+    async fn write_status(&mut self, deployment: &Deployment) {
         let template = deployment.spec.as_ref().map(|spec| &spec.template);
         let template = hash(&serde_json::to_value(template).unwrap_or_default());
         let ready = self.pods.iter().filter(|pod| pod.is_ready()).count();
         let updated = self.pods.iter().filter(|pod| pod.template == template).count();
-        let wanted = deployment.spec.as_ref().and_then(|spec| spec.replicas).unwrap_or(1);
+        let desired = deployment.spec.as_ref().and_then(|spec| spec.replicas).unwrap_or(1);
         let status = json!({
             "observedGeneration": deployment.metadata.generation,
             "replicas": self.pods.len(),
@@ -186,13 +184,13 @@ impl Workload {
             "readyReplicas": ready,
             "availableReplicas": ready,
             "unavailableReplicas":
-                usize::try_from(wanted).unwrap_or(0).saturating_sub(ready),
+                usize::try_from(desired).unwrap_or(0).saturating_sub(ready),
         });
-        let said = json!([deployment.uid(), status]);
-        if self.written.as_ref() != Some(&said) {
+        let current = json!([deployment.uid(), status]);
+        if self.written.as_ref() != Some(&current) {
             let patch = Patch::Merge(json!({ "status": status }));
-            let told = self.api.patch_status(&self.name, &PatchParams::default(), &patch).await;
-            self.written = told.map(|_| said).map_err(|e| self.untold(&e)).ok();
+            let patched = self.api.patch_status(&self.name, &PatchParams::default(), &patch).await;
+            self.written = patched.map(|_| current).map_err(|e| self.log_write_error(&e)).ok();
         }
         if ready > 0
             && let Some(address) = self.address(deployment)
@@ -200,16 +198,16 @@ impl Workload {
         {
             let patch = json!({ "metadata": { "annotations": { ADDRESS_ANNOTATION: address } } });
             let patch = Patch::Merge(patch);
-            let told = self.api.patch(&self.name, &PatchParams::default(), &patch).await;
-            let _ = told.map_err(|e| self.untold(&e));
+            let patched = self.api.patch(&self.name, &PatchParams::default(), &patch).await;
+            let _ = patched.map_err(|e| self.log_write_error(&e));
         }
     }
 
-    fn untold(&self, error: &kube::Error) {
+    fn log_write_error(&self, error: &kube::Error) {
         tracing::warn!(%error, name = self.name, "cannot write the status of the Deployment");
     }
 
-    /// Where the first port of the Deployment's containers is.
+    /// Returns the local address of the Deployment's first container port.
     fn address(&self, deployment: &Deployment) -> Option<String> {
         let spec = deployment.spec.as_ref()?.template.spec.as_ref()?;
         let mut ports = spec.containers.iter().flat_map(|one| one.ports.iter().flatten());

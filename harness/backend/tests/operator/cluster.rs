@@ -1,6 +1,6 @@
-//! The clusters on which the tests stand: one that has no nodes, and one of kind's. Tests
-//! that run at the same time share them, and take turns: the Todo's definition is the
-//! whole cluster's.
+//! The clusters for operator tests: a local control plane without nodes, and a kind cluster.
+//!
+//! Tests share a cluster but use it one at a time, because the Todo CRD is cluster-wide.
 
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,30 +12,30 @@ use kab_backend::pods::PodsSpec;
 use kab_lab::assets::Finder;
 use kab_lab::engine::Engine;
 use kab_lab::image::pack;
-use kab_lab::keep::{LabDir, Labs};
 use kab_lab::kind::{Components, Kind, KindSpec};
 use kab_lab::local::{Flags, Local, LocalSpec};
 use kab_lab::process::Supervisor;
 use kab_lab::progress::Silent;
+use kab_lab::state::{LabDir, Labs};
 use serde_json::json;
 use tokio::sync::{Mutex, MutexGuard};
 
 /// What runs an instance's pods.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum On {
-    /// The stand-in, as processes of this machine.
+pub enum PodRuntime {
+    /// The stand-in, with local processes.
     Processes,
-    /// The cluster itself.
+    /// The nodes of a kind cluster.
     Nodes,
 }
 
-/// The versions that instances can have: every node has their images.
+/// The images that are loaded onto every node.
 const IMAGES: [&str; 2] = ["kab:1.0.0", "kab:1.1.0"];
 
-/// Whether there can be nodes: they take a container engine. Where there is none the tests
-/// say so and pass, unless `KAB_REQUIRE_KIND` is set: CI sets it.
+/// Returns true if there is a container engine for kind. Without one, tests are skipped, or fail
+/// if `KAB_REQUIRE_KIND` is set, as in CI.
 #[allow(clippy::print_stderr)]
-pub fn can_have_nodes() -> bool {
+pub fn kind_is_available() -> bool {
     match Engine::find() {
         Ok(_) => true,
         Err(error) if std::env::var_os("KAB_REQUIRE_KIND").is_none() => {
@@ -46,27 +46,27 @@ pub fn can_have_nodes() -> bool {
     }
 }
 
-/// A cluster. It ends, and its files go, with the last test that has it.
+/// A cluster that is deleted when the last test drops it.
 pub struct Cluster {
-    made: Made,
-    /// A test has failed on it, and may have left anything.
-    spoilt: AtomicBool,
+    provider: Provider,
+    /// Set when a test fails, because it may have left objects behind.
+    dirty: AtomicBool,
 }
 
-enum Made {
+enum Provider {
     Local {
         local: Box<Local>,
         _supervisor: Supervisor,
         _dir: tempfile::TempDir,
     },
-    /// Its folder is that of a lab: whatever ends the tests, `kab clean` finds the nodes.
+    /// Uses a `LabDir`, so that `kab clean` finds the nodes if the tests are killed.
     Kind {
         kind: Box<Kind>,
         _dir: LabDir,
     },
 }
 
-/// What tests share that are on the same cluster.
+/// A lazily started cluster, and the lock that serializes its tests.
 struct Shared {
     cluster: Mutex<Weak<Cluster>>,
     turn: Mutex<()>,
@@ -80,58 +80,58 @@ impl Shared {
         Self { cluster: Mutex::const_new(Weak::new()), turn: Mutex::const_new(()) }
     }
 
-    async fn cluster(&self, on: On) -> Arc<Cluster> {
+    async fn cluster(&self, runtime: PodRuntime) -> Arc<Cluster> {
         let mut shared = self.cluster.lock().await;
         if let Some(cluster) = shared.upgrade()
-            && !cluster.spoilt.load(Ordering::Relaxed)
+            && !cluster.dirty.load(Ordering::Relaxed)
         {
             return cluster;
         }
         install_tls_provider();
-        let made = match on {
-            On::Processes => local().await,
-            On::Nodes => kind().await,
+        let provider = match runtime {
+            PodRuntime::Processes => local().await,
+            PodRuntime::Nodes => kind().await,
         };
-        let cluster = Arc::new(Cluster { made, spoilt: AtomicBool::new(false) });
+        let cluster = Arc::new(Cluster { provider, dirty: AtomicBool::new(false) });
         *shared = Arc::downgrade(&cluster);
         cluster
     }
 }
 
 impl Cluster {
-    /// Waits for its turn, and has a cluster to itself.
-    pub async fn take(on: On) -> (Arc<Self>, MutexGuard<'static, ()>) {
-        let shared = match on {
-            On::Processes => &PROCESSES,
-            On::Nodes => &NODES,
+    /// Waits for exclusive use of a cluster.
+    pub async fn take(runtime: PodRuntime) -> (Arc<Self>, MutexGuard<'static, ()>) {
+        let shared = match runtime {
+            PodRuntime::Processes => &PROCESSES,
+            PodRuntime::Nodes => &NODES,
         };
-        // Had while it waits, or it would end with the test before.
-        let cluster = shared.cluster(on).await;
+        // Hold a reference while waiting, or the cluster would stop with the previous test.
+        let cluster = shared.cluster(runtime).await;
         let turn = shared.turn.lock().await;
-        if !cluster.spoilt.load(Ordering::Relaxed) {
+        if !cluster.dirty.load(Ordering::Relaxed) {
             return (cluster, turn);
         }
-        // First, or there would be two.
+        // Drop the old cluster first, so that only one runs.
         drop(cluster);
-        (shared.cluster(on).await, turn)
+        (shared.cluster(runtime).await, turn)
     }
 
-    /// What a test that fails leaves would make the others fail.
-    pub fn spoil(&self) {
-        self.spoilt.store(true, Ordering::Relaxed);
+    /// Makes later tests start a new cluster.
+    pub fn mark_dirty(&self) {
+        self.dirty.store(true, Ordering::Relaxed);
     }
 
-    /// Of an administrator.
+    /// Returns the administrator's kubeconfig.
     pub fn kubeconfig(&self) -> &Path {
-        match &self.made {
-            Made::Local { local, .. } => local.kubeconfig(),
-            Made::Kind { kind, .. } => kind.kubeconfig(),
+        match &self.provider {
+            Provider::Local { local, .. } => local.kubeconfig(),
+            Provider::Kind { kind, .. } => kind.kubeconfig(),
         }
     }
 
-    /// The system of `deploy` in pods of the cluster's, if it runs any.
+    /// Returns the settings to run `deploy` in pods, or `None` if the cluster has no nodes.
     pub fn pods(&self, deploy: &DeploySpec) -> Option<PodsSpec> {
-        let Made::Kind { kind, .. } = &self.made else { return None };
+        let Provider::Kind { kind, .. } = &self.provider else { return None };
         let namespace = &deploy.namespace;
         let (spans_dir, prefix) = (kind.evidence(), format!("{namespace}-"));
         Some(PodsSpec {
@@ -143,18 +143,18 @@ impl Cluster {
     }
 }
 
-async fn local() -> Made {
+async fn local() -> Provider {
     let dir = tempfile::tempdir().unwrap();
     let supervisor = Supervisor::new().unwrap();
     let assets = Finder::from_env(Vec::new()).unwrap().find(false, &Silent).unwrap();
     let spec = LocalSpec::default();
     let local = Local::start(&spec, &assets, dir.path(), &supervisor, &Silent).await.unwrap();
-    Made::Local { local: Box::new(local), _supervisor: supervisor, _dir: dir }
+    Provider::Local { local: Box::new(local), _supervisor: supervisor, _dir: dir }
 }
 
-async fn kind() -> Made {
+async fn kind() -> Provider {
     let labs = Labs::from_env().unwrap();
-    // Of tests that were killed.
+    // Remove the clusters of killed test runs.
     labs.sweep().unwrap();
     let dir = labs.create(None).unwrap();
     let archive = dir.path().join("kab.tar");
@@ -163,8 +163,7 @@ async fn kind() -> Made {
         let program = env!("CARGO_BIN_EXE_kab-app");
         move || pack(program.as_ref(), &IMAGES.map(str::to_owned), &archive)
     });
-    // A container that ends is started again at once, and a Secret that changes is brought to
-    // its pods within seconds: both may take minutes otherwise.
+    // Restart containers and update mounted Secrets within seconds instead of minutes.
     let kubelet = json!({
         "kind": "KubeletConfiguration",
         "featureGates": { "KubeletCrashLoopBackOffMax": true },
@@ -182,9 +181,9 @@ async fn kind() -> Made {
         ..KindSpec::default()
     };
     let supervisor = Supervisor::new().unwrap();
-    let made = Kind::create(&spec, &dir, &supervisor, &Silent).await;
-    let kind = made.unwrap_or_else(|error| panic!("{error}"));
+    let provider = Kind::create(&spec, &dir, &supervisor, &Silent).await;
+    let kind = provider.unwrap_or_else(|error| panic!("{error}"));
     packing.await.unwrap().unwrap();
     kind.load(&archive, &spec.logs, &supervisor, &Silent).await.unwrap();
-    Made::Kind { kind: Box::new(kind), _dir: dir }
+    Provider::Kind { kind: Box::new(kind), _dir: dir }
 }

@@ -1,59 +1,83 @@
-//! An operator and its instances, whoever runs their pods.
+//! One interface to a running operator, so that a test works with both processes and pods.
 
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::Pod;
 use kab_backend::controller::{BackendSpec, INSTANCE_LABEL, K8sAsBackend};
 use kab_backend::deploy::DeployError;
-use kab_backend::operator::{FIRST, OperatorDeployed, Options};
-use kab_backend::pods::{self, OPERATORS};
+use kab_backend::operator::{FIRST, LocalOperator, Options, deploy_with, instance_spec};
+use kab_backend::pods::{self, OPERATOR_NAMESPACE};
 use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use kube::runtime::wait;
 
-use super::ground::{Ground, TIMEOUT};
+use super::fixture::{Fixture, TIMEOUT};
 
-pub enum Deployed {
-    Processes(OperatorDeployed),
-    Pods(pods::Deployed),
+pub enum RunningOperator {
+    Processes(Box<LocalOperator>),
+    Pods(Box<pods::KubernetesPods>),
 }
 
-impl Deployed {
-    /// Has an instance made, or changed, and waits until it is ready.
-    pub async fn make(
+impl Fixture {
+    /// Starts the operator and waits until the first instance is ready.
+    pub async fn deploy(&self) -> RunningOperator {
+        self.deploy_with(&Options::default()).await
+    }
+
+    pub async fn deploy_with(&self, options: &Options) -> RunningOperator {
+        let deployed = match &self.pods {
+            None => {
+                let first = instance_spec(&self.spec);
+                let deployed = deploy_with(&self.spec, options, &first, &self.supervisor).await;
+                deployed.map(Box::new).map(RunningOperator::Processes)
+            }
+            Some(spec) => pods::KubernetesPods::deploy(spec, options)
+                .await
+                .map(Box::new)
+                .map(RunningOperator::Pods),
+        };
+        match deployed {
+            Ok(deployed) => deployed,
+            Err(error) => panic!("{error}\n{}", self.logs().await),
+        }
+    }
+}
+
+impl RunningOperator {
+    /// Creates or updates an instance, and waits until it is ready.
+    pub async fn apply_instance(
         &self,
         namespace: &str,
         name: &str,
-        wanted: &BackendSpec,
+        desired: &BackendSpec,
     ) -> Result<K8sAsBackend, DeployError> {
         match self {
-            Self::Processes(system) => system.make(namespace, name, wanted).await,
-            Self::Pods(system) => system.make(namespace, name, wanted).await,
+            Self::Processes(system) => system.apply_instance(namespace, name, desired).await,
+            Self::Pods(system) => system.apply_instance(namespace, name, desired).await,
         }
     }
 
-    /// What tells each of the first instance's running containers called `name` from every
-    /// other there ever was.
-    pub async fn containers(&self, ground: &Ground, name: &str) -> BTreeSet<String> {
+    /// Returns the PIDs or container IDs of the first instance's containers named `name`.
+    pub async fn containers(&self, fixture: &Fixture, name: &str) -> BTreeSet<String> {
         let system = match self {
             Self::Processes(system) => system,
-            Self::Pods(_) => return in_pods(ground, name).await,
+            Self::Pods(_) => return container_ids(fixture, name).await,
         };
         let all = system.containers(FIRST, name).into_iter();
         all.map(|container| container.child.pid().to_string()).collect()
     }
 
-    /// Puts another operator in place of this one, which ends first.
-    pub async fn restart_operator(&mut self, ground: &Ground) {
+    /// Stops the operator, then starts a new one.
+    pub async fn restart_operator(&mut self, fixture: &Fixture) {
         let system = match self {
             Self::Processes(system) => system,
-            Self::Pods(_) => return end_operator(ground).await,
+            Self::Pods(_) => return delete_operator_pod(fixture).await,
         };
         system.operator().stop(TIMEOUT).await;
-        system.restart_operator(&Options::default(), &ground.supervisor).await.unwrap();
+        system.restart_operator(&Options::default(), &fixture.supervisor).await.unwrap();
     }
 
-    /// Stops the operator and all pods. What they saw is then complete.
+    /// Stops the operator and all pods, which flushes their spans.
     pub async fn stop(self) {
         match self {
             Self::Processes(system) => system.stop(TIMEOUT).await,
@@ -62,23 +86,24 @@ impl Deployed {
     }
 }
 
-async fn in_pods(ground: &Ground, name: &str) -> BTreeSet<String> {
-    let pods: Api<Pod> = Api::namespaced(ground.admin.clone(), &ground.spec.namespace);
+async fn container_ids(fixture: &Fixture, name: &str) -> BTreeSet<String> {
+    let pods: Api<Pod> = Api::namespaced(fixture.admin.clone(), &fixture.spec.namespace);
     let of_first = ListParams::default().labels(&format!("{INSTANCE_LABEL}={FIRST}"));
     let pods = pods.list(&of_first).await.unwrap().into_iter();
-    // One that is to end is none of the instance's any more.
+    // Ignore terminating pods.
     let pods = pods.filter(|pod| pod.metadata.deletion_timestamp.is_none());
     let containers = pods.filter_map(|pod| pod.status?.container_statuses).flatten();
     containers.filter(|container| container.name == name).filter_map(|c| c.container_id).collect()
 }
 
-/// Its Deployment puts another in its place.
-async fn end_operator(ground: &Ground) {
-    let pods: Api<Pod> = Api::namespaced(ground.admin.clone(), OPERATORS);
+/// Deletes the operator's pod, which its Deployment then replaces.
+async fn delete_operator_pod(fixture: &Fixture) {
+    let pods: Api<Pod> = Api::namespaced(fixture.admin.clone(), OPERATOR_NAMESPACE);
     for pod in pods.list(&ListParams::default()).await.unwrap() {
         let (name, uid) = (pod.name_any(), pod.uid().unwrap());
         pods.delete(&name, &Default::default()).await.unwrap();
-        let gone = wait::await_condition(pods.clone(), &name, wait::conditions::is_deleted(&uid));
-        tokio::time::timeout(TIMEOUT, gone).await.expect("it does not end").unwrap();
+        let deletion =
+            wait::await_condition(pods.clone(), &name, wait::conditions::is_deleted(&uid));
+        tokio::time::timeout(TIMEOUT, deletion).await.expect("it does not end").unwrap();
     }
 }

@@ -1,4 +1,4 @@
-//! What others change or delete is put right, and told.
+//! Tests that the operator repairs and reports objects that other clients change or delete.
 
 use kab_backend::defect::Defects;
 use kab_backend::operator::FIRST;
@@ -7,11 +7,11 @@ use kube::ResourceExt;
 use kube::api::{DeleteParams, DynamicObject, ObjectMeta, Patch, PatchParams};
 use serde_json::{Value, json};
 
-use super::cluster::On;
-use super::deployed::Deployed;
-use super::ground::Ground;
+use super::cluster::PodRuntime;
+use super::deployed::RunningOperator;
+use super::fixture::Fixture;
 
-/// An object, and how somebody changes it: a path in it, and what is then there.
+/// A change to one object: `value` replaces the field at the JSON pointer `path`.
 struct Drift {
     group: &'static str,
     plural: &'static str,
@@ -94,70 +94,74 @@ fn drifts() -> Vec<Drift> {
     ]
 }
 
-fn whole(object: &DynamicObject) -> Value {
+fn to_json(object: &DynamicObject) -> Value {
     serde_json::to_value(object).unwrap()
 }
 
-pub async fn every_kind_of_object_is_put_right_and_it_is_told(on: On) {
-    let ground = Ground::new(on, "drift", System::Hardened, Defects::none()).await;
-    let _deployed = ground.deploy().await;
+pub async fn drift_is_repaired_and_reported(runtime: PodRuntime) {
+    let fixture = Fixture::new(runtime, "drift", System::Hardened, Defects::none()).await;
+    let _deployed = fixture.deploy().await;
     for Drift { group, plural, name, path, value } in drifts() {
-        let api = ground.api(group, plural).await;
+        let api = fixture.api(group, plural).await;
         let before = api.get(name).await.unwrap();
         let title = format!("{} {name}", before.types.as_ref().unwrap().kind);
         let changed = format!("{title} was changed by another client");
-        // Changed. The definition says too little to be changed and remain one.
+        // Modify the object. The CRD, whose value is null, is only deleted.
         if value != json!(null) {
-            let was = whole(&before).pointer(path).cloned().unwrap();
-            assert_ne!(was, value, "{title}");
+            let original = to_json(&before).pointer(path).cloned().unwrap();
+            assert_ne!(original, value, "{title}");
             let patch = json!([{ "op": "replace", "path": path, "value": value }]);
             let patch = Patch::<()>::Json(serde_json::from_value(patch).unwrap());
             api.patch(name, &PatchParams::default(), &patch).await.unwrap();
-            // A key that is gone is no key: it is another one then.
-            let remade = path == "/data/tls.key";
-            let right = |object: &DynamicObject| {
-                let found = whole(object).pointer(path).cloned();
-                if remade { found.as_ref() != Some(&value) } else { found.as_ref() == Some(&was) }
+            // A lost private key cannot be restored, so the operator issues a new one.
+            let regenerated = path == "/data/tls.key";
+            let is_repaired = |object: &DynamicObject| {
+                let found = to_json(object).pointer(path).cloned();
+                if regenerated {
+                    found.as_ref() != Some(&value)
+                } else {
+                    found.as_ref() == Some(&original)
+                }
             };
-            ground.becomes(&api, name, &format!("put right at {path}"), right).await;
-            ground.told_of("DriftRepaired", &changed, before.uid().as_deref()).await;
+            fixture.await_object(&api, name, &format!("put right at {path}"), is_repaired).await;
+            fixture.await_event_for("DriftRepaired", &changed, before.uid().as_deref()).await;
         }
-        // Deleted. Todos go with their definition, so this comes last.
+        // Delete the object. The CRD is last in the list, because it takes all Todos with it.
         let before = api.get(name).await.unwrap();
         api.delete(name, &DeleteParams::default()).await.unwrap();
-        let anew = |object: &DynamicObject| object.uid() != before.uid();
-        let anew = ground.becomes(&api, name, "created it again", anew).await;
+        let recreated = |object: &DynamicObject| object.uid() != before.uid();
+        let recreated = fixture.await_object(&api, name, "created it again", recreated).await;
         let deleted = format!("{title} was deleted by another client");
-        ground.told_of("DriftRepaired", &deleted, anew.uid().as_deref()).await;
+        fixture.await_event_for("DriftRepaired", &deleted, recreated.uid().as_deref()).await;
     }
-    ground.first().await;
-    ground.delete_instance("drift", FIRST).await;
-    ground.has_nothing_of("drift", FIRST).await;
+    fixture.first().await;
+    fixture.delete_instance("drift", FIRST).await;
+    fixture.assert_removed("drift", FIRST).await;
 }
 
-/// Nobody interferes: nothing is told to be repaired, and nothing written.
-pub async fn what_is_in_line_is_left_alone(on: On) {
-    let ground = Ground::new(on, "calm", System::Hardened, Defects::none()).await;
-    let mut deployed = ground.deploy().await;
-    let deployments = ground.api("apps", "deployments").await;
-    // Whoever runs the pods writes into its status.
+/// Without drift, the operator writes nothing and reports no repair.
+pub async fn unchanged_objects_are_not_written(runtime: PodRuntime) {
+    let fixture = Fixture::new(runtime, "calm", System::Hardened, Defects::none()).await;
+    let mut deployed = fixture.deploy().await;
+    let deployments = fixture.api("apps", "deployments").await;
+    // Ignore the status, which the operator does not write.
     let written = async || {
         let ObjectMeta { generation, labels, annotations, .. } =
             deployments.get("kab01-app").await.unwrap().metadata;
         (generation, labels, annotations)
     };
     let before = written().await;
-    // Another operator looks at everything anew.
-    deployed.restart_operator(&ground).await;
-    // It has when it has told of a change that comes after.
-    let services = ground.api("", "services").await;
+    // A new operator reconciles everything again.
+    deployed.restart_operator(&fixture).await;
+    // The repair of a later change proves that it has done so.
+    let services = fixture.api("", "services").await;
     let patch = json!({ "spec": { "selector": { "app.kubernetes.io/component": "x" } } });
     services.patch("kab01-app", &PatchParams::default(), &Patch::Merge(&patch)).await.unwrap();
-    ground.told("DriftRepaired", "Service kab01-app").await;
-    assert_eq!(ground.events("DriftRepaired").await.len(), 1);
-    assert!(ground.events("Changed").await.is_empty());
+    fixture.await_event("DriftRepaired", "Service kab01-app").await;
+    assert_eq!(fixture.events("DriftRepaired").await.len(), 1);
+    assert!(fixture.events("Changed").await.is_empty());
     assert_eq!(written().await, before);
-    ground.delete_instance("calm", FIRST).await;
+    fixture.delete_instance("calm", FIRST).await;
 }
 
 /// Kubernetes can fail to delete a CRD, and then leave it for minutes.
@@ -165,9 +169,10 @@ pub async fn what_is_in_line_is_left_alone(on: On) {
 async fn a_failed_deletion_of_the_definition_is_tried_again() {
     const NAME: &str = "todos.k8sasbackend.com";
     const RETRIED: &str = "k8s-as-backend.example.com/deletion-retried";
-    let ground = Ground::new(On::Processes, "stuck", System::Hardened, Defects::none()).await;
-    let _deployed = ground.deploy().await;
-    let definitions = ground.api("apiextensions.k8s.io", "customresourcedefinitions").await;
+    let fixture =
+        Fixture::new(PodRuntime::Processes, "stuck", System::Hardened, Defects::none()).await;
+    let _deployed = fixture.deploy().await;
+    let definitions = fixture.api("apiextensions.k8s.io", "customresourcedefinitions").await;
     let merge = async |patch: Value| {
         let patch = Patch::Merge(patch);
         definitions.patch(NAME, &PatchParams::default(), &patch).await.unwrap();
@@ -176,12 +181,12 @@ async fn a_failed_deletion_of_the_definition_is_tried_again() {
     let before = definitions.get(NAME).await.unwrap();
     definitions.delete(NAME, &DeleteParams::default()).await.unwrap();
 
-    // Kubernetes has succeeded: what is left is not its task.
+    // Kubernetes has finished its part; only the test's finalizer remains.
     let completed = |definition: &DynamicObject| {
         definition.data["status"]["conditions"].to_string().contains("InstanceDeletionCompleted")
     };
-    ground.becomes(&definitions, NAME, "without objects", completed).await;
-    ground.told("Failed", "the object is still being deleted").await;
+    fixture.await_object(&definitions, NAME, "without objects", completed).await;
+    fixture.await_event("Failed", "the object is still being deleted").await;
     assert!(!definitions.get(NAME).await.unwrap().annotations().contains_key(RETRIED));
 
     let failed = json!({ "status": { "conditions": [{
@@ -192,42 +197,42 @@ async fn a_failed_deletion_of_the_definition_is_tried_again() {
     let failed = Patch::Merge(failed);
     definitions.patch_status(NAME, &PatchParams::default(), &failed).await.unwrap();
     let retried = |definition: &DynamicObject| definition.annotations().contains_key(RETRIED);
-    ground.becomes(&definitions, NAME, "tried again", retried).await;
+    fixture.await_object(&definitions, NAME, "tried again", retried).await;
 
     merge(json!({ "metadata": { "finalizers": null } })).await;
-    let anew = |definition: &DynamicObject| definition.uid() != before.uid();
-    ground.becomes(&definitions, NAME, "created it again", anew).await;
-    ground.first().await;
-    ground.delete_instance("stuck", FIRST).await;
+    let recreated = |definition: &DynamicObject| definition.uid() != before.uid();
+    fixture.await_object(&definitions, NAME, "created it again", recreated).await;
+    fixture.first().await;
+    fixture.delete_instance("stuck", FIRST).await;
 }
 
-/// A container that ends is started again, and counts only when it runs: by the stand-in.
-/// Elsewhere that is Kubernetes' own.
+/// The stand-in reports an exited container as unready and restarts it, as a kubelet would.
 #[tokio::test]
 async fn a_container_that_dies_is_started_again() {
-    let ground = Ground::new(On::Processes, "dies", System::Hardened, Defects::none()).await;
-    let Deployed::Processes(deployed) = ground.deploy().await else { unreachable!() };
+    let fixture =
+        Fixture::new(PodRuntime::Processes, "dies", System::Hardened, Defects::none()).await;
+    let RunningOperator::Processes(deployed) = fixture.deploy().await else { unreachable!() };
     let mut deaths = deployed.standin().deaths();
     let victim = deployed.child(FIRST, "gateway").unwrap();
-    let deployments = ground.api("apps", "deployments").await;
+    let deployments = fixture.api("apps", "deployments").await;
     let ready = |count: u64| {
         move |object: &DynamicObject| {
-            // None is not written down.
+            // The API server omits a count of zero.
             let ready = object.data.pointer("/status/readyReplicas");
             ready.and_then(Value::as_u64).unwrap_or(0) == count
         }
     };
-    // Killed when the watch is under way: else it may come too late.
+    // Kill only once the watch runs, or it could miss the unready state.
     let not_ready = |object: &DynamicObject| {
         victim.kill();
         ready(0)(object)
     };
-    ground.becomes(&deployments, "kab01-app", "not ready", not_ready).await;
-    ground.becomes(&deployments, "kab01-app", "ready", ready(1)).await;
+    fixture.await_object(&deployments, "kab01-app", "not ready", not_ready).await;
+    fixture.await_object(&deployments, "kab01-app", "ready", ready(1)).await;
     let successor = deployed.child(FIRST, "gateway").unwrap();
     assert_ne!(successor.pid(), victim.pid());
-    // Killed by whoever has the handle, it was asked for: no death is told.
+    // A kill through the handle is not an unexpected exit.
     assert!(deaths.try_recv().is_err());
-    ground.first().await;
-    ground.delete_instance("dies", FIRST).await;
+    fixture.first().await;
+    fixture.delete_instance("dies", FIRST).await;
 }

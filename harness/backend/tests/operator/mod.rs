@@ -1,58 +1,53 @@
-//! The operator against real apiservers: with processes in place of pods, and in clusters
-//! of kind's, which run them.
-
-// Helpers of tests are tests, to everybody but clippy.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+//! Tests the operator against real API servers, with pods as local processes and on kind nodes.
 
 mod cluster;
 mod crash;
 mod deployed;
 mod drift;
-mod ground;
+mod fixture;
+mod inspect;
 mod lifecycle;
-mod look;
 mod rotation;
 
-/// Makes tests of functions that take what is to run the pods.
+/// Generates a test for each function, with the given `PodRuntime`.
 macro_rules! tests {
-    (on $on:ident if $possible:expr; $($module:ident::$test:ident,)*) => {
+    (runtime $runtime:ident if $possible:expr; $($module:ident::$test:ident,)*) => {
         $(
             #[tokio::test]
             async fn $test() {
                 if $possible {
-                    crate::operator::$module::$test(crate::operator::cluster::On::$on).await;
+                    crate::operator::$module::$test(crate::operator::cluster::PodRuntime::$runtime).await;
                 }
             }
         )*
     };
 }
 
-/// Makes two tests of each.
-macro_rules! everywhere {
+/// Generates a test for each function and each `PodRuntime`.
+macro_rules! on_both_runtimes {
     ($($module:ident::$test:ident,)*) => {
         mod processes {
-            tests! { on Processes if true; $($module::$test,)* }
+            tests! { runtime Processes if true; $($module::$test,)* }
         }
 
-        /// All in one place, and so one after another: there is always one that has the
-        /// cluster then, and it is made only once.
+        /// One module keeps these tests consecutive, so that they share a single kind cluster.
         mod nodes {
             tests! {
-                on Nodes if crate::operator::cluster::can_have_nodes();
-                crash::an_operator_that_dies_again_and_again_finishes,
+                runtime Nodes if crate::operator::cluster::kind_is_available();
+                crash::operator_converges_despite_repeated_crashes,
                 $($module::$test,)*
             }
         }
     };
 }
 
-everywhere! {
-    drift::every_kind_of_object_is_put_right_and_it_is_told,
-    drift::what_is_in_line_is_left_alone,
-    lifecycle::a_policy_takes_the_webhooks_place_and_the_other_way_round,
-    lifecycle::an_instance_is_made_works_and_leaves_nothing,
-    lifecycle::one_is_upgraded_and_the_one_beside_it_is_left_alone,
+on_both_runtimes! {
+    drift::drift_is_repaired_and_reported,
+    drift::unchanged_objects_are_not_written,
+    lifecycle::instance_switches_from_policy_to_webhook,
+    lifecycle::instance_is_created_and_fully_removed,
+    lifecycle::upgrade_does_not_affect_other_instances,
     lifecycle::size_and_version_are_rolled_out,
-    lifecycle::what_the_apiserver_refuses_is_in_the_conditions,
-    rotation::no_write_is_refused_while_certificates_change,
+    lifecycle::rejected_objects_appear_in_conditions,
+    rotation::rotation_fails_no_write,
 }

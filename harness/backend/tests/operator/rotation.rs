@@ -1,4 +1,4 @@
-//! Certificates change while writes go on.
+//! Tests that no write fails while the operator rotates the webhook's certificate.
 
 use std::collections::BTreeSet;
 
@@ -11,20 +11,18 @@ use kab_evidence::span::Span;
 use kube::api::DynamicObject;
 use serde_json::Value;
 
-use super::cluster::On;
-use super::ground::Ground;
+use super::cluster::PodRuntime;
+use super::fixture::Fixture;
 
-/// How many changes are awaited. Two authorities are believed, so after the second change the
-/// first certificate would be refused.
-const CHANGES: usize = 2;
+/// The bundle holds two CAs, so a server that never reloads fails after the second rotation.
+const ROTATIONS: usize = 2;
 
-/// Certificates that are changed every few seconds: time enough for a server, which looks
-/// once a second, to have taken one before the next is made and its predecessor is not
-/// believed any more. Nodes must bring them to their pods before.
-fn hasty(on: On) -> CertificateConfig {
-    let rotate_after_seconds = match on {
-        On::Processes => 5,
-        On::Nodes => 15,
+/// Rotates as fast as is safe. The server checks once a second, and must load each certificate
+/// before the previous one loses trust. On nodes, the kubelet must first update the mount.
+fn fast_rotation(runtime: PodRuntime) -> CertificateConfig {
+    let rotate_after_seconds = match runtime {
+        PodRuntime::Processes => 5,
+        PodRuntime::Nodes => 15,
     };
     CertificateConfig { rotate_after_seconds, settle_seconds: 1, shared_folder: None }
 }
@@ -33,18 +31,18 @@ fn certificate(secret: &DynamicObject) -> Value {
     secret.data["data"]["tls.crt"].clone()
 }
 
-pub async fn no_write_is_refused_while_certificates_change(on: On) {
-    let ground = Ground::new(on, "rotation", System::Hardened, Defects::none()).await;
-    let options = Options { certificates: hasty(on), ..Options::default() };
-    let deployed = ground.deploy_with(&options).await;
-    let servers = deployed.containers(&ground, "webhook").await;
-    let secrets = ground.api("", "secrets").await;
+pub async fn rotation_fails_no_write(runtime: PodRuntime) {
+    let fixture = Fixture::new(runtime, "rotation", System::Hardened, Defects::none()).await;
+    let options = Options { certificates: fast_rotation(runtime), ..Options::default() };
+    let deployed = fixture.deploy_with(&options).await;
+    let servers = deployed.containers(&fixture, "webhook").await;
+    let secrets = fixture.api("", "secrets").await;
     let mut seen = vec![certificate(&secrets.get("kab01-tls").await.unwrap())];
-    let backend = ground.first().await;
+    let backend = fixture.first().await;
     let write = async |code: &str, op: OpId| {
-        let (status, answer) = ground.create(&backend, code, "m", op).await;
-        // The policy is Fail: a webhook that is not believed refuses.
-        assert!(status.is_success(), "{status} {answer}");
+        let (status, response) = fixture.create(&backend, code, "m", op).await;
+        // The webhook fails closed, so an untrusted certificate would fail the write.
+        assert!(status.is_success(), "{status} {response}");
     };
     let mut written = 0;
     let writing = async {
@@ -53,28 +51,28 @@ pub async fn no_write_is_refused_while_certificates_change(on: On) {
             written += 1;
         }
     };
-    let changing = async {
-        for _ in 0..CHANGES {
+    let rotating = async {
+        for _ in 0..ROTATIONS {
             let last = seen.last().unwrap().clone();
             let other = |secret: &DynamicObject| certificate(secret) != last;
-            let changed = ground.becomes(&secrets, "kab01-tls", "another", other).await;
+            let changed = fixture.await_object(&secrets, "kab01-tls", "another", other).await;
             seen.push(certificate(&changed));
         }
     };
     tokio::select! {
         () = writing => {}
-        () = changing => {}
+        () = rotating => {}
     }
     write("last", OpId::new(12, 0)).await;
-    let kinds: BTreeSet<String> = seen.iter().map(ToString::to_string).collect();
-    assert_eq!(kinds.len(), CHANGES + 1);
+    let distinct: BTreeSet<String> = seen.iter().map(ToString::to_string).collect();
+    assert_eq!(distinct.len(), ROTATIONS + 1);
     assert!(written > 0);
-    // The same server all the time: it took the new ones as they came.
-    assert_eq!(deployed.containers(&ground, "webhook").await, servers);
-    ground.delete_instance("rotation", FIRST).await;
+    // The server reloaded its certificates without a restart.
+    assert_eq!(deployed.containers(&fixture, "webhook").await, servers);
+    fixture.delete_instance("rotation", FIRST).await;
     deployed.stop().await;
-    let judged = ground.spans("webhook").into_iter().filter(|span| {
+    let validated = fixture.spans("webhook").into_iter().filter(|span| {
         matches!(span, Span::Webhook { op: Some(op), .. } if (0..written).any(|n| *op == OpId::new(11, n)))
     });
-    assert_eq!(judged.count(), usize::try_from(written).unwrap());
+    assert_eq!(validated.count(), usize::try_from(written).unwrap());
 }

@@ -1,10 +1,5 @@
-//! What the tests stand on: a control plane for all of them that have the same
-//! definition, instances of a system in namespaces of their own, and a
-//! subscriber that tells what it got.
-
-// Helpers of tests are tests, to everybody but clippy.
-// Not every test needs every one.
-#![allow(clippy::unwrap_used, clippy::expect_used, dead_code)]
+//! Fixtures for the Kubernetes systems: shared control planes, a deployed [`Instance`] for each
+//! test, and a [`Subscriber`] that records notifications.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -18,11 +13,12 @@ use futures::StreamExt;
 use http::{HeaderMap, StatusCode};
 use http_body_util::{BodyExt, Full};
 use hyper_util::rt::TokioExecutor;
+use kab_apps::gateway::TODO_PATH;
 use kab_backend::client::{connect, install_tls_provider};
 use kab_backend::defect::{Defect, Defects};
 use kab_backend::deploy::{DeploySpec, Limits};
 use kab_backend::entity::Todo;
-use kab_backend::kubernetes::Deployed;
+use kab_backend::kubernetes::KubernetesSystem;
 use kab_backend::system::System;
 use kab_evidence::id::{OpId, RESOURCE_VERSION, TRACEPARENT};
 use kab_evidence::jsonl;
@@ -32,35 +28,35 @@ use kab_lab::local::{EtcdSpec, Local, LocalSpec};
 use kab_lab::process::Supervisor;
 use kab_lab::progress::Silent;
 use kube::runtime::{WatchStreamExt, watcher};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::sync::{Mutex, mpsc};
 
-/// Far beyond what anything here takes: only a test that fails waits so long.
+pub mod conventional;
+
+/// Generous, because only a failing test waits this long.
 pub const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A control plane. It ends, and its files go, with the last test that has it.
-pub struct Plane {
+/// A control plane that is stopped and deleted when the last test drops it.
+pub struct ControlPlane {
     local: Local,
     _supervisor: Supervisor,
     dir: tempfile::TempDir,
 }
 
-/// The control planes that the running tests share. The definition is the
-/// whole cluster's, so that systems with a schema and systems without one
-/// need clusters of their own; and those without a status a third.
-static PLANES: Mutex<BTreeMap<Definition, Weak<Plane>>> = Mutex::const_new(BTreeMap::new());
+/// The shared control planes. The CRD is cluster-wide, so each form of it needs its own cluster.
+static PLANES: Mutex<BTreeMap<CrdFeatures, Weak<ControlPlane>>> = Mutex::const_new(BTreeMap::new());
 
-/// What a definition depends on: schema, status.
-type Definition = (bool, bool);
+/// Whether the CRD has a schema, and whether it has a status subresource.
+type CrdFeatures = (bool, bool);
 
-fn definition(defects: &Defects) -> Definition {
+fn crd_features(defects: &Defects) -> CrdFeatures {
     let status = [Defect::NoSchema, Defect::NoRetry, Defect::ForgetfulReplicas];
     (!defects.has(Defect::NoSchema), !status.into_iter().all(|defect| defects.has(defect)))
 }
 
-async fn plane(system: &Of) -> Arc<Plane> {
+async fn plane(system: &SystemConfig) -> Arc<ControlPlane> {
     let mut shared = PLANES.lock().await;
-    let key = definition(&system.defects);
+    let key = crd_features(&system.defects);
     if let Some(plane) = shared.get(&key).and_then(Weak::upgrade) {
         return plane;
     }
@@ -68,58 +64,57 @@ async fn plane(system: &Of) -> Arc<Plane> {
     let dir = tempfile::tempdir().unwrap();
     let supervisor = Supervisor::new().unwrap();
     let assets = Finder::from_env(Vec::new()).unwrap().find(false, &Silent).unwrap();
-    // An informer that cannot renew its lease within a second and a half has lost it,
-    // and tells again what it had told: no test is to depend on how busy the disk is.
+    // Disable fsync, so that a busy disk cannot fail tests: an informer that cannot renew its
+    // Lease within 1.5 s loses it and sends duplicates.
     let etcd = EtcdSpec { fsync: false, ..EtcdSpec::default() };
     let local = LocalSpec { etcd, ..LocalSpec::default() };
     let local = Local::start(&local, &assets, dir.path(), &supervisor, &Silent).await.unwrap();
-    let plane = Arc::new(Plane { local, _supervisor: supervisor, dir });
-    // It makes the definition, so no other instance takes that down. Its own
-    // webhook goes, and stays registered: if others are asked as well, none
-    // may be in the way.
-    let first = Of {
+    let plane = Arc::new(ControlPlane { local, _supervisor: supervisor, dir });
+    // This instance creates the CRD, so that no test's teardown deletes it. Its webhook stops
+    // but stays registered, so it must fail open.
+    let first = SystemConfig {
         defects: system.defects.clone().with(Defect::FailOpen, true),
         variant: system.variant,
         limits: system.limits.clone(),
     };
     let first = spec(&plane, &first, "first", plane.dir.path());
-    Deployed::deploy(&first, &Supervisor::new().unwrap()).await.unwrap();
+    KubernetesSystem::deploy(&first, &Supervisor::new().unwrap()).await.unwrap();
     shared.insert(key, Arc::downgrade(&plane));
     plane
 }
 
-/// Keeps up the control plane for a system, as long as the answer lives.
-pub async fn keep_up(system: &Of) -> impl Sized + use<> {
+/// Keeps the control plane for `system` running until the result is dropped.
+pub async fn keep_running(system: &SystemConfig) -> impl Sized + use<> {
     plane(system).await
 }
 
-/// Which system.
+/// The system that a test deploys.
 #[derive(Debug, Clone)]
-pub struct Of {
+pub struct SystemConfig {
     pub variant: System,
     pub defects: Defects,
     pub limits: Limits,
 }
 
-impl Of {
-    /// As it is.
+impl SystemConfig {
+    /// Returns the variant with its default defects and limits.
     pub fn variant(variant: System) -> Self {
         Self { variant, defects: Defects::of(variant), limits: Limits::default() }
     }
 
-    /// With one defect switched on or off.
+    /// Switches one defect on or off.
     pub fn with(mut self, defect: Defect, on: bool) -> Self {
         self.defects = self.defects.with(defect, on);
         self
     }
 
-    /// With so many entities at most.
-    pub fn entities(mut self, most: u64) -> Self {
-        self.limits.entities = most;
+    /// Sets the quota on Todos.
+    pub fn entities(mut self, max: u64) -> Self {
+        self.limits.entities = max;
         self
     }
 
-    /// Whose informer gives up after so many tries, and soon.
+    /// Limits the informer's delivery attempts, and shortens its backoff.
     pub fn attempts(mut self, attempts: u32) -> Self {
         self.limits.delivery.attempts = attempts;
         self.limits.delivery.longest_pause_ms = 100;
@@ -127,14 +122,14 @@ impl Of {
     }
 }
 
-fn spec(plane: &Plane, system: &Of, namespace: &str, dir: &Path) -> DeploySpec {
+fn spec(plane: &ControlPlane, system: &SystemConfig, namespace: &str, dir: &Path) -> DeploySpec {
     DeploySpec {
         host: std::net::Ipv4Addr::LOCALHOST.into(),
         kubeconfig: plane.local.kubeconfig().to_owned(),
         variant: system.variant,
         defects: system.defects.clone(),
-        // As long as may be: a large entity takes the webhook of a busy machine more than
-        // the two seconds that a writer is to wait, and none of the tests is about those.
+        // Use the maximum timeout. On a busy machine, a large entity can take longer than the
+        // default two seconds, and no test is about that timeout.
         limits: Limits { webhook_seconds: Some(30), ..system.limits.clone() },
         namespace: namespace.to_owned(),
         prefix: String::new(),
@@ -146,33 +141,33 @@ fn spec(plane: &Plane, system: &Of, namespace: &str, dir: &Path) -> DeploySpec {
     }
 }
 
-/// A system in a namespace of its own; its processes end with it.
+/// A deployed system in its own namespace. Dropping it stops its processes.
 pub struct Instance {
-    pub deployed: Deployed,
+    pub deployed: KubernetesSystem,
     pub spec: DeploySpec,
     pub admin: kube::Client,
     pub supervisor: Supervisor,
     _dir: tempfile::TempDir,
-    _plane: Arc<Plane>,
+    _plane: Arc<ControlPlane>,
 }
 
 impl Instance {
-    /// The naive system.
-    pub async fn new(namespace: &str) -> Self {
-        Self::of(namespace, Of::variant(System::Naive)).await
+    /// Deploys the naive system.
+    pub async fn naive(namespace: &str) -> Self {
+        Self::of(namespace, SystemConfig::variant(System::Naive)).await
     }
 
-    /// The hardened one.
+    /// Deploys the hardened system.
     pub async fn hardened(namespace: &str) -> Self {
-        Self::of(namespace, Of::variant(System::Hardened)).await
+        Self::of(namespace, SystemConfig::variant(System::Hardened)).await
     }
 
-    pub async fn of(namespace: &str, system: Of) -> Self {
+    pub async fn of(namespace: &str, system: SystemConfig) -> Self {
         let plane = plane(&system).await;
         let dir = tempfile::tempdir().unwrap();
         let spec = spec(&plane, &system, namespace, dir.path());
         let supervisor = Supervisor::new().unwrap();
-        let deployed = Deployed::deploy(&spec, &supervisor).await.unwrap();
+        let deployed = KubernetesSystem::deploy(&spec, &supervisor).await.unwrap();
         let admin = connect(plane.local.kubeconfig()).await.unwrap();
         Self { deployed, spec, admin, supervisor, _dir: dir, _plane: plane }
     }
@@ -185,15 +180,15 @@ impl Instance {
         self.add_informers(1, url).await;
     }
 
-    /// The informer of one subscriber, several times.
+    /// Starts several informer replicas for one subscriber.
     pub async fn add_informers(&mut self, replicas: u32, url: &str) {
         self.deployed.add_informer(&self.supervisor, 0, replicas, url).await.unwrap();
     }
 
-    /// Creates through the gateway.
+    /// Creates a Todo through the gateway.
     pub async fn create(&self, code: &str, op: Option<OpId>) -> (StatusCode, Value) {
-        let body = self.deployed.create_request(code, "hello", "2026-01-02T03:04:05Z");
-        self.post(Deployed::CREATE_PATH, body, op).await
+        let todo = json!({ "code": code, "message": "hello", "when": "2026-01-02T03:04:05Z" });
+        self.post(TODO_PATH, todo.to_string().into_bytes(), op).await
     }
 
     pub async fn post(&self, path: &str, body: Vec<u8>, op: Option<OpId>) -> (StatusCode, Value) {
@@ -210,8 +205,8 @@ impl Instance {
         send(http::Request::get(url).body(Full::default()).unwrap()).await
     }
 
-    /// Runs kubectl as the admin, in this instance's namespace; none where
-    /// there is no kubectl.
+    /// Runs kubectl as administrator in the instance's namespace. Returns `None` if it is not
+    /// installed.
     pub async fn kubectl(&self, args: &[&str], input: &Value) -> Option<std::process::Output> {
         let file = self.spec.work_dir.join("object.json");
         std::fs::write(&file, input.to_string()).unwrap();
@@ -224,11 +219,11 @@ impl Instance {
         kubectl.output().await.ok()
     }
 
-    /// Creates as kubectl's users do, past the gateway.
+    /// Creates an object with kubectl, bypassing the gateway.
     pub async fn kubectl_create(&self, object: Value) {
         match self.kubectl(&["create"], &object).await {
             Some(output) => assert!(output.status.success(), "{output:?}"),
-            // Where there is no kubectl, the request that it would send.
+            // Without kubectl, send the same request directly.
             None => {
                 let todo = serde_json::from_value(object).unwrap();
                 self.todos().create(&Default::default(), &todo).await.unwrap();
@@ -236,15 +231,15 @@ impl Instance {
         }
     }
 
-    /// A client with the rights of one of the apps.
+    /// Returns a client with the permissions of `app`.
     pub async fn as_app(&self, app: &str) -> kube::Client {
         let kubeconfig = self.spec.work_dir.join(format!("{app}.kubeconfig"));
         connect(&kubeconfig).await.unwrap()
     }
 
-    /// All spans so far of the process called `name`, oldest first.
+    /// Returns the spans that the process `name` has written, oldest first.
     pub fn spans(&self, name: &str) -> Vec<Span> {
-        let pids: BTreeMap<_, _> = self.deployed.pids().into_iter().collect();
+        let pids: BTreeMap<_, _> = self.deployed.processes.pids().into_iter().collect();
         let file = format!("{name}-{}.jsonl", pids[name]);
         jsonl::read(&self.spec.spans_dir.join(file)).unwrap().values
     }
@@ -261,19 +256,18 @@ impl Instance {
 
     /// Stops the process called `name`, so that its spans are complete.
     pub async fn stop(&self, name: &str) -> kab_lab::process::Ended {
-        self.deployed.child(name).unwrap().stop(TIMEOUT).await
+        self.deployed.processes.child(name).unwrap().stop(TIMEOUT).await
     }
 }
 
-/// A Todo as an app writes it.
 pub fn todo(name: &str, message: &str, when: &str) -> Todo {
     let mut todo = Todo::default();
     todo.metadata.name = Some(name.to_owned());
-    todo.spec = serde_json::json!({ "message": message, "when": when });
+    todo.spec = json!({ "message": message, "when": when });
     todo
 }
 
-/// The first object of a kind that there is, or that comes.
+/// Waits until an object of this type exists, and returns it.
 pub async fn first<K>(of: kube::Api<K>) -> K
 where
     K: kube::Resource<DynamicType = ()>
@@ -296,7 +290,7 @@ pub async fn send(request: http::Request<Full<bytes::Bytes>>) -> (StatusCode, Va
     (status, serde_json::from_slice(&body).unwrap_or(Value::Null))
 }
 
-/// What a subscriber was told.
+/// A notification that a subscriber received. `key` is its idempotency key.
 #[derive(Debug)]
 pub struct Notification {
     pub body: Value,
@@ -305,10 +299,10 @@ pub struct Notification {
     pub key: Option<String>,
 }
 
-/// A subscriber that answers 200 to everything, or what it is told to.
+/// An HTTP server that records notifications. It responds with 200 by default.
 pub struct Subscriber {
     pub url: String,
-    answer: Arc<AtomicU16>,
+    response_status: Arc<AtomicU16>,
     received: mpsc::UnboundedReceiver<Notification>,
     server: tokio::task::JoinHandle<()>,
 }
@@ -318,22 +312,21 @@ impl Subscriber {
         Self::at("127.0.0.1:0").await
     }
 
-    /// One that listens at `address`.
     pub async fn at(address: &str) -> Self {
         let (sender, received) = mpsc::unbounded_channel();
-        let answer = Arc::new(AtomicU16::new(200));
+        let response_status = Arc::new(AtomicU16::new(200));
         let app = axum::Router::new()
             .route("/api/todonotifications", post(receive))
-            .with_state((sender, Arc::clone(&answer)));
+            .with_state((sender, Arc::clone(&response_status)));
         let listener = tokio::net::TcpListener::bind(address).await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let server = tokio::spawn(async move { axum::serve(listener, app).await.unwrap() });
-        Self { url, answer, received, server }
+        Self { url, response_status, received, server }
     }
 
-    /// From now on it answers so.
-    pub fn answer(&self, status: u16) {
-        self.answer.store(status, Ordering::SeqCst);
+    /// Sets the status of later responses.
+    pub fn respond_with(&self, status: u16) {
+        self.response_status.store(status, Ordering::SeqCst);
     }
 
     pub async fn next(&mut self) -> Notification {
@@ -341,7 +334,7 @@ impl Subscriber {
         next.await.expect("no notification came").unwrap()
     }
 
-    /// The next one of another change: the same one may arrive twice.
+    /// Returns the next notification, skipping duplicates of `earlier`.
     pub async fn next_after(&mut self, earlier: &Notification) -> Notification {
         loop {
             let next = self.next().await;
@@ -351,13 +344,12 @@ impl Subscriber {
         }
     }
 
-    /// How many notifications came that nobody has taken.
-    pub fn untaken(&self) -> usize {
+    /// Counts the notifications that the test has not read.
+    pub fn unread(&self) -> usize {
         self.received.len()
     }
 
-    /// Nobody listens any more. Connections that are open stay: their tasks
-    /// are the runtime's. So this must come before the informer's first POST.
+    /// Stops listening. Open connections stay, so call this before the informer's first POST.
     pub async fn shut_down(self) {
         self.server.abort();
         let _ = self.server.await;
@@ -365,7 +357,7 @@ impl Subscriber {
 }
 
 async fn receive(
-    State((sender, answer)): State<(mpsc::UnboundedSender<Notification>, Arc<AtomicU16>)>,
+    State((sender, response_status)): State<(mpsc::UnboundedSender<Notification>, Arc<AtomicU16>)>,
     headers: HeaderMap,
     body: axum::Json<Value>,
 ) -> StatusCode {
@@ -376,7 +368,7 @@ async fn receive(
         revision: text(RESOURCE_VERSION).unwrap_or_default().to_owned(),
         key: text("idempotency-key").map(str::to_owned),
     };
-    let status = StatusCode::from_u16(answer.load(Ordering::SeqCst)).unwrap();
+    let status = StatusCode::from_u16(response_status.load(Ordering::SeqCst)).unwrap();
     sender.send(notification).unwrap();
     status
 }

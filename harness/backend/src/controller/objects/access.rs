@@ -1,20 +1,20 @@
-//! Who the pods are, and what they may do.
+//! Builds the service accounts and RBAC objects for an instance's pods.
 
 use serde_json::{Value, json};
 
-use super::{Desired, Plan};
+use super::{Desired, InstancePlan};
 use crate::controller::kinds;
 use crate::controller::objects::workload::{APP, WEBHOOK};
 use crate::defect::Defect;
 use crate::deploy::access::Rule;
 use crate::kubernetes::objects::roles::{GATEWAY, INFORMER};
 
-impl Plan<'_> {
-    /// Accounts and roles of app and webhook server.
+impl InstancePlan<'_> {
+    /// Returns the accounts, role and binding in creation order.
     pub(super) fn accounts(&self) -> Vec<Desired> {
         let mut all = vec![self.account(APP, true), self.binding()];
         if !self.has(Defect::ClusterAdmin) {
-            // Before the binding that names it.
+            // The role must exist before its binding.
             all.insert(1, self.role());
         }
         if self.webhook() {
@@ -23,24 +23,19 @@ impl Plan<'_> {
         all
     }
 
-    /// The webhook server asks only the gateway, and needs no token for that.
+    /// `token` mounts the API token. The webhook needs none, because it calls only the gateway.
     fn account(&self, component: &str, token: bool) -> Desired {
         let body = json!({ "automountServiceAccountToken": token });
         self.own(&kinds::SERVICE_ACCOUNT, self.names.local(component), component, body)
     }
 
-    /// What gateway and informer, which share a pod, may do in its namespace.
+    /// Combines the permissions of gateway and informer, which share a pod.
     fn role(&self) -> Desired {
-        let rule = |rule: &Rule| {
-            json!({
-                "apiGroups": [rule.group], "resources": [rule.resource], "verbs": rule.verbs,
-            })
-        };
-        let rules: Vec<Value> = GATEWAY.iter().chain(INFORMER).map(rule).collect();
+        let rules: Vec<Value> = GATEWAY.iter().chain(INFORMER).map(Rule::json).collect();
         self.own(&kinds::ROLE, self.names.local(APP), APP, json!({ "rules": rules }))
     }
 
-    /// The origin binds `cluster-admin` (defect 1).
+    /// Binds the app's role, or `cluster-admin` with [`Defect::ClusterAdmin`].
     fn binding(&self) -> Desired {
         let (kind, role) = if self.has(Defect::ClusterAdmin) {
             ("ClusterRole", "cluster-admin".to_owned())
@@ -55,7 +50,7 @@ impl Plan<'_> {
                 "namespace": self.names.namespace,
             }],
         });
-        // What is bound cannot be changed: another role is another binding.
+        // `roleRef` is immutable, so each role needs a binding with its own name.
         let name = format!("{}-{}", self.names.local(APP), kind.to_lowercase());
         self.own(&kinds::ROLE_BINDING, name, APP, body)
     }

@@ -1,10 +1,10 @@
-//! How writes are judged: the webhook's registration, or a policy.
+//! Builds the objects that validate an instance's writes: a webhook configuration or a policy.
 
 use k8s_openapi::ByteString;
 use serde_json::{Value, json};
 
 use super::workload::WEBHOOK;
-use super::{Desired, Plan, SHARED_WEBHOOK, body};
+use super::{Desired, InstancePlan, SHARED_WEBHOOK, body};
 use crate::controller::kinds;
 use crate::controller::names::MANAGED_BY;
 use crate::defect::Defect;
@@ -12,9 +12,9 @@ use crate::entity::GROUP;
 use crate::kubernetes::objects::policy::{binding, policy};
 use crate::kubernetes::objects::webhook::webhook;
 
-impl Plan<'_> {
-    /// The webhook's registration. `address` is where the server is to be
-    /// found, if it is not to be asked by its Service.
+impl InstancePlan<'_> {
+    /// Returns the webhook configuration, which calls `address` if given, and otherwise the
+    /// Service.
     pub(in crate::controller) fn registration(
         &self,
         address: Option<&str>,
@@ -44,7 +44,7 @@ impl Plan<'_> {
         hook
     }
 
-    /// The rules in the apiserver itself, and where they are in force.
+    /// Returns the ValidatingAdmissionPolicy and its binding.
     pub(in crate::controller) fn policies(&self) -> [Desired; 2] {
         let (instance, namespace) = (&self.names.instance, &self.names.namespace);
         let policy = body(policy(instance, &self.defects));

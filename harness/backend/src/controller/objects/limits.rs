@@ -1,23 +1,22 @@
-//! What an instance may take of the cluster: its share of the apiserver's
-//! attention, and of its store.
+//! Builds the objects that limit an instance's use of the API server and of storage.
 
 use serde_json::json;
 
 use super::workload::APP;
-use super::{Desired, Plan, body};
+use super::{Desired, InstancePlan, body};
 use crate::controller::kinds;
 use crate::deploy::Limits;
 use crate::kubernetes::objects::{fairness, quota};
 
-impl Plan<'_> {
-    /// A level of its own, so that neither its load starves others nor theirs
-    /// it.
+impl InstancePlan<'_> {
+    /// Returns a dedicated priority level, so that the instance and other clients cannot starve
+    /// each other.
     pub(super) fn priority_level(&self) -> Desired {
         let level = body(fairness::priority_level(&self.names.instance));
         self.own(&kinds::PRIORITY_LEVEL, self.names.global(), APP, level)
     }
 
-    /// What the app's account asks goes to that level.
+    /// Returns the FlowSchema that assigns the app's requests to that level.
     pub(super) fn flow_schema(&self) -> Desired {
         let account = self.names.local(APP);
         let (instance, namespace) = (&self.names.instance, &self.names.namespace);
@@ -26,7 +25,7 @@ impl Plan<'_> {
         self.own(&kinds::FLOW_SCHEMA, self.names.global(), APP, schema)
     }
 
-    /// How many Todos there may be.
+    /// Returns the quota on the number of Todos.
     pub(super) fn quota(&self) -> Desired {
         let quota = body(quota::quota(&self.names.instance, Limits::default().entities));
         self.own(&kinds::QUOTA, self.names.local("todos"), APP, quota)

@@ -1,18 +1,18 @@
-//! What an instance is made of: pure functions from what is wanted to objects.
+//! Derives an instance's desired Kubernetes objects from its spec, without any I/O.
 
 use std::path::Path;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use kab_scenario::model::{Admission, System};
 use kube::Resource;
 use serde_json::{Value, json};
 
-use super::kinds::{self, Kind};
+use super::kinds::{self, ResourceType};
 use super::names::{MANAGED_BY, Names};
 use super::resource::{BackendSpec, K8sAsBackend};
 use crate::defect::{Defect, Defects};
 use crate::entity::CRD_NAME;
 use crate::kubernetes::objects::definition::definition;
-use crate::system::{Admission, System};
 
 mod access;
 mod admission;
@@ -21,50 +21,49 @@ mod network;
 mod workload;
 
 pub(super) use workload::{APP, CONFIG_HASH, WEBHOOK};
-pub(crate) use workload::{observe, requests, spans_volume};
 
-/// The one configuration to which instances add their webhooks (defect 5).
+/// The webhook configuration that all instances with [`Defect::SharedWebhook`] share.
 pub(super) const SHARED_WEBHOOK: &str = "todos.k8sasbackend.com";
 
-/// An object as it is wanted.
+/// The desired state of one object.
 #[derive(Debug, Clone)]
 pub(super) struct Desired {
-    pub(super) kind: &'static Kind,
+    pub(super) kind: &'static ResourceType,
     pub(super) name: String,
-    /// All of it but `metadata`, `apiVersion` and `kind`.
+    /// All fields except `metadata`, `apiVersion` and `kind`.
     pub(super) body: Value,
-    /// Its labels; those of a shared object name no instance.
+    /// A shared object has no instance labels.
     pub(super) labels: Value,
-    /// Whether other instances have a part in it.
+    /// True if other instances also use the object.
     pub(super) shared: bool,
 }
 
 impl Desired {
-    /// What messages call it.
+    /// Returns `Kind name`, which identifies the object in messages and in the status.
     pub(super) fn title(&self) -> String {
         format!("{} {}", self.kind.kind, self.name)
     }
 }
 
-/// An instance, with all that its objects are made from.
+/// Builds the desired objects of one instance.
 #[derive(Debug)]
-pub(super) struct Plan<'a> {
+pub(super) struct InstancePlan<'a> {
     pub(super) names: Names,
     pub(super) spec: &'a BackendSpec,
     pub(super) defects: Defects,
-    /// Where its pods write what they see; see [`super::OperatorConfig::spans`].
+    /// See [`super::OperatorConfig::spans`].
     pub(super) spans: Option<&'a Path>,
     owner: Option<OwnerReference>,
 }
 
-impl<'a> Plan<'a> {
+impl<'a> InstancePlan<'a> {
     pub(super) fn new(backend: &'a K8sAsBackend, names: Names) -> Self {
         let owner = backend.controller_owner_ref(&());
         Self { names, spec: &backend.spec, defects: backend.spec.defects(), spans: None, owner }
     }
 
-    /// The same with pods that write what they see into the folder `spans` of their node.
-    pub(super) fn watched(mut self, spans: Option<&'a Path>) -> Self {
+    /// Makes the pods write spans to this directory on their node.
+    pub(super) fn with_spans(mut self, spans: Option<&'a Path>) -> Self {
         self.spans = spans;
         self
     }
@@ -73,16 +72,22 @@ impl<'a> Plan<'a> {
         self.defects.has(defect)
     }
 
-    /// Whether its writes are judged by a webhook, which is then part of it.
+    /// Returns true if the instance validates writes with a webhook.
     pub(super) fn webhook(&self) -> bool {
         self.spec.variant.admission() == Some(Admission::Webhook)
     }
 
-    fn own(&self, kind: &'static Kind, name: String, component: &str, body: Value) -> Desired {
+    fn own(
+        &self,
+        kind: &'static ResourceType,
+        name: String,
+        component: &str,
+        body: Value,
+    ) -> Desired {
         Desired { kind, name, body, labels: self.names.labels(component), shared: false }
     }
 
-    /// The whole object, as it is applied.
+    /// Returns the complete object for server-side apply.
     pub(super) fn object(&self, desired: &Desired, annotations: &Value) -> Value {
         let mut object = json!({
             "apiVersion": desired.kind.api_version(),
@@ -105,7 +110,7 @@ impl<'a> Plan<'a> {
         object
     }
 
-    /// The Todo's definition, which all instances of a cluster share.
+    /// Returns the Todo CRD, which all instances in a cluster share.
     pub(super) fn definition(&self) -> Desired {
         Desired {
             kind: &kinds::DEFINITION,
@@ -116,11 +121,10 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// Everything before the webhook's certificate and what depends on it, in
-    /// the order in which it is made.
-    pub(super) fn foundation(&self) -> Vec<Desired> {
+    /// Returns the limits, accounts and ConfigMaps in creation order. They need no certificate.
+    pub(super) fn prerequisites(&self) -> Vec<Desired> {
         let mut all = Vec::new();
-        // As the origin, naive takes the cluster's limits as they are.
+        // Like the original application, the naive system sets no limits.
         if self.spec.variant != System::Naive {
             all.extend([self.priority_level(), self.flow_schema(), self.quota()]);
         }
@@ -132,7 +136,7 @@ impl<'a> Plan<'a> {
         all
     }
 
-    /// Everything that can be made once there is a certificate.
+    /// Returns the Deployments, Services and Ingress, which are applied after the certificate.
     pub(super) fn workloads(&self) -> Vec<Desired> {
         let mut all = vec![self.app(), self.app_service(), self.ingress()];
         if self.webhook() {
@@ -142,11 +146,11 @@ impl<'a> Plan<'a> {
     }
 }
 
-/// An object without its head: what it is called is the operator's to say.
+/// Strips type and metadata from an object, because the operator sets its own.
 fn body(mut object: Value) -> Value {
     if let Some(body) = object.as_object_mut() {
-        for head in ["apiVersion", "kind", "metadata"] {
-            body.remove(head);
+        for key in ["apiVersion", "kind", "metadata"] {
+            body.remove(key);
         }
     }
     object

@@ -1,19 +1,18 @@
-//! How the pods are reached.
+//! Builds the Services and the Ingress that route traffic to an instance's pods.
 
 use serde_json::json;
 
 use super::workload::{APP, APP_PORT, WEBHOOK, WEBHOOK_PORT};
-use super::{Desired, Plan};
+use super::{Desired, InstancePlan};
 use crate::controller::kinds;
 
-impl Plan<'_> {
-    /// The gateway, at port 80.
+impl InstancePlan<'_> {
+    /// Returns the gateway's Service.
     pub(super) fn app_service(&self) -> Desired {
         self.service(APP, "http", 80, APP_PORT)
     }
 
-    /// The webhook server, at the port that apiservers ask unless told
-    /// otherwise.
+    /// Returns the webhook's Service, on the port that the API server calls by default.
     pub(super) fn webhook_service(&self) -> Desired {
         self.service(WEBHOOK, "https", 443, WEBHOOK_PORT)
     }
@@ -28,7 +27,7 @@ impl Plan<'_> {
         self.own(&kinds::SERVICE, self.names.local(component), component, body)
     }
 
-    /// The gateway from outside, by a host name of the instance's own.
+    /// Returns the Ingress that exposes the gateway under the instance's host name.
     pub(super) fn ingress(&self) -> Desired {
         let service =
             json!({ "service": { "name": self.names.local(APP), "port": { "name": "http" } } });

@@ -1,4 +1,4 @@
-//! What a pass does to an object that somebody else gets at in between.
+//! Tests, with a real API server, how a pass handles changes between its read and its write.
 
 use kab_lab::assets::Finder;
 use kab_lab::local::{Local, LocalSpec};
@@ -13,12 +13,12 @@ use crate::client::{connect, install_tls_provider};
 use crate::controller::OperatorConfig;
 use crate::controller::names::Names;
 
-fn plan(backend: &K8sAsBackend) -> Plan<'_> {
-    Plan::new(backend, Names::of(backend).unwrap())
+fn plan(backend: &K8sAsBackend) -> InstancePlan<'_> {
+    InstancePlan::new(backend, Names::of(backend).unwrap())
 }
 
 #[tokio::test]
-async fn what_is_not_as_it_was_read_is_read_again() {
+async fn concurrent_change_causes_a_retry() {
     install_tls_provider();
     let dir = tempfile::tempdir().unwrap();
     let supervisor = Supervisor::new().unwrap();
@@ -37,42 +37,42 @@ async fn what_is_not_as_it_was_read_is_read_again() {
         "spec": { "productVersion": "1" },
     }))
     .unwrap();
-    let all = plan(&backend).foundation();
+    let all = plan(&backend).prerequisites();
     let desired = all.iter().find(|one| one.kind == &kinds::CONFIG_MAP).unwrap();
     let maps = desired.kind.api(&client, "default");
 
     let mut first = Pass::new(&context, &backend, plan(&backend));
     first.put(desired).await.unwrap();
-    assert_eq!(first.told[0].done, Done::Made);
+    assert_eq!(first.changes[0].kind, ChangeKind::Created);
     let present = first.present.clone();
     backend.status =
         serde_json::from_value(json!({ "observedGeneration": 1, "objects": present })).unwrap();
     let pass = Pass::new(&context, &backend, plan(&backend));
 
-    // Nobody comes in between: it holds, and there is nothing to tell.
+    // Without a concurrent change, the apply succeeds and changes nothing.
     let before = pass.read(desired).await.unwrap();
-    let (_, done) = pass.attempt(desired, before.clone(), false).await.unwrap();
-    assert_eq!(done, None);
+    let (_, kind) = pass.attempt(desired, before.clone(), false).await.unwrap();
+    assert_eq!(kind, None);
 
     let change = Patch::Merge(json!({ "data": { "gateway.json": "{}" } }));
     maps.patch(&desired.name, &PatchParams::default(), &change).await.unwrap();
     let changed = pass.attempt(desired, before, false).await;
-    assert!(matches!(changed, Err(Refusal::Overtaken(_))), "{changed:?}");
-    let (after, done) = pass.apply(desired, false).await.unwrap();
-    assert_eq!(done, Some(Done::Repaired));
+    assert!(matches!(changed, Err(ApplyError::Conflict(_))), "{changed:?}");
+    let (after, kind) = pass.apply(desired, false).await.unwrap();
+    assert_eq!(kind, Some(ChangeKind::Repaired));
 
     maps.delete(&desired.name, &DeleteParams::default()).await.unwrap();
     let deleted = pass.attempt(desired, Some(after.clone()), false).await;
-    assert!(matches!(deleted, Err(Refusal::Overtaken(_))), "{deleted:?}");
-    let (_, done) = pass.apply(desired, false).await.unwrap();
-    assert_eq!(done, Some(Done::Recreated));
-    let anew = pass.attempt(desired, Some(after), false).await;
-    assert!(matches!(anew, Err(Refusal::Overtaken(_))), "{anew:?}");
+    assert!(matches!(deleted, Err(ApplyError::Conflict(_))), "{deleted:?}");
+    let (_, kind) = pass.apply(desired, false).await.unwrap();
+    assert_eq!(kind, Some(ChangeKind::Recreated));
+    let recreated = pass.attempt(desired, Some(after), false).await;
+    assert!(matches!(recreated, Err(ApplyError::Conflict(_))), "{recreated:?}");
 
-    // What cannot be applied, but was there, stays known.
-    let mut refused = Pass::new(&context, &backend, plan(&backend));
+    // An existing object stays listed even if its apply fails.
+    let mut failing = Pass::new(&context, &backend, plan(&backend));
     let mut bad = desired.clone();
     bad.body = json!({ "data": { "gateway.json": 1 } });
-    assert!(refused.put(&bad).await.is_none());
-    assert_eq!((refused.failures.len(), refused.present), (1, present));
+    assert!(failing.put(&bad).await.is_none());
+    assert_eq!((failing.failures.len(), failing.present), (1, present));
 }

@@ -1,20 +1,19 @@
-//! The Todo's definition.
+//! Builds the Todo CRD, whose schema enforces the business rules for a single object.
 
 use serde_json::{Value, json};
 
 use crate::defect::{Defect, Defects, has_status};
 use crate::entity::{CRD_NAME, GROUP, KIND, PLURAL, VERSION};
-use crate::rules::{Broken, LONGEST_MESSAGE, NOT_BLANK, TIME_PATTERN, YEARS};
+use crate::rules::{LONGEST_MESSAGE, NOT_BLANK, TIME_PATTERN, Violation, YEARS};
 
-/// Longest business code, in characters. One that is no DNS name is kept in
-/// `spec.code`, and the entity is named by its digest.
-pub(crate) const LONGEST_CODE: usize = 1024;
+/// Maximum length of a business code, in characters. A code that is not a DNS name is stored in
+/// `spec.code`, and its digest becomes the object's name.
+pub(crate) const MAX_CODE_LEN: usize = 1024;
 
-/// The definition, with what is wrong with it.
+/// Returns the CRD for a system with these defects.
 ///
-/// What one state must be, the schema says. That an update must not put a Todo
-/// off too far it could say as well; but then nothing were left for a webhook
-/// or a policy to judge, and their price is a question here.
+/// The schema could also limit how far an update postpones a Todo. That rule is deliberately left
+/// to the webhook or policy, because scenarios measure their cost.
 pub(crate) fn definition(defects: &Defects) -> Value {
     let mut version = json!({
         "name": VERSION, "served": true, "storage": true,
@@ -24,7 +23,7 @@ pub(crate) fn definition(defects: &Defects) -> Value {
         version["subresources"] = json!({ "status": {} });
     }
     if !defects.has(Defect::NoSchema) {
-        // What a list may be filtered by on the server's side.
+        // Allows server-side filtering with a field selector.
         version["selectableFields"] = json!([{ "jsonPath": ".spec.when" }]);
         version["additionalPrinterColumns"] = columns();
     }
@@ -42,8 +41,7 @@ pub(crate) fn definition(defects: &Defects) -> Value {
     })
 }
 
-/// The origin's has no schema (defect 2); today's API wants one, and that is
-/// the one that says nothing.
+/// The v1 API requires a schema, so [`Defect::NoSchema`] uses one that accepts anything.
 fn schema(defects: &Defects) -> Value {
     if defects.has(Defect::NoSchema) {
         return json!({ "type": "object", "x-kubernetes-preserve-unknown-fields": true });
@@ -58,10 +56,10 @@ fn schema(defects: &Defects) -> Value {
 fn spec() -> Value {
     let years =
         format!("self.getFullYear() >= {} && self.getFullYear() <= {}", YEARS.start(), YEARS.end());
-    let century = Broken::OtherCentury.to_string();
-    // Without the year itself: nobody can tell the apiserver how long a number
-    // is as a text, and it refuses expressions whose cost has no bound.
-    let saying = format!(
+    let century = Violation::OtherCentury.to_string();
+    // The message omits the actual year: CEL cannot bound the length of a formatted number, and
+    // the API server rejects expressions with unbounded cost.
+    let message_expression = format!(
         "self.getFullYear() < {} ? '{century}, not before' : '{century}, not after'",
         YEARS.start()
     );
@@ -77,12 +75,12 @@ fn spec() -> Value {
                 "type": "string", "description": "When, RFC 3339.",
                 "format": "date-time", "maxLength": 64, "pattern": TIME_PATTERN,
                 "x-kubernetes-validations": [{
-                    "rule": years, "message": century, "messageExpression": saying,
+                    "rule": years, "message": century, "messageExpression": message_expression,
                     "reason": "FieldValueInvalid",
                 }],
             },
             "code": {
-                "type": "string", "minLength": 1, "maxLength": LONGEST_CODE,
+                "type": "string", "minLength": 1, "maxLength": MAX_CODE_LEN,
                 "description": "The business code, if it cannot be the name.",
             },
         },
@@ -96,7 +94,7 @@ fn spec() -> Value {
 }
 
 fn status() -> Value {
-    let text = |most: u32| json!({ "type": "string", "maxLength": most });
+    let text = |max_length: u32| json!({ "type": "string", "maxLength": max_length });
     let condition = json!({
         "type": "object",
         "required": ["type", "status", "reason", "message", "lastTransitionTime"],

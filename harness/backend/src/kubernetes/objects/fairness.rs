@@ -1,20 +1,20 @@
-//! A share of the apiserver that is the system's own: others cannot take it by
-//! asking a lot, and the system cannot take theirs.
+//! Builds an instance's API Priority and Fairness objects, so that it and other clients cannot
+//! starve each other.
 
 use serde_json::{Value, json};
 
 use super::cluster_name;
 
-/// Shares of the apiserver's seats: as many as `workload-high` has.
+/// Concurrency shares, the same as the built-in `workload-high` level.
 const SHARES: u32 = 40;
 
-/// How much of them others may borrow while they are idle, in per cent.
+/// Percentage of seats that other levels may borrow while they are idle.
 const LENDABLE: u32 = 50;
 
-/// Before those of the cluster for service accounts (9000).
+/// Matches before the built-in FlowSchema for service accounts (9000).
 const PRECEDENCE: u32 = 1000;
 
-/// The priority level of `instance`.
+/// Returns the PriorityLevelConfiguration of `instance`.
 pub(crate) fn priority_level(instance: &str) -> Value {
     json!({
         "apiVersion": "flowcontrol.apiserver.k8s.io/v1",
@@ -25,7 +25,7 @@ pub(crate) fn priority_level(instance: &str) -> Value {
             "limited": {
                 "nominalConcurrencyShares": SHARES,
                 "lendablePercent": LENDABLE,
-                // A burst waits its turn; beyond that it is told to come later.
+                // Bursts are queued. When the queues are full, requests get 429.
                 "limitResponse": {
                     "type": "Queue",
                     "queuing": { "queues": 64, "handSize": 6, "queueLengthLimit": 50 },
@@ -35,7 +35,7 @@ pub(crate) fn priority_level(instance: &str) -> Value {
     })
 }
 
-/// Takes the requests of these service accounts of `namespace` there.
+/// Returns the FlowSchema that assigns requests from `accounts` to the instance's level.
 pub(crate) fn flow_schema(instance: &str, namespace: &str, accounts: &[&str]) -> Value {
     let subject = |account: &&str| {
         json!({

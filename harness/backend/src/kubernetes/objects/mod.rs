@@ -1,8 +1,7 @@
-//! The objects that make a system, each built by a function of nothing but its
-//! arguments: whoever deploys (the lab, or the operator) applies them.
+//! Pure functions that build a system's Kubernetes objects. Both kab and the operator apply them.
 //!
-//! Each object depends on the system's defects. Where a defect is off, the hardened system's mitigation
-//! takes its place; `tests/switches.rs` looks for each defect in the systems with and without it.
+//! Each object depends on the system's defects. If a defect is off, its mitigation takes its place.
+//! `tests/kubernetes/defects.rs` tests both settings.
 
 pub(crate) mod definition;
 pub(crate) mod fairness;
@@ -14,7 +13,7 @@ pub(crate) mod webhook;
 use crate::entity::CRD_NAME;
 pub(crate) use crate::entity::INSTANCE_LABEL;
 
-/// The name of what an instance has in the whole cluster: one of its own.
+/// Returns the name of the instance's cluster-scoped objects.
 pub(crate) fn cluster_name(instance: &str) -> String {
     format!("{instance}.{CRD_NAME}")
 }

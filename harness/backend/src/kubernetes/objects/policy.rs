@@ -1,29 +1,28 @@
-//! The rules as a ValidatingAdmissionPolicy: judged by the apiserver itself,
-//! without a hop to a webhook.
+//! Expresses the business rules as a ValidatingAdmissionPolicy, which the API server evaluates
+//! without calling a webhook.
 
 use serde_json::{Value, json};
 
 use super::cluster_name;
-use super::webhook::only;
+use super::webhook::namespace_selector;
 use crate::defect::{Defect, Defects};
 use crate::entity::{GROUP, PLURAL, VERSION};
-use crate::rules::{Broken, LONGEST_DELAY_DAYS, LONGEST_MESSAGE, TIME_PATTERN, YEARS};
+use crate::rules::{LONGEST_DELAY_DAYS, LONGEST_MESSAGE, TIME_PATTERN, Violation, YEARS};
 
-/// Who has this annotation is refused by every policy in force. Only dry runs
-/// use it, to learn whether the policy is in force.
+/// The policy rejects any object with this annotation. Dry runs use it to test that it is active.
 pub(crate) const PROBE_ANNOTATION: &str = "k8sasbackend.com/probe";
 
-/// What a probe is told that the policy judges.
-pub(crate) const PROBE_REFUSED: &str = "probe: the policy is active";
+/// The message with which the policy rejects such a probe.
+pub(crate) const PROBE_MESSAGE: &str = "probe: the policy is active";
 
-/// The policy of `instance`.
+/// Returns the policy of `instance`.
 pub(crate) fn policy(instance: &str, defects: &Defects) -> Value {
     json!({
         "apiVersion": "admissionregistration.k8s.io/v1",
         "kind": "ValidatingAdmissionPolicy",
         "metadata": { "name": cluster_name(instance) },
         "spec": {
-            // Here the judge is never away; but a rule's evaluation may fail.
+            // Unlike a webhook, a policy is always reachable, but an expression can still fail.
             "failurePolicy": if defects.has(Defect::FailOpen) { "Ignore" } else { "Fail" },
             "matchConstraints": { "resourceRules": [{
                 "apiGroups": [GROUP], "apiVersions": [VERSION], "resources": [PLURAL],
@@ -35,13 +34,14 @@ pub(crate) fn policy(instance: &str, defects: &Defects) -> Value {
     })
 }
 
-/// What puts the policy of `instance` in force in its namespace.
+/// Returns the binding that activates the policy: in `namespace`, or everywhere with
+/// [`Defect::SharedWebhook`].
 pub(crate) fn binding(instance: &str, namespace: &str, defects: &Defects) -> Value {
     let mut spec = json!({
         "policyName": cluster_name(instance), "validationActions": ["Deny"],
     });
     if !defects.has(Defect::SharedWebhook) {
-        spec["matchResources"] = json!({ "namespaceSelector": only(namespace) });
+        spec["matchResources"] = json!({ "namespaceSelector": namespace_selector(namespace) });
     }
     json!({
         "apiVersion": "admissionregistration.k8s.io/v1",
@@ -51,16 +51,16 @@ pub(crate) fn binding(instance: &str, namespace: &str, defects: &Defects) -> Val
     })
 }
 
-/// Texts of both states; empty where there is none, as without a schema there
-/// may be.
+/// Returns CEL variables for the new and old fields. Without a schema, a field can be missing or
+/// have the wrong type; its variable is then empty.
 fn variables() -> Value {
-    let text = |name: &str, of: &str, field: &str| {
-        let path = format!("{of}.spec.{field}");
-        let there = format!("has({of}.spec) && has({path}) && type({path}) == string");
-        json!({ "name": name, "expression": format!("{of} != null && {there} ? {path} : ''") })
+    let text = |name: &str, source: &str, field: &str| {
+        let path = format!("{source}.spec.{field}");
+        let is_string = format!("has({source}.spec) && has({path}) && type({path}) == string");
+        json!({ "name": name, "expression": format!("{source} != null && {is_string} ? {path} : ''") })
     };
-    let time = |name: &str, of: &str| {
-        let expression = format!("variables.{of}.matches('{TIME_PATTERN}')");
+    let time = |name: &str, source: &str| {
+        let expression = format!("variables.{source}.matches('{TIME_PATTERN}')");
         json!({ "name": name, "expression": expression })
     };
     json!([
@@ -72,29 +72,28 @@ fn variables() -> Value {
     ])
 }
 
-/// The rules of [`crate::rules::judge`]: of those about one state as many as
-/// the validator has, which finds everything valid if it has defect 3.
+/// Returns [`crate::rules`] in CEL. With [`Defect::AlwaysValid`], only the probe rule remains.
 fn validations(defects: &Defects) -> Value {
-    let rule = |expression: String, broken: &str| json!({ "expression": expression, "message": broken, "reason": "Invalid" });
+    let rule = |expression: String, message: &str| json!({ "expression": expression, "message": message, "reason": "Invalid" });
     let probe = format!(
         "!has(object.metadata.annotations) \
          || !('{PROBE_ANNOTATION}' in object.metadata.annotations)"
     );
-    let mut rules = vec![rule(probe, PROBE_REFUSED)];
+    let mut rules = vec![rule(probe, PROBE_MESSAGE)];
     if !defects.has(Defect::AlwaysValid) {
         let year = "timestamp(variables.when).getFullYear()";
         let (first, last) = (YEARS.start(), YEARS.end());
         let hours = LONGEST_DELAY_DAYS * 24;
         rules.extend([
-            rule("variables.message.trim() != ''".into(), &Broken::BlankMessage.to_string()),
+            rule("variables.message.trim() != ''".into(), &Violation::BlankMessage.to_string()),
             rule(
                 format!("size(variables.message) <= {LONGEST_MESSAGE}"),
-                &Broken::LongMessage.to_string(),
+                &Violation::LongMessage.to_string(),
             ),
-            rule("variables.whenIsTime".into(), &Broken::NoTime.to_string()),
+            rule("variables.whenIsTime".into(), &Violation::NoTime.to_string()),
             rule(
                 format!("!variables.whenIsTime || {year} >= {first} && {year} <= {last}"),
-                &Broken::OtherCentury.to_string(),
+                &Violation::OtherCentury.to_string(),
             ),
             rule(
                 format!(
@@ -102,7 +101,7 @@ fn validations(defects: &Defects) -> Value {
                      timestamp(variables.when) \
                      <= timestamp(variables.before) + duration('{hours}h')"
                 ),
-                &Broken::PutOffTooFar.to_string(),
+                &Violation::PutOffTooFar.to_string(),
             ),
         ]);
     }

@@ -1,9 +1,8 @@
-//! How many entities an instance may have: one tenant cannot fill the store
-//! that all share.
+//! Builds the ResourceQuota on Todos, which keeps one tenant from filling the shared storage.
 //!
-//! Without a controller manager, nothing writes the first status of a ResourceQuota, and the API server
-//! rejects every create. So kab writes it. Nothing lowers it after deletes either: it then counts all
-//! objects that were ever created.
+//! Without a controller manager, nothing writes the first status of a ResourceQuota, and the API
+//! server rejects every create. So kab writes it. Nothing lowers it after deletes either: it then
+//! counts all objects that were ever created.
 
 use std::collections::BTreeMap;
 
@@ -14,25 +13,23 @@ use serde_json::{Value, json};
 use super::INSTANCE_LABEL;
 use crate::entity::CRD_NAME;
 
-/// The quota's name.
 pub(crate) const NAME: &str = "todos";
 
-fn counted() -> String {
+fn quota_key() -> String {
     format!("count/{CRD_NAME}")
 }
 
-/// At most `entities` of them in the namespace of `instance`.
+/// Returns a quota of at most `entities` Todos.
 pub(crate) fn quota(instance: &str, entities: u64) -> Value {
     json!({
         "apiVersion": "v1", "kind": "ResourceQuota",
         "metadata": { "name": NAME, "labels": { INSTANCE_LABEL: instance } },
-        "spec": { "hard": { (counted()): entities.to_string() } },
+        "spec": { "hard": { (quota_key()): entities.to_string() } },
     })
 }
 
-/// The status that kube-controller-manager would give it at first. Without one
-/// the apiserver refuses every create ("status unknown for quota").
+/// Returns the first status, as kube-controller-manager would write it.
 pub(crate) fn initial_status(entities: u64, used: u64) -> ResourceQuotaStatus {
-    let number = |n: u64| BTreeMap::from([(counted(), Quantity(n.to_string()))]);
+    let number = |n: u64| BTreeMap::from([(quota_key(), Quantity(n.to_string()))]);
     ResourceQuotaStatus { hard: Some(number(entities)), used: Some(number(used)) }
 }

@@ -1,37 +1,36 @@
-//! What each account may do in the namespace of its instance.
+//! The least-privilege RBAC rules of each service account, within its instance's namespace.
 
 use crate::deploy::access::Rule;
 use crate::entity::{GROUP, PLURAL};
 
-const EVERYTHING: &[&str] = &["create", "get", "list", "watch", "update", "patch", "delete"];
+const READ_WRITE: &[&str] = &["create", "get", "list", "watch", "update", "patch", "delete"];
 const STATUS: &str = "todos/status";
-const LEASES: &str = "coordination.k8s.io";
+const COORDINATION: &str = "coordination.k8s.io";
 
-/// What the gateway must be able to do. (The origin binds its apps to
-/// `cluster-admin`: defect 1.)
+/// The gateway reads and writes Todos.
 pub(crate) const GATEWAY: &[Rule] = &[
-    Rule { group: GROUP, resource: PLURAL, verbs: EVERYTHING },
-    // To remember notifications.
+    Rule { group: GROUP, resource: PLURAL, verbs: READ_WRITE },
+    // To record notifications.
     Rule { group: GROUP, resource: STATUS, verbs: &["get", "update", "patch"] },
 ];
 
-/// What an informer must be able to do.
+/// The informer watches Todos and tracks their delivery.
 pub(crate) const INFORMER: &[Rule] = &[
     Rule { group: GROUP, resource: PLURAL, verbs: &["get", "list", "watch"] },
-    // Dead letters.
+    // To record dead letters.
     Rule { group: GROUP, resource: STATUS, verbs: &["patch"] },
     Rule { group: "", resource: "events", verbs: &["create"] },
-    // Who notifies, and what has been delivered.
-    Rule { group: LEASES, resource: "leases", verbs: &["create", "get", "update"] },
+    // For leader election and the last delivered revision.
+    Rule { group: COORDINATION, resource: "leases", verbs: &["create", "get", "update"] },
 ];
 
-/// What the accounts of a load may do: everything that its operations need.
+/// A load can run any operation on the resources that it can target.
 pub(crate) const LOAD: &[Rule] = &[
-    Rule { group: GROUP, resource: PLURAL, verbs: EVERYTHING },
-    Rule { group: "", resource: "configmaps", verbs: EVERYTHING },
-    Rule { group: LEASES, resource: "leases", verbs: EVERYTHING },
+    Rule { group: GROUP, resource: PLURAL, verbs: READ_WRITE },
+    Rule { group: "", resource: "configmaps", verbs: READ_WRITE },
+    Rule { group: COORDINATION, resource: "leases", verbs: READ_WRITE },
 ];
 
-/// What bare watchers may do.
+/// Plain watchers only read Todos.
 pub(crate) const WATCHER: &[Rule] =
     &[Rule { group: GROUP, resource: PLURAL, verbs: &["get", "list", "watch"] }];

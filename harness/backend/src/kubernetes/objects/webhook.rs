@@ -1,4 +1,4 @@
-//! The registration of an instance's webhook.
+//! Builds the ValidatingWebhookConfiguration that makes the API server call an instance's webhook.
 
 use k8s_openapi::ByteString;
 use serde_json::{Value, json};
@@ -7,28 +7,24 @@ use super::cluster_name;
 use crate::defect::{Defect, Defects};
 use crate::entity::{CRD_NAME, GROUP, PLURAL, VERSION};
 
-/// The one configuration that all instances share, each with a webhook of its
-/// own in it (defect 5).
+/// Name of the configuration that all instances with [`Defect::SharedWebhook`] share.
 pub(crate) const SHARED: &str = CRD_NAME;
 
-/// How long the apiserver waits for a webhook, in seconds: as the origin sets
-/// it, ...
+/// The original application's timeout, in seconds.
 const LONG_TIMEOUT: i32 = 5;
-/// ... and as long as a writer may be made to wait.
+/// The hardened system's timeout, in seconds: the longest acceptable delay for a write.
 const SHORT_TIMEOUT: i32 = 2;
 
-/// Only what the webhook judges is worth a hop: an update that leaves `spec`
-/// as it was cannot break a rule.
+/// Skips the webhook for updates that leave `spec` unchanged, which cannot violate a rule.
 const SPEC_CHANGES: &str = "oldObject == null || !has(object.spec) || !has(oldObject.spec) \
                             || object.spec != oldObject.spec";
 
-/// The name of the configuration that has an instance's webhook in it.
+/// Returns the name of the configuration that contains the instance's webhook.
 pub(crate) fn configuration_name(instance: &str, defects: &Defects) -> String {
     if defects.has(Defect::SharedWebhook) { SHARED.to_owned() } else { cluster_name(instance) }
 }
 
-/// A configuration with these webhooks. Applied by one manager, it leaves
-/// those of others alone.
+/// Returns a configuration with these webhooks. Applying it keeps those of other field managers.
 pub(crate) fn configuration(name: &str, webhooks: &[Value]) -> Value {
     json!({
         "apiVersion": "admissionregistration.k8s.io/v1",
@@ -38,21 +34,20 @@ pub(crate) fn configuration(name: &str, webhooks: &[Value]) -> Value {
     })
 }
 
-/// `clientConfig` of a webhook at `url`, whose certificate `authority` (PEM)
-/// has signed.
+/// Returns the `clientConfig` for a webhook at `url`. `authority` is its CA in PEM format.
 pub(crate) fn at_url(url: &str, authority: &str) -> Value {
     json!({ "url": url, "caBundle": ByteString(authority.as_bytes().to_vec()) })
 }
 
-/// The webhook of `instance`, which is in `namespace`.
+/// Returns the instance's entry for the `webhooks` list.
 pub(crate) fn webhook(
     instance: &str,
     namespace: &str,
     defects: &Defects,
     client_config: Value,
 ) -> Value {
-    // What v1beta1 takes if nothing is said, as the origin does, is Ignore: a
-    // webhook that is down lets everything in (defect 4).
+    // The original application uses v1beta1's default, Ignore, so all writes pass while the
+    // webhook is down.
     let (policy, timeout) = if defects.has(Defect::FailOpen) {
         ("Ignore", LONG_TIMEOUT)
     } else {
@@ -67,23 +62,23 @@ pub(crate) fn webhook(
         "failurePolicy": policy,
         "matchPolicy": "Exact",
         "timeoutSeconds": timeout,
-        // `todos` alone: the status is a resource of its own, and not judged.
+        // Status updates go to a subresource, and are not validated.
         "rules": [{
             "apiGroups": [GROUP], "apiVersions": [VERSION], "resources": [PLURAL],
             "operations": operations, "scope": "Namespaced",
         }],
         "clientConfig": client_config,
     });
-    // Without these it judges every instance's writes (defect 5).
+    // Without the selector, the webhook validates the writes of every instance.
     if !shared {
-        webhook["namespaceSelector"] = only(namespace);
+        webhook["namespaceSelector"] = namespace_selector(namespace);
         webhook["matchConditions"] =
             json!([{ "name": "spec-changes", "expression": SPEC_CHANGES }]);
     }
     webhook
 }
 
-/// Selects one namespace, by the label that the apiserver gives each.
-pub(super) fn only(namespace: &str) -> Value {
+/// Selects one namespace by the label that the API server sets automatically.
+pub(super) fn namespace_selector(namespace: &str) -> Value {
     json!({ "matchLabels": { "kubernetes.io/metadata.name": namespace } })
 }

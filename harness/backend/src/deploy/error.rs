@@ -1,0 +1,108 @@
+//! The errors that all systems share. Their messages are shown to the user.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use kab_lab::process::ProcessError;
+
+use super::TIMEOUT;
+use crate::client::ClientError;
+use crate::root_cause;
+
+/// A system could not be deployed, inspected or removed.
+#[derive(Debug, thiserror::Error)]
+pub enum DeployError {
+    #[error(transparent)]
+    Client(#[from] ClientError),
+    /// A request to the API server failed.
+    #[error("{action} failed: {}", describe(source))]
+    Api { action: String, source: Box<kube::Error> },
+    /// The condition `what` did not become true in time.
+    #[error(
+        "timed out after {} s waiting until {what}; check the logs and the load of the API server",
+        TIMEOUT.as_secs()
+    )]
+    Timeout { what: String },
+    #[error("{action} {} failed: {source}", path.display())]
+    File { action: &'static str, path: PathBuf, source: std::io::Error },
+    #[error("kubeconfig {} has no cluster in its current context", .0.display())]
+    NoCluster(PathBuf),
+    #[error("cannot create the certificate of the webhook: {0}")]
+    Certificate(#[from] kab_lab::certificate::Error),
+    #[error(transparent)]
+    Process(#[from] ProcessError),
+    #[error("{name} exited before it was ready ({exit}):\n{}", log_tail.join("\n"))]
+    Died { name: String, exit: String, log_tail: Vec<String> },
+    #[error("{name} is ready, but did not report its address")]
+    NoAddress { name: String },
+    /// A step needs an API server, but the system has none.
+    #[error(
+        "the conventional system has no API server; send requests to the gateway, and subscribe \
+         with informers"
+    )]
+    NoApiserver,
+    /// A step needs a gateway or informer, but the system has none.
+    #[error(
+        "the system `bare` has no gateway and no informers; send requests to the API server (`via: \
+         apiserver`), and subscribe with plain watches (`client: raw`)"
+    )]
+    NoApps,
+    #[error("the conventional system needs PostgreSQL and nats-server, which were not started")]
+    NoServers,
+    #[error(transparent)]
+    Conventional(#[from] DatabaseError),
+    #[error(transparent)]
+    Broker(#[from] kab_apps::broker::BrokerError),
+    #[error("the system has no process named {0:?}")]
+    NoProcess(String),
+    #[error("{instance} did not become ready within {} s: {why}", within.as_secs())]
+    NotReady {
+        /// As `namespace/name`.
+        instance: String,
+        within: Duration,
+        /// The instance's conditions and the problems of its pods.
+        why: String,
+    },
+    /// The spans that show whether the webhook is active could not be read.
+    #[error("cannot read spans: {0}")]
+    Spans(#[from] kab_evidence::jsonl::JsonlError),
+}
+
+/// Describes `error`. For a failed connection, kube's own text is only "client error (Connect)".
+fn describe(error: &kube::Error) -> String {
+    match error {
+        kube::Error::Service(_) => root_cause(error),
+        _ => error.to_string(),
+    }
+}
+
+impl DeployError {
+    /// Returns a `map_err` adapter that names the failed action, such as "listing pods".
+    pub fn api(action: impl Into<String>) -> impl FnOnce(kube::Error) -> Self {
+        let action = action.into();
+        move |source| Self::Api { action, source: Box::new(source) }
+    }
+}
+
+/// The conventional system's database could not be created, queried or dropped.
+#[derive(Debug, thiserror::Error)]
+pub enum DatabaseError {
+    #[error("{action} failed: {message}")]
+    Sql { action: &'static str, message: String, source: tokio_postgres::Error },
+    #[error(
+        "cannot use the URL of PostgreSQL; write it as postgres://user:password@host:port/database"
+    )]
+    InvalidUrl,
+}
+
+impl DatabaseError {
+    /// Returns a `map_err` adapter that names the failed action.
+    pub(crate) fn sql(action: &'static str) -> impl FnOnce(tokio_postgres::Error) -> Self {
+        move |source| {
+            // The outer error does not include the server's message.
+            let message =
+                source.as_db_error().map_or_else(|| source.to_string(), ToString::to_string);
+            Self::Sql { action, message, source }
+        }
+    }
+}

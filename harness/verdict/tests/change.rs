@@ -133,3 +133,10 @@ fn runs_without_a_common_cell_are_not_compared() {
     other.name = "other".to_owned();
     assert_eq!(changes(&[one], &[other]), None);
 }
+
+#[test]
+fn other_cores_are_a_difference_of_the_machine() {
+    let mut larger = Synthetic::flawless(50);
+    larger.record.conditions.host.cores += 2;
+    assert_eq!(changed(Synthetic::flawless(50), larger).conditions[0].cause, Cause::Machine);
+}

@@ -46,7 +46,7 @@ pub enum Cause {
 
 /// Prefixes of the names of conditions with [`Cause::Machine`].
 const MACHINE_PREFIXES: [&str; 7] =
-    ["processors", "memory", "kernel", "file system", "what the machine did", BUSY, STOLEN];
+    ["CPU cores", "memory", "kernel", "file system", "load of the machine", BUSY, STOLEN];
 const BUSY: &str = "CPU cores used by other processes";
 const STOLEN: &str = "CPU time used by the hypervisor (steal)";
 

@@ -19,23 +19,7 @@ spec:
   systems: [bare]
   cluster: { etcd: { fsync: false } }
   entity:
-    manifest:
-      apiVersion: apiextensions.k8s.io/v1
-      kind: CustomResourceDefinition
-      metadata: { name: items.costs.example.com }
-      spec:
-        group: costs.example.com
-        scope: Namespaced
-        names: { plural: items, singular: item, kind: Item }
-        versions:
-          - name: v1
-            served: true
-            storage: true
-            schema:
-              openAPIV3Schema:
-                type: object
-                properties:
-                  spec: { type: object, x-kubernetes-preserve-unknown-fields: true }
+    manifest: crds/items.yaml
     template: { spec: { text: "{text}" } }
 
   steps:

@@ -3,7 +3,7 @@
 //! bytes.
 
 use kab_evidence::oplog::OpKind;
-use kab_scenario::model::placeholder::{Bounds, Form, Piece, DEFAULT_BOUNDS, form, pieces};
+use kab_scenario::model::placeholder::{Bounds, DEFAULT_BOUNDS, Form, Piece, form, pieces};
 use serde_json::{Map, Value};
 
 use super::OpInput;

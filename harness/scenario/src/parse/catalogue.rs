@@ -14,6 +14,12 @@ pub const FOLDER: &str = "scenarios";
 // `SCENARIOS` and `SUITES`, embedded by build.rs so that kab works in any directory.
 include!(concat!(env!("OUT_DIR"), "/built_in.rs"));
 
+/// Returns the text of a CRD that built-in scenarios share, such as `crds/records.yaml`.
+pub(crate) fn shared_crd(file: &str) -> Option<&'static str> {
+    let name = file.strip_prefix("crds/")?.strip_suffix(".yaml")?;
+    CRDS.iter().find(|(known, _)| *known == name).map(|(_, text)| *text)
+}
+
 pub(crate) fn stem(file: &str) -> &str {
     file.strip_suffix(".yaml").or_else(|| file.strip_suffix(".yml")).unwrap_or(file)
 }

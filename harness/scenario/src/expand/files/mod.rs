@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::Source;
 use crate::expand::parameters;
+use crate::parse::catalogue::shared_crd;
 use crate::parse::crd::{choose, clean, definitions};
 use crate::parse::lists::items;
 use crate::parse::read::{read_manifests, yaml_files};
@@ -123,7 +124,11 @@ fn contents(
     warnings: &mut Vec<Problem>,
 ) -> Result<Node, Vec<Problem>> {
     let place = slot.place.clone();
+    let name = slot.text().unwrap_or_default();
     let Some(path) = path else {
+        if let (Content::Definition, Some(text)) = (content, shared_crd(name)) {
+            return definition(root, slot, &Source::new(name, text));
+        }
         let message = "this scenario was not read from a folder, so kab cannot find the file";
         let help = match content {
             Content::Definition => "write the whole CRD under `manifest`",
@@ -132,16 +137,9 @@ fn contents(
         };
         return Err(vec![Problem::new(place, message).help(help)]);
     };
-    let file = path.parent().unwrap_or(Path::new("")).join(slot.text().unwrap_or_default());
+    let file = path.parent().unwrap_or(Path::new("")).join(name);
     match content {
-        Content::Definition => {
-            let found = definitions(&source(&file, slot)?)?;
-            let name = root.at("/spec/entity/name").map(|found| found.node);
-            let mut node =
-                choose(found, name, &place, "entity.name").map_err(|problem| vec![problem])?;
-            clean(&mut node);
-            Ok(node)
-        }
+        Content::Definition => definition(root, slot, &source(&file, slot)?),
         Content::Objects => {
             let sources = match file.is_dir() {
                 true if kustomize::is_kustomization(&file) => {
@@ -170,6 +168,15 @@ fn contents(
             Ok(Node::from_json(&points.map_err(|problem| vec![problem])?, &place))
         }
     }
+}
+
+/// The CRD in `source` that the scenario's `entity` selects.
+fn definition(root: &Node, slot: &Node, source: &Arc<Source>) -> Result<Node, Vec<Problem>> {
+    let name = root.at("/spec/entity/name").map(|found| found.node);
+    let mut node = choose(definitions(source)?, name, &slot.place, "entity.name")
+        .map_err(|problem| vec![problem])?;
+    clean(&mut node);
+    Ok(node)
 }
 
 /// Reads the file at `path`. Errors point at its name, `slot`.

@@ -28,8 +28,9 @@ spec:
       wait: { until: elapsed, atMost: 2s }
     - name: calm
       fault: { subscriber: { behaves: normal } }
+    # The informer waits up to 30 s between two attempts. A shorter wait would count late as lost.
     - name: settle
-      wait: { until: delivered, atMost: 10s }
+      wait: { until: delivered, atMost: 35s }
 
   claims:
     - id: refused-is-not-lost
@@ -39,5 +40,5 @@ spec:
       needs: [write.ops.ok >= 20, write.delivery.expected == write.ops.ok]
       confirmed: write.delivery.lost == 0
       refuted: write.delivery.lost > 0
-      threshold: One notification that does not arrive within 10 s refutes this.
+      threshold: One notification that does not arrive within 35 s refutes this.
       expect: { naive: refuted, hardened: confirmed }

@@ -4,7 +4,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kab_report::matrix::State;
 use kab_report::needs::Support;
 use kab_report::publish::{Publication, RunData};
 use kab_scenario::load_suite;
@@ -89,9 +88,7 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
         let mut publication = Publication::read(&folder(name)).unwrap().unwrap();
         publication.revise(&load_suite(suite, &[], &[]).unwrap()).unwrap();
         let matrix = publication.write(&again.path().join(name)).unwrap();
-        // The answer rests on the nightly suite, so that one must be whole. The others name what has not run.
-        let rows = || matrix.rows().filter(|row| suite == "nightly" || row.state != State::NotRun);
-        let runs = rows().map(|row| format!("{}/report.md", row.name));
+        let runs = matrix.rows().map(|row| format!("{}/report.md", row.name));
         for page in runs.chain(["README.md".to_owned(), "index.html".to_owned()]) {
             assert!(
                 fs::read_to_string(again.path().join(name).join(&page)).unwrap()
@@ -99,12 +96,15 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
                 "{page} is outdated: run `kab publish reports/{name} reports/{name} --suite {suite}`"
             );
         }
-        assert!(rows().count() > 0 && rows().all(|row| row.gap().is_none()), "{suite}");
+        assert!(
+            matrix.rows().count() > 0 && matrix.rows().all(|row| row.gap().is_none()),
+            "{suite}"
+        );
         // Comparisons repeat scenarios without their remedies, and one of the compared may fail a control check.
         if matrix.versions.is_some() || matrix.datastores.is_some() {
             continue;
         }
-        for row in rows() {
+        for row in matrix.rows() {
             assert!(!row.untrusted, "{}", row.name);
             assert!(
                 row.is_falsifiable,

@@ -8,7 +8,7 @@ metadata:
 spec:
   question: >-
     The operator works with the permissions in its manifests. Are any denied, and which ones does it
-    never use? The run folder contains the smallest sufficient role.
+    never use? Does it work with the smallest role, which kab writes to the run folder?
   headline: { what: "permissions that the operator did not use", value: requests.unusedPermissions }
   tier: quick
   systems: [bare]
@@ -34,7 +34,7 @@ spec:
     - name: removed
       wait: { until: elapsed, atMost: 3s }
     - name: requests
-      audit: {}
+      audit: { testRole: { payload: { size: 64B } } }
 
   claims:
     - id: nothing-is-denied
@@ -55,3 +55,11 @@ spec:
       threshold: >-
         Creating, changing and deleting objects. Your operator may need the others in cases that
         this scenario does not have.
+
+    - id: the-smallest-role-works
+      statement: With only the smallest role, the operator restarts and handles an object from creation to deletion.
+      otherwise: The operator needs more than the smallest role that kab wrote. Do not use this role.
+      problem: refuted
+      needs: [requests.writes > 0]
+      confirmed: requests.roleWorks
+      refuted: requests.roleLacks > 0

@@ -1,10 +1,13 @@
 //! Tests scenarios with a user-supplied operator: reconciliation, webhooks, permissions and project discovery.
 
 use kab_evidence::record::{Verdict, VerdictRecord};
+use kab_test_needs::Need;
 
-use crate::common::{KabProcess, Sandbox};
+use crate::common::{KabProcess, Sandbox, assert_exit};
 
 const SCENARIO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/operator.yaml");
+const CRD: &str = include_str!("coupons.crd.yaml");
+const SMALLEST_ROLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/smallest-role.yaml");
 const OWN_OBJECTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/own-objects.yaml");
 
 #[test]
@@ -39,9 +42,7 @@ fn the_folder_of_a_project_is_enough() {
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, text).unwrap();
     };
-    let crd =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/coupons.crd.yaml"));
-    file("config/crd/bases/coupons.yaml", &crd.unwrap());
+    file("config/crd/bases/coupons.yaml", CRD);
     let run = |sandbox: &Sandbox| {
         let args = ["run", "operator-idle", "--dry-run", "--operator", project.to_str().unwrap()];
         let output = sandbox.output(&args);
@@ -50,6 +51,9 @@ fn the_folder_of_a_project_is_enough() {
     };
     let (code, message) = run(&sandbox);
     assert!(code == Some(2) && message.contains("no PROJECT file"), "{message}");
+    if !Need::Kubectl.is_installed() {
+        return;
+    }
     file("PROJECT", "");
     file("config/default/kustomization.yaml", "namePrefix: shop-\nresources: [account.yaml]\n");
     let account =
@@ -77,4 +81,61 @@ fn planted_faults_of_an_operator_are_found_and_no_others() {
     assert!(ended.stderr.contains("lacks permissions: list secrets"), "{}", ended.stderr);
     let role = sandbox.read("cells/bare-fault=none/requests-role.yaml");
     assert!(role.contains("resources: [\"coupons/status\"], verbs: [patch]"), "{role}");
+}
+
+#[test]
+fn a_condition_that_holds_without_the_operator_ends_the_run() {
+    let sandbox = Sandbox::new();
+    let file = sandbox.path().join("crd.yaml");
+    let status = "            status:\n";
+    std::fs::write(&file, CRD.replace(status, &format!("{status}              default: {{}}\n")))
+        .unwrap();
+    let scenario = sandbox.path().join("idle.yaml");
+    let (file, scenario) = (file.to_str().unwrap(), scenario.to_str().unwrap());
+    assert_exit(&sandbox.output(&["init", file, "--operator", "sleep 600", "--out", scenario]), 0);
+    let ended = sandbox.run(&[scenario], &[]).wait();
+    assert!(ended.stderr.contains("any operator would pass"), "{}", ended.stderr);
+    assert!(sandbox.record().verdicts.iter().all(|one| one.verdict == Verdict::Inconclusive));
+}
+
+#[test]
+fn init_selects_a_crd_of_a_project_and_copies_its_sample() {
+    let sandbox = Sandbox::new();
+    let file = |name: &str, text: &str| {
+        let path = sandbox.path().join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, text).unwrap();
+    };
+    file(
+        "PROJECT",
+        "resources: [{ kind: Cart, api: {} }, { kind: Coupon, api: {}, controller: true }]",
+    );
+    file("config/crd/bases/coupons.yaml", CRD);
+    file("config/crd/bases/carts.yaml", &CRD.replace("oupon", "art"));
+    file(
+        "config/samples/one.yaml",
+        "{ apiVersion: shop.example.com/v1, kind: Coupon, spec: { uses: 42 } }",
+    );
+    let project = sandbox.path().to_str().unwrap();
+    let (out, samples) = (format!("{project}/own.yaml"), format!("{project}/config/samples"));
+    let other =
+        sandbox.output(&["init", project, "--out", &out, "--name", "Cart", "--sample", &samples]);
+    assert_exit(&other, 2);
+    assert!(String::from_utf8_lossy(&other.stderr).contains("has no object of the CRD `carts`"));
+    assert_exit(&sandbox.output(&["init", project, "--out", &out]), 0);
+    let text = std::fs::read_to_string(out).unwrap();
+    assert!(text.contains("uses: 42") && text.contains("{args}"), "{text}");
+}
+
+#[test]
+fn the_smallest_role_is_completed_by_its_test_and_fails_if_the_operator_does() {
+    let sandbox = Sandbox::new();
+    let starts = format!("operator.env.STARTS={}", sandbox.path().join("starts").display());
+    let ended = sandbox.run(&[SMALLEST_ROLE], &[&starts]).wait();
+    let record = sandbox.record();
+    let confirmed = record.verdicts.iter().filter(|one| one.verdict == Verdict::Confirmed);
+    assert_eq!(confirmed.count(), 3, "{:#?}\n{}", record.verdicts, ended.stderr);
+    let role = sandbox.read("cells/bare/passes-role.yaml");
+    assert!(role.contains("[\"secrets\"], verbs: [list]"), "{role}");
+    assert!(role.contains("Not tested: updates, leader election"), "{role}");
 }

@@ -217,7 +217,7 @@ fn defaults_and_free_fields_count_as_the_api_server_counts_them() {
 
 /// Runs `kab init` on `text`.
 fn drafted(text: &str, name: Option<&str>) -> Result<Draft, String> {
-    draft("crds.yaml", text.to_owned(), name, None, "crds.yaml", None)
+    draft("crds.yaml", text.to_owned(), name, None, "crds.yaml", None, &[])
         .map_err(|p| p.render(Style::Plain))
 }
 
@@ -303,6 +303,20 @@ fn a_drafted_scenario_is_valid_and_small() {
 }
 
 #[test]
+fn a_template_that_breaks_a_rule_of_the_crd_gets_a_warning() {
+    let rule = "x-kubernetes-validations: [{ rule: self > 7, message: too few stores }]";
+    let crds = TWO.replace("minimum: 3", rule);
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("crds.yaml"), &crds).unwrap();
+    let path = folder.path().join("regions.yaml");
+    fs::write(&path, drafted(&crds, Some("Region")).unwrap().text).unwrap();
+    let warnings = |sets: &[String]| load(path.to_str().unwrap(), sets).unwrap().warnings;
+    assert!(warnings(&[]).is_empty());
+    let found = warnings(&["entity.template.spec.stores=7".to_owned()]);
+    assert!(kab_scenario::problem::render(&found, Style::Plain).contains("too few stores"));
+}
+
+#[test]
 fn a_drafted_scenario_can_test_an_operator() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("crds.yaml"), TWO).unwrap();
@@ -312,11 +326,18 @@ fn a_drafted_scenario_can_test_an_operator() {
     let tested = OperatorOptions {
         command: vec!["bin/manager".into(), "--leader-elect=false".into()],
         manifests: vec!["rbac".into()],
-        ready: "object.status.phase == \"Ready\"".into(),
+        ready: Some("object.status.phase == \"Ready\"".into()),
     };
-    let draft =
-        draft("crds.yaml", TWO.into(), Some("Region"), Some("regions"), "crds.yaml", Some(&tested))
-            .unwrap();
+    let draft = draft(
+        "crds.yaml",
+        TWO.into(),
+        Some("Region"),
+        Some("regions"),
+        "crds.yaml",
+        Some(&tested),
+        &[],
+    )
+    .unwrap();
     let path = folder.path().join("regions.yaml");
     fs::write(&path, &draft.text).unwrap();
     let loaded =

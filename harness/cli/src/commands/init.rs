@@ -4,7 +4,8 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use kab_scenario::init::{Draft, OperatorOptions, draft, has_definition};
+use kab_scenario::init::{Draft, OperatorOptions, draft, has_definition, objects};
+use serde_json::Value;
 
 use super::{print, print_problems, problem_style};
 use crate::args::Init;
@@ -14,13 +15,21 @@ use crate::exit::{Exit, Failure, OrExit};
 const STDIN: &str = "-";
 
 pub fn run(args: &Init) -> Result<Exit, Failure> {
+    let samples = samples(args).or_exit(Exit::Usage)?;
     let args = &resolve_folder(args).or_exit(Exit::Usage)?;
     let (text, manifest) = match args.file.to_str() == Some(STDIN) {
         true => save_stdin(args)?,
         false => (read(&args.file).or_exit(Exit::Usage)?, args.file.clone()),
     };
-    let first =
-        draft(&args.file.display().to_string(), text.clone(), args.name.as_deref(), None, "", None);
+    let first = draft(
+        &args.file.display().to_string(),
+        text.clone(),
+        args.name.as_deref(),
+        None,
+        "",
+        None,
+        &samples,
+    );
     let Ok(Draft { name, .. }) = first.inspect_err(print_problems) else { return Ok(Exit::Usage) };
     let file = args.out.clone().unwrap_or_else(|| PathBuf::from(format!("{name}.yaml")));
     if file.exists() {
@@ -29,7 +38,13 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
             "{file} exists already; remove it, or name another file with `--out`"
         )));
     }
-    let draft = draft_scenario(args, text, &manifest, &file).or_exit(Exit::Usage)?;
+    let draft = draft_scenario(args, text, &manifest, &file, &samples).or_exit(Exit::Usage)?;
+    if let Some(sample) = args.sample.as_ref().filter(|_| !draft.from_sample) {
+        return Err(Failure::usage(format!(
+            "{} has no object of the CRD `{name}`; check its `apiVersion` and `kind`",
+            sample.display()
+        )));
+    }
     std::fs::write(&file, &draft.text).or_exit(Exit::Environment)?;
     if !draft.has_spec {
         anstream::eprintln!(
@@ -38,6 +53,11 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
     }
     for field in &draft.unknown {
         anstream::eprintln!("replace the value of `{field}`: the CRD has a pattern for it");
+    }
+    for rule in &draft.broken_rules {
+        anstream::eprintln!(
+            "the template breaks a rule of the CRD: {rule}; correct it, or use `--sample FILE`"
+        );
     }
     anstream::eprintln!("run it with: kab run {}", file.display());
     print(&file.display().to_string())?;
@@ -50,13 +70,33 @@ pub fn scenario_for_project(folder: &Path) -> anyhow::Result<(String, PathBuf)> 
     if !folder.join(PROJECT).exists() {
         anyhow::bail!("{} has no {PROJECT} file of Kubebuilder; name a scenario", folder.display());
     }
-    let args = resolve_folder(&Init { file: folder.to_owned(), ..Init::default() })?;
+    let args = Init { file: folder.to_owned(), ..Init::default() };
+    let (samples, args) = (samples(&args)?, resolve_folder(&args)?);
     let (text, file) = (read(&args.file)?, folder.join("operator.yaml"));
-    Ok((draft_scenario(&args, text, &args.file, &file)?.text, file))
+    Ok((draft_scenario(&args, text, &args.file, &file, &samples)?.text, file))
 }
 
 fn read(file: &Path) -> anyhow::Result<String> {
     kab_scenario::read_manifests(file).map_err(unreadable)
+}
+
+fn read_objects(file: &Path) -> anyhow::Result<Vec<Value>> {
+    objects(&file.display().to_string(), read(file)?)
+        .map_err(|problems| anyhow::anyhow!("{}", problems.render(problem_style())))
+}
+
+/// Returns the objects in `--sample`, or else the samples of a project. In a folder, files that are not
+/// YAML are skipped.
+fn samples(args: &Init) -> anyhow::Result<Vec<Value>> {
+    let folder = match &args.sample {
+        Some(file) if !file.is_dir() => return read_objects(file),
+        Some(folder) => folder.clone(),
+        None => args.file.join(SAMPLES),
+    };
+    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let mut files: Vec<_> = entries.map(|entry| entry.path()).collect();
+    files.sort();
+    Ok(files.iter().flat_map(|file| read_objects(file).unwrap_or_default()).collect())
 }
 
 /// Generates the scenario that will be written to `file`. `text` is the content of the CRD file `manifest`.
@@ -65,17 +105,18 @@ fn draft_scenario(
     text: String,
     manifest: &Path,
     file: &Path,
+    samples: &[Value],
 ) -> anyhow::Result<Draft> {
     let operator = args.operator.as_ref().map(|command| OperatorOptions {
         command: command.split_whitespace().map(str::to_owned).collect(),
         manifests: args.manifests.iter().map(|path| relative(path, file)).collect(),
-        ready: args.ready.clone().unwrap_or_else(|| "has(object.status)".to_owned()),
+        ready: args.ready.clone(),
     });
     let (source, name) = (args.file.display().to_string(), args.name.as_deref());
     let scenario_name =
         file.file_stem().and_then(OsStr::to_str).filter(|name| is_scenario_name(name));
     let manifest = relative(manifest, file);
-    let draft = draft(&source, text, name, scenario_name, &manifest, operator.as_ref());
+    let draft = draft(&source, text, name, scenario_name, &manifest, operator.as_ref(), samples);
     draft.map_err(|problems| anyhow::anyhow!("{problems}"))
 }
 
@@ -87,6 +128,7 @@ fn is_scenario_name(name: &str) -> bool {
 // The layout of a Kubebuilder or Operator SDK project.
 const PROJECT: &str = "PROJECT";
 const CRDS: &str = "config/crd/bases";
+const SAMPLES: &str = "config/samples";
 const RBAC: &str = "config/rbac";
 /// All manifests, with names and webhooks as they are deployed.
 const DEFAULT_OVERLAY: &str = "config/default";
@@ -114,18 +156,42 @@ fn resolve_folder(args: &Init) -> anyhow::Result<Init> {
         })
         .collect();
     files.sort();
+    if files.len() > 1
+        && args.name.is_none()
+        && let Some(kind) = first_controlled_kind(folder)
+    {
+        anstream::eprintln!(
+            "the project has several CRDs, and kab tests {kind}; select another with `kab init {} --name KIND`",
+            folder.display()
+        );
+        return resolve_folder(&Init { name: Some(kind), ..args });
+    }
     let names: Vec<_> = files.iter().map(|file| file.display().to_string()).collect();
     args.file = match &files[..] {
         [file] => file.clone(),
         [] => anyhow::bail!("no file in {} has the CRD; name the file", crds.display()),
+        _ if is_project => anyhow::bail!(
+            "the project has several CRDs; select one with `kab init {} --name KIND`: {}",
+            folder.display(),
+            names.join(", ")
+        ),
         _ => anyhow::bail!("several files have CRDs; name one of them: {}", names.join(", ")),
     };
     if is_project && args.operator.is_none() {
-        args.operator = Some(folder.join(MANAGER).display().to_string());
+        args.operator = Some(format!("{} {{args}}", folder.join(MANAGER).display()));
         let all = folder.join(DEFAULT_OVERLAY);
-        args.manifests.push(if all.is_dir() { all } else { folder.join(RBAC) });
+        args.manifests.extend(if all.is_dir() { vec![all] } else { vec![crds, folder.join(RBAC)] });
     }
     Ok(args)
+}
+
+/// Returns the first kind for which the project in `folder` has a CRD and a controller.
+fn first_controlled_kind(folder: &Path) -> Option<String> {
+    let project = read_objects(&folder.join(PROJECT)).ok()?.pop()?;
+    let has_controller = |one: &Value| one["controller"] == true || one["controllers"].is_array();
+    let mut resources = project["resources"].as_array()?.iter();
+    let found = resources.find(|one| one["api"].is_object() && has_controller(one))?;
+    found["kind"].as_str().map(str::to_owned)
 }
 
 fn unreadable(problem: kab_scenario::Problem) -> anyhow::Error {

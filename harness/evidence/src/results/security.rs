@@ -74,6 +74,18 @@ pub struct AuditResults {
     pub denied: u64,
     /// `None` if the roles name no permissions other than wildcards.
     pub unused_permissions: Option<usize>,
+    /// The names of these permissions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unused: Option<String>,
+    /// Whether the operator did its work with only the smallest role.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role_works: Option<bool>,
+    /// Permissions that the smallest role lacked in its last test.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role_lacks: Option<usize>,
+    /// What that test did not cover.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub untested: Option<String>,
 }
 
 /// Results of a `scanFiles` step by location, such as `wal`, `backup` or `logs`.

@@ -1,18 +1,13 @@
-//! Finds the service account of the operator under test in its manifests.
+//! Finds the service account of the operator under test, and its roles, in its manifests.
 
 use serde_json::{Value, json};
 
 use super::{NAME, OperatorError};
+use crate::system::operator_process::Account;
 
 /// The default account's namespace. It is separate from kab's, for whose accounts the audit log has
 /// less detail.
 const NAMESPACE: &str = "kab-operator";
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Account {
-    pub namespace: String,
-    pub name: String,
-}
 
 /// Returns the account named in `wanted`, or else that of a workload in `objects`, the only one in
 /// `objects`, or a default account.
@@ -67,6 +62,54 @@ pub fn binds(object: &Value, account: &Account, default_namespace: &str) -> bool
     })
 }
 
+/// Returns each binding of `account` in `objects`, with its role.
+pub fn bound_roles<'a>(
+    objects: &'a [Value],
+    account: &Account,
+    default_namespace: &str,
+) -> Vec<(&'a Value, &'a Value)> {
+    let namespace =
+        |object: &'a Value| object["metadata"]["namespace"].as_str().unwrap_or(default_namespace);
+    let bindings = objects.iter().filter(|object| binds(object, account, default_namespace));
+    bindings
+        .filter_map(|binding| {
+            let role = objects.iter().find(|role| {
+                role["kind"] == binding["roleRef"]["kind"]
+                    && role["metadata"]["name"] == binding["roleRef"]["name"]
+                    && (role["kind"] == "ClusterRole" || namespace(role) == namespace(binding))
+            })?;
+            Some((binding, role))
+        })
+        .collect()
+}
+
+/// Copies to `namespace`, where kab writes its objects, the RoleBindings and Roles that give
+/// `account` access to the resource `plural` in another namespace.
+pub fn namespaced_access(
+    objects: &[Value],
+    account: &Account,
+    plural: &str,
+    namespace: &str,
+) -> Vec<Value> {
+    let mut copies = Vec::new();
+    for (binding, role) in bound_roles(objects, account, namespace) {
+        let rules = role["rules"].as_array().into_iter().flatten();
+        let mut resources = rules.filter_map(|rule| rule["resources"].as_array()).flatten();
+        let is_elsewhere =
+            binding["metadata"]["namespace"].as_str().is_some_and(|own| own != namespace);
+        if binding["kind"] == "RoleBinding" && is_elsewhere && resources.any(|one| one == plural) {
+            let mut binding = binding.clone();
+            binding["subjects"] = json!([{ "kind": "ServiceAccount", "name": account.name, "namespace": account.namespace }]);
+            copies.extend((role["kind"] == "Role").then(|| role.clone()));
+            copies.push(binding);
+        }
+    }
+    for copy in &mut copies {
+        copy["metadata"]["namespace"] = namespace.into();
+    }
+    copies
+}
+
 /// Returns a binding of `cluster-admin` to the account.
 pub fn cluster_admin_binding(Account { namespace, name }: &Account) -> Value {
     json!({
@@ -116,5 +159,21 @@ pub mod tests {
         let own = Account { namespace: NAMESPACE.into(), name: NAME.into() };
         assert_eq!(account(&[], None, "kab01").unwrap(), own);
         assert!(binds(&objects[3], &manager, "kab01") && !binds(&objects[3], &own, "kab01"));
+    }
+
+    #[test]
+    fn only_bound_roles_count_and_those_for_the_entity_are_copied() {
+        let role = |name: &str, namespace: &str| {
+            let metadata = json!({ "name": name, "namespace": namespace });
+            json!({ "kind": "Role", "metadata": metadata, "rules": [{ "resources": ["orders"] }] })
+        };
+        let mut objects = objects();
+        objects[3]["roleRef"] = json!({ "kind": "Role", "name": "manager" });
+        objects.extend([role("editor", "shop"), role("manager", "other"), role("manager", "shop")]);
+        let manager = account(&objects, None, "kab01").unwrap();
+        assert_eq!(bound_roles(&objects, &manager, "kab01"), [(&objects[3], &objects[6])]);
+        let copies = namespaced_access(&objects, &manager, "orders", "kab01");
+        assert_eq!(bound_roles(&copies, &manager, "kab01")[0].1, &role("manager", "kab01"));
+        assert!(namespaced_access(&objects, &manager, "carts", "kab01").is_empty());
     }
 }

@@ -1,13 +1,13 @@
-//! Provides the certificates for the webhooks of the operator under test.
+//! Provides the certificates for the webhooks and metrics of the operator under test.
 //!
-//! In a pod, the operator reads them from a mounted Secret. For a process, kab mirrors that Secret
+//! In a pod, the operator reads them from mounted Secrets. For a process, kab mirrors each Secret
 //! to files, and keeps them up to date, because an operator may rotate its certificates.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::{env, fs, io, process};
 
 use base64::Engine;
@@ -23,6 +23,7 @@ use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
 use super::NAME;
+use super::manifests::list;
 use super::webhooks::Webhooks;
 
 /// Kubebuilder's default Secret, and controller-runtime's default path in the temporary folder.
@@ -53,41 +54,49 @@ pub struct Mount {
 }
 
 impl Mount {
-    /// Returns the Secret mount of a workload in `objects`, or the default. Only mounts in the
-    /// temporary folder count: kab writes nowhere else.
-    pub fn of(objects: &[Value], namespace: &str) -> Self {
-        let temporary = env::temp_dir();
+    /// Returns the certificates that the workloads in `objects` mount: Secrets that cert-manager would
+    /// issue, or that are in the temporary folder. With `webhooks`, the first is theirs.
+    pub fn all(objects: &[Value], namespace: &str, webhooks: &Webhooks) -> Vec<Self> {
+        let mount = |secret: &str, folder| Self {
+            namespace: namespace.to_owned(),
+            secret: secret.to_owned(),
+            folder,
+        };
         let pods = objects.iter().filter_map(|object| object.pointer("/spec/template/spec"));
         let secrets = pods.flat_map(|pod| list(&pod["volumes"]).map(move |volume| (pod, volume)));
         let mounted = secrets.filter_map(|(pod, volume)| {
             let secret = volume["secret"]["secretName"].as_str()?;
             let mounts = list(&pod["containers"]).flat_map(|one| list(&one["volumeMounts"]));
-            let mut mounts = mounts.filter(|mount| mount["name"] == volume["name"]);
-            Some((secret, PathBuf::from(mounts.next()?["mountPath"].as_str()?)))
+            let mut mounts = mounts
+                .filter(|mount| mount["name"] == volume["name"] && mount["subPath"].is_null());
+            Some(mount(secret, mounts.next()?["mountPath"].as_str()?.into()))
         });
-        let mut mounted = mounted.filter(|(_, folder)| folder.starts_with(&temporary));
-        let (secret, folder) =
-            mounted.next().unwrap_or_else(|| (DEFAULT_SECRET, temporary.join(DEFAULT_FOLDER)));
-        Self { namespace: namespace.to_owned(), secret: secret.to_owned(), folder }
+        let is_issued = |secret: &str| {
+            objects
+                .iter()
+                .any(|one| one["kind"] == "Certificate" && one["spec"]["secretName"] == secret)
+        };
+        let mut found: Vec<_> =
+            mounted.filter(|one| one.is_temporary() || is_issued(&one.secret)).collect();
+        let can_serve = |one: &Self| one.is_temporary() && !one.secret.contains("metrics");
+        if !webhooks.is_empty() && !found.iter().any(can_serve) {
+            found.push(mount(DEFAULT_SECRET, default_folder()));
+        }
+        found.sort_by_key(|one| (!can_serve(one), !one.secret.contains("webhook")));
+        found
+    }
+
+    /// Whether the folder is below the temporary folder, so that kab may write to it.
+    pub fn is_temporary(&self) -> bool {
+        let is_plain = |below: &Path| {
+            below.file_name().is_some()
+                && below.components().all(|part| part != Component::ParentDir)
+        };
+        self.folder.strip_prefix(env::temp_dir()).is_ok_and(is_plain)
     }
 
     fn failed(&self, why: &dyn Display) -> CertificatesError {
         CertificatesError { folder: self.folder.clone(), why: why.to_string() }
-    }
-
-    /// Adds a new certificate and its CA to `objects`, except where they already have one.
-    pub fn certify(
-        &self,
-        webhooks: &Webhooks,
-        objects: &mut Vec<Value>,
-    ) -> Result<(), CertificatesError> {
-        if !webhooks.is_empty() {
-            let issued = certificate::for_hosts(NAME, webhooks.hosts(), None);
-            let issued = issued.map_err(|error| self.failed(&error))?;
-            webhooks.trust(objects, &issued.authority);
-            self.fill(objects, &issued);
-        }
-        Ok(())
     }
 
     /// Stores `issued` in the Secret unless it has data. Adds the Secret if `objects` lack it.
@@ -112,8 +121,24 @@ impl Mount {
     }
 }
 
-fn list(value: &Value) -> impl Iterator<Item = &Value> {
-    value.as_array().into_iter().flatten()
+pub fn default_folder() -> PathBuf {
+    env::temp_dir().join(DEFAULT_FOLDER)
+}
+
+/// Adds a new certificate and its CA to `objects`, except where they already have one.
+pub fn certify(
+    mounts: &[Mount],
+    webhooks: &Webhooks,
+    objects: &mut Vec<Value>,
+) -> Result<(), CertificatesError> {
+    let Some(first) = mounts.first() else { return Ok(()) };
+    let hosts = [webhooks.hosts(), vec!["localhost".to_owned()]].concat();
+    let issued = certificate::for_hosts(NAME, hosts, None).map_err(|error| first.failed(&error))?;
+    webhooks.trust(objects, &issued.authority);
+    for mount in mounts {
+        mount.fill(objects, &issued);
+    }
+    Ok(())
 }
 
 /// The files of a Secret. They are removed on drop.
@@ -189,27 +214,37 @@ fn write(folder: &Path, files: Option<BTreeMap<String, ByteString>>) -> io::Resu
 mod tests {
     use super::*;
 
-    fn deployment(folder: &Path) -> Value {
+    fn deployment(secret: &str, folder: &Path) -> Value {
         json!({ "spec": { "template": { "spec": {
             "containers": [{ "volumeMounts": [
                 { "name": "config", "mountPath": "/config" }, { "name": "cert", "mountPath": folder },
             ] }],
             "volumes": [
                 { "name": "config", "configMap": {} },
-                { "name": "cert", "secret": { "secretName": "shop-cert" } },
+                { "name": "cert", "secret": { "secretName": secret } },
             ],
         } } } })
     }
 
     #[test]
     fn files_are_where_the_workload_has_them() {
-        let folder = env::temp_dir().join("shop");
-        let found = Mount::of(&[deployment(&folder)], "shop");
-        assert_eq!((found.secret.as_str(), found.folder), ("shop-cert", folder));
-        // Mounts outside the temporary folder are ignored.
-        let fallback = Mount::of(&[deployment(Path::new("/etc/shop"))], "shop");
-        assert_eq!(fallback, Mount::of(&[], "shop"));
-        assert!(fallback.folder.ends_with(DEFAULT_FOLDER) && fallback.secret == DEFAULT_SECRET);
+        let client =
+            json!({ "clientConfig": { "service": { "namespace": "shop", "name": "hooks" } } });
+        let webhooks = Webhooks::of(&[
+            json!({ "kind": "MutatingWebhookConfiguration", "webhooks": [client] }),
+        ]);
+        let secrets = |objects: &[Value]| -> Vec<_> {
+            Mount::all(objects, "shop", &webhooks).into_iter().map(|one| one.secret).collect()
+        };
+        let temporary = |name: &str| deployment(name, &env::temp_dir().join(name));
+        assert_eq!(secrets(&[temporary("metrics"), temporary("shop")]), ["shop", "metrics"]);
+        assert_eq!(secrets(&[temporary("metrics")]), [DEFAULT_SECRET, "metrics"]);
+        assert_eq!(secrets(&[temporary("../etc"), temporary("")]), [DEFAULT_SECRET]);
+        let issued = json!({ "kind": "Certificate", "spec": { "secretName": "shop" } });
+        let outside = [deployment("shop", Path::new("/etc/shop")), issued];
+        assert_eq!(secrets(&outside[..1]), [DEFAULT_SECRET]);
+        assert_eq!(secrets(&outside), [DEFAULT_SECRET, "shop"]);
+        assert!(Mount::all(&[], "shop", &Webhooks::default()).is_empty());
     }
 
     #[test]
@@ -231,7 +266,11 @@ mod tests {
         let text = |name: &str| format!("{name} PEM");
         let (authority, certificate, key) = (text("ca"), text("cert"), text("key"));
         let issued = Certificate { authority, certificate, key };
-        let mount = Mount::of(&[], "shop");
+        let mount = Mount {
+            namespace: "shop".into(),
+            secret: DEFAULT_SECRET.into(),
+            folder: default_folder(),
+        };
         let secret = |data: Value| json!({ "kind": "Secret", "metadata": { "name": DEFAULT_SECRET }, "data": data });
         let filled = |mut objects: Vec<Value>| {
             mount.fill(&mut objects, &issued);

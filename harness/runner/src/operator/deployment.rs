@@ -10,14 +10,14 @@ use kube::api::Api;
 use kube::runtime::wait::await_condition;
 use serde_json::Value;
 
-use super::account::Account;
-use super::certificates::Mount;
+use super::certificates::{Mount, certify};
 use super::manifests::{Manifests, with_namespaces};
 use super::webhooks::Webhooks;
 use super::{OperatorError, apply, apply_when_ready};
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
 use crate::system::System;
+use crate::system::operator_process::Account;
 
 /// Time limit for pulling the image and for the pods to become ready.
 const TIMEOUT: Duration = Duration::from_secs(180);
@@ -32,7 +32,8 @@ pub async fn deploy(
     system: &System,
     recorder: &CellRecorder<'_>,
 ) -> Result<(), OperatorError> {
-    let (webhooks, mount) = (Webhooks::of(&objects), Mount::of(&objects, &account.namespace));
+    let webhooks = Webhooks::of(&objects);
+    let mounts = Mount::all(&objects, &account.namespace, &webhooks);
     let Manifests { mut before, after, left_out } = Manifests::in_cluster(objects, group);
     if !left_out.is_empty() {
         recorder.status(&format!(
@@ -40,7 +41,7 @@ pub async fn deploy(
             left_out.join(", ")
         ));
     }
-    mount.certify(&webhooks, &mut before)?;
+    certify(&mounts, &webhooks, &mut before)?;
     let default_namespace = system.namespace().await;
     let before = with_namespaces(before, account, &default_namespace);
     let is_workload = |object: &&Value| object["kind"] == "Deployment";

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::account::Account;
 use super::webhooks::Webhooks;
+use crate::system::operator_process::Account;
 
 /// API groups of objects that an operator needs before it starts.
 const GROUPS: [&str; 4] = [
@@ -77,6 +77,16 @@ impl Manifests {
         }
         found
     }
+}
+
+/// The items of `value`; none if it is not a list.
+pub fn list(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
+}
+
+/// Returns the kinds that the CRDs in `objects` define.
+pub fn kinds(objects: &[Value]) -> impl Iterator<Item = &str> {
+    objects.iter().filter_map(|object| object["spec"]["names"]["kind"].as_str())
 }
 
 fn name(object: &Value) -> &str {

@@ -5,6 +5,7 @@
 
 mod account;
 mod certificates;
+mod container;
 mod deployment;
 mod manifests;
 mod webhooks;
@@ -17,7 +18,7 @@ use kab_backend::client::connect;
 use kab_backend::deploy::access::write_kubeconfig;
 use kab_evidence::clock::Mono;
 use kab_lab::process::{Child, ChildSpec, ProcessError};
-use kab_scenario::model::{Apply, Entity, Manifest, Operator, ProcessKind, Spec};
+use kab_scenario::model::{Apply, Entity, Manifest, Operator, Outline, ProcessKind, Spec};
 use serde_json::Value;
 
 use crate::cluster::Cluster;
@@ -27,9 +28,10 @@ use crate::sync::locked;
 use crate::system::System;
 use crate::system::operator_process::{NAME, OperatorProcess};
 use crate::workload::Workload;
-use account::{account, binds, cluster_admin_binding};
-use certificates::{Certificates, Mount};
-use manifests::{Manifests, with_namespaces};
+use account::{account, binds, bound_roles, cluster_admin_binding, namespaced_access};
+use certificates::{Certificates, Mount, certify, default_folder};
+use container::Container;
+use manifests::{Manifests, kinds, with_namespaces};
 use webhooks::Webhooks;
 
 /// How long a request for a manifest may take.
@@ -39,6 +41,9 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// The item of `operator.command` that stands for the arguments in the Deployment.
+const ARGS: &str = "{args}";
 
 /// The operator could not be started.
 #[derive(Debug, thiserror::Error)]
@@ -55,6 +60,8 @@ pub enum OperatorError {
         "the manifests contain several service accounts ({0}); select one with `operator.account`"
     )]
     Accounts(String),
+    #[error("cannot write the files of its ConfigMaps: {0}")]
+    Files(std::io::Error),
     #[error("its Deployment {name} is not available: {why}")]
     NotAvailable { name: String, why: String },
     #[error(transparent)]
@@ -76,19 +83,28 @@ pub async fn start(
     system: &System,
     recorder: &CellRecorder<'_>,
     work_dir: &Path,
-) -> Result<Option<Certificates>, OperatorError> {
+) -> Result<Vec<Certificates>, OperatorError> {
     let entity = spec.entity.as_ref();
     let default_namespace = system.namespace().await;
     let mut all: Vec<Value> =
         operator.manifests.iter().filter_map(|object| serde_json::to_value(object).ok()).collect();
     all.extend(crd_with_conversion(entity, &all));
     let account = account(&all, operator.account.as_deref(), &default_namespace)?;
-    let group = entity.map(|entity| entity.outline().group).unwrap_or_default();
+    let Outline { group, kind, plural, .. } = entity.map(Entity::outline).unwrap_or_default();
     if operator.in_cluster {
         deployment::deploy(all, &account, &group, cluster, system, recorder).await?;
-        return Ok(None);
+        return Ok(Vec::new());
     }
-    let (webhooks, mount) = (Webhooks::of(&all), Mount::of(&all, &account.namespace));
+    let webhooks = Webhooks::of(&all);
+    let mut mounts = Mount::all(&all, &account.namespace, &webhooks);
+    let mut container = Container::of(&all, &account, &default_namespace);
+    container.write_files(work_dir).map_err(OperatorError::Files)?;
+    for (index, mount) in mounts.iter_mut().filter(|mount| !mount.is_temporary()).enumerate() {
+        let folder = work_dir.join(format!("certificates/{index}"));
+        container.relocate(&mount.folder, &folder);
+        mount.folder = folder;
+    }
+    let other_kinds = kinds(&all).filter(|other| *other != kind).map(str::to_owned).collect();
     let Manifests { before: mut objects, after, left_out } = Manifests::of(all, &group, &webhooks);
     if !left_out.is_empty() {
         recorder.status(&format!("operator: without {}, which need nodes", left_out.join(", ")));
@@ -100,8 +116,10 @@ pub async fn start(
         ));
         objects.push(cluster_admin_binding(&account));
     }
-    let roles = objects.iter().filter(|object| !object["rules"].is_null()).cloned().collect();
-    mount.certify(&webhooks, &mut objects)?;
+    let roles = bound_roles(&objects, &account, &default_namespace);
+    let roles = roles.into_iter().map(|(_, role)| role.clone()).collect();
+    objects.extend(namespaced_access(&objects, &account, &plural, &default_namespace));
+    certify(&mounts, &webhooks, &mut objects)?;
     webhooks.redirect(&mut objects, host(cluster)?);
     apply(with_namespaces(objects, &account, &default_namespace), cluster, system, recorder)
         .await?;
@@ -109,20 +127,25 @@ pub async fn start(
     let kubeconfig = work_dir.join("operator.kubeconfig");
     let admin = cluster.admin()?;
     write_kubeconfig(admin, &account.namespace, &account.name, &kubeconfig).await?;
-    let certificates = match webhooks.is_empty() {
-        true => None,
-        false => Some(Certificates::mirror(&mount, connect(admin).await?).await?),
-    };
-    let process = process(operator, cluster, recorder, &kubeconfig, &mount.folder);
+    let mut certificates = Vec::new();
+    for mount in &mounts {
+        certificates.push(Certificates::mirror(mount, connect(admin).await?).await?);
+    }
+    let folder = mounts.first().map_or_else(default_folder, |mount| mount.folder.clone());
+    report_differences(operator, &container, recorder);
+    let process = process(operator, &container, cluster, recorder, &kubeconfig, &folder);
     let child = cluster.supervisor.spawn(process.clone())?;
     cluster.track_processes();
     recorder.status(&format!("operator started; its log is {}", child.log().display()));
-    let user = format!("system:serviceaccount:{}:{}", account.namespace, account.name);
     *locked(&system.operator) = Some(OperatorProcess {
         child: child.clone(),
-        user,
+        account,
+        kubeconfig,
+        reconciled: operator.condition().to_owned(),
+        timeout: operator.timeout(),
         started: Mono::now(),
         roles,
+        other_kinds,
         process,
         restarts: spec.tolerated_exits.contains(&ProcessKind::Operator),
     });
@@ -146,9 +169,23 @@ fn host(cluster: &Cluster<'_>) -> Result<IpAddr, StepError> {
     }
 }
 
+/// Says how the process differs from the Deployment's container.
+fn report_differences(operator: &Operator, container: &Container, recorder: &CellRecorder<'_>) {
+    if container.elects_leader && operator.command.iter().any(|word| word == ARGS) {
+        recorder
+            .notice("operator: leader election is off, so a restart does not wait for the Lease");
+    }
+    for name in container.unresolved.iter().filter(|name| !operator.env.contains_key(*name)) {
+        recorder.notice(&format!(
+            "operator: the manifests have no value for {name}; you can set it in `operator.env`"
+        ));
+    }
+}
+
 /// Builds the operator's command, with its placeholders filled in.
 fn process(
     operator: &Operator,
+    container: &Container,
     cluster: &Cluster<'_>,
     recorder: &CellRecorder<'_>,
     kubeconfig: &Path,
@@ -162,10 +199,14 @@ fn process(
     let filled = |text: &String| {
         values.iter().fold(text.clone(), |text, (name, value)| text.replace(name, value))
     };
-    let mut words = operator.command.iter().map(filled);
+    let mut words = operator.command.iter().flat_map(|word| match word.as_str() {
+        ARGS => container.args.clone(),
+        _ => vec![filled(word)],
+    });
     let program = PathBuf::from(words.next().unwrap_or_default());
     let spec = ChildSpec::new(NAME, program, recorder.folder.logs_dir().join("operator.log"));
     let spec = spec.args(words).env("KUBECONFIG", kubeconfig.display().to_string());
+    let spec = container.env.iter().fold(spec, |spec, (name, value)| spec.env(name, value));
     operator.env.iter().fold(spec, |spec, (name, value)| spec.env(name, filled(value)))
 }
 

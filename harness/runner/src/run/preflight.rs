@@ -2,59 +2,19 @@
 //! objects, and the operator under test must reconcile one. Otherwise the steps would measure only
 //! a mistake in the setup.
 
-use std::time::Duration;
-
 use futures::future::join_all;
 use kab_backend::client::connect;
 use kab_backend::pods::describe_unready;
-use kab_evidence::clock::Mono;
-use kab_evidence::id::OpId;
 use kab_evidence::oplog::OpKind;
 use kab_lab::process::{Child, TAIL_LINES, log_tail};
-use kab_load::dialect::{OpInput, RequestBuffer};
-use kab_scenario::condition::Condition;
 use kab_scenario::model::{Operator, Payload, Resource, Spec, Verb};
-use kube::Client;
 
-use crate::api::{HttpRequest, HttpResponse, send};
 use crate::cluster::Cluster;
-use crate::load::job::dialect;
-use crate::load::todos;
 use crate::recorder::CellRecorder;
-use crate::steps::StepError;
+use crate::steps::test_object::{TestObject, TestObjectError};
 use crate::sync::locked;
 use crate::system::System;
 use crate::workload::Workload;
-
-/// Time limit for webhooks to become reachable, and by default for the first reconciliation.
-const TIMEOUT: Duration = Duration::from_secs(60);
-
-/// How long a request may take.
-const DEADLINE: Duration = Duration::from_secs(30);
-
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
-
-/// The API server's message for a webhook with side effects.
-const NO_DRY_RUN: &str = "does not support dry run";
-
-/// The scenario's entity or operator does not work.
-#[derive(Debug, thiserror::Error)]
-pub enum PreflightError {
-    #[error(
-        "the API server rejects the objects of step `{step}`: {why}; correct `entity.template`, or the \
-         size in `payload`"
-    )]
-    Rejected { step: String, why: String },
-    #[error(
-        "the operator did not reconcile a first object within {} s: `{condition}` was never true; see its log",
-        at_most.as_secs()
-    )]
-    NotReconciled { condition: String, at_most: Duration },
-    #[error("the operator exited before it reconciled a first object")]
-    Exited,
-    #[error(transparent)]
-    Step(#[from] StepError),
-}
 
 /// Runs the checks. Does nothing unless the scenario has its own entity.
 pub async fn check(
@@ -63,32 +23,61 @@ pub async fn check(
     system: &System,
     workload: &Workload,
     recorder: &CellRecorder<'_>,
-) -> Result<(), PreflightError> {
+) -> Result<(), TestObjectError> {
     if system.entity.is_none() {
         return Ok(());
     }
-    let client =
-        connect(&system.read().await.load_account(0).await.map_err(StepError::from)?).await;
-    let client = client.map_err(StepError::from)?;
+    let checked = check_objects(spec, system, workload).await;
+    let Some(operator) = &spec.operator else { return checked };
+    if let Err(TestObjectError::NotReconciled { .. } | TestObjectError::Exited) = checked {
+        let process = locked(&system.operator).as_ref().map(|operator| operator.child.clone());
+        recorder.status(&diagnose(operator, process.as_ref(), cluster).await);
+    }
+    if let Some(step) = unobserved_updates(spec) {
+        recorder.warn(format!(
+            "step {step} updates objects, and the old status can already meet the condition; add \
+             `object.status.observedGeneration == object.metadata.generation` to the condition"
+        ));
+    }
+    checked
+}
+
+async fn check_objects(
+    spec: &Spec,
+    system: &System,
+    workload: &Workload,
+) -> Result<(), TestObjectError> {
     let written = spec.steps.iter().filter(|step| step.is_for(kab_scenario::model::System::Bare));
     let mut first = None;
     for (step, payload) in written.filter_map(|step| Some((&step.name, payload(&step.verb)?))) {
-        let object = object(step, payload, system, workload).await?;
-        accepted(step, &client, &object).await?;
+        let object = TestObject::new("kab-preflight", step, payload, system, workload).await?;
+        object.await_accepted().await?;
         first.get_or_insert(object);
     }
-    let operator = locked(&system.operator).as_ref().map(|operator| operator.child.clone());
-    if let (Some(object), Some(own)) = (first, &spec.operator) {
-        let condition = own.reconciled.as_deref().unwrap_or("has(object.status)");
-        let at_most = own.at_most.map_or(TIMEOUT, |span| span.duration());
-        let operator = operator.as_ref();
-        let done = reconciled(condition, at_most, &client, &object, operator).await;
-        if done.is_err() {
-            recorder.status(&diagnose(own, operator, cluster).await);
-        }
-        done?;
+    let (Some(object), Some(operator)) = (first, &spec.operator) else { return Ok(()) };
+    let created = object.create(operator.condition(), operator.timeout()).await;
+    object.delete().await?;
+    created?;
+    // A finalizer that stays is a finding for the steps.
+    object.await_deleted(operator.timeout()).await.map(drop)
+}
+
+/// Returns a step whose updates a claim evaluates by a condition that reads only the status.
+fn unobserved_updates(spec: &Spec) -> Option<&str> {
+    let condition = spec.operator.as_ref()?.condition();
+    if ["object.metadata", "object.spec"].iter().any(|field| condition.contains(field)) {
+        return None;
     }
-    Ok(())
+    spec.steps.iter().find_map(|step| {
+        let Verb::Load(load) = &step.verb else { return None };
+        let updates = [OpKind::Update, OpKind::Patch]
+            .iter()
+            .any(|kind| load.traffic.mix.get(kind).is_some_and(|weight| *weight > 0));
+        let delivery = format!("{}.delivery.", step.name);
+        let is_claimed = spec.claims.iter().any(|claim| claim.confirmed.contains(&delivery));
+        (updates && is_claimed && load.traffic.resource == Resource::Entity)
+            .then_some(step.name.as_str())
+    })
 }
 
 /// Returns the end of the operator's log, or the state of its pods.
@@ -112,6 +101,7 @@ async fn diagnose(own: &Operator, process: Option<&Child>, cluster: &Cluster<'_>
 fn payload(verb: &Verb) -> Option<&Payload> {
     match verb {
         Verb::Seed(seed) if seed.resource == Resource::Entity => Some(&seed.payload),
+        Verb::Disturb(disturb) => Some(&disturb.payload),
         Verb::Load(load) => {
             let traffic = &load.traffic;
             let creates = traffic.mix.get(&OpKind::Create).is_some_and(|weight| *weight > 0);
@@ -121,94 +111,20 @@ fn payload(verb: &Verb) -> Option<&Payload> {
     }
 }
 
-/// The request that creates an object as `step` does.
-async fn object(
-    step: &str,
-    payload: &Payload,
-    system: &System,
-    workload: &Workload,
-) -> Result<HttpRequest, StepError> {
-    let todos = todos(step, workload.seed, payload)?;
-    let mut fields = Vec::new();
-    todos.write_fields(0, &mut fields);
-    let op = OpId::new(workload.nonce, workload.reserve_ids(1));
-    let input = OpInput { op, kind: OpKind::Create, name: "kab-preflight", fields: &fields };
-    let mut request = RequestBuffer::default();
-    let namespace = system.namespace().await;
-    dialect(Resource::Entity, system.entity.as_ref(), &namespace).compose(&input, &mut request);
-    Ok(HttpRequest::new("POST", &request.path).with_body(request.content_type, request.body))
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-/// Creates `object` as a dry run with strict field validation. Retries server errors, because a
-/// webhook may not be reachable yet.
-async fn accepted(step: &str, client: &Client, object: &HttpRequest) -> Result<(), PreflightError> {
-    let path = format!("{}?dryRun=All&fieldValidation=Strict", object.path);
-    let request = HttpRequest { path, ..object.clone() };
-    let until = Mono::now().plus(TIMEOUT);
-    loop {
-        let response = send(client, &request, DEADLINE).await.map_err(StepError::from)?;
-        let refused = response.status.is_some_and(|status| (400..500).contains(&status));
-        match response.status {
-            Some(200..300) => return Ok(()),
-            Some(400) if response.excerpt.contains(NO_DRY_RUN) => return Ok(()),
-            _ if refused || Mono::now() > until => {
-                return Err(PreflightError::Rejected {
-                    step: step.to_owned(),
-                    why: status_message(&response),
-                });
-            }
-            _ => tokio::time::sleep(POLL_INTERVAL).await,
-        }
+    #[test]
+    fn claims_about_updates_need_a_condition_that_sees_them() {
+        let is_unobserved = |sets: &[&str]| {
+            let sets: Vec<_> = sets.iter().map(|set| (*set).to_owned()).collect();
+            let loaded = kab_scenario::load("operator-outage", &sets).unwrap();
+            unobserved_updates(&loaded.scenario.spec).is_some()
+        };
+        let (mix, keys) = ("steps.write.load.mix={update: 1}", "steps.write.load.keys={of: fill}");
+        let current = "operator.reconciled=object.status.turn == object.metadata.generation";
+        assert!(is_unobserved(&[mix, keys]));
+        assert!(!is_unobserved(&[]) && !is_unobserved(&[mix, keys, current]));
     }
-}
-
-/// Returns the message of a Status response, or else an excerpt.
-fn status_message(response: &HttpResponse) -> String {
-    let status: serde_json::Value = serde_json::from_slice(&response.body).unwrap_or_default();
-    status["message"].as_str().map_or_else(|| response.excerpt.clone(), str::to_owned)
-}
-
-/// Creates `object`, waits until it meets `condition`, and deletes it.
-async fn reconciled(
-    condition: &str,
-    at_most: Duration,
-    client: &Client,
-    object: &HttpRequest,
-    operator: Option<&Child>,
-) -> Result<(), PreflightError> {
-    let has_ended = || operator.is_some_and(|operator| operator.has_ended().is_some());
-    let when = Condition::compile(condition).map_err(StepError::Condition)?;
-    let send = async |method: &str, path: &str, body: &[u8]| {
-        let (method, path, body) = (method.to_owned(), path.to_owned(), body.to_vec());
-        let request = HttpRequest { method, path, body, headers: object.headers.clone() };
-        send(client, &request, DEADLINE).await.map_err(StepError::from)
-    };
-    let made = send("POST", &object.path, &object.body).await?;
-    let created: serde_json::Value = serde_json::from_slice(&made.body).unwrap_or_default();
-    let path = format!("{}/{}", object.path, created["metadata"]["name"].as_str().unwrap_or("?"));
-    let until = Mono::now().plus(at_most);
-    let is_met = loop {
-        let found = send("GET", &path, &[]).await?;
-        if str::from_utf8(&found.body).is_ok_and(|object| when.holds(object)) {
-            break true;
-        }
-        if has_ended() || Mono::now() > until {
-            break false;
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    };
-    send("DELETE", &path, &[]).await?;
-    if !is_met && has_ended() {
-        // The report of its exit already includes the end of its log.
-        return Err(PreflightError::Exited);
-    }
-    if !is_met {
-        let condition = condition.to_owned();
-        return Err(PreflightError::NotReconciled { condition, at_most });
-    }
-    // A finalizer may keep it for a while.
-    while send("GET", &path, &[]).await?.status != Some(404) && Mono::now() < until {
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-    Ok(())
 }

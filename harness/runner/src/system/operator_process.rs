@@ -2,6 +2,7 @@
 //! this handle, without knowing how it was set up.
 
 use std::future::pending;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use kab_evidence::clock::Mono;
@@ -20,14 +21,35 @@ pub const NAME: &str = "operator";
 /// The longest pause before a restart, as for pods.
 const MAX_BACKOFF: Duration = Duration::from_secs(300);
 
-#[derive(Debug)]
+/// A service account.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Account {
+    pub namespace: String,
+    pub name: String,
+}
+
+impl Account {
+    /// Its user name at the API server.
+    pub fn user(&self) -> String {
+        format!("system:serviceaccount:{}:{}", self.namespace, self.name)
+    }
+}
+
+#[derive(Debug, Clone)]
 pub struct OperatorProcess {
     pub child: Child,
-    /// Its user name at the API server.
-    pub user: String,
+    pub account: Account,
+    /// The file that the process reads when it starts.
+    pub kubeconfig: PathBuf,
+    /// The condition on a reconciled object, in CEL.
+    pub reconciled: String,
+    /// How long it may take for one object.
+    pub timeout: Duration,
     pub started: Mono,
-    /// The Roles and ClusterRoles in its manifests.
+    /// The Roles and ClusterRoles that its manifests bind to its account.
     pub roles: Vec<Value>,
+    /// The kinds of its CRDs, except the entity's.
+    pub other_kinds: Vec<String>,
     /// The command for restarts.
     pub process: ChildSpec,
     /// Whether kab restarts it after an unexpected exit.

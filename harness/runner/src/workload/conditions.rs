@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_evidence::clock::Mono;
+use kab_evidence::id::OpId;
 use kab_load::Receipts;
 use kab_scenario::condition::Condition;
 use kab_scenario::model::Outline;
@@ -29,7 +30,7 @@ pub struct Observer(JoinHandle<()>);
 
 impl Observer {
     /// Watches `entity`, and records in `receipts` when an object first meets `when` after each
-    /// write. Returns `None` if the watch does not start in time.
+    /// write, even if a later write has replaced it by then. Returns `None` if the watch does not start in time.
     pub async fn start(
         client: Client,
         entity: &Outline,
@@ -51,6 +52,27 @@ impl Observer {
     }
 }
 
+/// An operator reconciles only the newest version of an object, which settles all earlier writes.
+#[derive(Default)]
+struct Writes {
+    seen: HashSet<OpId>,
+    /// Writes that are not reconciled yet, by uid.
+    pending: HashMap<String, Vec<OpId>>,
+}
+
+impl Writes {
+    /// Adds a version of the object `uid` whose last write is `op`. Returns the writes that it settles.
+    fn reconciled(&mut self, uid: &str, op: OpId, is_met: impl FnOnce() -> bool) -> Vec<OpId> {
+        if self.seen.insert(op) {
+            self.pending.entry(uid.to_owned()).or_default().push(op);
+        }
+        match self.pending.contains_key(uid) && is_met() {
+            true => self.pending.remove(uid).unwrap_or_default(),
+            false => Vec::new(),
+        }
+    }
+}
+
 async fn observe(
     objects: Api<ObjectText>,
     when: Condition,
@@ -58,15 +80,15 @@ async fn observe(
     ready: oneshot::Sender<()>,
 ) {
     let mut events = std::pin::pin!(watcher(objects, watcher::Config::default()));
-    let (mut ready, mut met) = (Some(ready), HashSet::new());
+    let (mut ready, mut writes) = (Some(ready), Writes::default());
     while let Some(event) = events.next().await {
         let at = Mono::now();
         match event {
             Ok(Event::InitApply(object) | Event::Apply(object)) => {
                 let Some(op) = object.op() else { continue };
-                if !met.contains(&op) && when.holds(object.json()) {
-                    met.insert(op);
-                    receipts.note(op, object.uid().unwrap_or_default(), at);
+                let uid = object.uid().unwrap_or_default();
+                for op in writes.reconciled(&uid, op, || when.holds(object.json())) {
+                    receipts.note(op, uid.clone(), at);
                 }
             }
             Ok(Event::InitDone) => {
@@ -130,4 +152,19 @@ pub async fn await_condition(
     let unmet = found.values().filter(|met| !**met).count();
     // If no object exists, one counts as missing.
     if all.is_ok() { 0 } else { unmet.max(1) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_write_is_reconciled_with_a_later_one_of_the_same_object() {
+        let [first, other, second] = [1, 2, 3].map(|number| OpId::new(7, number));
+        let mut writes = Writes::default();
+        assert!(writes.reconciled("a", first, || false).is_empty());
+        assert!(writes.reconciled("b", other, || false).is_empty());
+        assert_eq!(writes.reconciled("a", second, || true), [first, second]);
+        assert!(writes.reconciled("a", second, || true).is_empty());
+    }
 }

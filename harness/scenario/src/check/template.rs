@@ -7,6 +7,7 @@ use jsonschema::error::ValidationErrorKind as Kind;
 use jsonschema::{Draft, Validator};
 use serde_json::{Map, Value, json};
 
+use crate::condition::rules::Rules;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::suggestion;
 use crate::model::placeholder::{Bounds, Form, Piece, form, pieces};
@@ -23,12 +24,16 @@ const STANDARD_FIELDS: [&str; 3] = ["apiVersion", "kind", "metadata"];
 /// Sample texts are capped at this size; longer ones exceed other limits anyway.
 const MAX_TEXT_BYTES: u64 = 1 << 20;
 
+const PROBABLY_REJECTED: &str =
+    "the API server probably rejects it; kab asks it before the first step";
+
 /// Reports template fields that the CRD rejects or does not define.
 pub fn problems(root: &Node, spec: &Spec) -> Vec<Problem> {
     let Some(entity) = &spec.entity else { return Vec::new() };
     let Some(schema) = entity.schema() else { return Vec::new() };
     let validator = jsonschema::options().with_draft(Draft::Draft4).build(schema);
     let (mut reported, mut problems) = (BTreeSet::new(), Vec::new());
+    let mut rules = Rules::default();
     for round in 0..rounds(&entity.template) {
         let object = object(entity, schema, &Sampler::new(spec, round));
         let mut dropped = Vec::new();
@@ -45,7 +50,19 @@ pub fn problems(root: &Node, spec: &Spec) -> Vec<Problem> {
         });
         let violations =
             validator.iter().flat_map(|validator| violations(root, validator, &object));
-        let new = dropped.chain(violations).filter(|(path, _)| reported.insert(path.clone()));
+        // Only a warning: the API server gives some values other types, such as durations.
+        let broken = rules.violations(&object, schema).into_iter().filter_map(|broken| {
+            let message = format!("this breaks a rule of the CRD: {}", shortened(broken.message));
+            let problem = nearest(root, &broken.at)?.problem(message);
+            Some((
+                format!("{} {}", broken.at, broken.rule),
+                problem.help(PROBABLY_REJECTED).warning(),
+            ))
+        });
+        let new = dropped
+            .chain(violations)
+            .chain(broken)
+            .filter(|(path, _)| reported.insert(path.clone()));
         problems.extend(new.map(|(_, problem)| problem));
     }
     problems
@@ -85,8 +102,7 @@ fn violations<'a>(
             // Only a warning: Go's regular expressions and formats differ slightly from this
             // validator's.
             Kind::Pattern { .. } | Kind::Format { .. } => {
-                let help = "the API server probably rejects it; kab asks it before the first step";
-                (at, problem.help(help).warning())
+                (at, problem.help(PROBABLY_REJECTED).warning())
             }
             Kind::Minimum { .. } | Kind::Maximum { .. } if is_number => {
                 (at, problem.help("give the number a range, such as `{number:1..10}`"))
@@ -232,7 +248,7 @@ fn properties(schema: &Value) -> Option<&Map<String, Value>> {
 }
 
 /// Applies the schema's defaults, as the API server does before validation.
-fn add_defaults(value: &mut Value, schema: &Value) {
+pub fn add_defaults(value: &mut Value, schema: &Value) {
     match value {
         Value::Object(fields) => {
             for (name, property) in properties(schema).into_iter().flatten() {
@@ -255,7 +271,7 @@ fn add_defaults(value: &mut Value, schema: &Value) {
 }
 
 /// Collects the paths that the API server would prune, each with the valid sibling names.
-fn pruned_fields<'a>(
+pub(super) fn pruned_fields<'a>(
     value: &Value,
     schema: &'a Value,
     path: &str,

@@ -2,6 +2,7 @@
 //! to decide whether an operator has reconciled the object.
 
 mod fields;
+pub(crate) mod rules;
 
 use std::fmt;
 

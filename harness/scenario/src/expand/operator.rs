@@ -2,6 +2,7 @@
 //! special cases.
 
 use crate::diagnostic::source::Source;
+use crate::model::Entity;
 use crate::parse::tree::{Data, Node};
 use crate::parse::yaml;
 
@@ -20,8 +21,7 @@ pub fn normalize(root: &mut Node) {
     if is_map && operator.get("command").is_none() && !in_cluster(operator) {
         add_sample(spec);
     }
-    let condition = spec.get("operator").and_then(|operator| operator.text_at("reconciled"));
-    let condition = condition.unwrap_or("has(object.status)").to_owned();
+    let condition = fill_in_condition(spec);
     if let Some(Data::List(steps)) = spec.get_mut("steps").map(|steps| &mut steps.data) {
         for step in steps {
             let when = step.get_mut("subscribe").and_then(|subscribe| subscribe.get_mut("when"));
@@ -42,6 +42,21 @@ pub fn normalize(root: &mut Node) {
         node = below;
     }
     node.set_default("audit", Node { place, data: Data::String("changes".to_owned()) });
+}
+
+/// Returns `operator.reconciled`, and sets it to the entity's default if it is missing.
+fn fill_in_condition(spec: &mut Node) -> String {
+    if let Some(own) = spec.get("operator").and_then(|operator| operator.text_at(RECONCILED)) {
+        return own.to_owned();
+    }
+    let entity =
+        spec.get("entity").and_then(|node| serde_json::from_value::<Entity>(node.to_json()).ok());
+    let condition = entity.unwrap_or_default().default_reconciled();
+    if let Some(operator) = spec.get_mut("operator") {
+        let place = operator.head();
+        operator.set_default(RECONCILED, Node { place, data: Data::String(condition.clone()) });
+    }
+    condition
 }
 
 /// Returns true if the operator runs as a Deployment in the cluster.

@@ -1,11 +1,14 @@
 //! `kab init`: generates a first scenario from a user's CRD, optionally with a test of its
 //! operator.
 
+mod pattern;
+mod repair;
 mod template;
+mod values;
 
 use std::sync::Arc;
 
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use crate::check::entity::manifest_problems;
 use crate::diagnostic::problem::{Problem, Problems};
@@ -13,6 +16,8 @@ use crate::diagnostic::source::{Place, Source};
 use crate::model::Entity;
 use crate::parse::crd::{choose, clean, definitions};
 use crate::parse::tree::{Data, Node};
+use crate::parse::{lists, yaml};
+use template::Template;
 
 /// The payload size in bytes, unless the CRD has a lower limit.
 const DEFAULT_SIZE: u64 = 1_000;
@@ -26,6 +31,10 @@ pub struct Draft {
     pub text: String,
     /// Fields for which kab could not derive a valid value from the CRD.
     pub unknown: Vec<String>,
+    /// Messages of the CRD's validation rules that the generated template breaks.
+    pub broken_rules: Vec<String>,
+    /// Whether the template is a copy of a sample.
+    pub from_sample: bool,
     /// False if the CRD makes the API server prune all fields of `spec`.
     pub has_spec: bool,
 }
@@ -37,13 +46,13 @@ pub struct OperatorOptions {
     pub command: Vec<String>,
     /// Files and folders with its manifests, relative to the scenario.
     pub manifests: Vec<String>,
-    /// The condition that a reconciled object meets.
-    pub ready: String,
+    /// The condition that a reconciled object meets; by default from the CRD's schema.
+    pub ready: Option<String>,
 }
 
 /// Generates a scenario for the CRD in `text`, which was read from `file`. `name` selects one of
 /// several CRDs. `scenario_name` defaults to the CRD's plural. `manifest` is the path by which the
-/// scenario refers to the CRD.
+/// scenario refers to the CRD. If `samples` has an object of the CRD, it becomes the template.
 ///
 /// # Errors
 /// If the file has no CRD that a current API server accepts, or several and no `name`.
@@ -54,6 +63,7 @@ pub fn draft(
     scenario_name: Option<&str>,
     manifest: &str,
     operator: Option<&OperatorOptions>,
+    samples: &[Value],
 ) -> Result<Draft, Problems> {
     let source = Source::new(file, text);
     let place = Place::new(&source, 0..source.text().len()).first_line();
@@ -62,11 +72,12 @@ pub fn draft(
     let selector = name.map(argument);
     let mut definition = choose(found, selector.as_ref(), &place, "--name")?;
     clean(&mut definition);
-    let entity = Entity { manifest: definition.to_json(), ..Entity::default() };
+    let mut entity = Entity { manifest: definition.to_json(), ..Entity::default() };
     let problems = manifest_problems(&definition);
     if !problems.is_empty() {
         return Err(into_problems(problems, &place));
     }
+    let sample = choose_sample(&mut entity, samples);
     let empty = json!({});
     let schema = entity.schema().unwrap_or(&empty);
     let is_open = |of: &Value| of["x-kubernetes-preserve-unknown-fields"] == true;
@@ -75,17 +86,32 @@ pub fn draft(
             let has = |key: &str| spec.get(key).is_some();
             is_open(spec) || has("properties") || has("additionalProperties")
         });
-    let (template, max_size, unknown) = template::generate(schema);
+    let Template { object, max_text, unknown, broken_rules } = match sample {
+        Some(sample) => template::from_sample(schema, sample),
+        None => template::generate(schema),
+    };
+    let mut templates = indented(&object);
+    if let Some(patch) = operator.and_then(|_| template::patch(schema, &object)) {
+        templates += &format!(
+            "    patch: # a change that the operator must reconcile\n{}",
+            indented(&patch)
+        );
+    }
     let outline = entity.outline();
     let name = scenario_name.unwrap_or(&outline.plural).to_owned();
-    let size = max_size.map_or(DEFAULT_SIZE, |max_size| max_size.min(DEFAULT_SIZE));
-    let choice = if several { format!("\n    name: {}", outline.kind) } else { String::new() };
+    let size = max_text.map_or(DEFAULT_SIZE, |max| max.min(DEFAULT_SIZE));
+    let mut choice = if several { format!("\n    name: {}", outline.kind) } else { String::new() };
+    choice.extend(entity.version.iter().map(|version| format!("\n    version: {version}")));
     let steps = match operator {
         None => WITHOUT_OPERATOR.to_owned(),
         Some(OperatorOptions { command, manifests, ready }) => WITH_OPERATOR
             .replace("COMMAND", &json!(command).to_string())
             .replace("MANIFESTS", &json!(manifests).to_string())
-            .replace("READY", &json!(ready).to_string()),
+            .replace(
+                "READY",
+                &Value::from(ready.clone().unwrap_or_else(|| entity.default_reconciled()))
+                    .to_string(),
+            ),
     };
     let (summary, question) = match operator {
         None => (
@@ -107,8 +133,33 @@ pub fn draft(
         .replace("MANIFEST", &json!(manifest).to_string())
         .replace("CHOICE", &choice)
         .replace("SIZE", &format!("{size}B"))
-        .replace("    TEMPLATE\n", &indented(&template));
-    Ok(Draft { name, text, unknown, has_spec })
+        .replace("    TEMPLATE\n", &templates);
+    Ok(Draft { name, text, unknown, broken_rules, from_sample: sample.is_some(), has_spec })
+}
+
+/// Returns a sample of the entity's stored version, or else of another, which the entity then uses.
+fn choose_sample<'a>(entity: &mut Entity, samples: &'a [Value]) -> Option<&'a Value> {
+    let outline = entity.outline();
+    let versions = entity.manifest["spec"]["versions"].as_array()?;
+    let own = samples.iter().filter(|one| one["kind"] == outline.kind.as_str()).filter_map(|one| {
+        let (group, version) = one["apiVersion"].as_str()?.split_once('/')?;
+        let is_served =
+            versions.iter().any(|known| known["name"] == version && known["served"] == true);
+        (group == outline.group && is_served).then_some((one, version))
+    });
+    let (sample, version) = own.min_by_key(|(_, version)| *version != outline.version)?;
+    entity.version = (version != outline.version).then(|| version.to_owned());
+    Some(sample)
+}
+
+/// Returns the objects in `text`, which was read from `file`.
+///
+/// # Errors
+/// If the text is not YAML.
+pub fn objects(file: &str, text: String) -> Result<Vec<Value>, Problems> {
+    let (documents, problems) = yaml::parse_all(&Source::new(file, text));
+    Problems::check(problems)?;
+    Ok(documents.into_iter().flat_map(lists::items).map(|object| object.to_json()).collect())
 }
 
 /// Returns true if `text` contains the CRD `name`, or any CRD if no name is given.
@@ -134,9 +185,9 @@ fn into_problems(problems: Vec<Problem>, place: &Place) -> Problems {
 }
 
 /// Formats `template` as YAML, indented to fit below `template:`.
-fn indented(template: &Map<String, Value>) -> String {
+fn indented(template: &Value) -> String {
     let text = serde_saphyr::to_string(template).unwrap_or_default();
-    text.lines().filter(|line| !line.is_empty()).map(|line| format!("      {line}\n")).collect()
+    text.lines().map(|line| format!("      {line}\n")).collect()
 }
 
 const SCENARIO: &str = r#"apiVersion: kab.dev/v1alpha1

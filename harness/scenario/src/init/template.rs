@@ -1,8 +1,11 @@
-//! Generates an object template from a CRD's schema: the required fields, each with the simplest
-//! valid value.
+//! Makes the template of an entity, from a sample object or from the schema of its CRD.
 
-use jsonschema::Draft;
 use serde_json::{Map, Value, json};
+
+use super::repair::{repair, words};
+use super::values::{example, fits};
+use crate::condition::rules::rules_of;
+use crate::model::placeholder::escaped;
 
 /// Names of free-text fields, which can hold the payload.
 const TEXT_FIELDS: [&str; 6] = ["description", "message", "note", "text", "comment", "content"];
@@ -13,58 +16,96 @@ const MIN_TEXT_LENGTH: u64 = 64;
 /// A `spec` with at most this many fields counts as small.
 const SMALL_SPEC: usize = 5;
 
-/// Candidates for a string that must match a pattern.
-const SAMPLES: [&str; 26] = [
-    "a",
-    "A",
-    "1",
-    "0",
-    "a-1",
-    "a1",
-    "abc",
-    "ABC",
-    "v1",
-    "1h",
-    "1s",
-    "1m",
-    "100m",
-    "1Gi",
-    "10%",
-    "a.b",
-    "example.com",
-    "https://example.com",
-    "10.0.0.1",
-    "10.0.0.0/24",
-    "a@example.com",
-    "/a",
-    "a/b",
-    "a:1",
-    "1.0.0",
-    "2030-01-31T12:00:00Z",
-];
+#[derive(Debug, Default)]
+pub struct Template {
+    pub object: Value,
+    /// The maximum length of its `{text}`, if limited.
+    pub max_text: Option<u64>,
+    /// Fields for which no valid value was found.
+    pub unknown: Vec<String>,
+    /// Messages of the validation rules that it breaks.
+    pub broken_rules: Vec<String>,
+}
 
-/// Returns the template, the maximum length of its `{text}` if limited, and the fields for which no
-/// valid value was found.
-pub fn generate(schema: &Value) -> (Map<String, Value>, Option<u64>, Vec<String>) {
+/// Generates the required fields, each with the simplest valid value.
+pub fn generate(schema: &Value) -> Template {
     let mut unknown = Vec::new();
-    let mut template = match schema.get("properties").and_then(|fields| fields.get("spec")) {
+    let mut object = match schema["properties"].get("spec") {
         Some(spec) => {
             let mut value = example(spec, "spec", &mut unknown);
             if value == json!({}) {
                 value = optional_fields(spec).into();
             }
-            Map::from_iter([("spec".to_owned(), value)])
+            json!({ "spec": value })
         }
-        None => match example(schema, "", &mut unknown) {
-            Value::Object(fields) => fields,
-            _ => Map::new(),
-        },
+        None => content(&example(schema, "", &mut unknown)),
     };
-    for own in ["apiVersion", "kind", "metadata", "status"] {
-        template.remove(own);
+    let broken_rules = repair(&mut object, schema);
+    let max_text = text_field(schema, &mut object);
+    Template { object, max_text, unknown, broken_rules }
+}
+
+/// Copies the content, labels and annotations of `sample`.
+pub fn from_sample(schema: &Value, sample: &Value) -> Template {
+    let mut object = content(sample);
+    for key in ["labels", "annotations"] {
+        let mut entries = sample["metadata"][key].as_object().cloned().unwrap_or_default();
+        entries.shift_remove("kubectl.kubernetes.io/last-applied-configuration");
+        if !entries.is_empty() {
+            object["metadata"][key] = entries.into();
+        }
     }
-    let max = text_field(schema, &mut template);
-    (template, max, unknown)
+    escape(&mut object);
+    // Objects must not share a child, as they would with a constant `deploymentName`.
+    for (key, value) in object.get_mut("spec").and_then(Value::as_object_mut).into_iter().flatten()
+    {
+        if key.ends_with("Name") && *value == sample["metadata"]["name"] {
+            *value = json!("{name}");
+        }
+    }
+    let max_text = text_field(schema, &mut object);
+    Template { object, max_text, ..Template::default() }
+}
+
+/// Returns a patch that increases a number in `spec`, if no text in `spec` changes with each
+/// write. Otherwise an update would give an operator nothing to do.
+pub fn patch(schema: &Value, template: &Value) -> Option<Value> {
+    let (schema, fields) = (&schema["properties"]["spec"], template["spec"].as_object()?);
+    if fields.values().any(|value| value == "{text}") {
+        return None;
+    }
+    fields.iter().find_map(|(name, value)| {
+        let next = json!(value.as_i64()?.checked_add(1)?);
+        let is_allowed = !has_rule(schema, name) && fits(&schema["properties"][name], &next);
+        is_allowed.then(|| json!({ "spec": { name: next } }))
+    })
+}
+
+/// Returns `object` without the fields that kab or the operator write.
+fn content(object: &Value) -> Value {
+    let mut fields = object.as_object().cloned().unwrap_or_default();
+    fields.retain(|name, _| !["apiVersion", "kind", "metadata", "status"].contains(&name.as_str()));
+    fields.into()
+}
+
+/// Protects texts that look like placeholders, and removes empty fields, as an API server does.
+fn escape(value: &mut Value) {
+    match value {
+        Value::String(text) => *text = escaped(text),
+        Value::Array(items) => items.iter_mut().for_each(escape),
+        Value::Object(fields) => {
+            fields.retain(|_, field| !field.is_null());
+            fields.values_mut().for_each(escape);
+        }
+        _ => {}
+    }
+}
+
+/// Whether a validation rule can forbid a change of the field `name` of `spec`.
+fn has_rule(spec: &Value, name: &str) -> bool {
+    // A rule without a dot is about all fields, such as `self == oldSelf`.
+    rules_of(spec).any(|(rule, _)| !rule.contains('.') || words(rule).any(|word| word == name))
+        || rules_of(&spec["properties"][name]).next().is_some()
 }
 
 /// Fills the optional fields of a small `spec`, because its operator probably needs them.
@@ -87,136 +128,25 @@ fn optional_fields(spec: &Value) -> Map<String, Value> {
 }
 
 /// Puts `{text}` into a free-text field, or else an annotation. Returns its maximum length.
-fn text_field(schema: &Value, template: &mut Map<String, Value>) -> Option<u64> {
+fn text_field(schema: &Value, template: &mut Value) -> Option<u64> {
     let fields = schema.pointer("/properties/spec/properties").and_then(Value::as_object);
     let free = |schema: &Value| {
         let rules = ["enum", "pattern", "format", "minLength"];
         let room = schema["maxLength"].as_u64().is_none_or(|max| max >= MIN_TEXT_LENGTH);
         schema["type"] == "string" && room && rules.iter().all(|rule| schema.get(rule).is_none())
     };
-    let found =
-        TEXT_FIELDS.iter().find_map(|name| Some((*name, fields?.get(*name).filter(|s| free(s))?)));
+    let found = TEXT_FIELDS
+        .iter()
+        .filter(|name| !has_rule(&schema["properties"]["spec"], name))
+        .find_map(|name| Some((*name, fields?.get(*name).filter(|s| free(s))?)));
     if let Some((name, schema)) = found
         && let Some(Value::Object(spec)) = template.get_mut("spec")
     {
         spec.insert(name.to_owned(), json!("{text}"));
         return schema["maxLength"].as_u64();
     }
-    template
-        .insert("metadata".to_owned(), json!({ "annotations": { "example.com/note": "{text}" } }));
+    template["metadata"]["annotations"]["example.com/note"] = json!("{text}");
     None
-}
-
-/// Returns the simplest value for `schema`. Adds `path` to `unknown` if that value is invalid.
-fn example(schema: &Value, path: &str, unknown: &mut Vec<String>) -> Value {
-    let value = simplest(schema, path, unknown);
-    let fits = jsonschema::options().with_draft(Draft::Draft4).build(schema);
-    let is_final = value.as_str().is_some_and(|text| !text.starts_with('{'));
-    if is_final && fits.is_ok_and(|fits| !fits.is_valid(&value)) {
-        unknown.push(path.to_owned());
-    }
-    value
-}
-
-fn simplest(schema: &Value, path: &str, unknown: &mut Vec<String>) -> Value {
-    if let Some(value) = schema.get("default").or_else(|| schema["enum"].get(0)) {
-        return value.clone();
-    }
-    match schema["type"].as_str() {
-        Some("object") | None if schema.get("x-kubernetes-int-or-string").is_none() => {
-            object(schema, path, unknown)
-        }
-        Some("array") => {
-            let min = schema["minItems"].as_u64().unwrap_or(0);
-            let item = |at| example(&schema["items"], &format!("{path}[{at}]"), unknown);
-            (0..min).map(item).collect()
-        }
-        Some("boolean") => false.into(),
-        Some("integer" | "number") | None => number(schema),
-        Some(_) => text(schema).into(),
-    }
-}
-
-fn object(schema: &Value, path: &str, unknown: &mut Vec<String>) -> Value {
-    let mut required = Vec::new();
-    all_required(schema, &mut required);
-    let mut fields = Map::new();
-    for name in required {
-        let Some(schema) = schema["properties"].get(&name) else { continue };
-        let path = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
-        fields.insert(name, example(schema, &path, unknown));
-    }
-    let min = schema["minProperties"].as_u64().unwrap_or(0);
-    let more = schema.get("additionalProperties").filter(|more| more.is_object());
-    let known = schema["properties"].as_object().into_iter().flatten();
-    for (name, schema) in known {
-        if (fields.len() as u64) < min && !fields.contains_key(name) {
-            fields.insert(name.clone(), example(schema, &format!("{path}.{name}"), unknown));
-        }
-    }
-    while let Some(schema) = more.filter(|_| (fields.len() as u64) < min) {
-        let name = format!("key-{}", fields.len());
-        fields.insert(name.clone(), example(schema, &format!("{path}.{name}"), unknown));
-    }
-    fields.into()
-}
-
-/// Collects the required fields, including those of the first `oneOf` or `anyOf` alternative.
-fn all_required(schema: &Value, into: &mut Vec<String>) {
-    let names = schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    for name in names {
-        if !into.iter().any(|known| known == name) {
-            into.push(name.to_owned());
-        }
-    }
-    for first in ["oneOf", "anyOf"] {
-        schema[first].get(0).into_iter().for_each(|schema| all_required(schema, into));
-    }
-    schema["allOf"].as_array().into_iter().flatten().for_each(|schema| all_required(schema, into));
-}
-
-/// The number nearest to 1 that `schema` allows.
-fn number(schema: &Value) -> Value {
-    let whole = schema["type"] != "number";
-    let edge = |limit: &str, exclusive: &str, inward: f64| {
-        let value = schema[limit].as_f64()?;
-        let step = if whole { inward } else { inward / 1000.0 };
-        Some(if schema[exclusive] == true { value + step } else { value })
-    };
-    let min = edge("minimum", "exclusiveMinimum", 1.0).unwrap_or(f64::NEG_INFINITY);
-    let max = edge("maximum", "exclusiveMaximum", -1.0).unwrap_or(f64::INFINITY);
-    let multiple = schema["multipleOf"].as_f64().unwrap_or(1.0);
-    let nearest = (1.0f64.max(min).min(max) / multiple).ceil() * multiple;
-    // Limits in CRDs fit into an i64.
-    #[allow(clippy::cast_possible_truncation)]
-    if whole { json!(nearest as i64) } else { json!(nearest) }
-}
-
-fn text(schema: &Value) -> String {
-    let known = match schema["format"].as_str().unwrap_or_default() {
-        "date-time" => "{time}",
-        "date" => "2030-01-31",
-        "duration" => "1h",
-        "uri" | "url" => "https://example.com",
-        "hostname" => "example.com",
-        "email" => "a@example.com",
-        "ipv4" | "ip" => "10.0.0.1",
-        "ipv6" => "fd00::1",
-        "cidr" => "10.0.0.0/24",
-        "byte" => "YQ==",
-        "uuid" => "00000000-0000-4000-8000-000000000000",
-        _ => "",
-    };
-    if !known.is_empty() {
-        return known.to_owned();
-    }
-    let min = usize::try_from(schema["minLength"].as_u64().unwrap_or(1)).unwrap_or(1);
-    let validator = jsonschema::options().with_draft(Draft::Draft4).build(schema);
-    let fits = |text: &str| validator.as_ref().is_ok_and(|schema| schema.is_valid(&json!(text)));
-    let mut samples = SAMPLES
-        .iter()
-        .flat_map(|sample| [(*sample).to_owned(), sample.repeat(min.div_ceil(sample.len()))]);
-    samples.find(|text| fits(text)).unwrap_or_else(|| "a".repeat(min))
 }
 
 #[cfg(test)]
@@ -240,7 +170,7 @@ mod tests {
             "oneOf": [{ "required": ["one"] }, { "required": ["two"] }],
         });
         let schema = json!({ "type": "object", "properties": { "spec": spec } });
-        let (template, max, unknown) = generate(&schema);
+        let Template { object: template, max_text: max, unknown, .. } = generate(&schema);
         assert_eq!((max, unknown), (Some(300), Vec::new()));
         let spec = &template["spec"];
         assert_eq!((&spec["a"], &spec["b"]), (&json!("1h"), &json!(5)));
@@ -254,7 +184,7 @@ mod tests {
     fn a_small_spec_without_required_fields_has_all() {
         let of = |fields: &Value| {
             let spec = json!({ "type": "object", "properties": fields });
-            generate(&json!({ "properties": { "spec": spec } })).0["spec"].clone()
+            generate(&json!({ "properties": { "spec": spec } })).object["spec"].clone()
         };
         let name = json!({ "type": "string" });
         let replicas = json!({ "type": "integer", "minimum": 1, "maximum": 10 });
@@ -268,10 +198,67 @@ mod tests {
     #[test]
     fn reports_fields_without_a_valid_value() {
         let spec = json!({ "type": "object", "required": ["id"],
-            "properties": { "id": { "type": "string", "pattern": "^QX-[0-9]{7}$" } } });
+            "properties": { "id": { "type": "string", "pattern": "^QX-[0-9]{7}$", "maxLength": 5 } } });
         let schema = json!({ "type": "object", "properties": { "spec": spec } });
-        let (template, _, unknown) = generate(&schema);
+        let Template { object: template, unknown, .. } = generate(&schema);
         assert_eq!(unknown, ["spec.id"]);
         assert!(template["metadata"]["annotations"]["example.com/note"] == "{text}");
+    }
+
+    #[test]
+    fn values_are_generated_from_patterns() {
+        for (pattern, min) in
+            [("^[A-Z]{2}-[0-9]{4}$", 1), (r"^arn:\w+:\d{12}:[^\s/]+/.+$", 1), ("^x[a-f]+$", 30)]
+        {
+            let field = json!({ "type": "string", "pattern": pattern, "minLength": min });
+            let value = example(&field, "id", &mut Vec::new());
+            assert!(fits(&field, &value) && value.to_string().is_ascii(), "{pattern}: {value}");
+        }
+    }
+
+    #[test]
+    fn templates_meet_rules_or_name_them() {
+        let with = |rule: &str| {
+            let spec = json!({
+                "type": "object", "x-kubernetes-validations": [{ "rule": rule }],
+                "properties": {
+                    "a": { "type": "integer" }, "b": { "type": "integer" },
+                    "urls": { "type": "array", "items": { "type": "string" } },
+                },
+            });
+            generate(&json!({ "properties": { "spec": spec } }))
+        };
+        for (rule, spec) in [
+            ("has(self.a) != has(self.b)", json!({ "a": 1 })),
+            ("self.a > 5 && self.b == 0", json!({ "a": 6, "b": 0 })),
+            ("size(self.urls) > 0", json!({ "a": 1, "b": 1, "urls": ["a"] })),
+        ] {
+            let found = with(rule);
+            assert_eq!((&found.object["spec"], found.broken_rules.len()), (&spec, 0), "{rule}");
+        }
+        assert_eq!(with("self.a != self.a").broken_rules, ["self.a != self.a"]);
+    }
+
+    #[test]
+    fn a_sample_keeps_its_content_and_loses_its_identity() {
+        let sample = json!({
+            "kind": "Foo", "metadata": { "name": "one", "uid": "u", "labels": { "a": "b" } },
+            "spec": { "deploymentName": "one", "path": "/{id}/{ x }", "size": 1 }, "status": {},
+        });
+        let found = from_sample(&json!({}), &sample).object;
+        let expected = json!({
+            "spec": { "deploymentName": "{name}", "path": "/{{id}}/{ x }", "size": 1 },
+            "metadata": { "labels": { "a": "b" }, "annotations": { "example.com/note": "{text}" } },
+        });
+        assert_eq!(found, expected);
+        let patch = |size: Value| {
+            patch(&json!({ "properties": { "spec": { "properties": { "size": size } } } }), &found)
+        };
+        assert_eq!(patch(json!({})), Some(json!({ "spec": { "size": 2 } })));
+        assert_eq!(patch(json!({ "maximum": 1 })), None);
+        assert_eq!(
+            patch(json!({ "x-kubernetes-validations": [{ "rule": "self == oldSelf" }] })),
+            None
+        );
     }
 }

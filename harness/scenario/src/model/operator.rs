@@ -1,6 +1,7 @@
 //! The format of `spec.operator`: a user's operator, which kab runs and tests.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -16,11 +17,11 @@ use crate::model::unit::Span;
 pub struct Operator {
     /// The program and its arguments. The variable `KUBECONFIG` and the placeholder `{kubeconfig}`
     /// contain the path of its kubeconfig, `{certificates}` is the folder with the certificates of its
-    /// webhooks, and `{kab}` is kab.
+    /// webhooks, and `{kab}` is kab. The item `{args}` stands for the arguments in its Deployment.
     #[serde(default)]
     #[schemars(length(min = 1))]
     pub command: Vec<String>,
-    /// Condition on a reconciled object, in CEL [default: `has(object.status)`]. `subscribe: { when:
+    /// Condition on a reconciled object, in CEL [default: from the CRD's schema]. `subscribe: { when:
     /// reconciled }` waits for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
@@ -44,7 +45,23 @@ pub struct Operator {
     /// `provider: kind` or `existing`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub in_cluster: bool,
-    /// Additional environment variables, with the same placeholders.
+    /// Environment variables, with the same placeholders. They override those in its Deployment.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub env: BTreeMap<String, String>,
+    /// The argument of `--operator`, for the commands that reports show. kab sets it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub source: Option<String>,
+}
+
+impl Operator {
+    /// `reconciled`, which is filled in when the scenario is loaded.
+    pub fn condition(&self) -> &str {
+        self.reconciled.as_deref().unwrap_or_default()
+    }
+
+    /// `at_most`, or its default.
+    pub fn timeout(&self) -> Duration {
+        self.at_most.map_or(Duration::from_secs(60), |span| span.duration())
+    }
 }

@@ -5,6 +5,7 @@
 //! with only this CRD installed.
 
 pub mod placeholder;
+mod reconciled;
 
 use std::collections::BTreeMap;
 
@@ -72,10 +73,18 @@ pub struct Outline {
 impl Entity {
     /// The schema of the version that is written, if the CRD has one.
     pub fn schema(&self) -> Option<&Value> {
+        self.written_version()?.pointer("/schema/openAPIV3Schema")
+    }
+
+    /// The default of `operator.reconciled`.
+    pub fn default_reconciled(&self) -> String {
+        reconciled::condition(self.written_version().unwrap_or(&Value::Null))
+    }
+
+    fn written_version(&self) -> Option<&Value> {
         let version = self.outline().version;
         let versions = self.manifest.pointer("/spec/versions").and_then(Value::as_array)?;
-        let version = versions.iter().find(|known| known["name"] == version.as_str())?;
-        version.pointer("/schema/openAPIV3Schema")
+        versions.iter().find(|known| known["name"] == version.as_str())
     }
 
     /// Extracts the [`Outline`]. Fields missing from the CRD are empty, which cannot happen in a

@@ -91,6 +91,20 @@ pub fn pieces(text: &str) -> (Vec<Piece<'_>>, Vec<Mistake>) {
     (found, mistakes)
 }
 
+/// Returns the template string that is rendered as `text`.
+pub fn escaped(text: &str) -> String {
+    let (mut done, mut rest) = (String::new(), text);
+    while let Some((before, after)) = rest.split_once('{') {
+        done.extend([before, "{"]);
+        rest = after;
+        if let Some(inside) = word(after) {
+            done.extend(["{", inside, "}"]);
+            rest = &after[inside.len()..];
+        }
+    }
+    done + rest
+}
+
 /// Returns the content up to the closing brace if `rest` starts like a placeholder.
 fn word(rest: &str) -> Option<&str> {
     let inside = &rest[..rest.find('}')?];

@@ -6,13 +6,14 @@ use serde::{Deserialize, Serialize};
 use super::{Action, Context, NonZeroRules};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
-use crate::measure::Kind::{self, Bytes, Double, Duration, Group, Int, Text};
+use crate::measure::Kind::{self, Bool, Bytes, Double, Duration, Group, Int, Text};
+use crate::model::Payload;
 use crate::model::cost::Cost;
 use crate::model::unit::Span;
 use crate::parse::tree::Node;
 
 /// Counts the requests that your operator sent, from the API server's audit log.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct AuditCount {
     /// Counts since the start of this step [default: since the operator started].
@@ -28,6 +29,20 @@ pub struct AuditCount {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub user: Option<String>,
+    /// Then tests the smallest role: restarts the operator with only this role, and creates, updates
+    /// and deletes an object. Afterwards the operator restarts with its own roles.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "RoleTest")]
+    pub test_role: Option<RoleTest>,
+}
+
+/// A test of the smallest role. Each part of it may take as long as `operator.atMost`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct RoleTest {
+    /// Content of the object.
+    #[serde(default)]
+    pub payload: Payload,
 }
 
 const RESULTS: Kind = Group(&[
@@ -47,6 +62,11 @@ const RESULTS: Kind = Group(&[
     ("denied", Int),
     // Permissions that the account has but did not use, excluding wildcards.
     ("unusedPermissions", Int),
+    ("unused", Text),
+    // Only with `testRole`.
+    ("roleWorks", Bool),
+    ("roleLacks", Int),
+    ("untested", Text),
     // The operator's usage since its start, or during `for`. Absent with `since` or `user`.
     ("cpu", Duration),
     ("memory", Bytes),
@@ -64,7 +84,8 @@ impl Action for AuditCount {
             (None, Some(step)) => format!(" since step {step}"),
             (None, None) => String::new(),
         };
-        format!("count the requests of {who}{when}")
+        let test = if self.test_role.is_some() { ", and test the smallest role" } else { "" };
+        format!("count the requests of {who}{when}{test}")
     }
 
     fn cost(&self) -> Cost {
@@ -91,6 +112,13 @@ impl Action for AuditCount {
                 let message = format!("no earlier step is named {}", quoted(name));
                 problems.push(since.problem(message).maybe_help(suggestion(name, known())));
             }
+        }
+        if let Some(test) = step.get("testRole")
+            && let Some(key) =
+                ["user", "since", "for"].into_iter().find(|key| step.get(key).is_some())
+        {
+            let message = "the smallest role needs all requests of the operator";
+            problems.push(test.problem(message).help(format!("remove `{key}`")));
         }
         if step.get("user").is_none() && context.spec.get("operator").is_none() {
             let help = "name the account with `user`, or add `operator` to the scenario";

@@ -1,27 +1,18 @@
-//! `audit`: counts the requests of an account in the API server's audit log, and writes the
-//! smallest role that allows them. By default, the account is that of the operator under test.
+//! Counts the requests of one account in the API server's audit log.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::time::Duration;
 
 use kab_evidence::clock::{Mono, WallOffset};
-use kab_evidence::results::AuditResults;
 use kab_lab::local::is_audit_log;
-use kab_scenario::model::AuditCount;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use serde_json::Value;
 
-use super::{StepError, nanoseconds};
+use super::role::{Permission, describe};
 use crate::cluster::Cluster;
-use crate::metrics::sampler::usage;
-use crate::recorder::CellRecorder;
-use crate::sync::locked;
-use crate::system::System;
-use crate::system::operator_process::OperatorProcess;
+use crate::steps::StepError;
 
 /// The relevant fields of a line of the audit log.
 #[derive(Debug, Deserialize)]
@@ -96,92 +87,38 @@ struct Object {
     subresource: String,
 }
 
-/// A permission: API group, resource and verb.
-type Permission = (String, String, String);
-
 /// The requests of one account.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Counts {
-    reads: u64,
-    writes: u64,
-    conflicts: u64,
-    throttled: u64,
-    denied: u64,
-    renewals: u64,
-    unchanged: u64,
+pub struct Counts {
+    pub reads: u64,
+    pub writes: u64,
+    pub conflicts: u64,
+    pub throttled: u64,
+    pub denied: u64,
+    pub renewals: u64,
+    pub unchanged: u64,
     /// How often each permission was used.
-    used: BTreeMap<Permission, u64>,
-    refused: BTreeSet<Permission>,
+    pub used: BTreeMap<Permission, u64>,
+    pub refused: BTreeSet<Permission>,
+    /// `create` permissions that an update or a server-side apply needed for a new object.
+    pub implied: BTreeSet<Permission>,
     /// The last resourceVersion in a response, by uid.
     versions: HashMap<String, String>,
 }
 
-pub async fn run(
-    name: &str,
-    step: &AuditCount,
+/// Counts the requests of `user` between `since` and `until`.
+pub async fn read(
     cluster: &Cluster<'_>,
-    system: &System,
-    recorder: &CellRecorder<'_>,
-) -> Result<AuditResults, StepError> {
-    let (operator_user, started, roles, pid) = match &*locked(&system.operator) {
-        Some(OperatorProcess { user, started, roles, child, .. }) => {
-            (user.clone(), Some(*started), roles.clone(), Some(child.pid()))
-        }
-        None => (String::new(), None, Vec::new(), None),
-    };
-    let pid = pid.filter(|_| step.user.is_none() && step.since.is_none());
-    let before = pid.filter(|_| step.time.is_some()).and_then(usage);
-    let user = step.user.clone().unwrap_or(operator_user);
-    let since = match (&step.since, step.time) {
-        (_, Some(time)) => {
-            let begun = Mono::now();
-            tokio::time::sleep(time.duration()).await;
-            begun
-        }
-        (Some(earlier), None) => recorder.run.started(earlier).unwrap_or_else(Mono::now),
-        (None, None) => started.unwrap_or(Mono::from_nanos(0)),
-    };
-    let until = Mono::now();
-    let used = pid.and_then(usage);
-    let logs = cluster.local().and_then(|local| local.audit_logs()).map(Path::to_owned);
-    let Some(logs) = logs else { return Err(StepError::NotAudited) };
-    let searched = user.clone();
-    let counted = tokio::task::spawn_blocking(move || count(&logs, &searched, since, until));
-    let found =
-        counted.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))?;
-    if let Some(needed) = describe(&found.refused) {
-        recorder.warn(format!("{user} lacks permissions: {needed}"));
-    }
-    let unused = unused(&roles, &found.used);
-    if !found.used.is_empty() {
-        let path = recorder.folder.path().join(format!("{name}-role.yaml"));
-        fs::write(&path, role(&found.used))
-            .map_err(|source| StepError::Unreadable { path: path.clone(), source })?;
-        recorder
-            .status(&format!("{name}: the smallest role that would be enough: {}", path.display()));
-    }
-    let requests = found.reads + found.writes + found.renewals;
-    let minutes = until.since(since).as_secs_f64() / 60.0;
-    let cpu =
-        used.map(|(cpu, _)| cpu.saturating_sub(before.map_or(Duration::ZERO, |(cpu, _)| cpu)));
-    Ok(AuditResults {
-        cpu: cpu.map(nanoseconds),
-        memory: used.map(|(_, memory)| memory),
-        requests,
-        per_minute: Some(requests as f64 / minutes),
-        reads: found.reads,
-        writes: found.writes,
-        renewals: found.renewals,
-        unchanged: found.unchanged,
-        most_frequent: found.most_frequent(),
-        conflicts: found.conflicts,
-        throttled: found.throttled,
-        denied: found.denied,
-        unused_permissions: unused.map(|unused| unused.len()),
-    })
+    user: &str,
+    since: Mono,
+    until: Mono,
+) -> Result<Counts, StepError> {
+    let logs = cluster.local().and_then(|local| local.audit_logs()).ok_or(StepError::NotAudited)?;
+    let (logs, user) = (logs.to_owned(), user.to_owned());
+    let counted = tokio::task::spawn_blocking(move || count(&logs, &user, since, until));
+    counted.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
 }
 
-/// Counts the requests of `user` between `since` and `until`, in the audit logs in `logs`.
 fn count(logs: &Path, user: &str, since: Mono, until: Mono) -> Result<Counts, StepError> {
     let clock = WallOffset::measure();
     let mut counts = Counts::default();
@@ -228,6 +165,12 @@ impl Counts {
             (object.api_group, resource, request.verb)
         });
         match request.response_status.code {
+            201 => self.implied.extend(
+                permission
+                    .clone()
+                    .filter(|one| one.2 != "create")
+                    .map(|(group, resource, _)| (group, resource, "create".to_owned())),
+            ),
             409 => self.conflicts += 1,
             429 => self.throttled += 1,
             403 => {
@@ -258,76 +201,15 @@ impl Counts {
     }
 
     /// The most frequent request, and how often it was sent.
-    fn most_frequent(&self) -> Option<String> {
+    pub fn most_frequent(&self) -> Option<String> {
         let (permission, count) = self.used.iter().max_by_key(|(_, count)| **count)?;
         Some(format!("{count} x {}", describe(&[permission.clone()].into())?))
     }
 }
 
-/// Groups the verbs of `permissions` by API group and resource.
-fn rules<'a>(
-    permissions: impl IntoIterator<Item = &'a Permission>,
-) -> BTreeMap<(&'a str, &'a str), Vec<&'a str>> {
-    let mut rules = BTreeMap::<_, Vec<_>>::new();
-    for (group, resource, verb) in permissions {
-        rules.entry((group.as_str(), resource.as_str())).or_default().push(verb.as_str());
-    }
-    rules
-}
-
-/// The smallest role with these permissions; comments say how often each was used.
-fn role(permissions: &BTreeMap<Permission, u64>) -> String {
-    let mut text = "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\n\
-                    metadata: { name: smallest }\nrules:\n"
-        .to_owned();
-    for ((group, resource), verbs) in rules(permissions.keys()) {
-        let count = |verb: &&str| {
-            let permission = (group.to_owned(), resource.to_owned(), (*verb).to_owned());
-            format!("{} {verb}", permissions.get(&permission).unwrap_or(&0))
-        };
-        let counts: Vec<_> = verbs.iter().map(count).collect();
-        let (verbs, counts) = (verbs.join(", "), counts.join(", "));
-        text += &format!(
-            "  # {counts}\n  - {{ apiGroups: [\"{group}\"], resources: [\"{resource}\"], verbs: [{verbs}] }}\n"
-        );
-    }
-    text
-}
-
-/// Formats permissions as `get, list pods; watch orders.shop.io`; `None` if there are none.
-fn describe(refused: &BTreeSet<Permission>) -> Option<String> {
-    let rules = rules(refused).into_iter().map(|((group, resource), verbs)| {
-        let dot = if group.is_empty() { "" } else { "." };
-        format!("{} {resource}{dot}{group}", verbs.join(", "))
-    });
-    let rules: Vec<_> = rules.collect();
-    (!rules.is_empty()).then(|| rules.join("; "))
-}
-
-/// Returns the permissions that `roles` grant but that were not used. Wildcards cannot be counted
-/// and are ignored; `None` if nothing else is granted.
-fn unused(roles: &[Value], used: &BTreeMap<Permission, u64>) -> Option<BTreeSet<Permission>> {
-    let texts = |rule: &Value, key: &str| -> Vec<String> {
-        let texts = rule[key].as_array().into_iter().flatten().filter_map(Value::as_str);
-        texts.filter(|text| *text != "*").map(str::to_owned).collect()
-    };
-    let mut granted = BTreeSet::new();
-    for rule in roles.iter().flat_map(|role| role["rules"].as_array()).flatten() {
-        for group in texts(rule, "apiGroups") {
-            for resource in texts(rule, "resources") {
-                let verbs = texts(rule, "verbs").into_iter();
-                granted.extend(verbs.map(|verb| (group.clone(), resource.clone(), verb)));
-            }
-        }
-    }
-    let names_any = !granted.is_empty();
-    granted.retain(|permission| !used.contains_key(permission));
-    names_any.then_some(granted)
-}
-
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
 
@@ -363,7 +245,7 @@ mod tests {
         let found = count(folder.path(), USER, before, later).unwrap();
         let Counts { reads, writes, conflicts, denied, .. } = found;
         assert_eq!([reads, writes, conflicts, denied], [2, 2, 1, 1]);
-        assert!(role(&found.used).contains("resources: [\"orders\"], verbs: [update, watch]"));
+        assert_eq!(found.used.len(), 2);
         assert_eq!(describe(&found.refused).unwrap(), "get secrets.shop.example.com");
         assert_eq!(count(folder.path(), USER, later, later).unwrap(), Counts::default());
     }
@@ -394,14 +276,16 @@ mod tests {
     }
 
     #[test]
-    fn permissions_that_were_not_used_are_found() {
-        let everything = json!({ "apiGroups": ["*"], "resources": ["*"], "verbs": ["*"] });
-        let some = json!({ "apiGroups": ["a"], "resources": ["x", "y"], "verbs": ["get", "list"] });
-        let roles = |rules: &[&Value]| [json!({ "rules": rules })];
-        let of =
-            |resource: &str, verb: &str| ("a".to_owned(), resource.to_owned(), verb.to_owned());
-        let used = [of("x", "get"), of("x", "list"), of("y", "get")].map(|one| (one, 1)).into();
-        assert_eq!(unused(&roles(&[&some, &everything]), &used), Some([of("y", "list")].into()));
-        assert_eq!(unused(&roles(&[&everything]), &used), None);
+    fn an_apply_that_creates_needs_create() {
+        let implied = |code| {
+            let mut counts = Counts::default();
+            counts.add(
+                serde_json::from_str(&line(USER, "patch", "ResponseComplete", code, "orders"))
+                    .unwrap(),
+            );
+            describe(&counts.implied)
+        };
+        assert_eq!(implied(201).unwrap(), "create orders.shop.example.com");
+        assert_eq!(implied(200), None);
     }
 }

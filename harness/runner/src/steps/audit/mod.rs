@@ -1,0 +1,122 @@
+//! `audit`: counts the requests of an account in the API server's audit log, and writes the
+//! smallest role that allows them. By default, the account is that of the operator under test.
+
+mod log;
+mod role;
+mod role_test;
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::time::Duration;
+
+use kab_evidence::clock::Mono;
+use kab_evidence::results::AuditResults;
+use kab_scenario::model::AuditCount;
+
+use super::{StepError, nanoseconds};
+use crate::cluster::Cluster;
+use crate::metrics::sampler::usage;
+use crate::recorder::CellRecorder;
+use crate::sync::locked;
+use crate::system::System;
+use crate::workload::Workload;
+use role::{SmallestRole, describe};
+use role_test::{Outcome, Tester};
+
+pub async fn run(
+    name: &str,
+    step: &AuditCount,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+) -> Result<AuditResults, StepError> {
+    let operator = locked(&system.operator).clone();
+    let started = operator.as_ref().map(|operator| operator.started);
+    let operator = operator.as_ref().filter(|_| step.user.is_none());
+    let pid = operator.filter(|_| step.since.is_none()).map(|operator| operator.child.pid());
+    let before = pid.filter(|_| step.time.is_some()).and_then(usage);
+    let user = step.user.clone().or_else(|| Some(operator?.account.user())).unwrap_or_default();
+    let since = match (&step.since, step.time) {
+        (_, Some(time)) => {
+            let begun = Mono::now();
+            tokio::time::sleep(time.duration()).await;
+            begun
+        }
+        (Some(earlier), None) => recorder.run.started(earlier).unwrap_or_else(Mono::now),
+        (None, None) => started.unwrap_or(Mono::from_nanos(0)),
+    };
+    let until = Mono::now();
+    let used = pid.and_then(usage);
+    let found = log::read(cluster, &user, since, until).await?;
+    if let Some(needed) = describe(&found.refused) {
+        recorder.warn(format!("{user} lacks permissions: {needed}"));
+    }
+    let mut role = SmallestRole::new(operator.map_or(&[], |operator| &operator.roles));
+    role.add(&found.used, &found.implied);
+    let mut tested = None;
+    if let (Some(test), Some(operator)) = (&step.test_role, operator) {
+        let tester = Tester { step: name, test, operator, cluster, system, workload };
+        tested = Some(tester.run(&mut role, &found.refused).await?);
+    }
+    if !found.used.is_empty() {
+        write_role(name, &role, tested.as_ref(), recorder)?;
+    }
+    let unused = role.unused();
+    if let Some(names) = unused.as_ref().filter(|_| tested.is_some()).and_then(describe) {
+        recorder.warn(format!("permissions that the operator did not use in this run: {names}"));
+    }
+    let requests = found.reads + found.writes + found.renewals;
+    let minutes = until.since(since).as_secs_f64() / 60.0;
+    let cpu =
+        used.map(|(cpu, _)| cpu.saturating_sub(before.map_or(Duration::ZERO, |(cpu, _)| cpu)));
+    Ok(AuditResults {
+        cpu: cpu.map(nanoseconds),
+        memory: used.map(|(_, memory)| memory),
+        requests,
+        per_minute: Some(requests as f64 / minutes),
+        reads: found.reads,
+        writes: found.writes,
+        renewals: found.renewals,
+        unchanged: found.unchanged,
+        most_frequent: found.most_frequent(),
+        conflicts: found.conflicts,
+        throttled: found.throttled,
+        denied: found.denied,
+        unused_permissions: unused.as_ref().map(BTreeSet::len),
+        unused: unused.map(|unused| describe(&unused).unwrap_or_default()),
+        role_works: tested.as_ref().map(|tested| tested.failure.is_none()),
+        role_lacks: tested.as_ref().map(|tested| tested.lacks.len()),
+        untested: tested.map(|tested| tested.untested),
+    })
+}
+
+/// Writes `role` to the cell's folder, and says how far it was tested.
+fn write_role(
+    step: &str,
+    role: &SmallestRole,
+    tested: Option<&Outcome>,
+    recorder: &CellRecorder<'_>,
+) -> Result<(), StepError> {
+    let state = match tested {
+        None => "It is not tested.".to_owned(),
+        Some(Outcome { failure: Some(why), .. }) => {
+            recorder.warn(format!("the test of the smallest role failed: {why}"));
+            "Its test failed.".to_owned()
+        }
+        Some(Outcome { untested, .. }) => format!(
+            "With it, the operator restarted, and handled an object from creation to deletion. Not tested: {untested}."
+        ),
+    };
+    let path = recorder.folder.path().join(format!("{step}-role.yaml"));
+    fs::write(
+        &path,
+        format!("# The smallest role for the counted requests.\n# {state}\n{}", role.yaml()),
+    )
+    .map_err(|source| StepError::Unreadable { path: path.clone(), source })?;
+    recorder.status(&format!(
+        "{step}: the smallest role for these requests is in {}. {state}",
+        path.display()
+    ));
+    Ok(())
+}

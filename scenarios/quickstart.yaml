@@ -4,11 +4,11 @@ kind: Scenario
 metadata:
   name: quickstart
   title: Every acknowledged write is stored
-  summary: Is each write stored, and does it reach a subscriber once and within 1 s?
+  summary: Is each write stored, and does it reach a subscriber once, typically within 1 s?
 spec:
   question: >-
     The cluster has little load and no faults. Is every acknowledged write stored? Does the
-    subscriber receive it exactly once and within 1 s?
+    subscriber receive it exactly once? Do 90 % of the writes take at most 1 s?
   tier: quick
   systems: [naive]
 
@@ -65,6 +65,10 @@ spec:
         - run.valid
         - write.ops.ok >= 400
         - write.delivery.expected == write.ops.ok * write.delivery.subscribers
+        # If notifications take longer than `settle` waits, the missing ones may only be late.
+        - >-
+          write.delivery.lost == 0 || write.delivery.delivered == 0
+          || write.delivery.lag.max < duration("15s")
       confirmed: write.delivery.lost == 0 && write.delivery.duplicated == 0
       refuted: write.delivery.lost > 0 || write.delivery.duplicated > 0
       threshold: >-
@@ -73,51 +77,48 @@ spec:
       expect:
         { naive: confirmed, hardened: confirmed, hardenedPolicy: confirmed, conventional: confirmed }
 
+    # Both latency claims describe the writes of this run, and predict nothing. A prediction needs
+    # confidence bounds, and on a busy machine 50 s are too short for narrow ones (docs/claims.md).
+    # Other programs can cause a slow result, so it is a note and not a problem of the system.
     - id: acknowledged-within-a-second
-      statement: P99 response time of writes is at most 1 s.
-      otherwise: P99 response time of writes is more than 1 s.
-      problem: refuted
+      statement: In this run, 90 % of the writes got a response within 1 s.
+      otherwise: >-
+        In this run, more than 10 % of the writes got no response within 1 s. Other programs on this
+        machine can be the cause.
+      problem: never
       needs:
         - run.valid
         - write.ops.ok >= 400
-        # A rejection is a fast response, and a dropped write has none. A write that timed out
-        # counts with its waiting time.
-        - (write.ops.failed + write.ops.dropped) * 100 <= write.ops.scheduled
-        # A write that skips the webhook would be faster. Not every system has a webhook.
-        - '!system.webhook || write.coverage.webhook >= 0.99'
-        - write.rate.achieved >= 0.95 * write.rate.intended
-        - write.lateness.p99 < duration("100ms")
-        # Other load on the machine must not count as the system's effect.
-        - host.backgroundCores < 0.3
-        - host.steal < 0.1
-      # One-sided 95 % bounds: if 1 s lies between them, the claim is inconclusive.
-      confirmed: write.response.bound.p99.high <= duration("1s")
-      refuted: write.response.bound.p99.low > duration("1s")
+        # A fast result must not come from writes that were rejected or dropped, or that skipped
+        # the webhook. A write that timed out counts with its waiting time.
+        - >-
+          write.response.p90 > duration("1s")
+          || (write.ops.failed + write.ops.dropped) * 100 <= write.ops.scheduled
+          && (!system.webhook || write.coverage.webhook >= 0.99)
+      confirmed: write.response.p90 <= duration("1s")
+      refuted: write.response.p90 > duration("1s")
       threshold: >-
-        Kubernetes' own objective for writes, P99 at most 1 s (kubernetes/community,
-        sig-scalability/slos/api_call_latency.md). It excludes custom resources and ends at the API
-        server. Here it covers the whole path of a write, including gateway and webhook.
+        1 s is Kubernetes' own objective for P99 of writes (kubernetes/community,
+        sig-scalability/slos/api_call_latency.md). This short run tests only P90, so it does
+        not show that the objective is met. The time includes gateway and webhook.
 
     - id: heard-within-a-second
-      statement: P99 delivery latency is at most 1 s.
-      otherwise: P99 delivery latency is more than 1 s.
-      problem: refuted
+      statement: In this run, 90 % of the notifications arrived within 1 s.
+      otherwise: >-
+        In this run, more than 10 % of the notifications took longer than 1 s. Other programs on this
+        machine can be the cause.
+      problem: never
       needs:
         - run.valid
         - write.ops.ok >= 400
-        # A write that never arrived has no latency, so no percentile includes it.
-        - write.coverage.delivery >= 0.99
-        # A write that skips the webhook would be faster. Not every system has a webhook.
-        - '!system.webhook || write.coverage.webhook >= 0.99'
-        - write.rate.achieved >= 0.95 * write.rate.intended
-        - write.lateness.p99 < duration("100ms")
-        # Other load on the machine must not count as the system's effect.
-        - host.backgroundCores < 0.3
-        - host.steal < 0.1
-      confirmed: write.delivery.lag.bound.p99.high <= duration("1s")
-      refuted: write.delivery.lag.bound.p99.low > duration("1s")
+        # A fast result must not come from writes that never arrived, or that skipped the webhook.
+        - >-
+          write.delivery.lag.p90 > duration("1s")
+          || write.coverage.delivery >= 0.99 && (!system.webhook || write.coverage.webhook >= 0.99)
+      confirmed: write.delivery.lag.p90 <= duration("1s")
+      refuted: write.delivery.lag.p90 > duration("1s")
       threshold: >-
-        The same objective as for the write itself. Kubernetes measures watch latency, but has no
+        The same limit as for the write itself. Kubernetes measures watch latency, but has no
         objective for it yet (kubernetes/community, sig-scalability/slos/watch_latency.md). An
         application that uses watches as events needs one.
 

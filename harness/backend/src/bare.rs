@@ -52,16 +52,20 @@ impl fmt::Debug for BareSystem {
 }
 
 impl BareSystem {
-    /// Creates the namespace. If `entity` is given, applies its CRD and waits until it is served.
+    /// Creates the namespace. If `entity` is given, waits until it is served. Applies its CRD
+    /// first, unless that is `None` because the cluster has it already.
     pub async fn deploy(
         spec: &DeploySpec,
-        entity: Option<(&CustomEntity, &Value)>,
+        entity: Option<(&CustomEntity, Option<&Value>)>,
     ) -> Result<Self, DeployError> {
         let client = connect(&spec.kubeconfig).await?;
         apply_namespace(&client, &spec.namespace).await?;
         let resource = match entity {
             Some((entity, definition)) => {
-                Some(install_crd(spec, &client, entity, definition).await?)
+                if let Some(definition) = definition {
+                    install_crd(&client, definition).await?;
+                }
+                Some(await_served(spec, &client, entity).await?)
             }
             None => None,
         };
@@ -111,17 +115,19 @@ impl BareSystem {
     }
 }
 
-/// Applies the CRD `definition` and waits until the API server serves `entity`.
-async fn install_crd(
-    spec: &DeploySpec,
-    client: &Client,
-    entity: &CustomEntity,
-    definition: &Value,
-) -> Result<ApiResource, DeployError> {
+async fn install_crd(client: &Client, definition: &Value) -> Result<(), DeployError> {
     let definitions: Api<CustomResourceDefinition> = Api::all(client.clone());
     let name = definition["metadata"]["name"].as_str().unwrap_or_default();
     apply(&definitions, MANAGER, name, &without_server_fields(definition)).await?;
-    await_established(client, name).await?;
+    await_established(client, name).await
+}
+
+async fn await_served(
+    spec: &DeploySpec,
+    client: &Client,
+    entity: &CustomEntity,
+) -> Result<ApiResource, DeployError> {
+    let name = format!("{}.{}", entity.plural, entity.group);
     let gvk = GroupVersionKind::gvk(&entity.group, &entity.version, &entity.kind);
     let resource = ApiResource::from_gvk_with_plural(&gvk, &entity.plural);
     let namespace = entity.namespaced.then_some(spec.namespace.as_str());

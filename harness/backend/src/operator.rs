@@ -90,7 +90,7 @@ pub async fn deploy_with(
     let ready = await_ready(&client, &spec.namespace, FIRST, || standin.problems()).await?;
     let deployed = LocalOperator { spec: spec.clone(), client, operator, standin, first: ready };
     if first.variant.admission() == Some(Admission::Webhook) {
-        await_webhook_active(spec, &deployed.client).await?;
+        await_webhook_active(spec, &deployed.client, None).await?;
     }
     Ok(deployed)
 }

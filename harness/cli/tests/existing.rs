@@ -23,13 +23,16 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     pub fn start(sandbox: &Sandbox, controller_manager: Option<ComponentSpec>) -> Self {
+        Self::with(sandbox, &LocalSpec { controller_manager, ..LocalSpec::default() })
+    }
+
+    pub fn with(sandbox: &Sandbox, spec: &LocalSpec) -> Self {
         let assets = Finder::from_env(vec![]).unwrap();
-        let assets = assets.find(controller_manager.is_some(), &Silent).unwrap();
+        let assets = assets.find(spec.controller_manager.is_some(), &Silent).unwrap();
         let (runtime, supervisor) =
             (tokio::runtime::Runtime::new().unwrap(), Supervisor::new().unwrap());
         let dir = sandbox.path().join("theirs");
-        let spec = LocalSpec { controller_manager, ..LocalSpec::default() };
-        let starting = Local::start(&spec, &assets, &dir, &supervisor, &Silent);
+        let starting = Local::start(spec, &assets, &dir, &supervisor, &Silent);
         let local = runtime.block_on(starting).unwrap();
         Self { runtime, local, _supervisor: supervisor }
     }
@@ -37,6 +40,18 @@ impl Cluster {
     fn status(&self, path: &str) -> u16 {
         let client = Client::new(self.local.server(), self.local.admin()).unwrap();
         self.runtime.block_on(client.get(path)).unwrap().0.as_u16()
+    }
+
+    pub fn get(&self, path: &str) -> Value {
+        let client = Client::new(self.local.server(), self.local.admin()).unwrap();
+        self.runtime.block_on(client.json(path)).unwrap()
+    }
+
+    /// Saves the seconds for which each run waits for a controller manager to create this account.
+    pub fn create_default_account(&self) {
+        let account = json!({ "metadata": { "name": "default" } });
+        while self.status("/api/v1/namespaces/default") != 200 {}
+        self.create("/api/v1/namespaces/default/serviceaccounts", &account);
     }
 
     pub fn create(&self, path: &str, object: &Value) -> Value {
@@ -146,6 +161,53 @@ fn copies_are_made_without_access_to_etcd_too() {
     assert_eq!(cluster.status(copy), 404);
 }
 
+#[test]
+fn an_installed_crd_needs_consent_and_stays_unchanged() {
+    let sandbox = Sandbox::new();
+    let cluster = Cluster::start(&sandbox, None);
+    cluster.create_default_account();
+    cluster.grant(
+        "account",
+        "all",
+        &[json!({ "apiGroups": ["*"], "resources": ["*"], "verbs": ["*"] })],
+    );
+    let kubeconfig = cluster.kubeconfig_of(&sandbox, "account");
+    let assert_run = |args: &[&str], code, message: &str| {
+        let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/installed-crd.yaml");
+        let mut command =
+            sandbox.kab(&["run", scenario, "--provider", "existing", "--context", "kab"]);
+        command.args(args).arg("--out").arg(sandbox.out()).env("KUBECONFIG", &kubeconfig);
+        let stderr = assert_exit(&command.output().unwrap(), code);
+        assert!(stderr.contains(message), "{stderr}");
+        assert_eq!(cluster.status(NAMESPACE), 404);
+        std::fs::remove_dir_all(sandbox.out()).unwrap();
+    };
+    let consent = "--use-installed-crd=notes.a.test";
+    assert_run(&[consent], 4, "does not have it");
+
+    let scenario = kab_scenario::parse_yaml("", include_str!("installed-crd.yaml").into()).unwrap();
+    let crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+    cluster.create(crds, &scenario["spec"]["entity"]["manifest"]);
+    let crd = || cluster.get(&format!("{crds}/notes.a.test"));
+    let notes = "/apis/a.test/v1/notes";
+    let is_established =
+        |condition: &Value| condition["type"] == "Established" && condition["status"] == "True";
+    while !crd()["status"]["conditions"]
+        .as_array()
+        .is_some_and(|all| all.iter().any(is_established))
+    {}
+    while cluster.status(notes) != 200 {}
+    let note = json!({ "apiVersion": "a.test/v1", "kind": "Note", "metadata": { "name": "mine" } });
+    let note = cluster.create("/apis/a.test/v1/namespaces/default/notes", &note);
+    let before = crd();
+
+    assert_run(&[], 4, "add `--use-installed-crd notes.a.test`");
+    assert_run(&[consent, "--set=entity.manifest.spec.versions.0.name=v2"], 4, "other versions");
+    assert_run(&[consent], 0, "may not read /metrics");
+    assert_eq!(crd(), before);
+    assert_eq!(cluster.get(notes)["items"], json!([note]));
+}
+
 /// Asserts that kab lists all missing permissions before it creates anything, and that granting them is enough.
 fn assert_listed_permissions_suffice(
     controller_manager: Option<ComponentSpec>,
@@ -164,7 +226,8 @@ fn assert_listed_permissions_suffice(
         rules.as_array().unwrap().clone()
     };
     let mut rules = missing_rules();
-    let last = rules.pop().unwrap();
+    assert_eq!(rules.last().unwrap()["nonResourceURLs"][0], "/metrics");
+    let last = rules.remove(rules.len() - 2);
     cluster.grant("account", "most", &rules);
     // The granted rules may already cover some verbs of the last one.
     let still = missing_rules();
@@ -176,6 +239,7 @@ fn assert_listed_permissions_suffice(
 
     let ended = run(&sandbox, &kubeconfig, extra_args);
     sandbox.completed_record(&ended);
+    assert!(!ended.stderr.contains("may not read /metrics"), "{}", ended.stderr);
     assert!(!ended.stderr.contains("could not remove"), "{}", ended.stderr);
     assert_eq!([NAMESPACE, CRD].map(|path| cluster.status(path)), [404; 2]);
     assert_eq!(sandbox.lab_files(), Vec::<PathBuf>::new());

@@ -7,11 +7,21 @@ spec:
   steps:
     - { name: raw, subscribe: { count: 1, client: raw } }
     - { name: runtime, subscribe: { count: 1, client: runtime } }
-    - { name: gateway, load: { rate: 10/s, duration: 1s } }
-    - { name: direct, load: { rate: 10/s, duration: 1s, via: apiserver } }
+    - { name: gateway, seed: { count: 5 } }
+    # Enough parallel requests on one connection that some cross a GOAWAY.
+    - name: direct
+      load:
+        arrivals: { closed: { clients: 16, until: { operations: 200 } } }
+        via: apiserver
+        protocol: http2
+        connections: 1
+        deadline: 60s
+    - { name: single, request: { via: apiserver, path: /version, deadline: 60s } }
     - { name: delivered, wait: { until: delivered, atMost: 60s } }
   claims:
     - id: all-reach-it
       statement: All writes succeed and are delivered, and kab reads the API server's metrics.
-      confirmed: gateway.ops.ok + direct.ops.ok == 20 && watch.delivered == 40 && server.requests.total > 0
-      refuted: gateway.ops.ok + direct.ops.ok < 20 || watch.delivered < 40 || server.requests.total == 0
+      needs: [single.status == 200, server.requests.total > 0]
+      confirmed: gateway.ops.ok + direct.ops.ok == 205 && watch.delivered == 410
+      refuted: gateway.ops.ok + direct.ops.ok < 205 || watch.delivered < 410
+      expect: { hardenedPolicy: confirmed }

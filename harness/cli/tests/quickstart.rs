@@ -4,17 +4,16 @@ use kab_evidence::record::{RunState, Verdict};
 
 use crate::common::Sandbox;
 
-/// A closed loop with fewer writes and a long delivery timeout, because a busy machine may not sustain 40 writes/s.
-const CLOSED_LOOP: [&str; 2] = [
-    "steps.write.load={arrivals: {closed: {clients: 4, until: {operations: 1400}}}}",
-    "steps.settle.wait.atMost=5m",
-];
+/// Load and claims are those of the built-in scenario. Only the timeouts are longer, because the informer of a debug
+/// build can fall a minute behind on an overloaded machine.
+const LONG_WAITS: [&str; 3] =
+    ["steps.write.load.deadline=5m", "steps.filled.wait.atMost=5m", "steps.settle.wait.atMost=5m"];
 
 #[test]
 fn the_quickstart_ends_with_a_report_and_leaves_nothing() {
     let sandbox = Sandbox::new();
     let ended = sandbox.retry_if_late(|| {
-        let mut kab = sandbox.quickstart(&CLOSED_LOOP);
+        let mut kab = sandbox.quickstart(&LONG_WAITS);
         kab.await_line("step write");
         let ports = sandbox.ports();
         assert!(ports.len() >= 4, "etcd, apiserver, gateway and webhook listen: {ports:?}");
@@ -23,6 +22,7 @@ fn the_quickstart_ends_with_a_report_and_leaves_nothing() {
         ended
     });
 
+    assert_eq!(ended.code, Some(0), "{}", ended.stderr);
     assert_eq!(ended.stdout.lines().last(), sandbox.out().canonicalize().unwrap().to_str());
     let record = sandbox.record();
     assert_eq!(record.state, RunState::Complete);
@@ -30,12 +30,6 @@ fn the_quickstart_ends_with_a_report_and_leaves_nothing() {
     assert!(!record.verdicts.is_empty());
     let exactly_once = record.verdicts.iter().find(|v| v.claim.contains("exactly-once")).unwrap();
     assert_eq!(exactly_once.verdict, Verdict::Confirmed, "{}", exactly_once.reason);
-    // Latency verdicts depend on the machine, so only check that the exit code matches the verdicts.
-    let reached = |verdict: Verdict| verdict != Verdict::Inconclusive;
-    let differs = record.verdicts.iter().any(|v| reached(v.verdict) && !v.as_expected());
-    let all = record.verdicts.iter().all(|v| reached(v.verdict));
-    let code = if differs { 1 } else { i32::from(!all) * 3 };
-    assert_eq!(ended.code, Some(code), "{}", ended.stderr);
 
     for (instance, schema) in [("record.json", "record"), ("report.json", "report")] {
         let read = |path: std::path::PathBuf| -> serde_json::Value {

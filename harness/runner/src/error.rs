@@ -102,8 +102,32 @@ pub enum ExistingClusterError {
     )]
     Taken { context: String, what: String },
     #[error(
-        "it is not known by which address the cluster at {server} reaches this machine: it has no \
-         node with an address that this machine has a route to"
+        "the cluster has the CRD {0} already; nothing was created. To test it in kab's own namespace, \
+         add `--use-installed-crd {0}`. Your controllers and webhooks then receive kab's objects"
+    )]
+    CrdInstalled(String),
+    #[error("cannot use the installed CRD {name}: {why}")]
+    CrdUnusable { name: String, why: &'static str },
+    #[error("cannot use context {context:?} of your kubeconfig: {why}")]
+    Setting { context: String, why: &'static str },
+    #[error(
+        "kab lost its connection to the cluster: {0}. This is no result about the cluster; restore \
+         the connection, then use `kab resume`"
+    )]
+    Connection(String),
+    #[error(
+        "the cluster no longer accepts your credentials (401); log in again, then use `kab resume`"
+    )]
+    CredentialsExpired,
+    #[error(
+        "the server rejects service account tokens (401), which kab's clients use; if it is an \
+         access gateway, select a context that connects to the API server itself"
+    )]
+    TokensRejected,
+    #[error(
+        "the API server at {server} must call a webhook on this machine, but this machine has no \
+         direct route to it or its nodes; run kab in the cluster's network, or use `--system \
+         hardenedPolicy`, which has no webhook"
     )]
     NoRouteToHost { server: String },
 }

@@ -11,6 +11,7 @@ mod entity;
 mod guide;
 mod kept;
 mod measurements;
+mod messages;
 mod parameters;
 mod plan;
 mod rates;

@@ -454,6 +454,26 @@ fn the_claims_of_the_quickstart_can_be_decided() {
 }
 
 #[test]
+fn the_quickstart_tells_a_backlog_from_a_loss() {
+    use kab_evidence::span::Span;
+    let mut claims = kab_scenario::load("quickstart", &[]).unwrap().scenario.spec.claims;
+    claims.retain(|claim| claim.id == "delivered-exactly-once");
+    for (lag, arrived, expected) in
+        [(0, 700, Verdict::Refuted), (0, 0, Verdict::Refuted), (20, 700, Verdict::Inconclusive)]
+    {
+        let (mut run, mut count) = (Synthetic::flawless(800), 0);
+        run.spans.retain_mut(|span| {
+            let Span::Delivery { received, .. } = span else { return true };
+            *received = received.plus(std::time::Duration::from_secs(lag));
+            count += 1;
+            count <= arrived
+        });
+        let found = judged(&run, &claims).record.verdicts.remove(0);
+        assert_eq!(found.verdict, expected, "{}", found.reason);
+    }
+}
+
+#[test]
 fn a_control_that_fails_with_one_database_says_nothing_of_another() {
     let with = |datastore: &str| {
         let mut run = Synthetic::flawless(200);
@@ -486,6 +506,16 @@ fn a_resource_limit_of_kab_invalidates_the_cell() {
     assert!(judged.record.verdicts.iter().all(|v| v.verdict == Verdict::Inconclusive));
     assert!(judged.record.verdicts[0].reason.contains("kab reached a limit"));
     assert_eq!(exit_code(&judged.record), 3);
+}
+
+#[test]
+fn a_failed_proxy_invalidates_the_cell_but_a_refusing_server_does_not() {
+    for (class, is_valid) in [("proxy-failed", false), ("connect-refused", true)] {
+        let mut run = Synthetic::flawless(200);
+        let last = run.ops.last_mut().unwrap();
+        (last.outcome, last.class) = (Outcome::Failed, class.into());
+        assert_eq!(judged(&run, &claims()).record.cells[0].validity.is_valid(), is_valid);
+    }
 }
 
 #[test]

@@ -23,6 +23,11 @@ pub enum DeployError {
         TIMEOUT.as_secs()
     )]
     Timeout { what: String },
+    #[error(
+        "the API server does not reach kab's webhook: {0}; allow this connection, or use \
+         `--system hardenedPolicy`, which has no webhook"
+    )]
+    WebhookUnreachable(String),
     #[error("{action} {} failed: {source}", path.display())]
     File { action: &'static str, path: PathBuf, source: std::io::Error },
     #[error("kubeconfig {} has no cluster in its current context", .0.display())]

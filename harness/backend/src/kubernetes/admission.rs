@@ -73,30 +73,41 @@ fn annotated(key: &str, value: String) -> Todo {
 }
 
 /// Waits until the API server calls the webhook: sends dry-run creates with unique operation IDs
-/// until one appears in the webhook's spans.
+/// until one appears in the webhook's spans. `listening` is its address, if it runs beside kab.
 pub(crate) async fn await_webhook_active(
     spec: &DeploySpec,
     client: &Client,
+    listening: Option<SocketAddr>,
 ) -> Result<(), DeployError> {
     let todos: Api<Todo> = Api::namespaced(client.clone(), &spec.namespace);
     let dry_run = PostParams { dry_run: true, ..PostParams::default() };
     let nonce = Mono::now().nanos();
+    // Go writes "connect: " before errors such as "no route to host". Waiting does not help then.
+    let is_final = |message: &str| {
+        message.contains("connect: ")
+            && listening.is_some_and(|address| message.contains(&format!("https://{address}/")))
+    };
+    let mut rejection = None;
     let probing = async {
         for sequence in 0.. {
             let op = OpId::new(nonce, sequence);
             let probe = annotated(OP_ANNOTATION, op.to_string());
             match todos.create(&dry_run, &probe).await {
+                Err(kube::Error::Api(status)) if is_final(&status.message) => {
+                    return Err(DeployError::WebhookUnreachable(status.message));
+                }
                 // Creates fail until the quota has a status, and until the nodes have routes to
                 // the webhook and the gateway.
                 Err(kube::Error::Api(status))
                     if status.message.contains(QUOTA_NOT_READY) || status.code == 500 =>
                 {
-                    tracing::debug!(status.message, "the webhook is not active yet");
+                    rejection = Some(status.message);
                     tokio::time::sleep(POLL_INTERVAL * 10).await;
                     continue;
                 }
                 created => created.map_err(DeployError::api("creating a Todo in a dry run"))?,
             };
+            rejection = None;
             // The webhook writes its span shortly after it responds.
             tokio::time::sleep(POLL_INTERVAL).await;
             let mut seen = false;
@@ -112,9 +123,25 @@ pub(crate) async fn await_webhook_active(
         }
         Ok(())
     };
-    let what = || format!("the webhook of {} is active", spec.namespace);
-    let in_time = tokio::time::timeout(TIMEOUT, probing).await;
-    in_time.unwrap_or_else(|_| Err(DeployError::Timeout { what: what() }))
+    if let Ok(probed) = tokio::time::timeout(TIMEOUT, probing).await {
+        return probed;
+    }
+    Err(match rejection {
+        Some(message) if message.contains("failed calling webhook") => {
+            DeployError::WebhookUnreachable(message)
+        }
+        Some(message) => {
+            DeployError::Timeout { what: format!("a Todo can be created ({message})") }
+        }
+        // With `failurePolicy: Ignore`, the API server hides the error.
+        None => {
+            let at = listening.map(|address| format!(" at {address}")).unwrap_or_default();
+            DeployError::WebhookUnreachable(format!(
+                "no call arrived{at} within {} s",
+                TIMEOUT.as_secs()
+            ))
+        }
+    })
 }
 
 /// Returns the span files of the instance's webhook processes.

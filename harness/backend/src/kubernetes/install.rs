@@ -49,7 +49,7 @@ impl KubernetesSystem {
                 let (webhook, authority) = start_webhook(spec, supervisor, gateway_address).await?;
                 let address = webhook.address()?;
                 admission::register_webhook(spec, &client, &manager, address, &authority).await?;
-                admission::await_webhook_active(spec, &client).await?;
+                admission::await_webhook_active(spec, &client, Some(address)).await?;
                 children.push(webhook.child);
             }
             Some(Admission::Policy) => {

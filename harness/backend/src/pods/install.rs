@@ -12,7 +12,7 @@ use kube::core::{ApiResource, GroupVersionKind};
 use kube::runtime::wait;
 use serde_json::{Value, json};
 
-use super::node_port::expose;
+use super::node_port::{await_open, expose};
 use super::{KubernetesPods, OPERATOR_NAMESPACE, PodsSpec, health};
 use crate::client::connect;
 use crate::controller::{
@@ -38,8 +38,9 @@ impl KubernetesPods {
         apply_instance(&client, &deploy.namespace, FIRST, &desired).await?;
         await_quotas(&client, &deploy.namespace).await?;
         let gateway = SocketAddr::new(spec.node, expose_gateway(&client, &deploy.namespace).await?);
+        await_open(gateway).await?;
         match deploy.variant.admission() {
-            Some(Admission::Webhook) => await_webhook_active(deploy, &client).await?,
+            Some(Admission::Webhook) => await_webhook_active(deploy, &client, None).await?,
             Some(Admission::Policy) => await_policy_active(deploy, &client).await?,
             None => {}
         }

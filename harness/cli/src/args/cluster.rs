@@ -40,6 +40,9 @@ pub struct ClusterArgs {
     /// Allow steps that can disrupt an existing cluster; repeat the `--context` name to confirm.
     #[arg(long, value_name = "NAME", alias = "consent")]
     pub allow_disruptive: Option<String>,
+    /// Test this CRD as the existing cluster has it; kab never changes or deletes it.
+    #[arg(long, value_name = "NAME")]
+    pub use_installed_crd: Option<String>,
 }
 
 /// Selects how the conventional system's PostgreSQL and NATS run, instead of the scenario.
@@ -62,7 +65,7 @@ pub struct ServerArgs {
 pub enum Servers {
     /// Processes on this machine, from binaries that kab finds or downloads.
     Processes,
-    /// Containers. Needs root, and Docker or Podman.
+    /// Containers. Needs Docker or Podman.
     Containers,
 }
 
@@ -121,7 +124,7 @@ pub struct Up {
 pub enum UpProvider {
     /// Processes on this machine.
     Local,
-    /// kind: nodes in containers. Needs root, and Docker or Podman.
+    /// kind: nodes in containers. Needs Docker or Podman.
     Kind,
 }
 
@@ -146,11 +149,8 @@ pub struct Clean {
 fn provider_parser() -> impl TypedValueParser<Value = Provider> {
     let values = [
         (Provider::Local, "Processes on this machine; nothing to install"),
-        (
-            Provider::Kind,
-            "kind: nodes in containers, applications in pods. Needs root, and Docker or Podman",
-        ),
-        (Provider::K3s, "k3s in a container. Needs root, and Docker or Podman"),
+        (Provider::Kind, "kind: nodes in containers, applications in pods. Needs Docker or Podman"),
+        (Provider::K3s, "k3s in a container. Needs Docker or Podman"),
         (Provider::Existing, "Your own cluster, selected by --context"),
     ];
     let values = values.map(|(provider, help)| PossibleValue::new(provider.name()).help(help));

@@ -25,6 +25,7 @@ impl ClusterArgs {
             ("kind", config.as_deref()),
             ("context", self.context.as_deref()),
             ("allowDisruptive", self.allow_disruptive.as_deref()),
+            ("useInstalledCrd", self.use_installed_crd.as_deref()),
         ];
         let fields = fields.into_iter().filter_map(|(key, value)| Some((key, value?)));
         let fields = fields.map(|(key, value)| format!("cluster.{key}={value}"));

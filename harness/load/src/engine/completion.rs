@@ -64,8 +64,9 @@ impl Engine<'_> {
         let Some(slot) = self.pools[pool].waiting.pop_front() else { return false };
         let refused = |e: &std::io::Error| e.kind() == std::io::ErrorKind::ConnectionRefused;
         let class = match cause {
-            ConnectionError::Connect(error) if refused(error) => "connect-refused",
             ConnectionError::Connect(error) if is_own_limit(error) => OWN_LIMIT,
+            ConnectionError::Connect(_) if self.pools[pool].has_proxy() => "proxy-failed",
+            ConnectionError::Connect(error) if refused(error) => "connect-refused",
             _ => "connect-failed",
         };
         let outcome = if class == OWN_LIMIT { Outcome::Missed } else { Outcome::Failed };

@@ -61,6 +61,10 @@ impl Pool {
         }
     }
 
+    pub(crate) fn has_proxy(&self) -> bool {
+        self.peer.tunnel.is_some()
+    }
+
     /// Splits a reactor key into the pool number and the connection's slot.
     pub(crate) fn split_key(key: u64) -> (usize, usize) {
         let low = |n: u64| usize::try_from(n & u64::from(u32::MAX)).unwrap_or(usize::MAX);

@@ -2,6 +2,7 @@
 //!
 //! `environment` starts it. Steps use it to reach the servers and to start processes.
 
+pub mod connection;
 mod control_plane;
 pub mod exits;
 mod node_processes;
@@ -16,11 +17,13 @@ use kab_backend::deploy::DeployError;
 use kab_backend::operator::LocalOperator;
 use kab_evidence::event::EventKind;
 use kab_evidence::process::kind_of;
+use kab_lab::container::{Action, ContainerError};
 use kab_lab::kind::Kind;
 use kab_lab::local::Local;
-use kab_lab::process::{Deaths, Supervisor};
+use kab_lab::process::{Deaths, ProcessId, Supervisor};
 use kab_lab::progress::Progress;
-use kab_lab::servers::Servers;
+use kab_lab::servers::{ContainerServer, Servers};
+use tokio::task::block_in_place;
 
 pub use self::control_plane::{ApiOnlyCluster, ControlPlane};
 use self::node_processes::NodeProcesses;
@@ -38,6 +41,8 @@ pub struct Cluster<'a> {
     pub supervisor: &'a Supervisor,
     /// The kab binary, which also runs the applications and the load workers.
     pub program: &'a Path,
+    /// Present if a step needs it.
+    pub etcdutl: Option<&'a Path>,
     pub pids: Pids,
     pub node_processes: Mutex<NodeProcesses>,
     /// kab's own operator, if it deployed the system. It runs pods as local processes.
@@ -56,6 +61,7 @@ impl<'a> Cluster<'a> {
             servers: None,
             supervisor,
             program,
+            etcdutl: None,
             pids,
             node_processes: Mutex::default(),
             operator: None,
@@ -104,6 +110,18 @@ impl<'a> Cluster<'a> {
         self.plane.as_ref().is_some_and(ControlPlane::outlives_run)
     }
 
+    /// Applies `action` to a process on a node or in a server's container, unless it has exited.
+    pub fn signal(&self, process: ProcessId, action: Action) -> Result<(), ContainerError> {
+        let servers = self.servers.iter().flat_map(Servers::containers);
+        let nodes = self.kind().into_iter().flat_map(Kind::nodes);
+        let mut all = servers.map(ContainerServer::container).chain(nodes);
+        match all.find(|container| container.contains(process.pid)) {
+            Some(container) => block_in_place(|| container.signal(process, action)),
+            None if process.is_running() => Err(ContainerError::ForeignProcess(process.pid)),
+            None => Ok(()),
+        }
+    }
+
     /// Records the processes that started or disappeared since the last call, and has new ones
     /// sampled.
     pub fn track_processes(&self) {
@@ -115,8 +133,10 @@ impl<'a> Cluster<'a> {
         }
         let mut found = self.plane.as_ref().map(ControlPlane::processes).unwrap_or_default();
         let containers = self.servers.iter().flat_map(Servers::containers);
-        let containers = containers.filter(|server| server.process().is_running());
-        found.extend(containers.map(|server| (server.name().to_owned(), server.process().pid)));
+        let containers = containers.filter(|server| server.container().init.is_running());
+        found.extend(
+            containers.map(|server| (server.name().to_owned(), server.container().init.pid)),
+        );
         let changed = locked(&self.node_processes).update(found);
         // Other components routinely restart after losing the API server.
         let matters = |name: &str| {

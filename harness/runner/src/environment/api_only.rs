@@ -2,7 +2,7 @@
 //! run on this machine, so the cluster needs an address at which it reaches them.
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::PathBuf;
 
 use k8s_openapi::api::core::v1::{Namespace, Node};
@@ -10,20 +10,21 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use kab_backend::client::{config, connect};
 use kab_backend::deploy::{DeployError, write_json};
 use kab_backend::entity::CRD_NAME;
+use kab_backend::sweep::is_owned_by_kab;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::record::Conditions;
 use kab_lab::local::host;
 use kab_lab::state::LabDir;
-use kab_route::proxy_from_environment;
-use kab_scenario::model::Spec;
+use kab_scenario::model::{Entity, Spec};
 use kab_scenario::plan::Cell;
 use kube::Client;
 use kube::api::{Api, ListParams};
-use kube::config::Kubeconfig;
+use kube::config::{Config, Kubeconfig};
 
 use crate::cluster::ApiOnlyCluster;
 use crate::environment::CellContext;
 use crate::environment::cleanup::{await_controllers, has_controllers};
+use crate::environment::kubeconfig::resolve;
 use crate::environment::permissions;
 use crate::error::CellError;
 use crate::error::ExistingClusterError;
@@ -45,12 +46,12 @@ pub async fn existing(
     let context = spec.cluster.context.as_deref().unwrap_or_default();
     let kubeconfig = dir.path().join("kubeconfig");
     let own = Kubeconfig::read().map_err(|e| ExistingClusterError::Kubeconfig(Box::new(e)))?;
-    write_json(&kubeconfig, &with_proxy(only_context(own, context)?))?;
+    write_json(&kubeconfig, &resolve(own, context)?)?;
     let client = connect(&kubeconfig).await?;
     let server = config(&kubeconfig).await?.cluster_url;
     progress.status(&format!(
-        "context {context:?} is the cluster at {server}: namespace {NAMESPACE}, definition {CRD_NAME} \
-         and what belongs to them will be made there, and removed again"
+        "context {context:?} is the cluster at {server}: kab works in namespace {NAMESPACE}, and \
+         deletes all that it creates"
     ));
     let controllers = match await_controllers(&client).await {
         // Assume none, so that the permission check lists everything that may be needed.
@@ -60,13 +61,13 @@ pub async fn existing(
     // Check all cells now, so that none fails hours later.
     let cells = cx.request.plan.cells.iter();
     let here = cells.filter(|cell| cell.spec.cluster.context == spec.cluster.context);
-    permissions::check(&client, context, here, controllers).await?;
+    permissions::check(&client, context, here, controllers, progress).await?;
     check_unused(&client, context, spec).await?;
     if !controllers {
         progress
             .status(&format!("warning: {NO_CONTROLLERS}; kab deletes its own namespace itself"));
     }
-    let cluster = attach(kubeconfig, "existing", None).await?;
+    let cluster = attach(kubeconfig, "existing", None, planned).await?;
     dir.record_external_cluster(&cluster.kubeconfig)?;
     Ok(cluster)
 }
@@ -77,42 +78,27 @@ pub async fn attach(
     kubeconfig: PathBuf,
     provider: &'static str,
     pid: Option<u32>,
+    planned: &Cell,
 ) -> Result<ApiOnlyCluster, CellError> {
     let client = connect(&kubeconfig).await?;
-    let server = config(&kubeconfig).await?.cluster_url;
-    let host = host_address(&client, server.host().unwrap_or_default()).await?;
-    let host =
-        host.ok_or_else(|| ExistingClusterError::NoRouteToHost { server: server.to_string() })?;
+    let config = config(&kubeconfig).await?;
+    let mut manifests = planned.spec.operator.iter().flat_map(|operator| &operator.manifests);
+    let has_webhook = planned.system.has_webhook()
+        || manifests.any(|manifest| manifest.kind.ends_with("WebhookConfiguration"));
+    let host = match host_address(&client, &config).await {
+        Some(host) => host,
+        None if has_webhook => {
+            let server = config.cluster_url.to_string();
+            return Err(ExistingClusterError::NoRouteToHost { server }.into());
+        }
+        None => Ipv4Addr::LOCALHOST.into(),
+    };
     Ok(ApiOnlyCluster { kubeconfig, host, provider, pid })
 }
 
 fn is_forbidden(error: &DeployError) -> bool {
     let DeployError::Api { source, .. } = error else { return false };
     matches!(&**source, kube::Error::Api(status) if status.code == 403)
-}
-
-/// Reduces the kubeconfig to `context` with its cluster and user.
-fn only_context(mut all: Kubeconfig, context: &str) -> Result<Kubeconfig, ExistingClusterError> {
-    let there = all.contexts.iter().map(|context| context.name.clone()).collect();
-    all.contexts.retain(|named| named.name == context);
-    let Some(found) = all.contexts.first().and_then(|named| named.context.clone()) else {
-        return Err(ExistingClusterError::NoContext { name: context.to_owned(), there });
-    };
-    all.clusters.retain(|cluster| cluster.name == found.cluster);
-    all.auth_infos.retain(|user| Some(&user.name) == found.user.as_ref());
-    all.current_context = Some(context.to_owned());
-    Ok(all)
-}
-
-/// Copies the proxy from the environment into `config`, which all clients and applications use.
-fn with_proxy(mut config: Kubeconfig) -> Kubeconfig {
-    for cluster in config.clusters.iter_mut().filter_map(|named| named.cluster.as_mut()) {
-        let server = cluster.server.as_ref().and_then(|server| server.parse().ok());
-        let named = cluster.proxy_url.take().filter(|proxy| !proxy.is_empty());
-        cluster.proxy_url =
-            named.or_else(|| proxy_from_environment(&server?, |name| std::env::var(name).ok()));
-    }
-    config
 }
 
 /// Fails if a namespace or CRD exists that the run would create and later delete. It belongs to the
@@ -127,28 +113,56 @@ async fn check_unused(client: &Client, context: &str, spec: &Spec) -> Result<(),
             return Err(taken(format!("namespace {name}")));
         }
     }
-    let own = spec.entity.as_ref().and_then(|entity| entity.manifest["metadata"]["name"].as_str());
-    for name in [CRD_NAME].into_iter().chain(own) {
-        if definitions.get_metadata_opt(name).await.map_err(looking())?.is_some() {
+    if definitions.get_metadata_opt(CRD_NAME).await.map_err(looking())?.is_some() {
+        return Err(taken(format!("CustomResourceDefinition {CRD_NAME}")));
+    }
+    let Some(entity) = &spec.entity else { return Ok(()) };
+    let name = entity.manifest["metadata"]["name"].as_str().unwrap_or_default().to_owned();
+    let installed = definitions.get_opt(&name).await.map_err(looking())?;
+    let why = match (installed, spec.cluster.use_installed_crd.is_some()) {
+        // The cleanup would delete it.
+        (Some(crd), _) if is_owned_by_kab(&serde_json::json!(crd)) => {
             return Err(taken(format!("CustomResourceDefinition {name}")));
         }
-    }
-    Ok(())
+        (Some(_), false) => return Err(ExistingClusterError::CrdInstalled(name).into()),
+        (Some(crd), true) => mismatch(&crd, entity),
+        (None, true) => Some("the cluster does not have it; omit `--use-installed-crd`"),
+        (None, false) => None,
+    };
+    why.map_or(Ok(()), |why| Err(ExistingClusterError::CrdUnusable { name, why }.into()))
 }
 
-/// Returns this machine's address on the route to the nodes, or else to the API server.
-async fn host_address(client: &Client, server: &str) -> Result<Option<IpAddr>, CellError> {
+/// Explains why `installed` cannot store `entity`. A dry run before the first step tests its schema.
+fn mismatch(installed: &CustomResourceDefinition, entity: &Entity) -> Option<&'static str> {
+    let wanted = entity.outline().version;
+    let is_served =
+        installed.spec.versions.iter().any(|version| version.served && version.name == wanted);
+    (!is_served || installed.spec.scope != "Namespaced").then_some(
+        "it has another scope or other versions than `entity.manifest`; replace that file with the \
+         output of `kubectl get crd NAME -o yaml`",
+    )
+}
+
+/// Returns this machine's address on the route to the nodes, or else to the API server. Behind NAT
+/// or a firewall there is no route back, so deploying a webhook includes a test call.
+async fn host_address(client: &Client, config: &Config) -> Option<IpAddr> {
+    let name = kab_route::host(&config.cluster_url);
+    let mut server: Vec<IpAddr> = name.parse().into_iter().collect();
+    // With a proxy, only the proxy resolves the name.
+    if server.is_empty() && config.proxy_url.is_none() {
+        let resolved = tokio::net::lookup_host((name, 0)).await.into_iter().flatten();
+        server.extend(resolved.map(|address| address.ip()));
+    }
     let nodes: Api<Node> = Api::all(client.clone());
     // The account may not be allowed to list nodes.
     let nodes = nodes.list(&ListParams::default()).await.map(|nodes| nodes.items);
     let nodes = nodes.unwrap_or_default();
     let addresses = nodes.into_iter().filter_map(|node| node.status?.addresses).flatten();
     let inner = addresses.filter(|a| a.type_ == "InternalIP").map(|address| address.address);
-    let known = inner.chain([server.trim_matches(['[', ']']).to_owned()]);
-    let known = known.filter_map(|address| address.parse::<IpAddr>().ok());
+    let known = inner.filter_map(|address| address.parse().ok()).chain(server.iter().copied());
     let there = known.filter(|address| !address.is_loopback()).find_map(local_address_towards);
     // The API server may run on this machine.
-    Ok(there.or_else(|| server.parse().ok().filter(IpAddr::is_loopback)))
+    there.or_else(|| server.into_iter().find(IpAddr::is_loopback))
 }
 
 /// Returns the local address of the route to `other`, without sending anything.
@@ -190,7 +204,7 @@ pub async fn conditions(
         // Unknown; assume the default.
         fsync: true,
         settings: BTreeMap::from([(
-            "the cluster reaches this machine at".to_owned(),
+            "address of this machine for webhooks".to_owned(),
             cluster.host.to_string(),
         )]),
         host: host(folder.path()),

@@ -6,7 +6,9 @@ mod api_only;
 pub mod binaries;
 pub mod cleanup;
 pub mod kind;
+mod kubeconfig;
 mod permissions;
+pub mod requirements;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -16,7 +18,7 @@ use kab_backend::conventional::POOL_SIZE;
 use kab_evidence::event::EventKind;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::record::Conditions;
-use kab_lab::container::Starter;
+use kab_lab::container::{Starter, measurement_limits};
 use kab_lab::k3s;
 use kab_lab::kind::Kind;
 use kab_lab::local::{ComponentSpec, EtcdSpec, KineSpec, LabError, Local, LocalSpec};
@@ -73,6 +75,7 @@ pub async fn start<'a>(
     let args = StartArgs { cx, planned, supervisor, dir, folder };
     let mut receiver = None;
     let mut cluster = Cluster::new(supervisor, &cx.request.program, cx.recorder);
+    cluster.etcdutl = cx.binaries.etcdutl.get(&Versions::of(spec)).map(PathBuf::as_path);
     // The API server's own database must run before it.
     if has_apiserver && spec.datastore.is_server() {
         let servers = servers(args, None);
@@ -118,11 +121,12 @@ async fn plane(
         }
         Provider::K3s => {
             let logs = folder.logs_dir();
-            let starter = Starter::new(dir, &logs, supervisor)?;
+            let starter = Starter::new(&cx.request.program, dir, &logs, supervisor)?;
             let image = cluster.image.as_deref();
             let k3s = k3s::start(image, dir, &starter, cx.progress).boxed_local().await?;
-            let attached = api_only::attach(k3s.kubeconfig, "k3s", Some(k3s.pid)).await?;
-            let conditions = api_only::conditions(&attached, folder).await?;
+            let attached = api_only::attach(k3s.kubeconfig, "k3s", Some(k3s.pid), planned).await?;
+            let mut conditions = api_only::conditions(&attached, folder).await?;
+            conditions.fidelity.push_str(measurement_limits());
             (ControlPlane::ApiOnlyCluster(attached), conditions)
         }
         Provider::Existing => {
@@ -210,7 +214,7 @@ async fn servers(args: StartArgs<'_>, kind: Option<&Kind>) -> Result<Servers, Ce
             Servers::start(&spec, binaries, dir, supervisor, progress).await?
         }
         None => {
-            let mut starter = Starter::new(dir, &spec.logs, supervisor)?;
+            let mut starter = Starter::new(&request.program, dir, &spec.logs, supervisor)?;
             starter.network = kind.map(|kind| kind.network().to_owned());
             Servers::start_in_containers(&spec, &images(wanted), &starter, progress).await?
         }

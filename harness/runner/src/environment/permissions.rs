@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::try_join_all;
 use k8s_openapi::api::authorization::v1::{
-    ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
+    NonResourceAttributes, ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
 };
 use kab_backend::defect::Defects;
 use kab_backend::deploy::DeployError;
 use kab_backend::deploy::access::{Rule, grant_denial};
 use kab_backend::kubernetes::needs::{Account, Needs};
+use kab_lab::progress::Progress;
 use kab_scenario::model::{Apply, Identity, Manifest, SubscribeClient, Verb, Via};
 use kab_scenario::plan;
 use kube::Client;
@@ -21,6 +22,9 @@ use kube::discovery::pinned_kind;
 use crate::error::CellError;
 use crate::error::ExistingClusterError;
 
+/// A run works without this rule, but its report has no metrics of the API server.
+const METRICS_RULE: &str = r#"- { nonResourceURLs: ["/metrics"], verbs: ["get"] }"#;
+
 /// Fails if the account lacks a permission that one of `cells` needs. `controllers` is true if the
 /// cluster has a controller manager.
 pub async fn check<'a>(
@@ -28,6 +32,7 @@ pub async fn check<'a>(
     context: &str,
     cells: impl Iterator<Item = &'a plan::Cell>,
     controllers: bool,
+    progress: &dyn Progress,
 ) -> Result<(), CellError> {
     let (mut all, mut granted) = (BTreeSet::new(), BTreeSet::new());
     let (mut manifests, mut copied) = (BTreeSet::new(), BTreeSet::new());
@@ -56,9 +61,17 @@ pub async fn check<'a>(
     }
     let context = context.to_owned();
     let applied = applied(client, manifests).await;
-    let rules = missing(client, &all, &applied, &copied).await?;
+    let mut rules = missing(client, &all, &applied, &copied).await?;
+    let lacks_metrics = !may_read_metrics(client).await?;
     if !rules.is_empty() {
+        rules.extend(lacks_metrics.then(|| METRICS_RULE.to_owned()));
         return Err(ExistingClusterError::Forbidden { context, rules }.into());
+    }
+    if lacks_metrics {
+        progress.status(&format!(
+            "warning: your account may not read /metrics, so the report will have no metrics of the \
+             API server. Add this rule to a ClusterRole of the account:\n  {METRICS_RULE}"
+        ));
     }
     // Empty if the applications use an existing role.
     let granted: Vec<_> = granted.into_iter().collect();
@@ -74,7 +87,7 @@ pub async fn check<'a>(
 fn account(verb: &Verb) -> Option<Account> {
     let (via, identity) = match verb {
         Verb::Seed(seed) if seed.resource.is_entity() => return None,
-        Verb::Seed(_) | Verb::Contend(_) => (Via::Apiserver, Identity::Load),
+        Verb::Seed(_) | Verb::Contend(_) | Verb::History(_) => (Via::Apiserver, Identity::Load),
         Verb::Subscribe(step) if step.client == SubscribeClient::Informer => return None,
         Verb::Subscribe(step) if step.resource.is_entity() => (Via::Apiserver, Identity::Watcher),
         Verb::Subscribe(_) => (Via::Apiserver, Identity::Load),
@@ -168,22 +181,34 @@ async fn may(
     (group, resource): (&str, &str),
     verb: &str,
 ) -> Result<bool, DeployError> {
-    let reviews: Api<SelfSubjectAccessReview> = Api::all(client.clone());
     let (resource, subresource) = resource.split_once('/').unwrap_or((resource, ""));
-    let review = SelfSubjectAccessReview {
-        spec: SelfSubjectAccessReviewSpec {
-            resource_attributes: Some(ResourceAttributes {
-                group: Some(group.to_owned()),
-                resource: Some(resource.to_owned()),
-                subresource: Some(subresource.to_owned())
-                    .filter(|subresource| !subresource.is_empty()),
-                verb: Some(verb.to_owned()),
-                ..ResourceAttributes::default()
-            }),
-            ..SelfSubjectAccessReviewSpec::default()
-        },
-        ..SelfSubjectAccessReview::default()
-    };
+    let resource_attributes = Some(ResourceAttributes {
+        group: Some(group.to_owned()),
+        resource: Some(resource.to_owned()),
+        subresource: Some(subresource.to_owned()).filter(|subresource| !subresource.is_empty()),
+        verb: Some(verb.to_owned()),
+        ..ResourceAttributes::default()
+    });
+    is_allowed(client, SelfSubjectAccessReviewSpec { resource_attributes, ..Default::default() })
+        .await
+}
+
+async fn may_read_metrics(client: &Client) -> Result<bool, DeployError> {
+    let non_resource_attributes =
+        Some(NonResourceAttributes { path: Some("/metrics".into()), verb: Some("get".into()) });
+    is_allowed(
+        client,
+        SelfSubjectAccessReviewSpec { non_resource_attributes, ..Default::default() },
+    )
+    .await
+}
+
+async fn is_allowed(
+    client: &Client,
+    spec: SelfSubjectAccessReviewSpec,
+) -> Result<bool, DeployError> {
+    let reviews: Api<SelfSubjectAccessReview> = Api::all(client.clone());
+    let review = SelfSubjectAccessReview { spec, ..SelfSubjectAccessReview::default() };
     let response = reviews.create(&PostParams::default(), &review).await;
     let response = response.map_err(DeployError::api("reading your permissions"))?;
     Ok(response.status.is_some_and(|status| status.allowed))

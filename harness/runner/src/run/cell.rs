@@ -18,7 +18,7 @@ use serde::Serialize;
 
 use super::preflight;
 use crate::cluster::Cluster;
-use crate::cluster::{exits, restart};
+use crate::cluster::{connection, exits, restart};
 use crate::environment::cleanup::clean_up;
 use crate::environment::{self, CellContext};
 use crate::error::CellError;
@@ -103,7 +103,7 @@ async fn lifecycle(
 
     // 3. Start the user's operator, and check that the scenario's entity works.
     let mut workload = Workload::new(request.plan.seed, nonce);
-    let mut certificates = None;
+    let mut certificates = Vec::new();
     let prepare = async {
         if let Some(tested) = &spec.operator {
             let started =
@@ -117,15 +117,16 @@ async fn lifecycle(
     let prepared = stop.interrupt(prepare.boxed_local()).await;
 
     // 4. Run the steps, while restarting the processes that may crash.
-    let steps = Steps::new(&cluster, &system, &workload, &recorder, stop);
+    let steps = Steps::new(planned, &cluster, &system, &workload, &recorder, stop);
     let state = if let Some(Err(reason)) = prepared {
         recorder.warn(reason.clone());
-        RunState::Failed { reason }
+        Ok(RunState::Failed { reason })
     } else {
+        let all = steps.run_all(&spec.steps, &metrics).boxed_local();
         tokio::select! {
-            state = steps.run_all(&spec.steps, &metrics).boxed_local() => state,
-            () = operator_process::keep_running(&cluster, &system, &recorder) => unreachable_end(),
-            () = restart::keep_running(&cluster, &recorder, tolerated) => unreachable_end(),
+            state = connection::monitored(&cluster, all).boxed_local() => state,
+            () = operator_process::keep_running(&cluster, &system, &recorder) => Ok(unreachable_end()),
+            () = restart::keep_running(&cluster, &recorder, tolerated) => Ok(unreachable_end()),
         }
     };
     steps.revert_faults().boxed_local().await;
@@ -147,6 +148,8 @@ async fn lifecycle(
 
     // 6. Stop the cluster, and complete the record.
     cluster.stop().boxed_local().await;
+    // After a connection fault the cell stays unfinished, so that it gets no verdicts.
+    let state = state?;
     let saved = run.update_cell(|cell| {
         cell.pressure = Some(pressure);
         cell.lost = lost;

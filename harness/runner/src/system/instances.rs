@@ -90,12 +90,16 @@ pub async fn deploy_others(
 }
 
 /// Deploys the system `bare`: no applications, only the CRD of the scenario's entity, if any.
-pub async fn bare(spec: &DeploySpec, entity: Option<&Entity>) -> Result<Deployed, DeployError> {
+pub async fn bare(
+    spec: &DeploySpec,
+    entity: Option<&Entity>,
+    is_installed: bool,
+) -> Result<Deployed, DeployError> {
     let own = entity.map(|entity| {
         let Outline { group, version, kind, plural, namespaced, .. } = entity.outline();
         (CustomEntity { group, version, kind, plural, namespaced }, &entity.manifest)
     });
-    let own = own.as_ref().map(|(own, manifest)| (own, *manifest));
+    let own = own.as_ref().map(|(own, manifest)| (own, (!is_installed).then_some(*manifest)));
     let system = kab_backend::bare::BareSystem::deploy(spec, own).await?;
     Ok(Deployed::Bare(Box::new(system)))
 }

@@ -68,7 +68,8 @@ impl System {
         let mut others = Vec::new();
         let first = match (cluster.kind(), planned.spec.deployed_by) {
             _ if variant == model::System::Bare => {
-                instances::bare(&spec, entity).boxed_local().await?
+                let is_installed = planned.spec.cluster.use_installed_crd.is_some();
+                instances::bare(&spec, entity, is_installed).boxed_local().await?
             }
             (Some(kind), _) => {
                 instances::in_pods(&spec, count, kind, backing.as_ref()).boxed_local().await?

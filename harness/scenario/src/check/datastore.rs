@@ -24,14 +24,15 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
         .filter(|(verb, _)| ETCD_ONLY_STEPS.contains(verb));
     let steps = steps.map(|(verb, node)| {
         let message = format!("the step `{verb}` needs etcd, but the datastore is {title}");
-        node.problem(message)
+        node.problem(message).help("remove the step, or write `datastore: etcd`")
     });
-    let settings = ETCD_ONLY_SETTINGS
-        .iter()
-        .filter_map(|path| cluster.node.at(path))
-        .map(|found| found.problem(format!("{title} does not have this setting of etcd")));
-    let help = "this question makes sense for etcd only: remove `datastore`";
-    steps.chain(settings).map(|problem| problem.help(help)).collect()
+    let settings = ETCD_ONLY_SETTINGS.iter().filter_map(|path| cluster.node.at(path));
+    let settings = settings.map(|found| {
+        found
+            .problem(format!("this setting needs etcd, but the datastore is {title}"))
+            .help("kab runs kine with its defaults; remove the setting, or write `datastore: etcd`")
+    });
+    steps.chain(settings).collect()
 }
 
 /// Reports an etcd version that the selected Kubernetes version does not support.

@@ -3,13 +3,16 @@
 //! checks read the syntax tree, so they work even if other parts of the file are invalid.
 
 mod claim;
+pub mod crd_references;
 mod curve;
 mod datastore;
 mod disruption;
 pub mod entity;
+mod installed_crd;
 mod operator;
 mod provider;
 mod remedy;
+pub mod requests;
 mod risk;
 pub mod schema;
 mod servers;
@@ -75,6 +78,7 @@ pub fn problems(root: &Node) -> Vec<Problem> {
     let common = views.iter().zip(steps).filter(|(_, step)| remedy::runs_without_remedy(step));
     let common: Vec<_> = common.map(|(view, _)| *view).collect();
     problems.extend(provider::problems(root, &common));
+    problems.extend(installed_crd::problems(root, &common));
     problems.extend(datastore::version_mismatch(root));
     problems.extend(datastore::problems(root, &views));
     problems.extend(servers::problems(root));

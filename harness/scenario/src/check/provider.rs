@@ -12,7 +12,7 @@ use crate::parse::tree::{Data, Node};
 
 /// Provider-specific settings: the pointer below `cluster`, the providers that support it, and the
 /// help text.
-const SETTINGS: [(&str, &[Provider], &str); 19] = [
+const SETTINGS: [(&str, &[Provider], &str); 20] = [
     (
         "/kubernetes",
         &[Provider::Local, Provider::Kind],
@@ -29,6 +29,11 @@ const SETTINGS: [(&str, &[Provider], &str); 19] = [
         "`context` selects an existing cluster: add `--provider existing`",
     ),
     ("/allowDisruptive", &[Provider::Existing], "only `provider: existing` needs a confirmation"),
+    (
+        "/useInstalledCrd",
+        &[Provider::Existing],
+        "add `--provider existing`: kab installs the CRD in its own clusters",
+    ),
     ("/etcd/members", &[Provider::Local], HELP_LOCAL_ONLY),
     ("/apiserver/replicas", &[Provider::Local], HELP_LOCAL_ONLY),
     ("/apiserver/cpus", &[Provider::Local], HELP_LOCAL_ONLY),
@@ -113,6 +118,11 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
             let message = format!("`{verb}` can disrupt your existing cluster: {why}");
             let help = format!("to allow it, add `--allow-disruptive {context}`");
             problems.push(Problem::new(place(), message).help(help));
+        }
+        if verb == "history" && !provider.is_local() && !node.items_of("faults").is_empty() {
+            let message = format!("the provider `{name}` does not support random faults");
+            let help = "use `--provider local`, or remove `faults`";
+            problems.push(Problem::new(place(), message).help(help).unsupported());
         }
         if verb == "fault" {
             problems.extend(unmanaged_process(node, provider));

@@ -126,8 +126,13 @@ impl Violation<'_> {
 
     fn unknown(&self, unexpected: &[String]) -> Vec<Problem> {
         let fields = self.rule.get("properties").and_then(Value::as_object);
-        let taken = |name: &str| self.found.node.get(name).is_some();
-        let free = fields.iter().flat_map(|f| f.keys()).map(String::as_str).filter(|f| !taken(f));
+        let node = self.found.node;
+        let taken = |name: &str| node.get(name).is_some();
+        // A default that kab filled in has the place of its parent.
+        let written = |name: &str| {
+            node.get(name).is_some_and(|field| field.place.range() != node.place.range())
+        };
+        let free = fields.iter().flat_map(|f| f.keys()).map(String::as_str).filter(|f| !written(f));
         let free: Vec<_> = free.collect();
         let one = |name: &String| {
             let place = self.key_place(name);

@@ -148,6 +148,8 @@ pub fn load_text(
     })?;
     let (remedies, mut remaining) = remedy::runnable(&root, &scenario.spec);
     remaining.extend(check::template::problems(&root, &scenario.spec));
+    remaining.extend(check::crd_references::problems(&root, &scenario.spec));
+    remaining.extend(check::requests::warnings(&root));
     let (errors, remaining): (Vec<_>, Vec<_>) = remaining.into_iter().partition(Problem::is_error);
     Problems::check(errors)?;
     warnings.extend(remaining);

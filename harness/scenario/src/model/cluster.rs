@@ -41,6 +41,11 @@ pub struct Cluster {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub allow_disruptive: Option<String>,
+    /// Full name of the entity's CRD, if this cluster has it already. kab then creates objects in
+    /// its own namespace, and never changes or deletes the CRD.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub use_installed_crd: Option<String>,
     /// Size of a separate disk for each etcd member, or for PostgreSQL. Only such a disk can be
     /// filled. It is in memory, so it needs root and is faster than a real disk. etcd reserves 128
     /// MiB of it.

@@ -26,7 +26,7 @@ pub struct Cost {
     /// Duration if all waits and the last requests time out.
     pub worst: Duration,
     pub requests: u64,
-    /// Number of requests with a body.
+    /// Number of requests that create, change or delete an object.
     pub writes: u64,
     /// Total payload size.
     pub bytes: u64,
@@ -55,6 +55,13 @@ impl Cost {
             Size::Drawn(_) => whole(approximate(writes) * size.mean()),
         };
         Self { requests, writes, bytes, ..self }
+    }
+
+    /// Counts the fraction `share` of the requests as writes without a payload.
+    #[must_use]
+    pub(crate) fn deleting(self, share: f64) -> Self {
+        let deletes = self.sending(self.requests, share, &Size::Fixed(0.into())).writes;
+        Self { writes: self.writes.saturating_add(deletes).min(self.requests), ..self }
     }
 
     /// Returns the amount and the limit, both formatted, if the cost exceeds a limit.

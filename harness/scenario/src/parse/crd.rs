@@ -10,7 +10,7 @@ use crate::parse::lists::items;
 use crate::parse::tree::{Data, Node};
 use crate::parse::yaml;
 
-const KIND: &str = "CustomResourceDefinition";
+pub(crate) const KIND: &str = "CustomResourceDefinition";
 
 /// Starts an action in a Helm or Go template.
 const TEMPLATE_START: &str = "{{";

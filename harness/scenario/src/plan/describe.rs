@@ -162,6 +162,9 @@ fn cluster(out: &mut String, cluster: &Cluster) -> std::fmt::Result {
         Provider::Existing => {
             let context = cluster.context.as_deref().unwrap_or_default();
             writeln!(out, "  your cluster: context {context}")?;
+            if let Some(name) = &cluster.use_installed_crd {
+                writeln!(out, "  uses its CRD {name}, and does not change or delete it")?;
+            }
             // kab does not configure an existing cluster.
             return Ok(());
         }
@@ -173,7 +176,11 @@ fn cluster(out: &mut String, cluster: &Cluster) -> std::fmt::Result {
     let disk = cluster.disk.map(|size| format!(", with a disk of {size} in memory"));
     let disk = disk.unwrap_or_default();
     if !cluster.datastore.is_etcd() {
-        writeln!(out, "  {} through kine, instead of etcd", cluster.datastore.title())?;
+        writeln!(
+            out,
+            "  {} through kine; in a fault, `etcd` means kine",
+            cluster.datastore.title()
+        )?;
     } else {
         writeln!(
             out,

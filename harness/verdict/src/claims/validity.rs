@@ -228,6 +228,12 @@ fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<
             pluralised(*count, "operation")
         ));
     }
+    if let Some(count) = measured.classes.get("proxy-failed") {
+        problems.push(format!(
+            "In step {name}, kab got no connection through the proxy and did not send {}.",
+            pluralised(*count, "operation")
+        ));
+    }
     if let Some(capacity) = &measured.capacity {
         problems.extend(capacity.disagreements.iter().cloned());
     } else if step.verb == "search" && step.ended.is_some() {

@@ -130,11 +130,16 @@ impl Action for Apply {
 
     fn summary(&self) -> String {
         let kinds: Vec<_> = self.manifests.iter().map(|manifest| manifest.kind.as_str()).collect();
-        let verb = if self.delete { "delete" } else { "apply" };
+        let verb = if self.delete { "delete" } else { "create or update" };
         let kinds = kinds.join(", ");
         let what = match self.count {
             1 => format!("{verb} {kinds}"),
-            count => format!("{verb} {count} each of {kinds}, {} in parallel", self.in_flight),
+            count if self.manifests.len() == 1 => {
+                format!("{verb} {count} {kinds} objects, {} in parallel", self.in_flight)
+            }
+            count => {
+                format!("{verb} {count} objects each of {kinds}, {} in parallel", self.in_flight)
+            }
         };
         let filler = self.filler.map(|size| format!(", with {size} of filler"));
         let until = self.until.map(|until| format!(", until each {}", until.description()));
@@ -145,9 +150,8 @@ impl Action for Apply {
         let batches = self.objects().div_ceil(u64::from(self.in_flight));
         let batches = u32::try_from(batches).unwrap_or(u32::MAX);
         let time = REQUEST_TIME.saturating_mul(batches).max(TRIVIAL_TIME);
-        let writes = if self.delete { 0.0 } else { 1.0 };
-        let size = self.filler.unwrap_or_else(|| Bytes::from(0));
+        let size = self.filler.filter(|_| !self.delete).unwrap_or_else(|| Bytes::from(0));
         let worst = time.saturating_add(self.at_most.duration());
-        Cost::between(time, worst).sending(self.objects(), writes, &size.into())
+        Cost::between(time, worst).sending(self.objects(), 1.0, &size.into())
     }
 }

@@ -206,8 +206,13 @@ impl Action for Contend {
             1 => "one counter".to_owned(),
             keys => format!("{keys} counters"),
         };
+        let place = match &self.counter {
+            Counter::Todo => String::new(),
+            Counter::ConfigMap => " (ConfigMap)".to_owned(),
+            Counter::Field(field) => format!(" in {field}"),
+        };
         format!(
-            "{} writers on {counters} with {}, {} each; at most {} attempts per increment",
+            "{} writers on {counters}{place} with {}, {} each; at most {} attempts per increment",
             writers.join(", then "),
             self.strategy.name(),
             self.time,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::subscribe::starts_informers;
 use super::{Action, Context, NonZeroRules};
 use crate::diagnostic::problem::Problem;
-use crate::diagnostic::suggest::{quoted, suggestion};
+use crate::diagnostic::suggest::{nearest, quoted};
 use crate::measure::Kind::{self, Duration, Group};
 use crate::model::system::ProcessKind;
 use crate::model::traffic::one_key;
@@ -297,13 +297,11 @@ fn missing_target(fault: &Node, context: &Context<'_>) -> Option<Problem> {
         name.strip_prefix(kind).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
     });
     let Some(kind) = kind else {
+        // Without a likely typo, the plan reports the name and lists the processes of the cell.
+        let common = ["gateway", "webhook", "informer-0", "operator", "etcd", "kube-apiserver"];
+        let help = format!("did you mean `{}`?", nearest(name, common)?);
         return Some(
-            Problem::new(place, format!("no process is named {}", quoted(full))).maybe_help(
-                suggestion(
-                    name,
-                    ["gateway", "webhook", "informer-0", "operator", "etcd", "kube-apiserver"],
-                ),
-            ),
+            Problem::new(place, format!("no process is named {}", quoted(full))).help(help),
         );
     };
     if !["informer", "consumer"].contains(&kind) {

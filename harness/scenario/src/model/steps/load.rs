@@ -132,11 +132,9 @@ impl Action for Load {
         let time = arrivals.duration().unwrap_or_else(|| self.estimated_duration());
         let timeout = traffic.deadlines.values().chain([&traffic.deadline]).max();
         let timeout = timeout.map_or(Duration::ZERO, |span| span.duration());
-        Cost::between(time, time.saturating_add(timeout)).sending(
-            self.operations(),
-            self.share_with_payload(),
-            &traffic.payload.size,
-        )
+        Cost::between(time, time.saturating_add(timeout))
+            .sending(self.operations(), self.share_with_payload(), &traffic.payload.size)
+            .deleting(self.share(|kind| kind == OpKind::Delete))
     }
 
     fn disruption(&self) -> Option<String> {

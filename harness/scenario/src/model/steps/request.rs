@@ -37,7 +37,6 @@ pub struct SingleRequest {
     pub identity: Option<Identity>,
     /// Number of the API server, from 0, if there are several.
     #[serde(default, skip_serializing_if = "is_zero")]
-    #[schemars(range(max = 2))]
     pub server: u32,
     /// HTTP method.
     #[serde(default)]
@@ -196,6 +195,9 @@ impl SingleRequest {
     pub(super) fn receiver(&self) -> String {
         match self.via {
             Via::Gateway => "the gateway".to_owned(),
+            Via::Apiserver if self.server > 0 => {
+                format!("API server {} as {}", self.server, self.effective_identity().name())
+            }
             Via::Apiserver => format!("the API server as {}", self.effective_identity().name()),
         }
     }
@@ -259,10 +261,17 @@ impl Action for SingleRequest {
         let until = self.until.as_ref().map(|until| {
             format!(", until the status is {}, at most {}", until.status, until.at_most)
         });
+        let filler = self.filler.map(|size| format!(", with {size} of filler"));
+        let select = self.select.as_deref().map(|pointer| match pointer {
+            "" => "; selects the whole response".to_owned(),
+            _ => format!("; selects {pointer}"),
+        });
         format!("{} {} to {receiver}{times}", self.method, self.path)
             + if self.all_pages { ", all pages" } else { "" }
             + &twice.unwrap_or_default()
+            + &filler.unwrap_or_default()
             + &until.unwrap_or_default()
+            + &select.unwrap_or_default()
     }
 
     fn cost(&self) -> Cost {
@@ -280,7 +289,7 @@ impl Action for SingleRequest {
         let times = if self.twice.is_some() { 2 } else { 1 };
         let filler = self.filler.map_or(0, Bytes::get);
         let size = self.body.as_ref().map_or(0, |body| body_size(body, filler));
-        let share = if self.body.is_some() { 1.0 } else { 0.0 };
+        let share = if self.method == Method::Get { 0.0 } else { 1.0 };
         Cost::between(expected.min(within), worst.min(within.saturating_add(deadline))).sending(
             u64::from(repeat) * times,
             share,

@@ -202,11 +202,16 @@ impl Load {
 
     /// Returns the fraction of operations that carry an object.
     pub fn share_with_payload(&self) -> f64 {
+        self.share(OpKind::has_payload)
+    }
+
+    /// Returns the share of the operations whose kind `matches`.
+    pub(crate) fn share(&self, matches: impl Fn(OpKind) -> bool) -> f64 {
         let sum = |of: &dyn Fn(OpKind) -> bool| -> f64 {
             self.traffic.mix.iter().filter(|(op, _)| of(**op)).map(|(_, w)| f64::from(*w)).sum()
         };
         let all = sum(&|_| true);
-        if all > 0.0 { sum(&OpKind::has_payload) / all } else { 0.0 }
+        if all > 0.0 { sum(&matches) / all } else { 0.0 }
     }
 }
 

@@ -41,6 +41,7 @@ pub(crate) fn missing(system: System, spec: &Spec) -> Option<(&str, String)> {
             Verb::Fault(Fault::Node(fault)) => cell.missing_node(fault),
             Verb::Fault(Fault::Subscriber(fault)) => cell.missing_subscriber(fault.index),
             Verb::Fault(fault) => cell.missing_process(fault.process()?),
+            Verb::History(step) => step.faults.iter().find_map(|one| one.missing(system, spec)),
             Verb::Request(request) => cell.missing_apiserver(request.server),
             _ => None,
         };
@@ -149,10 +150,10 @@ impl Targets<'_> {
             _ => 1,
         };
         (index >= existing).then(|| {
-            format!(
-                "no API server has number {index}; there are {existing}, numbered from 0; \
-                 `cluster.apiserver.replicas` adds more"
-            )
+            match existing {
+                1 => format!("no API server has number {index}: the cluster has only one; remove `server`, or add more with `cluster.apiserver.replicas`"),
+                _ => format!("no API server has number {index}; write 0 to {}", existing - 1),
+            }
         })
     }
 
@@ -173,16 +174,27 @@ impl Targets<'_> {
 
     /// Explains how to add the process `name` to the cell.
     fn help_for(&self, name: &str) -> &'static str {
+        let cluster = &self.spec.cluster;
+        let is_store = name == "kine" || name.starts_with("etcd");
         match self.provider() {
             Provider::Kind => HELP_OTHER_SYSTEMS,
+            _ if is_store && !cluster.datastore.is_etcd() && !self.is_conventional() => {
+                "write `etcd`: with this datastore, that is the name of kine"
+            }
             _ if self.is_conventional() || !is_control_plane_process(name) => HELP_OTHER_SYSTEMS,
-            _ if name.starts_with("etcd") => {
+            _ if name == "etcd-leader" => {
+                "add the step `etcd: moveLeader` before this one; the leader is then `etcd`"
+            }
+            _ if is_store && cluster.etcd.members == 1 => {
                 "`cluster: { etcd: { members: 3 } }` adds etcd members"
             }
-            _ if name.starts_with("kube-apiserver") => {
+            _ if name.starts_with("kube-apiserver") && cluster.apiserver.replicas == 1 => {
                 "`cluster: { apiserver: { replicas: 2 } }` adds an API server"
             }
-            _ => "`cluster: { controllerManager: {} }` adds a controller manager",
+            _ if name == "kube-controller-manager" => {
+                "`cluster: { controllerManager: {} }` adds a controller manager"
+            }
+            _ => "name one of these",
         }
     }
 
@@ -243,6 +255,14 @@ impl Targets<'_> {
         let cluster = &self.spec.cluster;
         let alone = cluster.etcd.members == 1 && cluster.apiserver.replicas == 1;
         match becomes {
+            NodeState::Isolated | NodeState::Slow if alone && !cluster.datastore.is_etcd() => {
+                Some(format!(
+                    "with {}, a node can become `{}` only if there are several API servers; write \
+                 `cluster: {{ apiserver: {{ replicas: 2 }} }}`",
+                    cluster.datastore.title(),
+                    becomes.name()
+                ))
+            }
             NodeState::Isolated | NodeState::Slow if alone => Some(format!(
                 "`{name}` can become `{}` only in a control plane of several members; write `cluster: \
                  {{ etcd: {{ members: 3 }} }}` or `cluster: {{ apiserver: {{ replicas: 2 }} }}`",

@@ -1,26 +1,36 @@
 #!/bin/bash
-# Builds images that stand in for the official ones of PostgreSQL and NATS where there is no
-# registry, so that `--servers containers` can be tried there: from Debian packages, and from
-# the broker's Go module.
-# usage: build.sh                             (as root; needs Go, debootstrap and podman)
+# Builds stand-ins for the official images of PostgreSQL and NATS, to test `--servers containers`
+# without a registry. The servers are real: this machine's PostgreSQL, and the broker's Go module.
+# usage: build.sh                             (as root; needs Go, podman and Debian's `postgresql`)
 set -euo pipefail
 
 here=$(dirname "$(realpath "$0")")
+[ -d /usr/lib/postgresql ] || { echo "PostgreSQL is missing; run: apt-get install postgresql" >&2; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-echo "building nats-server"
-mkdir "$work/nats"
-(cd "$here/../../harness/lab/broker" && CGO_ENABLED=0 go build -trimpath -ldflags "-s -w" -o "$work/nats/nats-server")
-tar -C "$work/nats" -c . |
-    podman import --quiet --change 'ENTRYPOINT ["/nats-server"]' - localhost/nats-stand-in:1 > /dev/null
+# import NAME ENTRYPOINT PORT: the folder NAME as an image. The same files give the same layer.
+import() {
+    tar -C "$work/$1" --numeric-owner --sort=name --mtime=@0 -c . |
+        podman import --quiet --change "ENTRYPOINT [\"$2\"]" --change "EXPOSE $3" \
+            --change 'STOPSIGNAL SIGINT' - "localhost/$1-stand-in:1" > /dev/null
+}
 
-echo "installing PostgreSQL"
-debootstrap --variant=minbase --include=postgresql "${DEBIAN_SUITE:-bookworm}" "$work/postgres" > "$work/log" 2>&1 ||
-    { tail -n 20 "$work/log" >&2; exit 1; }
-install "$here/postgres" "$work/postgres/usr/local/bin/entrypoint"
-rm -rf "$work"/postgres/var/{cache/apt,lib/apt/lists,lib/postgresql}/*
-tar -C "$work/postgres" --numeric-owner -c . |
-    podman import --quiet --change 'ENTRYPOINT ["/usr/local/bin/entrypoint"]' \
-        --change 'VOLUME /var/lib/postgresql' --change 'STOPSIGNAL SIGINT' - localhost/postgres-stand-in:1 > /dev/null
+mkdir "$work/nats"
+(cd "$here/../../harness/lab/broker" &&
+    CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "-s -w" -o "$work/nats/nats-server")
+import nats /nats-server 4222
+
+root=$work/postgres
+version=$(ls /usr/lib/postgresql | sort -V | tail -n 1)
+programs=(/bin/{bash,sh} /usr/bin/{chown,id,locale,mkdir,setpriv}
+    /usr/lib/postgresql/"$version"/{bin/{createdb,initdb,pg_ctl,postgres},lib/{dict_snowball,plpgsql}.so})
+mapfile -t libraries < <(ldd "${programs[@]}" | sed -nE 's/^\s+(.* => )?(\/\S+) .*/\2/p' | sort -u)
+mkdir -p "$root/etc"
+mkdir -m 1777 "$root/tmp"
+cp -rL --parents "${programs[@]}" "${libraries[@]}" /usr/share/{postgresql/"$version",zoneinfo/UTC} "$root"
+printf 'root:x:0:0::/:/bin/sh\npostgres:x:999:999::/:/bin/sh\n' > "$root/etc/passwd"
+printf 'root:x:0:\npostgres:x:999:\n' > "$root/etc/group"
+install "$here/postgres" "$root/entrypoint"
+import postgres /entrypoint 5432
 echo "done: --postgres-image localhost/postgres-stand-in:1 --nats-image localhost/nats-stand-in:1"

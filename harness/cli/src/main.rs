@@ -3,6 +3,8 @@
 mod args;
 mod commands;
 mod exit;
+#[cfg(target_env = "gnu")]
+mod nss;
 mod progress;
 #[cfg(test)]
 mod reference;
@@ -16,6 +18,8 @@ use args::{Cli, Command};
 use exit::{Exit, Failure};
 
 fn main() -> ExitCode {
+    #[cfg(target_env = "gnu")]
+    nss::ignore_host_modules();
     let cli = Cli::parse();
     init_logging(cli.verbose);
     match dispatch(cli.command) {
@@ -48,6 +52,7 @@ fn dispatch(command: Command) -> Result<Exit, Failure> {
         Command::Completions { shell } => commands::completions::run(shell),
         Command::App { name, config } => commands::app::run(&name, &config),
         Command::Worker { connect } => commands::worker::run(connect),
+        Command::StartContainer => commands::start_container::run(),
         Command::Bench(args) => commands::bench::run(&args),
         Command::BenchWorker { config } => commands::bench::worker(&config),
     }

@@ -53,8 +53,8 @@ pub enum EngineError {
     #[error("{0:?} is not a supported container engine; use docker, podman or nerdctl")]
     Unknown(String),
     #[error(
-        "no container engine responds ({}); install or start Docker or Podman, or select an engine \
-         with KAB_ENGINE; the provider `local` needs none",
+        "no container engine responds ({}); install or start Docker or Podman, join the group \
+         `docker`, or select an engine with KAB_ENGINE; the provider `local` needs none",
         .0.join("; ")
     )]
     None(Vec<String>),
@@ -136,7 +136,13 @@ impl Engine {
     pub fn save_log(&self, container: &str, log: &Path) -> io::Result<()> {
         let file = std::fs::File::create(log)?;
         let copy = file.try_clone()?;
-        self.command(["logs", container]).stdout(file).stderr(copy).status().map(|_| ())
+        let status = self.command(["logs", container]).stdout(file).stderr(copy).status()?;
+        status.success().then_some(()).ok_or_else(|| io::Error::other(status.to_string()))
+    }
+
+    /// Returns the fields of a container that the Go template `format` selects.
+    pub fn inspect(&self, container: &str, format: &str) -> Result<String, EngineError> {
+        self.run(["inspect", "--type", "container", "--format", format, container])
     }
 
     /// Returns true if the image is available locally.

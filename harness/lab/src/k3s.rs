@@ -7,8 +7,8 @@ use std::path::PathBuf;
 use async_recursion::async_recursion as boxed;
 
 use crate::container::{ContainerError, Server, Starter};
-use crate::kind::KindError;
 use crate::progress::Progress;
+use crate::secrets::write_with_mode;
 use crate::state::LabDir;
 
 /// The default image. The hardened system needs Kubernetes 1.30 or later.
@@ -31,16 +31,12 @@ pub async fn start(
     starter: &Starter<'_>,
     progress: &dyn Progress,
 ) -> Result<K3s, ContainerError> {
-    let folder = dir.path().join("k3s");
-    std::fs::create_dir_all(&folder).map_err(KindError::io("making", &folder))?;
     progress.status("starting k3s in a container; this takes about a minute");
-    let server = Server::K3s { folder: folder.clone() };
-    let node = starter.start(&server, image.unwrap_or(IMAGE)).await?;
-    let written = folder.join("k3s.yaml");
-    let text = std::fs::read_to_string(&written).map_err(KindError::io("reading", &written))?;
+    let node = starter.start(Server::K3s, image.unwrap_or(IMAGE)).await?;
+    let text = node.engine.run(["exec", &node.name, "cat", "/etc/rancher/k3s/k3s.yaml"])?;
     // k3s writes the container's loopback address, which the host cannot reach.
     let text = text.replace("127.0.0.1", &node.address.to_string());
     let kubeconfig = dir.path().join("kubeconfig");
-    std::fs::write(&kubeconfig, text).map_err(KindError::io("writing", &kubeconfig))?;
-    Ok(K3s { kubeconfig, pid: node.pid })
+    write_with_mode(&kubeconfig, &text, 0o600).map_err(ContainerError::write(&kubeconfig))?;
+    Ok(K3s { kubeconfig, pid: node.init.pid })
 }

@@ -11,7 +11,7 @@ use kube::Client;
 use serde_json::json;
 
 use super::PodsSpec;
-use super::node_port::expose;
+use super::node_port::{await_open, expose};
 use super::run::{App, labels, run, stop_all};
 use crate::client::connect;
 use crate::conventional::{Database, Endpoints, gateway_config};
@@ -53,6 +53,7 @@ impl ConventionalPods {
         run(&App::single("gateway", &gateway), spec, &client).await?;
         let port = expose(&labels("gateway"), &json!(PORT), namespace, &client).await?;
         let gateway = SocketAddr::new(spec.node, port);
+        await_open(gateway).await?;
         Ok(Self { spec: spec.clone(), client, database, endpoints: endpoints.clone(), gateway })
     }
 

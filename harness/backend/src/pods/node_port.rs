@@ -35,6 +35,12 @@ pub(super) async fn expose(
     node_port(&applied, "http").ok_or_else(|| DeployError::NoAddress { name: "gateway".to_owned() })
 }
 
+/// Waits until kube-proxy has opened a new node port. Before that, the node rejects connections.
+pub(super) async fn await_open(address: SocketAddr) -> Result<(), DeployError> {
+    let what = format!("the gateway's node port {address} accepts connections");
+    poll_until(what, async || TcpStream::connect(address).await.is_ok()).await
+}
+
 /// Waits until `node` routes traffic to the pods that are ready now.
 ///
 /// kube-proxy updates its rules at most once a second. It can see a short outage after the pod
@@ -60,10 +66,7 @@ pub(super) async fn await_routing(
     let opened = set_ports(json!([first, probe])).await?;
     let port = node_port(&opened, "sign");
     let port = port.ok_or_else(|| DeployError::NoAddress { name: "gateway".to_owned() })?;
-    poll_until("nodes know which pods are ready".to_owned(), async || {
-        TcpStream::connect(SocketAddr::new(node, port)).await.is_ok()
-    })
-    .await?;
+    await_open(SocketAddr::new(node, port)).await?;
     set_ports(json!([first])).await.map(drop)
 }
 

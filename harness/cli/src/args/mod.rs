@@ -118,6 +118,9 @@ pub enum Command {
         #[arg(long)]
         config: PathBuf,
     },
+    /// Start the container that stdin describes as JSON.
+    #[command(hide = true)]
+    StartContainer,
     /// Keep the cluster of `kab up` running.
     #[command(hide = true)]
     Hold(Up),

@@ -28,10 +28,10 @@ pub(super) const KINE: MinVersion =
 pub(super) const POSTGRES: MinVersion =
     MinVersion { version: [15, 0, 0], limitation: "older versions were not tested" };
 
-/// Node images use containerd 2 since Kubernetes 1.33.
+/// The pinned node images have containerd 2.3, whose configuration has version 4.
 pub(super) const KIND: MinVersion = MinVersion {
-    version: [0, 27, 0],
-    limitation: "older versions cannot load images into nodes with containerd 2",
+    version: [0, 32, 0],
+    limitation: "older versions cannot load images into nodes with containerd 2.3",
 };
 
 pub(super) const GO: MinVersion = MinVersion {
@@ -160,7 +160,7 @@ mod tests {
         ] {
             assert_eq!(NATS.check(version).is_ok(), is_new_enough, "{version}");
         }
-        assert!(KIND.check("0.11.1").is_err() && KIND.check("0.33.0").is_ok());
+        assert!(KIND.check("0.31.0").is_err() && KIND.check("0.32.0").is_ok());
         assert!(POSTGRES.check("15.18").is_ok() && POSTGRES.check("18beta1").is_ok());
         assert!(GO.check("go1.19.8").is_err() && GO.check("go1.26").is_ok());
         let output = NATS.check("v2.9.10").unwrap_err().to_string();

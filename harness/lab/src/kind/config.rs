@@ -18,8 +18,7 @@ pub const SHARED: &str = "/kab-evidence";
 pub struct KindSpec {
     /// The Kubernetes version. `None` selects the default.
     pub release: Option<Release>,
-    /// The node image. The fallbacks are the image from `kind-config/node-image`, the published
-    /// image of `release`, and kind's default.
+    /// The user's own node image.
     pub image: Option<String>,
     /// The minimum number of worker nodes.
     pub workers: u32,
@@ -34,6 +33,16 @@ pub struct KindSpec {
     pub logs: PathBuf,
 }
 
+impl KindSpec {
+    /// Returns the user's image, the one that `kind-config/node-image` built, or the published one.
+    /// It is never kind's default, whose Kubernetes version depends on the version of kind.
+    pub(super) fn node_image(&self, exists: impl FnOnce(&String) -> bool) -> String {
+        let release = self.release.unwrap_or(Release::DEFAULT);
+        let built = || Some(format!("localhost/kind-node:{}", release.kubernetes)).filter(exists);
+        self.image.clone().or_else(built).unwrap_or_else(|| release.node_image.to_owned())
+    }
+}
+
 /// Extra flags for each control plane component.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Components {
@@ -45,7 +54,7 @@ pub struct Components {
 /// Returns the configuration for `kind create cluster`. JSON works, because it is valid YAML.
 pub(super) fn config(
     spec: &KindSpec,
-    image: Option<&str>,
+    image: &str,
     disk: Option<&Disk>,
 ) -> Result<Value, KindError> {
     let mut config = spec.config.clone().unwrap_or_else(|| json!({}));
@@ -58,7 +67,7 @@ pub(super) fn config(
     let wanted = usize::try_from(spec.workers).unwrap_or_default();
     nodes.extend((workers..wanted).map(|_| json!({ "role": "worker" })));
     for node in &mut nodes {
-        if let (Some(image), true) = (image, node["image"].is_null()) {
+        if node["image"].is_null() {
             node["image"] = json!(image);
         }
         push(node, "extraMounts", mount(&spec.shared, SHARED));
@@ -123,6 +132,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn nodes_have_the_default_version_of_kab() {
+        let spec = KindSpec::default();
+        assert_eq!(spec.node_image(|_| false), Release::DEFAULT.node_image);
+        assert!(spec.node_image(|_| true).starts_with("localhost/kind-node:"));
+        assert_eq!(KindSpec { image: Some("mine".into()), ..spec }.node_image(|_| true), "mine");
+    }
+
+    #[test]
     fn extends_user_config() {
         let quota = Flags::from([("quota-backend-bytes".to_owned(), "1000".to_owned())]);
         let spec = KindSpec {
@@ -136,7 +153,7 @@ mod tests {
             shared: "/run/spans".into(),
             ..KindSpec::default()
         };
-        let made = config(&spec, Some("built"), None).unwrap();
+        let made = config(&spec, "built", None).unwrap();
         let config = &made;
         assert_eq!(config["featureGates"]["X"], true);
         let nodes = config["nodes"].as_array().unwrap();
@@ -165,7 +182,7 @@ mod tests {
         let patch = json!({ "kubeadmConfigPatches": "text" });
         for bad in [texts, patch, json!("text")] {
             let spec = KindSpec { config: Some(bad), ..KindSpec::default() };
-            assert!(matches!(config(&spec, None, None), Err(KindError::BadConfig(_))));
+            assert!(matches!(config(&spec, "built", None), Err(KindError::BadConfig(_))));
         }
     }
 }

@@ -7,9 +7,8 @@ use async_recursion::async_recursion as boxed;
 
 use super::config::config;
 use super::network::{self, IpFamily};
-use super::node::Node;
-use super::{DISK, Kind, KindError, KindSpec, built_image, tool};
-use crate::assets::Release;
+use super::{DISK, Kind, KindError, KindSpec, tool};
+use crate::container::Container;
 use crate::disk::Disk;
 use crate::engine::{Engine, EngineKind};
 use crate::process::{ChildSpec, KillOnDrop, Supervisor};
@@ -35,7 +34,7 @@ impl Kind {
         progress: &dyn Progress,
     ) -> Result<Self, KindError> {
         let engine = Engine::find()?;
-        let (tool, tool_origin) = tool::find(supervisor, progress).await?;
+        let (tool, tool_origin) = tool::find(progress).await?;
         let name = format!("kab-{}", dir.name());
         // Cleanup removes everything with this name, so it must not belong to anything else.
         if engine.has_any_of(&name)? {
@@ -46,13 +45,10 @@ impl Kind {
         for folder in [&spec.shared, &spec.logs] {
             std::fs::create_dir_all(folder).map_err(KindError::io("making", folder))?;
         }
-        let built = built_image(spec.release.unwrap_or(Release::DEFAULT));
-        let built = || Some(built).filter(|image| engine.has_image(image));
-        let published = || Some(spec.release?.node_image.to_owned());
-        let image = spec.image.clone().or_else(built).or_else(published);
+        let image = spec.node_image(|image| engine.has_image(image));
         let file = dir.path().join("kind.json");
         let disk = spec.disk.map(|bytes| Disk::make(dir.path(), DISK, bytes)).transpose()?;
-        let text = format!("{:#}\n", config(spec, image.as_deref(), disk.as_ref())?);
+        let text = format!("{:#}\n", config(spec, &image, disk.as_ref())?);
         std::fs::write(&file, text).map_err(KindError::io("writing", &file))?;
         let family = IpFamily::of(spec.config.as_ref());
         // By default, kind shares one network among all clusters and never removes it.
@@ -61,7 +57,7 @@ impl Kind {
         }
         let mut kind = Self {
             kubeconfig: dir.path().join("kubeconfig"),
-            image: image.unwrap_or_default(),
+            image,
             shared: spec.shared.clone(),
             subfolder: None,
             run_lock: None,
@@ -162,7 +158,9 @@ impl Kind {
         let found = self.engine.run(["ps", "--filter", &filter, "--format", "{{.Names}}"])?;
         let mut names: Vec<_> = found.split_whitespace().collect();
         names.sort_unstable();
-        let nodes = names.into_iter().map(|name| Node::of_family(&self.engine, name, self.family));
+        let nodes = names
+            .into_iter()
+            .map(|name| Container::find(&self.engine, name, self.family.address()));
         self.nodes = nodes.collect::<Result<_, _>>()?;
         Ok(())
     }

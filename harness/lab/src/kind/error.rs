@@ -3,6 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
+use crate::container::ContainerError;
 use crate::disk::DiskError;
 use crate::engine::EngineError;
 use crate::process::ProcessError;
@@ -13,11 +14,8 @@ use crate::state::StateError;
 pub enum KindError {
     #[error(transparent)]
     Engine(#[from] EngineError),
-    #[error(
-        "`kind` is not on PATH, and kab cannot build it ({0}); see \
-         https://kind.sigs.k8s.io/docs/user/quick-start/#installation"
-    )]
-    NoKind(String),
+    #[error(transparent)]
+    NoKind(Box<crate::assets::ServerError>),
     #[error("`kind {command}` failed with {exit}:\n  {}{hint}", output.join("\n  "))]
     Failed {
         command: &'static str,
@@ -29,11 +27,11 @@ pub enum KindError {
     },
     #[error(
         "cannot connect to node {node} at {address}; this is not possible if the container engine \
-         runs without root or in a virtual machine. Run kab as root, or use the provider `local`"
+         is rootless. Use an engine that runs as root, or the provider `local`"
     )]
     Unreachable { node: String, address: String },
-    #[error("the container engine reports an unexpected state of node {node}: {output:?}")]
-    BadNode { node: String, output: String },
+    #[error(transparent)]
+    Container(#[from] ContainerError),
     #[error(
         "a cluster or network named {0} already exists and does not belong to this kab; use \
          another name (`--name`), or delete it: `kind delete cluster --name {0}`"
@@ -72,7 +70,7 @@ pub enum KindError {
 
 impl KindError {
     /// Returns a `map_err` adapter that adds the action and path to an I/O error.
-    pub(crate) fn io(
+    pub(super) fn io(
         action: &'static str,
         path: &std::path::Path,
     ) -> impl FnOnce(io::Error) -> Self {

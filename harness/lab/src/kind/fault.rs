@@ -5,7 +5,8 @@ use std::sync::MutexGuard;
 use std::time::Duration;
 
 use super::delay::{self, PacketDelay};
-use super::{Kind, KindError, Node};
+use super::{Kind, KindError};
+use crate::container::Container;
 use crate::disk::Disk;
 use crate::process::locked;
 
@@ -49,7 +50,7 @@ impl Kind {
     pub fn delay(&self, node: &str, by: Duration) -> Result<(), KindError> {
         let node = self.node(node)?;
         self.remove_delay(&node.name)?;
-        let delay = PacketDelay::start(node.pid, by)
+        let delay = PacketDelay::start(node.init.pid, by)
             .map_err(|source| KindError::NoDelay { node: node.name.clone(), source })?;
         self.delays().insert(node.name.clone(), delay);
         self.firewall(node, "-I", DELAY_RULES)
@@ -88,14 +89,14 @@ impl Kind {
         locked(&self.delays)
     }
 
-    fn firewall(&self, node: &Node, action: &str, rules: &[Rule]) -> Result<(), KindError> {
+    fn firewall(&self, node: &Container, action: &str, rules: &[Rule]) -> Result<(), KindError> {
         let mut programs = self.family.firewalls().iter();
         programs.try_for_each(|program| self.rules(node, program, action, rules))
     }
 
     fn rules(
         &self,
-        node: &Node,
+        node: &Container,
         program: &str,
         action: &str,
         rules: &[Rule],

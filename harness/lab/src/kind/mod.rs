@@ -24,7 +24,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
-use crate::assets::Release;
+use crate::container::Container;
 use crate::disk::Disk;
 use crate::engine::Engine;
 
@@ -32,12 +32,7 @@ pub use attach::recover;
 pub use config::{Components, KindSpec, SHARED};
 pub use error::KindError;
 use network::IpFamily;
-pub use node::{Node, NodeProcess, processes};
-
-/// The node image that `kind-config/node-image` builds, for hosts without a registry.
-fn built_image(release: Release) -> String {
-    format!("localhost/kind-node:{}", release.kubernetes)
-}
+pub use node::{NodeProcess, processes};
 
 /// A running kind cluster. It is deleted with its lab's folder.
 #[derive(Debug)]
@@ -55,7 +50,7 @@ pub struct Kind {
     /// Keeps other runs out of an attached cluster.
     run_lock: Option<File>,
     family: IpFamily,
-    nodes: Vec<Node>,
+    nodes: Vec<Container>,
     /// The active packet delays, by node name.
     delays: Mutex<BTreeMap<String, delay::PacketDelay>>,
     /// The in-memory disk of the first node's etcd. Attached clusters have none.
@@ -99,7 +94,7 @@ impl Kind {
     }
 
     /// Returns the nodes, control plane first.
-    pub fn nodes(&self) -> &[Node] {
+    pub fn nodes(&self) -> &[Container] {
         &self.nodes
     }
 
@@ -107,7 +102,7 @@ impl Kind {
         &self.engine
     }
 
-    /// Returns the node image, or an empty string for kind's default.
+    /// Returns the node image.
     pub fn image(&self) -> &str {
         &self.image
     }

@@ -1,11 +1,11 @@
-//! Creates the container network of a kind cluster and finds node addresses, for IPv4, IPv6 and
-//! dual stack.
+//! Creates the container network of a kind cluster, for IPv4, IPv6 and dual stack.
 
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::Ipv6Addr;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::container::Prefer;
 use crate::engine::EngineKind;
 
 /// The value of `networking.ipFamily` in kind's configuration.
@@ -23,6 +23,14 @@ impl IpFamily {
     pub(super) fn of(config: Option<&Value>) -> Self {
         let family = config.map(|config| config["networking"]["ipFamily"].clone());
         family.and_then(|family| serde_json::from_value(family).ok()).unwrap_or_default()
+    }
+
+    /// Selects the node address that is in the API server's certificate.
+    pub(super) const fn address(self) -> Prefer {
+        match self {
+            Self::Ipv4 | Self::Dual => Prefer::Ipv4,
+            Self::Ipv6 => Prefer::Ipv6,
+        }
     }
 
     /// Returns the commands that must each receive a firewall rule.
@@ -60,42 +68,11 @@ pub(super) fn create(kind: EngineKind, cluster: &str, family: IpFamily) -> Optio
     Some(args)
 }
 
-/// An `inspect` template: the container's PID, then `IPV4,IPV6` for each network.
-pub(super) const FORMAT: &str = "{{.State.Pid}}{{range .NetworkSettings.Networks}} \
-                                 {{.IPAddress}},{{.GlobalIPv6Address}}{{end}}";
-
-/// Parses output in [`FORMAT`] into the PID and the preferred address for `family`.
-pub(super) fn read(output: &str, family: IpFamily) -> Option<(u32, IpAddr)> {
-    let mut words = output.split_whitespace();
-    let pid = words.next()?.parse().ok()?;
-    let address = words.find_map(|network| {
-        let (ipv4, ipv6) = network.split_once(',')?;
-        let (first, second) = if family == IpFamily::Ipv6 { (ipv6, ipv4) } else { (ipv4, ipv6) };
-        first.parse().or_else(|_| second.parse()).ok()
-    });
-    Some((pid, address?))
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
 
     use super::*;
-
-    #[test]
-    fn a_cluster_is_reached_by_the_address_that_is_in_its_certificate() {
-        let ipv6 = "fd00:1::2".parse::<IpAddr>().unwrap();
-        let ipv4 = "172.19.0.2".parse::<IpAddr>().unwrap();
-        let both = "4711 172.19.0.2,fd00:1::2\n";
-        assert_eq!(read(both, IpFamily::Ipv4), Some((4711, ipv4)));
-        assert_eq!(read(both, IpFamily::Dual), Some((4711, ipv4)));
-        assert_eq!(read(both, IpFamily::Ipv6), Some((4711, ipv6)));
-        assert_eq!(read("4711 172.19.0.2,\n", IpFamily::Ipv4), Some((4711, ipv4)));
-        assert_eq!(read("4711 ,fd00:1::2\n", IpFamily::Ipv4), Some((4711, ipv6)));
-        // The first network has no address.
-        assert_eq!(read("4711 , 172.19.0.2,", IpFamily::Ipv4), Some((4711, ipv4)));
-        assert_eq!(read("0\n", IpFamily::Ipv4), None);
-    }
 
     #[test]
     fn network_arguments_match_ip_family() {

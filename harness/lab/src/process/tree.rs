@@ -32,7 +32,8 @@ impl Table {
         self.0.values().filter_map(move |stat| Some((self.root_of(stat.pid, roots)?, stat)))
     }
 
-    fn root_of(&self, pid: i32, roots: &[u32]) -> Option<usize> {
+    /// Returns the index of the root that is `pid` or one of its ancestors.
+    pub(crate) fn root_of(&self, pid: i32, roots: &[u32]) -> Option<usize> {
         let mut at = pid;
         // A missing parent exited while the table was read.
         while let Some(stat) = self.0.get(&at) {
@@ -106,7 +107,7 @@ pub(super) fn pause(root: &ProcessId, mut before: impl FnMut(&ProcessId)) -> boo
 }
 
 /// Returns `root` and its descendants, each with its `/proc` state letter.
-fn all(root: &ProcessId) -> Vec<(ProcessId, char)> {
+pub(crate) fn all(root: &ProcessId) -> Vec<(ProcessId, char)> {
     let table = Table::read();
     let id = |stat: &Stat| {
         let pid = u32::try_from(stat.pid).ok()?;

@@ -1,7 +1,7 @@
 //! Runs PostgreSQL and nats-server in containers (`--servers containers`), with the same settings
 //! as the processes.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use async_recursion::async_recursion as boxed;
@@ -10,11 +10,11 @@ use kab_evidence::record::{AssetRecord, Conditions};
 use super::postgres::{ADMIN, arguments};
 use super::{NatsAccess, Servers, ServersError, ServersSpec, fidelity, nats, postgres};
 use crate::assets::{NATS_VERSION, POSTGRES_VERSION};
-use crate::container::{ContainerError, DATA, Server, Starter};
+use crate::container::{
+    Action, Container, ContainerError, DATA, Server, Starter, measurement_limits,
+};
 use crate::engine::Engine;
 use crate::host::host;
-use crate::kind::KindError;
-use crate::process::ProcessId;
 use crate::progress::Progress;
 
 /// The ports inside the containers.
@@ -50,10 +50,7 @@ impl Images {
 #[derive(Debug)]
 pub struct ContainerServer {
     name: &'static str,
-    id: String,
-    engine: Engine,
-    process: ProcessId,
-    address: IpAddr,
+    container: Container,
     image: AssetRecord,
     data: PathBuf,
     log: PathBuf,
@@ -66,21 +63,17 @@ impl ContainerServer {
         starter: &Starter<'_>,
     ) -> Result<Self, ServersError> {
         let name = server.name();
-        let node = starter.start(&server, image).await?;
-        let ended = || ServersError::ContainerExited { name, log: starter.log(name) };
+        let container = starter.start(server, image).await?;
         let of_data = format!("if eq .Destination {DATA:?}");
         let format =
             ["{{.Image}}{{range .Mounts}}{{", &of_data, "}} {{.Source}}{{end}}{{end}}"].concat();
-        let engine = starter.engine().clone();
-        let output =
-            engine.run(["inspect", "--type", "container", "--format", &format, &node.name])?;
-        let bad = || KindError::BadNode { node: node.name.clone(), output: output.clone() };
-        let (digest, volume) =
-            output.trim().split_once(' ').ok_or_else(|| ContainerError::from(bad()))?;
+        let output = container.engine.inspect(&container.name, &format)?;
+        let Some((digest, volume)) = output.trim().split_once(' ') else {
+            return Err(ContainerError::NoVolume(container.name).into());
+        };
         Ok(Self {
             name,
-            process: ProcessId::of(node.pid).ok_or_else(ended)?,
-            address: node.address,
+            container,
             image: AssetRecord {
                 name: name.to_owned(),
                 origin: format!("the image {image}, in a container"),
@@ -89,8 +82,6 @@ impl ContainerServer {
             },
             data: Path::new(volume).join(name),
             log: starter.log(name),
-            id: node.name,
-            engine,
         })
     }
 
@@ -99,14 +90,13 @@ impl ContainerServer {
         self.name
     }
 
-    /// Returns the container's init process, as the host sees it.
-    pub const fn process(&self) -> ProcessId {
-        self.process
+    pub const fn container(&self) -> &Container {
+        &self.container
     }
 
     /// Saves the container's output so far in the lab's log folder. Blocks the thread.
     pub fn save_log(&self) {
-        if let Err(error) = self.engine.save_log(&self.id, &self.log) {
+        if let Err(error) = self.container.engine.save_log(&self.container.name, &self.log) {
             ::tracing::warn!(%error, "cannot save the log of {}", self.name);
         }
     }
@@ -116,7 +106,7 @@ impl Drop for ContainerServer {
     fn drop(&mut self) {
         self.save_log();
         // The data is no longer needed, and the engine would wait for a graceful shutdown.
-        self.process.kill();
+        let _ = self.container.signal(self.container.init, Action::Kill);
     }
 }
 
@@ -146,29 +136,33 @@ impl Servers {
             nats::config(&spec.nats, listen, &Path::new(DATA).join("nats-server"), &password);
         let server = Server::Nats { config };
         let nats = ContainerServer::start(server, &images.nats, starter);
-        let (postgres, nats) = tokio::try_join!(postgres, nats)?;
+        // Both run to their end: the engine could finish a cancelled start after the cleanup.
+        let (postgres, nats) = tokio::join!(postgres, nats);
+        let (postgres, nats) = (postgres?, nats?);
         let url = match (&postgres, &spec.given) {
             (Some(here), _) => {
-                let address = SocketAddr::new(here.address, POSTGRES_PORT);
+                let address = SocketAddr::new(here.container.address, POSTGRES_PORT);
                 format!("postgres://{ADMIN}:{admin}@{address}/postgres")
             }
             (None, given) => given.clone().unwrap_or_default(),
         };
         let reported = postgres::settings(&url).await?;
-        let nats_settings = nats::settings(SocketAddr::new(nats.address, MONITOR_PORT)).await?;
+        let nats_settings =
+            nats::settings(SocketAddr::new(nats.container.address, MONITOR_PORT)).await?;
         progress.status("PostgreSQL and nats-server are ready, in containers");
         let started = postgres.is_some();
         let which = if started { "Each runs" } else { "The latter runs" };
+        let limits = measurement_limits();
         let conditions = Conditions {
             fidelity: format!(
-                "{} {which} in a container, with the data in a volume.",
-                fidelity(started, false, &reported, (&spec.nats, nats.address))
+                "{} {which} in a container, with the data in a volume.{limits}",
+                fidelity(started, false, &reported, (&spec.nats, nats.container.address))
             ),
             command_lines: started.then(|| ("postgres".to_owned(), args)).into_iter().collect(),
             host: host(&nats.data),
             ..super::conditions(&reported, &nats_settings)
         };
-        let address = SocketAddr::new(nats.address, NATS_PORT);
+        let address = SocketAddr::new(nats.container.address, NATS_PORT);
         let containers: Vec<_> = postgres.into_iter().chain([nats]).collect();
         let assets = containers.iter().map(|server| server.image.clone()).collect();
         Ok(Self {

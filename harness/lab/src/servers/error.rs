@@ -41,9 +41,6 @@ pub enum ServersError {
     NoPostgres,
     #[error("cannot find a free port on loopback: {0}")]
     Ports(io::Error),
-    /// A container exited after it had become ready.
-    #[error("{name} exited in its container; check its log {}", log.display())]
-    ContainerExited { name: &'static str, log: PathBuf },
     #[error(transparent)]
     Container(#[from] ContainerError),
     #[error(transparent)]

@@ -55,7 +55,7 @@ impl ControlPlane {
     pub fn processes(&self) -> Vec<(String, u32)> {
         let roots: Vec<_> = match self {
             Self::Local(_) => return Vec::new(),
-            Self::Kind(kind) => kind.nodes().iter().map(|node| node.pid).collect(),
+            Self::Kind(kind) => kind.nodes().iter().map(|node| node.init.pid).collect(),
             Self::ApiOnlyCluster(cluster) => cluster.pid.into_iter().collect(),
         };
         let named = processes(&roots).into_iter();

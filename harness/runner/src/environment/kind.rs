@@ -9,6 +9,7 @@ use kab_backend::deploy::DeployError;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::record::Conditions;
 use kab_lab::assets::Release;
+use kab_lab::container::measurement_limits;
 use kab_lab::disk::Disk;
 use kab_lab::image::{ImageError, pack};
 use kab_lab::kind::{Components, Kind, KindSpec, processes};
@@ -125,12 +126,21 @@ pub fn spec(cluster: &Cluster, shared: PathBuf, logs: PathBuf) -> Result<KindSpe
         components: Components {
             etcd,
             apiserver: cluster.apiserver.flags.clone(),
-            controller_manager: manager.map_or_else(Flags::new, |manager| manager.flags.clone()),
+            controller_manager: manager
+                .map_or_else(Flags::new, |manager| with_default_controllers(manager.flags.clone())),
         },
         disk: cluster.disk.map(Bytes::get),
         shared: std::path::absolute(&shared).map_err(ImageError::place(&shared))?,
         logs,
     })
+}
+
+/// Adds kubeadm's controllers to a scenario's own list. Without them, no pod would start.
+fn with_default_controllers(mut flags: Flags) -> Flags {
+    if let Some(list) = flags.get_mut("controllers").filter(|list| !list.contains('*')) {
+        list.push_str(",*,bootstrapsigner,tokencleaner");
+    }
+    flags
 }
 
 async fn conditions(
@@ -141,10 +151,6 @@ async fn conditions(
 ) -> Result<Conditions, CellError> {
     let version = client.apiserver_version().await;
     let version = version.map_err(DeployError::api("reading the API server's version"))?;
-    let image = match kind.image() {
-        "" => "the default of this kind version",
-        image => image,
-    };
     let engine = kind.engine().kind().to_string();
     let command_lines = command_lines(kind);
     let etcd = command_lines.get("etcd").into_iter().flatten();
@@ -155,7 +161,7 @@ async fn conditions(
     let planes = kind.nodes().iter().filter(|node| node.name.contains("control-plane")).count();
     let planes = u32::try_from(planes).unwrap_or(1);
     let settings = [
-        ("node image", image.to_owned()),
+        ("node image", kind.image().to_owned()),
         ("nodes", kind.nodes().len().to_string()),
         ("container engine", engine),
         ("kind", kind.tool_origin().to_owned()),
@@ -163,7 +169,7 @@ async fn conditions(
     ];
     let disk = kind.disk(&kind.nodes()[0].name).map(Disk::path).ok();
     Ok(Conditions {
-        fidelity: fidelity(kind.nodes().len(), disk.is_some(), fsync),
+        fidelity: fidelity(kind.nodes().len(), disk.is_some(), fsync) + measurement_limits(),
         provider: "kind".to_owned(),
         versions: BTreeMap::from([
             ("kubernetes".to_owned(), version.git_version),
@@ -207,7 +213,7 @@ fn fidelity(nodes: usize, in_memory: bool, fsync: bool) -> String {
 /// Reads the arguments of the running control plane processes.
 fn command_lines(kind: &Kind) -> BTreeMap<String, Vec<String>> {
     let control_plane = ["etcd", "kube-apiserver", "kube-controller-manager"];
-    let all = processes(&[kind.nodes()[0].pid]).into_iter();
+    let all = processes(&[kind.nodes()[0].init.pid]).into_iter();
     let lines = all.filter_map(|process| {
         let (program, args) = process.command.split_first()?;
         control_plane.contains(&program.as_str()).then(|| (program.clone(), args.to_vec()))
@@ -224,4 +230,19 @@ async fn etcd_version(client: &Client) -> Result<String, DeployError> {
     let mut images = containers.filter_map(|container| container.image);
     let version = images.next().and_then(|image| Some(image.rsplit_once(':')?.1.to_owned()));
     Ok(version.unwrap_or_else(|| "unknown".to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_of_controllers_keeps_those_that_start_pods() {
+        let flags = |list: &str| Flags::from([("controllers".to_owned(), list.to_owned())]);
+        assert_eq!(
+            with_default_controllers(flags("ttl")),
+            flags("ttl,*,bootstrapsigner,tokencleaner")
+        );
+        assert_eq!(with_default_controllers(flags("*,-ttl")), flags("*,-ttl"));
+    }
 }

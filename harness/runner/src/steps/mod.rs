@@ -10,8 +10,10 @@ mod boundary;
 mod check;
 mod contend;
 mod copy;
+mod disturb;
 mod etcd;
 mod fault;
+mod history;
 mod load;
 mod request;
 mod scan_files;
@@ -21,6 +23,7 @@ mod servers;
 mod sql;
 mod subscribe;
 mod target;
+pub(crate) mod test_object;
 mod transfer;
 mod wait;
 mod webhook;
@@ -34,6 +37,7 @@ use kab_evidence::record::RunState;
 use kab_evidence::results::StepResults;
 use kab_scenario::cost::Cost;
 use kab_scenario::model::{Start, Step, Verb};
+use kab_scenario::plan;
 use kab_scenario::renamed::recorded;
 
 use self::fault::Injector;
@@ -53,6 +57,7 @@ type StepFuture<'a> = LocalBoxFuture<'a, Result<StepResults, StepError>>;
 
 /// Runs the steps of one cell.
 pub struct Steps<'a> {
+    planned: &'a plan::Cell,
     cluster: &'a Cluster<'a>,
     system: &'a System,
     workload: &'a Workload,
@@ -63,6 +68,7 @@ pub struct Steps<'a> {
 
 impl<'a> Steps<'a> {
     pub fn new(
+        planned: &'a plan::Cell,
         cluster: &'a Cluster<'a>,
         system: &'a System,
         workload: &'a Workload,
@@ -70,7 +76,7 @@ impl<'a> Steps<'a> {
         stop: &'a Stop,
     ) -> Self {
         let injector = Injector::new(cluster, system, recorder);
-        Self { cluster, system, workload, recorder, stop, injector }
+        Self { planned, cluster, system, workload, recorder, stop, injector }
     }
 
     /// Runs `steps` until one fails or a stop is requested. A failure cancels parallel steps.
@@ -143,6 +149,7 @@ impl<'a> Steps<'a> {
             Verb::Search(spec) => {
                 boxed(search::run(name, spec, cluster, system, workload, recorder, stop))
             }
+            Verb::History(spec) => boxed(history::run(name, spec, self)),
             Verb::ScanFiles(spec) => boxed(scan_files::run(name, spec, cluster, recorder)),
             Verb::Access(spec) => {
                 self.abortable(access::run(name, spec, cluster, system, workload, recorder))
@@ -150,7 +157,9 @@ impl<'a> Steps<'a> {
             Verb::Apply(spec) => {
                 self.abortable(apply::run(name, spec, cluster, system, workload, recorder))
             }
-            Verb::Audit(spec) => self.abortable(audit::run(name, spec, cluster, system, recorder)),
+            Verb::Audit(spec) => {
+                self.abortable(audit::run(name, spec, cluster, system, workload, recorder))
+            }
             Verb::Boundary(spec) => {
                 self.abortable(boundary::run(name, spec, cluster, system, workload, recorder))
             }
@@ -160,6 +169,9 @@ impl<'a> Steps<'a> {
             }
             Verb::Copy(spec) => {
                 self.abortable(copy::run(spec, cluster, system, workload, recorder))
+            }
+            Verb::Disturb(spec) => {
+                self.abortable(disturb::run(name, spec, cluster, system, workload, recorder))
             }
             Verb::Etcd(spec) => self.abortable(etcd::run(name, *spec, cluster, recorder)),
             Verb::Request(spec) => {
@@ -251,15 +263,21 @@ pub enum StepError {
     #[error(transparent)]
     Copy(#[from] copy::CopyError),
     #[error(transparent)]
+    Disturb(#[from] disturb::DisturbError),
+    #[error(transparent)]
     Lab(#[from] kab_lab::local::LabError),
     #[error(transparent)]
     Servers(#[from] kab_lab::servers::ServersError),
     #[error(transparent)]
     Kind(#[from] kab_lab::kind::KindError),
     #[error(transparent)]
+    Container(#[from] kab_lab::container::ContainerError),
+    #[error(transparent)]
     System(#[from] kab_backend::deploy::DeployError),
     #[error("cannot create the counter {name} for the writers: {message}")]
     NoCounter { name: String, message: String },
+    #[error("the first requests of the history failed at {0}; check the template and the logs")]
+    HistoryNotStarted(String),
     #[error("cannot create the account {code} for the transfers: {message}")]
     NoAccount { code: String, message: String },
     #[error("cannot write the client's configuration {}: {source}", path.display())]

@@ -22,8 +22,6 @@ pub enum FaultError {
     /// A restarted container would get another address.
     #[error("kab cannot restart {0} in a container; omit `--servers containers`, or use `kill`")]
     InContainer(String),
-    #[error("{name} could not be {done}: it runs as root in a container; run kab as root")]
-    NotPermitted { done: &'static str, name: String },
     #[error("no subscriber has number {index}; {available} were started, numbered from 0")]
     Subscriber { index: u32, available: usize },
 }

@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kab_backend::client::connect;
 use kab_backend::sweep::cordon;
 use kab_backend::system::Deployed;
+use kab_lab::container::Action;
 use kab_lab::kind::{Kind, KindError};
 use kab_lab::local::{LinkState, Local};
 use kab_lab::process::ProcessId;
@@ -14,7 +15,6 @@ use kab_scenario::model::{NodeFault, NodeState, STORE};
 use kab_scenario::renamed::recorded;
 use kube::api::{Api, EvictParams, ListParams};
 use kube::{Client, ResourceExt};
-use rustix::process::Signal;
 use tokio::task::block_in_place;
 
 use super::Injector;
@@ -130,8 +130,10 @@ impl Injector<'_> {
     /// Resumes paused processes on nodes, which could not shut down otherwise.
     pub(super) fn resume_paused(&self) {
         for process in locked(&self.cluster.node_processes).take_paused() {
-            if let Some(process) = ProcessId::of(process) {
-                process.resume_all();
+            if let Some(process) = ProcessId::of(process)
+                && let Err(error) = self.cluster.signal(process, Action::Resume)
+            {
+                self.recorder.warn(format!("cannot resume a paused process: {error}"));
             }
         }
     }
@@ -151,10 +153,11 @@ impl Injector<'_> {
         locked(&self.cluster.node_processes).expect_exit(before.pid);
         let cgroup = std::fs::read_to_string(format!("/proc/{}/cgroup", before.pid));
         let cgroup = cgroup.unwrap_or_default();
-        block_in_place(|| {
-            // An API server would wait a minute for its watches.
-            before.end(Signal::TERM, GRACE) || before.kill()
-        });
+        self.cluster.signal(before, Action::Terminate)?;
+        // An API server would wait a minute for its watches.
+        if !block_in_place(|| before.exits_within(GRACE)) {
+            self.cluster.signal(before, Action::Kill)?;
+        }
         let recovery = async {
             while self.on_node(name).is_none_or(|now| now == before) {
                 tokio::time::sleep(POLL_INTERVAL).await;

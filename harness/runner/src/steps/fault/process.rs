@@ -5,12 +5,12 @@ use std::time::Duration;
 use http::StatusCode;
 use kab_backend::system::Deployed;
 use kab_evidence::process::instance_of;
+use kab_lab::container::Action;
 use kab_lab::local::Local;
 use kab_lab::process::Child;
 use kab_lab::servers::Servers;
 use kab_load::Behaviour;
 use kab_scenario::model::{self, SubscriberFault};
-use tokio::task::block_in_place;
 
 use super::Injector;
 use super::error::FaultError;
@@ -18,14 +18,6 @@ use crate::steps::StepError;
 use crate::sync::locked;
 use crate::system::operator_process;
 use crate::workload::Subscriptions;
-
-/// Turns a failed signal into an error: only root may signal processes of rootful nodes.
-fn check_signal(succeeded: bool, done: &'static str, name: &str) -> Result<(), StepError> {
-    match succeeded {
-        true => Ok(()),
-        false => Err(FaultError::NotPermitted { done, name: name.to_owned() }.into()),
-    }
-}
 
 impl Injector<'_> {
     /// Maps the scenario's `etcd` to `kine` in clusters without etcd.
@@ -35,13 +27,12 @@ impl Injector<'_> {
     }
 
     /// Kills a process and waits until it has exited.
-    pub(super) async fn kill(&self, name: &str) -> Result<(), StepError> {
+    pub async fn kill(&self, name: &str) -> Result<(), StepError> {
         let name = self.actual_name(name);
         if let Some(process) = self.on_node(name) {
             self.record("kill", name, Some(process.pid));
             locked(&self.cluster.node_processes).expect_exit(process.pid);
-            let killed = block_in_place(|| process.kill_all());
-            return check_signal(killed || !process.is_running(), "killed", name);
+            return Ok(self.cluster.signal(process, Action::Kill)?);
         }
         let child = self.process(name).await?;
         self.record("kill", name, Some(child.pid()));
@@ -51,12 +42,12 @@ impl Injector<'_> {
     }
 
     /// Suspends a process with SIGSTOP.
-    pub(super) async fn pause(&self, name: &str) -> Result<(), StepError> {
+    pub async fn pause(&self, name: &str) -> Result<(), StepError> {
         let name = self.actual_name(name);
         if let Some(process) = self.on_node(name) {
             self.record("stop", name, Some(process.pid));
             locked(&self.cluster.node_processes).mark_paused(process.pid);
-            return check_signal(block_in_place(|| process.pause_all()), "stopped", name);
+            return Ok(self.cluster.signal(process, Action::Pause)?);
         }
         let child = self.process(name).await?;
         self.record("stop", name, Some(child.pid()));
@@ -65,11 +56,11 @@ impl Injector<'_> {
     }
 
     /// Continues a paused process.
-    pub(super) async fn resume(&self, name: &str) -> Result<(), StepError> {
+    pub async fn resume(&self, name: &str) -> Result<(), StepError> {
         let name = self.actual_name(name);
         if let Some(process) = self.on_node(name) {
             self.record("continue", name, Some(process.pid));
-            return check_signal(block_in_place(|| process.resume_all()), "resumed", name);
+            return Ok(self.cluster.signal(process, Action::Resume)?);
         }
         let child = self.process(name).await?;
         self.record("continue", name, Some(child.pid()));
@@ -78,7 +69,7 @@ impl Injector<'_> {
     }
 
     /// Restarts a process and waits until it is ready.
-    pub(super) async fn restart(&self, name: &str) -> Result<(), StepError> {
+    pub async fn restart(&self, name: &str) -> Result<(), StepError> {
         let name = self.actual_name(name);
         if self
             .cluster

@@ -1,12 +1,15 @@
 //! Tests running, interrupting and resuming a suite, and checks its front page and exit code.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::RunState;
+use kab_lab::assets::ServerFinder;
+use kab_lab::progress::Silent;
 use rustix::process::Signal;
 
-use crate::common::{KabProcess, Sandbox};
+use crate::common::{KabProcess, Sandbox, assert_exit};
 
 /// Writes a short scenario which claims that the gateway responds to a list with `status`.
 fn scenario(sandbox: &Sandbox, name: &str, status: u16, steps: &str) -> PathBuf {
@@ -117,4 +120,63 @@ fn an_interrupted_suite_keeps_finished_runs_and_resumes() {
     assert_eq!(kab.wait().code, Some(130));
     let matrix = std::fs::read_to_string(out.join("matrix.md")).unwrap();
     assert!(matrix.contains("Problem found") && matrix.contains("not run"), "{matrix}");
+}
+
+/// Returns a kab command for a machine with PostgreSQL and NATS, but no control plane and no Go.
+fn without_go(sandbox: &Sandbox, mirror: &str, args: &[&str]) -> Command {
+    let servers = ServerFinder::from_env().unwrap().find(true, &Silent).unwrap();
+    let mut kab = sandbox.kab(args);
+    kab.env("PATH", "/nonexistent").env_remove("KUBEBUILDER_ASSETS");
+    kab.env("KAB_CACHE", sandbox.path().join("cache"));
+    kab.env("KAB_MIRROR_ETCD", mirror).env("KAB_MIRROR_KUBERNETES", mirror);
+    kab.env("KAB_NATS_SERVER", servers.nats.program);
+    kab.env("KAB_POSTGRES_BIN", servers.postgres.unwrap().initdb.parent().unwrap());
+    kab
+}
+
+const NEEDS_GO: &str = "needs Go to build etcd, kube-apiserver, but Go is not on PATH";
+
+#[test]
+fn requirements_are_shown_before_anything_starts() {
+    let sandbox = Sandbox::new();
+    let dry_run = |mirror: &str, system: &str| {
+        let args = ["run", "quickstart", "--system", system, "--dry-run"];
+        let output = without_go(&sandbox, mirror, &args).output().unwrap();
+        assert_exit(&output, 0);
+        String::from_utf8(output.stdout).unwrap()
+    };
+    assert!(dry_run("none", "naive").contains(NEEDS_GO));
+    assert!(dry_run("none", "conventional").contains("needs no root, no Go"));
+    let mirror = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", mirror.local_addr().unwrap());
+    assert!(dry_run(&url, "naive").contains("needs Go only if kab cannot download etcd"));
+
+    let mut kab = without_go(&sandbox, "none", &["run", "quickstart", "--out"]);
+    let output = kab.arg(sandbox.out()).output().unwrap();
+    assert_exit(&output, 4);
+    assert!(String::from_utf8_lossy(&output.stderr).contains(NEEDS_GO));
+    assert!(!sandbox.out().exists());
+}
+
+#[test]
+fn a_suite_lists_what_the_machine_cannot_run_and_resumes_it_later() {
+    let sandbox = Sandbox::new();
+    let (later, now) = (scenario(&sandbox, "later", 200, ""), scenario(&sandbox, "now", 200, ""));
+    let text = std::fs::read_to_string(&later).unwrap();
+    std::fs::write(&later, text.replace("conventional", "naive")).unwrap();
+    let name = suite(&sandbox, &[&later, &now]);
+    let out = sandbox.out();
+    let args = ["run", &name, "--out", out.to_str().unwrap()];
+    let output = without_go(&sandbox, "none", &args).output().unwrap();
+    assert_exit(&output, 3);
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let (before, after) = stderr.split_once("== 1 of 2").unwrap();
+    assert!(before.contains(NEEDS_GO) && after.contains("Not run: later. It needs"), "{stderr}");
+    assert!(out.join("now/report.html").exists() && !out.join("later").exists());
+    let pages = ["index.html", "matrix.md", "matrix.json", "junit.xml", "suite.json"];
+    let has_reason = || pages.map(|page| sandbox.read(page).contains(NEEDS_GO));
+    assert_eq!(has_reason(), [true; 5]);
+
+    assert_exit(&sandbox.output(&["resume", out.to_str().unwrap()]), 0);
+    assert_eq!(has_reason(), [false; 5]);
 }

@@ -26,4 +26,4 @@ mod secrets;
 pub mod servers;
 pub mod state;
 
-pub use host::{cgroup, disk};
+pub use host::{cgroup, disk, is_privileged};

@@ -42,3 +42,45 @@ impl Progress for Collected {
 
     fn bytes(&self, _: &str, _: u64, _: Option<u64>) {}
 }
+
+/// Runs `work` on its own thread, and forwards its messages. A download or build blocks for
+/// minutes, and the caller must still be able to react to a signal.
+pub async fn run_blocking<T: Send + 'static>(
+    progress: &dyn Progress,
+    work: impl FnOnce(&dyn Progress) -> T + Send + 'static,
+) -> T {
+    let (sender, mut messages) = tokio::sync::mpsc::unbounded_channel();
+    let task = tokio::task::spawn_blocking(move || work(&ChannelProgress(sender)));
+    while let Some(message) = messages.recv().await {
+        message.print(progress);
+    }
+    task.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
+}
+
+/// A progress message from the blocking thread.
+enum ProgressMessage {
+    Status(String),
+    Bytes(String, u64, Option<u64>),
+}
+
+impl ProgressMessage {
+    fn print(self, progress: &dyn Progress) {
+        match self {
+            Self::Status(text) => progress.status(&text),
+            Self::Bytes(what, done, total) => progress.bytes(&what, done, total),
+        }
+    }
+}
+
+struct ChannelProgress(tokio::sync::mpsc::UnboundedSender<ProgressMessage>);
+
+impl Progress for ChannelProgress {
+    fn status(&self, text: &str) {
+        // The receiver is dropped when the run is stopped.
+        let _ = self.0.send(ProgressMessage::Status(text.to_owned()));
+    }
+
+    fn bytes(&self, what: &str, done: u64, total: Option<u64>) {
+        let _ = self.0.send(ProgressMessage::Bytes(what.to_owned(), done, total));
+    }
+}

@@ -111,6 +111,7 @@ pub(crate) fn record(runs: &[&str]) -> SuiteRecord {
         scenario: name.into(),
         set: Vec::new(),
         seed: 1,
+        not_run: None,
     };
     SuiteRecord {
         schema_version: SchemaVersion(1),
@@ -190,7 +191,7 @@ fn a_comparison_of_databases_says_what_becomes_of_each_problem() {
     for expected in [
         "<h1>Does another database below the API server solve the problems?</h1>",
         "At least 1 % of writes take more than 25 ms.</a>",
-        "CPU time per request, of all servers",
+        "CPU time per acknowledged request, of all servers",
     ] {
         assert!(page.contains(expected), "{expected}");
     }

@@ -8,6 +8,7 @@ use kab_scenario::{Loaded, Plan};
 use serde_json::json;
 
 use super::one_run::{default_out, start_run, suggest_resume};
+use super::requirements::Requirements;
 use super::scenario_args::{load, seed};
 use super::{print, print_problems, problem_style, suite};
 use crate::args::Run;
@@ -26,12 +27,18 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     }
     let started = ClockAnchor::now();
     let Some((loaded, plan)) = load_and_plan(args)? else { return Ok(Exit::Usage) };
+    let name = &loaded.scenario.metadata.name;
+    let requirements = Requirements::of([(name, &plan)], &args.assets)?;
     if args.dry_run {
         print(&plan.describe())?;
+        print(&requirements.describe())?;
         return Ok(Exit::AsExpected);
     }
-    let out =
-        args.out.clone().unwrap_or_else(|| default_out(&loaded.scenario.metadata.name, &started));
+    if let Some(reason) = requirements.unmet(name) {
+        return Err(anyhow::anyhow!("cannot run {name}. {reason}")).or_exit(Exit::Environment);
+    }
+    requirements.announce();
+    let out = args.out.clone().unwrap_or_else(|| default_out(name, &started));
     let outcome = start_run(loaded, plan, out.clone(), args.cluster.lab()?, &args.assets);
     suggest_resume(&outcome, &out);
     outcome
@@ -53,6 +60,8 @@ fn operator_overrides(file: &str) -> anyhow::Result<[String; 2]> {
     let (Some(entity), Some(operator)) = (&spec.entity, &spec.operator) else {
         anyhow::bail!("{file} has no `operator`; write one with `kab init CRD --operator COMMAND`");
     };
+    let operator =
+        kab_scenario::model::Operator { source: Some(file.to_owned()), ..operator.clone() };
     Ok([format!("entity={}", json!(entity)), format!("operator={}", json!(operator))])
 }
 

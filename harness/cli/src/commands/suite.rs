@@ -1,4 +1,6 @@
 //! Runs, resumes and reports suites. The scenarios run one after another, and the front page is updated after each.
+//!
+//! A scenario that this machine cannot run is listed as not run, and counts as inconclusive.
 
 use std::path::Path;
 
@@ -13,6 +15,7 @@ use kab_scenario::describe::counted;
 use kab_scenario::{LoadedSuite, Plan, Problems, SuiteRun, load_suite};
 
 use super::one_run::{default_out, report_run, resume_run, start_run, suggest_resume};
+use super::requirements::Requirements;
 use super::scenario_args::{seed, source, with_workers};
 use super::{print, print_problems, problem_style};
 use crate::args::{AssetArgs, Resume, Run};
@@ -28,19 +31,30 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     let plans = suite.runs.iter().map(|run| Plan::new(&run.loaded, seed));
     let plans: Vec<_> = plans.collect::<Result<_, _>>().or_exit(Exit::Usage)?;
     let metadata = &suite.suite.metadata;
+    let names = suite.runs.iter().map(|run| &run.name);
+    let requirements = Requirements::of(names.zip(&plans), &args.assets)?;
     if args.dry_run {
         print(&format!("suite {}: {}\n", metadata.name, metadata.summary))?;
-        return print_plans(&suite.runs, &plans);
+        print_plans(&suite.runs, &plans)?;
+        print(&requirements.describe())?;
+        return Ok(Exit::AsExpected);
     }
+    requirements.announce();
     let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &started));
-    let record = record(&suite, started, seed);
+    let mut record = record(&suite, started, seed);
+    for entry in &mut record.runs {
+        entry.not_run = requirements.unmet(&entry.name);
+    }
     let folder = SuiteFolder::create(&out, &record).or_exit(Exit::Usage)?;
     let work = suite.runs.into_iter().zip(plans);
     let mut exits = Vec::new();
     let lab = args.cluster.lab()?;
     for (index, (run, plan)) in work.enumerate() {
         print_heading(index, &run.name, record.runs.len());
-        let outcome = start_run(run.loaded, plan, folder.run(&run.name), lab.clone(), &args.assets);
+        let outcome = match &record.runs[index].not_run {
+            Some(reason) => Ok(skip(reason)),
+            None => start_run(run.loaded, plan, folder.run(&run.name), lab.clone(), &args.assets),
+        };
         if !record_exit(&run.name, outcome, &mut exits) {
             break;
         }
@@ -78,11 +92,17 @@ fn entry(run: &SuiteRun, seed: u64) -> SuiteEntry {
         scenario: source(loaded),
         set: loaded.sets.clone(),
         seed,
+        not_run: None,
     }
 }
 
 fn print_heading(index: usize, name: &str, all: usize) {
     anstream::eprintln!("\n== {} of {all}: {name}", index + 1);
+}
+
+fn skip(reason: &str) -> Exit {
+    anstream::eprintln!("Not run. {reason}");
+    Exit::Inconclusive
 }
 
 /// Adds a run's exit code to `exits`. Returns false if the suite must stop: a signal stops it, a failed run does not.
@@ -105,6 +125,11 @@ fn finish(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Result<
             anstream::eprintln!("{sentence}");
         }
     }
+    for row in matrix.rows() {
+        if let Some(reason) = &row.not_run {
+            anstream::eprintln!("Not run: {}. {reason}", row.name);
+        }
+    }
     anstream::eprintln!("findings: {}", html.display());
     print(&folder.path().display().to_string())?;
     let worst = [Exit::Interrupted, Exit::Environment, Exit::Unexpected, Exit::Inconclusive];
@@ -115,7 +140,7 @@ fn finish(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Result<
     outcome
 }
 
-fn print_plans(runs: &[SuiteRun], plans: &[Plan]) -> Result<Exit, Failure> {
+fn print_plans(runs: &[SuiteRun], plans: &[Plan]) -> Result<(), Failure> {
     let width = runs.iter().map(|run| run.name.len()).max().unwrap_or(0);
     let mut part = "";
     for (run, plan) in runs.iter().zip(plans) {
@@ -132,8 +157,7 @@ fn print_plans(runs: &[SuiteRun], plans: &[Plan]) -> Result<Exit, Failure> {
     print(&format!(
         "\n{cells} cells in all, {}; starting a cluster takes more time in each cell",
         all.summary()
-    ))?;
-    Ok(Exit::AsExpected)
+    ))
 }
 
 /// Regenerates the reports and the front page of a stored suite.
@@ -151,12 +175,16 @@ pub fn report(path: &Path) -> Result<Exit, Failure> {
 
 /// Continues an unfinished suite, and keeps its completed runs.
 pub fn resume(args: &Resume) -> Result<Exit, Failure> {
-    let (folder, record) = SuiteFolder::open(&args.run).or_exit(Exit::Usage)?;
+    let (folder, mut record) = SuiteFolder::open(&args.run).or_exit(Exit::Usage)?;
     let mut exits = Vec::new();
-    for (index, entry) in record.runs.iter().enumerate() {
-        print_heading(index, &entry.name, record.runs.len());
+    let count = record.runs.len();
+    for index in 0..count {
+        let entry = &mut record.runs[index];
+        print_heading(index, &entry.name, count);
         let outcome = resume_entry(&folder, entry, args);
-        if !record_exit(&entry.name, outcome, &mut exits) {
+        let continues = record_exit(&entry.name, outcome, &mut exits);
+        folder.write_record(&record).or_exit(Exit::Environment)?;
+        if !continues {
             break;
         }
         render_matrix(&folder, &record).or_exit(Exit::Environment)?;
@@ -164,7 +192,11 @@ pub fn resume(args: &Resume) -> Result<Exit, Failure> {
     finish(&folder, &record, &exits)
 }
 
-fn resume_entry(folder: &SuiteFolder, entry: &SuiteEntry, args: &Resume) -> Result<Exit, Failure> {
+fn resume_entry(
+    folder: &SuiteFolder,
+    entry: &mut SuiteEntry,
+    args: &Resume,
+) -> Result<Exit, Failure> {
     let path = folder.run(&entry.name);
     let Ok(run) = RunFolder::open(&path) else { return start_entry(entry, &path, &args.assets) };
     let record = run.read_record().or_exit(Exit::Usage)?;
@@ -174,9 +206,13 @@ fn resume_entry(folder: &SuiteFolder, entry: &SuiteEntry, args: &Resume) -> Resu
     resume_run(&Resume { run: path, force: args.force, assets: args.assets.clone() })
 }
 
-/// Starts a run that the suite had not reached before it stopped.
-fn start_entry(entry: &SuiteEntry, out: &Path, assets: &AssetArgs) -> Result<Exit, Failure> {
+/// Starts a run that the suite had not reached, or could not run.
+fn start_entry(entry: &mut SuiteEntry, out: &Path, assets: &AssetArgs) -> Result<Exit, Failure> {
     let loaded = kab_scenario::load(&entry.scenario, &entry.set).or_exit(Exit::Usage)?;
     let plan = Plan::new(&loaded, entry.seed).or_exit(Exit::Usage)?;
-    start_run(loaded, plan, out.to_owned(), None, assets)
+    entry.not_run = Requirements::of([(&entry.name, &plan)], assets)?.unmet(&entry.name);
+    match &entry.not_run {
+        Some(reason) => Ok(skip(reason)),
+        None => start_run(loaded, plan, out.to_owned(), None, assets),
+    }
 }

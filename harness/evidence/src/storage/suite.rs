@@ -47,6 +47,9 @@ pub struct SuiteEntry {
     pub set: Vec<String>,
     /// The seed of all random choices.
     pub seed: u64,
+    /// Why the machine could not start this run, in full sentences.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub not_run: Option<String>,
 }
 
 /// The folder of a suite.
@@ -67,8 +70,12 @@ impl SuiteFolder {
             return Err(FolderError::Occupied(path.to_owned()));
         }
         let folder = Self(path.canonicalize().map_err(io_error("finding", path))?);
-        write_json(&folder.0.join("suite.json"), record)?;
+        folder.write_record(record)?;
         Ok(folder)
+    }
+
+    pub fn write_record(&self, record: &SuiteRecord) -> Result<(), FolderError> {
+        write_json(&self.0.join("suite.json"), record)
     }
 
     /// Opens an existing suite folder, and reads its record.

@@ -1,4 +1,4 @@
-//! Builds binaries from the Go modules that are embedded in kab.
+//! Builds binaries from Go modules, which are embedded in kab or published.
 //!
 //! This is the last resort: it takes minutes, but needs only Go modules and no release downloads.
 
@@ -129,37 +129,73 @@ pub(super) fn build(
     progress: &dyn Progress,
 ) -> Result<(PathBuf, String), BuildError> {
     let GoModule { name: program, description, build_time, files, tags, cgo } = module;
-    for (name, text) in files {
-        fs::write(folder.join(name), text)
-            .map_err(|source| BuildError::Sources { folder: folder.to_owned(), source })?;
+    let go = Go { program: go, folder, cgo };
+    let version = go.prepare(files)?;
+    progress.status(&format!("building {description} with {version}: {build_time}"));
+    // All builds use the same flags, so that they share Go's build cache.
+    let flags = ["build", "-trimpath", "-buildvcs=false", "-tags", tags, "-ldflags", ldflags];
+    go.run(&[&flags[..], &["-o", program, "."]].concat())?;
+    Ok((folder.join(program), format!("built from {program}/ with {version}")))
+}
+
+/// Like [`build`], for a published command. `go install` would reject modules with `replace`
+/// directives, such as etcd's.
+pub(super) fn build_published(
+    package: &str,
+    version: &str,
+    go: &Path,
+    folder: &Path,
+    progress: &dyn Progress,
+) -> Result<(PathBuf, String), BuildError> {
+    let go = Go { program: go, folder, cgo: false };
+    let go_version = go.prepare(&[("go.mod", "module kab.dev/tool\n\ngo 1.26.0\n")])?;
+    let source = format!("{package}@{version}");
+    progress.status(&format!(
+        "building {source} with {go_version}: the first build takes about a minute"
+    ));
+    go.run(&["get", &source])?;
+    go.run(&["build", "-buildvcs=false", "-o", "tool", package])?;
+    Ok((folder.join("tool"), format!("built from {source} with {go_version}")))
+}
+
+/// The `go` command in the folder of one build.
+struct Go<'a> {
+    program: &'a Path,
+    folder: &'a Path,
+    cgo: bool,
+}
+
+impl Go<'_> {
+    /// Writes the source files, and returns the version of Go, which their `go.mod` may raise.
+    fn prepare(&self, files: &[(&str, &str)]) -> Result<String, BuildError> {
+        for (name, text) in files {
+            fs::write(self.folder.join(name), text)
+                .map_err(|source| BuildError::Sources { folder: self.folder.to_owned(), source })?;
+        }
+        let version = self.run(&["env", "GOVERSION"])?.pop().unwrap_or_default();
+        min_version::GO
+            .check(&version)
+            .map_err(|reason| BuildError::GoTooOld { go: self.program.to_owned(), reason })?;
+        Ok(version)
     }
-    let supervisor = Supervisor::new()?;
-    let run = |args: &[&str]| -> Result<Vec<String>, BuildError> {
-        let log = folder.join(format!("go-{}.log", args[0]));
-        let spec = ChildSpec::new("go", go, log).args(args).dir(folder);
+
+    /// Returns the last lines of output.
+    fn run(&self, args: &[&str]) -> Result<Vec<String>, BuildError> {
+        let log = self.folder.join(format!("go-{}.log", args[0]));
+        let spec = ChildSpec::new("go", self.program, log).args(args).dir(self.folder);
         // The user's Go workspace or flags would change the result.
         let spec = spec.env("GOFLAGS", "").env("GOWORK", "off");
-        let spec = if cgo { spec } else { spec.env("CGO_ENABLED", "0") };
+        let spec = if self.cgo { spec } else { spec.env("CGO_ENABLED", "0") };
         // Otherwise the compiler spends up to half of its time on garbage collection.
         let spec = spec.env("GOGC", "off").env("GOMEMLIMIT", "1GiB");
+        let supervisor = Supervisor::new()?;
         let ended = supervisor.spawn(spec)?.wait();
         if ended.success() {
             return Ok(ended.log_tail);
         }
         let (command, exit) = (args.join(" "), ended.to_string());
         Err(BuildError::Failed { command, exit, log_tail: ended.log_tail })
-    };
-
-    // Runs in the module's folder, because its go.mod may select a newer toolchain.
-    let version = run(&["env", "GOVERSION"])?.pop().unwrap_or_default();
-    min_version::GO
-        .check(&version)
-        .map_err(|reason| BuildError::GoTooOld { go: go.to_owned(), reason })?;
-    progress.status(&format!("building {description} with {version}: {build_time}"));
-    // All builds use the same flags, so that they share Go's build cache.
-    let flags = ["build", "-trimpath", "-buildvcs=false", "-tags", tags, "-ldflags", ldflags];
-    run(&[&flags[..], &["-o", program, "."]].concat())?;
-    Ok((folder.join(program), format!("built from {program}/ with {version}")))
+    }
 }
 
 #[cfg(test)]

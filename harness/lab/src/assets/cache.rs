@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::file_info::FileInfoCache;
+use super::file_info::{FileInfoCache, readable_temp_file};
 use super::pins::Release;
 use crate::host::ARCH;
 use crate::progress::Progress;
@@ -130,7 +130,7 @@ impl CacheWriter<'_> {
         remove_if_exists(&self.cache.provenance_file(name))?;
         fs::rename(staged, &program)?;
         let provenance = Provenance { sha256: self.cache.file_info.sha256(&program)?, origin };
-        let mut file = tempfile::NamedTempFile::new_in(&self.cache.folder)?;
+        let mut file = readable_temp_file(&self.cache.folder)?;
         serde_json::to_writer_pretty(&mut file, &provenance)?;
         file.as_file().sync_all()?;
         file.persist(self.cache.provenance_file(name))?;

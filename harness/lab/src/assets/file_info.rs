@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -90,7 +90,7 @@ impl FileInfoCache {
     fn save(&self, entry: &Entry) {
         let save = || -> io::Result<()> {
             fs::create_dir_all(&self.0)?;
-            let mut file = tempfile::NamedTempFile::new_in(&self.0)?;
+            let mut file = readable_temp_file(&self.0)?;
             serde_json::to_writer(&mut file, entry)?;
             file.persist(self.entry_path(&entry.path))?;
             Ok(())
@@ -104,6 +104,11 @@ impl FileInfoCache {
         let name = hex(&Sha256::digest(file.as_os_str().as_encoded_bytes()));
         self.0.join(format!("{name}.json"))
     }
+}
+
+/// Creates a temporary file that other users can read, so that they can use or copy the cache.
+pub(super) fn readable_temp_file(folder: &Path) -> io::Result<tempfile::NamedTempFile> {
+    tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o644)).tempfile_in(folder)
 }
 
 fn stamp(file: &Path) -> io::Result<Stamp> {

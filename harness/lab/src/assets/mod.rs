@@ -1,44 +1,47 @@
 //! Finds, downloads or builds the third-party binaries ("assets") that a lab runs.
 //!
-//! [`Finder`] resolves the control plane, [`ServerFinder`] resolves PostgreSQL, NATS and kine, and
-//! [`go_tool`] builds command-line tools. All share one cache.
+//! [`Finder`] resolves the control plane, [`ServerFinder`] resolves PostgreSQL and NATS, and
+//! [`GoProgram`] the others. All share one cache.
 
 mod build;
 mod cache;
 mod download;
 mod file_info;
 mod finder;
-mod go_server;
-pub mod go_tool;
+mod go_program;
 mod min_version;
+mod mirrors;
 mod pins;
 mod postgres;
 mod probe;
+mod release_file;
 mod server_finder;
 mod servers;
 
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use kab_evidence::record::AssetRecord;
 
 pub use crate::host::xdg::default_cache;
 pub use build::BuildError;
 pub use download::RetryPolicy;
-pub use finder::{AssetError, Finder, Mirrors};
-pub use go_server::NATS_VERSION;
+pub use finder::{AssetError, Finder};
+pub use go_program::GoProgram;
 pub use min_version::Feature;
-pub use pins::{RELEASES, Release};
+pub use mirrors::Mirrors;
+pub use pins::{NATS_VERSION, RELEASES, Release};
 pub use postgres::POSTGRES_VERSION;
 pub use probe::Unusable;
-pub(crate) use probe::on_path;
 pub use server_finder::{PostgresPrograms, ServerError, ServerFinder};
 pub use servers::ServerPrograms;
 
-/// Rejects a `kind` binary that is too old.
-pub(crate) fn check_kind(program: &Path) -> Result<(), Unusable> {
-    let version = |line: &str| Some(line.strip_prefix("kind version ")?.trim().to_owned());
-    min_version::KIND.check(&probe::version_with("kind", program, &[], version)?)
+/// A binary that is neither installed nor cached.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Missing {
+    pub name: &'static str,
+    /// False if kab can only build it.
+    pub has_download: bool,
 }
 
 /// A component of the control plane.

@@ -1,4 +1,4 @@
-//! The supported Kubernetes and etcd releases, with the digests that their downloads must match.
+//! The releases that kab downloads, with the digests that their downloads must match.
 //!
 //! Sources of the digests:
 //!
@@ -7,6 +7,10 @@
 //!   of dl.k8s.io.
 //! - etcd: the release's SHA256SUMS, as quoted independently by kubernetes-sigs/kubespray
 //!   (`etcd_binary_checksums`) and openstack/kolla.
+//! - nats-server: the Dockerfile of the official Alpine image, in nats-io/nats-docker.
+//! - kind: the release's `.sha256sum` files, as quoted identically by several unrelated projects.
+//! - kine, and etcdutl for an etcd that the user installed: the release's checksum file, which kab
+//!   reads at each download.
 //! - Node images: the release notes of kind v0.33.0.
 //!
 //! To update a version, change it here and in `harness/lab/controlplane/` (see its README). Take
@@ -14,7 +18,27 @@
 //! `https://dl.k8s.io/VERSION/bin/linux/ARCH/PROGRAM.sha256`.
 
 use super::Component::{self, Apiserver, ControllerManager, Etcd};
+use super::mirrors::Site;
 use super::probe::minor_version;
+use super::release_file::{Checksum, ReleaseFile};
+
+/// The nats-server version that kab is tested with.
+pub const NATS_VERSION: &str = "v2.15.2";
+const NATS_DIGESTS: Digests = [
+    "67cb8e10bc6f0c4b47f75a728529a20953dbae2a4f9a4a52ae8517d65ae303ff",
+    "bc2c788dcbf2849af749564e06a0d48c19bced851f2d68a2e21c54d078949b28",
+];
+
+pub(super) const KIND_VERSION: &str = "v0.33.0";
+const KIND_DIGESTS: Digests = [
+    "aee6151561422756b764a4ae28e7f44cda5af5a9eead3cc9985112b1de8d8e0d",
+    "20022bee6cfcd5086cb7234d218e3454e6090022f2a8f55d1fa7fcf42c3867a2",
+];
+
+pub(super) const KINE_VERSION: &str = "v0.17.6";
+
+/// SHA-256 of a release file as it is served, in hex, for amd64 and arm64.
+type Digests = [&'static str; 2];
 
 /// A Kubernetes version, with the etcd version that its installers use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,8 +74,7 @@ pub const RELEASES: [Release; 4] = [
     },
 ];
 
-/// SHA-256 of a release file as it is served, in hex, for amd64 and arm64.
-const DIGESTS: [(&str, Component, [&str; 2]); 12] = [
+const DIGESTS: [(&str, Component, Digests); 12] = [
     (
         "v3.6.5",
         Etcd,
@@ -174,36 +197,69 @@ impl Release {
     }
 }
 
-/// The location and digest of a release file.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Pin {
-    /// Relative to the mirror's base URL.
-    pub path: String,
-    /// SHA-256 of the file as it is served, in hex.
-    pub sha256: String,
-    /// The file to extract, if the download is a `.tar.gz` archive.
-    pub member: Option<String>,
-}
-
 /// Returns the release file of `component` for `arch`, if its digest is pinned.
-pub(super) fn pin(release: Release, component: Component, arch: &str) -> Option<Pin> {
-    let version = release.version(component);
-    let pinned = DIGESTS.iter().find(|(of, what, _)| (*of, *what) == (version, component));
-    let arches = ["amd64", "arm64"].iter().position(|known| *known == arch);
-    let sha256 = pinned?.2[arches?].to_owned();
+pub(super) fn pin(release: Release, component: Component, arch: &str) -> Option<ReleaseFile> {
+    let (name, version) = (component.name(), release.version(component));
+    let checksum = component_digest(component, version, arch)?;
     Some(match component {
-        Etcd => {
-            let folder = format!("etcd-{version}-linux-{arch}");
-            Pin {
-                path: format!("{version}/{folder}.tar.gz"),
-                sha256,
-                member: Some(format!("{folder}/etcd")),
-            }
-        }
+        Etcd => in_etcd_archive(name, version, arch, checksum),
         Apiserver | ControllerManager => {
-            Pin { path: format!("{version}/bin/linux/{arch}/{component}"), sha256, member: None }
+            let path = format!("{version}/bin/linux/{arch}/{name}");
+            ReleaseFile { name, site: Site::KUBERNETES, path, checksum, member: None }
         }
     })
+}
+
+pub(super) fn etcdutl(version: &str, arch: &str) -> ReleaseFile {
+    let checksum = component_digest(Etcd, version, arch)
+        .unwrap_or_else(|| Checksum::ListedIn(format!("{version}/SHA256SUMS")));
+    in_etcd_archive("etcdutl", version, arch, checksum)
+}
+
+pub(super) fn nats(arch: &str) -> ReleaseFile {
+    let folder = format!("nats-server-{NATS_VERSION}-linux-{arch}");
+    ReleaseFile {
+        name: "nats-server",
+        site: Site::NATS,
+        path: format!("{NATS_VERSION}/{folder}.tar.gz"),
+        checksum: digest(NATS_DIGESTS, arch)
+            .unwrap_or_else(|| Checksum::ListedIn(format!("{NATS_VERSION}/SHA256SUMS"))),
+        member: Some(format!("{folder}/nats-server")),
+    }
+}
+
+pub(super) fn kind(arch: &str) -> ReleaseFile {
+    let path = format!("{KIND_VERSION}/kind-linux-{arch}");
+    let checksum = digest(KIND_DIGESTS, arch)
+        .unwrap_or_else(|| Checksum::ListedIn(format!("{path}.sha256sum")));
+    ReleaseFile { name: "kind", site: Site::KIND, path, checksum, member: None }
+}
+
+pub(super) fn kine(arch: &str) -> ReleaseFile {
+    let path = format!("{KINE_VERSION}/kine-{arch}");
+    let checksum = Checksum::ListedIn(format!("{KINE_VERSION}/sha256sum-{arch}.txt"));
+    ReleaseFile { name: "kine", site: Site::KINE, path, checksum, member: None }
+}
+
+fn in_etcd_archive(
+    name: &'static str,
+    version: &str,
+    arch: &str,
+    checksum: Checksum,
+) -> ReleaseFile {
+    let folder = format!("etcd-{version}-linux-{arch}");
+    let (path, member) = (format!("{version}/{folder}.tar.gz"), Some(format!("{folder}/{name}")));
+    ReleaseFile { name, site: Site::ETCD, path, checksum, member }
+}
+
+fn component_digest(component: Component, version: &str, arch: &str) -> Option<Checksum> {
+    let pinned = DIGESTS.iter().find(|(of, what, _)| (*of, *what) == (version, component))?;
+    digest(pinned.2, arch)
+}
+
+fn digest(digests: Digests, arch: &str) -> Option<Checksum> {
+    let index = ["amd64", "arm64"].iter().position(|known| *known == arch)?;
+    Some(Checksum::Pinned(digests[index].to_owned()))
 }
 
 #[cfg(test)]
@@ -219,9 +275,10 @@ mod tests {
                     let pin = pin(release, component, arch).unwrap();
                     let version = release.version(component);
                     assert!(pin.path.contains(arch) && pin.path.starts_with(version));
-                    assert_eq!(pin.sha256.len(), 64);
-                    assert!(pin.sha256.bytes().all(|b| b.is_ascii_hexdigit()));
-                    assert!(seen.insert(pin.sha256), "{component} {version} repeats a digest");
+                    let Checksum::Pinned(sha256) = pin.checksum else { panic!("{pin:?}") };
+                    assert_eq!(sha256.len(), 64);
+                    assert!(sha256.bytes().all(|b| b.is_ascii_hexdigit()));
+                    assert!(seen.insert(sha256), "{component} {version} repeats a digest");
                 }
                 assert_eq!(pin(release, component, "riscv64"), None);
             }

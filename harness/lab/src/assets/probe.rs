@@ -48,23 +48,21 @@ pub(super) fn version(
     leading_args: &[String],
     component: Component,
 ) -> Result<String, Unusable> {
-    version_with(component.name(), program, leading_args, |line| parse(component, line))
+    let args: Vec<_> = leading_args.iter().map(String::as_str).chain(["--version"]).collect();
+    version_with(component.name(), program, &args, |line| parse(component, line))
 }
 
-/// Runs `program --version`, and returns the first version that `parse` finds in a line of output.
+/// Runs `program`, and returns the first version that `parse` finds in a line of output.
 pub(super) fn version_with(
     component: &'static str,
     program: &Path,
-    leading_args: &[String],
+    args: &[&str],
     parse: impl Fn(&str) -> Option<String>,
 ) -> Result<String, Unusable> {
     let output_file = tempfile::NamedTempFile::new()?;
     let supervisor = Supervisor::new()?;
-    let child = supervisor.spawn(
-        ChildSpec::new(component, program, output_file.path())
-            .args(leading_args)
-            .args(["--version"]),
-    )?;
+    let child =
+        supervisor.spawn(ChildSpec::new(component, program, output_file.path()).args(args))?;
     let ended = child.wait_blocking(TIMEOUT).ok_or(Unusable::Timeout)?;
     if !ended.success() {
         let output = ended.log_tail.last().cloned().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The settings and errors shared by the searches for PostgreSQL, nats-server and kine.
+//! The settings and errors shared by the searches for all binaries outside the control plane.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -7,6 +7,7 @@ use std::path::PathBuf;
 
 use super::build::BuildError;
 use super::default_cache;
+use super::mirrors::Mirrors;
 use super::{Asset, AssetError};
 use crate::process::Account;
 
@@ -20,8 +21,7 @@ pub struct ServerFinder {
     /// Folders in `PATH` format. Also used to find Go.
     pub search_path: OsString,
     pub cache: PathBuf,
-    /// Whether PostgreSQL may be downloaded.
-    pub download: bool,
+    pub mirrors: Mirrors,
     /// The user that runs PostgreSQL. `None` means kab's own user.
     pub account: Option<Account>,
 }
@@ -49,18 +49,16 @@ pub enum ServerError {
     )]
     NoPostgres { reason: String },
     #[error(
-        "cannot find or build nats-server: {build}.\nDo one of these:\n  - install nats-server, so \
-         that it is on PATH;\n  - set KAB_NATS_SERVER to the binary;\n  - install Go 1.26 or later \
-         and run the command again;\n  - with docker or podman, run it in a container: `--servers \
-         containers`."
+        "cannot find, download, or build {name}.\n  download: {download}\n  build: {build}\nDo one \
+         of these:\n  - {}.",
+        remedies.join(";\n  - ")
     )]
-    NoNats { build: BuildError },
-    #[error(
-        "cannot find or build kine: {build}.\nDo one of these:\n  - install kine, so that it is on \
-         PATH;\n  - set KAB_KINE to the binary;\n  - install Go 1.26 or later and run the command \
-         again."
-    )]
-    NoKine { build: BuildError },
+    Unavailable {
+        name: &'static str,
+        download: String,
+        build: Box<BuildError>,
+        remedies: Vec<String>,
+    },
     #[error(
         "cannot use the cache {}: {source}; set KAB_CACHE to a folder with 200 MB free", cache.display())]
     Unwritable { cache: PathBuf, source: io::Error },
@@ -78,7 +76,7 @@ impl ServerFinder {
                 .collect(),
             search_path: set("PATH").unwrap_or_default(),
             cache: default_cache().ok_or(AssetError::NoCache)?,
-            download: set("KAB_MIRROR_POSTGRES").is_none_or(|value| value != "none"),
+            mirrors: Mirrors::from_env(),
             account: Account::unprivileged(),
         })
     }

@@ -1,9 +1,6 @@
-//! Resolves the binaries of PostgreSQL, nats-server and kine.
-//!
-//! The order is: environment variables, `PATH`, the cache, and finally a download (PostgreSQL) or a
-//! build with Go.
+//! Resolves PostgreSQL and nats-server, which always start together.
 
-use super::go_server::{KINE, NATS};
+use super::go_program::GoProgram;
 use super::server_finder::{PostgresPrograms, ServerError, ServerFinder};
 use super::{Asset, postgres};
 use crate::progress::Progress;
@@ -25,12 +22,7 @@ impl ServerFinder {
     ) -> Result<ServerPrograms, ServerError> {
         Ok(ServerPrograms {
             postgres: postgres.then(|| postgres::find(self, progress)).transpose()?,
-            nats: NATS.find(self, progress)?,
+            nats: GoProgram::nats().find(self, progress)?,
         })
-    }
-
-    /// Resolves kine, which serves etcd's API on top of another database. Blocks the thread.
-    pub fn find_kine(&self, progress: &dyn Progress) -> Result<Asset, ServerError> {
-        KINE.find(self, progress)
     }
 }

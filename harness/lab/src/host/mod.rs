@@ -35,6 +35,12 @@ pub fn host(folder: &Path) -> HostRecord {
     }
 }
 
+/// Returns true if kab may mount disks and enter namespaces. Root in an ordinary container may not.
+pub fn is_privileged() -> bool {
+    let sets = rustix::thread::capabilities(None);
+    sets.is_ok_and(|sets| sets.effective.contains(rustix::thread::CapabilitySet::SYS_ADMIN))
+}
+
 /// Returns the CPU model, or the part number on ARM, which reports no model name.
 fn model(cpus: &CpuInfo) -> Option<String> {
     let model = cpus.model_name(0).or_else(|| cpus.get_field(0, "CPU part"))?;

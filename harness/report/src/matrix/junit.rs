@@ -19,7 +19,8 @@ pub(super) fn junit(matrix: &Matrix) -> Result<String, ReportError> {
 fn cases(row: &Row) -> Vec<TestCase> {
     if row.cases.is_empty() {
         let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
-        status.set_message(row.gap().unwrap_or("no claim was evaluated"));
+        status
+            .set_message(row.not_run.as_deref().or(row.gap()).unwrap_or("no claim was evaluated"));
         return vec![TestCase::new(row.name.clone(), status)];
     }
     let case = |cell: &super::SystemResult| {
@@ -71,7 +72,8 @@ mod tests {
         let report = serde_json::from_value(json!({ "record": record, "risk": risk })).unwrap();
         let text = String::new;
         let (part, name, question, scenario) = (text(), text(), text(), text());
-        let entry = SuiteEntry { part, name, question, scenario, set: Vec::new(), seed: 1 };
+        let entry =
+            SuiteEntry { part, name, question, scenario, set: Vec::new(), seed: 1, not_run: None };
         let cases = cases(&Row::read(&entry, &Some(report)));
         let failed = |case: &TestCase| matches!(case.status, TestCaseStatus::NonSuccess { .. });
         assert_eq!(cases.iter().map(failed).collect::<Vec<_>>(), [false, true]);

@@ -154,6 +154,7 @@ fn comparison(out: &mut String, compared: &VersionComparison) -> std::fmt::Resul
 fn line(out: &mut String, matrix: &Matrix, row: &Row) -> std::fmt::Result {
     let (status, verdict) = row.status();
     write!(out, "| **{} {}**: {}", status.sign, escape(verdict), escape(row.heading()))?;
+    row.not_run.iter().try_for_each(|reason| write!(out, "<br>{}", escape(reason)))?;
     row.class_words().iter().try_for_each(|(name, _)| write!(out, " (*{name}*)"))?;
     let number = row.finding.as_ref().and_then(|found| found.number.as_ref());
     if let Some(what) = number.map(|number| &number.what) {

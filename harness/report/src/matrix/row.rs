@@ -52,6 +52,9 @@ pub struct Row {
     /// The scenario's first claim.
     pub statement: String,
     pub state: State,
+    /// Why the machine could not start the run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub not_run: Option<String>,
     /// The result of each system.
     pub cells: Vec<SystemResult>,
     /// Like `cells`, but for JUnit, where a claim without `problem` counts as an assertion.
@@ -133,7 +136,9 @@ impl Row {
             tone: Tone::Neutral,
             ..Self::default()
         };
-        let Some(Report { record, risk, thresholds }) = report else { return row };
+        let Some(Report { record, risk, thresholds }) = report else {
+            return Self { not_run: entry.not_run.clone(), ..row };
+        };
         row.thresholds.clone_from(thresholds);
         row.state = match &record.state {
             RunState::Complete => State::Complete,

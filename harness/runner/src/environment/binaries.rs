@@ -1,14 +1,16 @@
 //! Finds, downloads or builds the server binaries for all cells, before the first cell starts.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 use kab_backend::defect::{Defect, Defects};
 use kab_lab::assets::{
-    Asset, Assets, Feature, Finder, Release, ServerError, ServerFinder, ServerPrograms,
+    Asset, Assets, Feature, Finder, GoProgram, Missing, Release, ServerError, ServerFinder,
+    ServerPrograms,
 };
-use kab_lab::progress::Progress;
+use kab_lab::progress::{Progress, run_blocking};
 use kab_lab::servers::Images;
-use kab_scenario::model::{Cluster, EtcdMinor, Minor, System};
+use kab_scenario::model::{Cluster, EtcdMinor, Maintenance, Minor, System, Verb};
 use kab_scenario::plan::Cell;
 
 use crate::environment::images;
@@ -25,6 +27,8 @@ pub struct Binaries {
     pub servers: Option<ServerPrograms>,
     /// The etcd API for other datastores, if a cell needs it.
     pub kine: Option<Asset>,
+    /// Empty unless a step needs it.
+    pub etcdutl: BTreeMap<Versions, PathBuf>,
 }
 
 /// The versions that a cell requests; `None` means the default.
@@ -39,12 +43,14 @@ impl Versions {
         Self { kubernetes: cluster.kubernetes, etcd: cluster.etcd.version }
     }
 
-    /// Configures `finder` for these versions.
-    fn select(self, finder: &mut Finder) {
+    /// Returns a copy of `finder` for these versions.
+    fn select(self, finder: &Finder) -> Finder {
+        let mut finder = finder.clone();
         let release = self.kubernetes.and_then(|minor| Release::of(minor.name()));
         finder.exact = release.is_some();
         finder.release = release.unwrap_or(Release::DEFAULT);
         finder.etcd_of = self.etcd.and_then(|minor| finder.release.with_etcd(minor.name()));
+        finder
     }
 }
 
@@ -56,57 +62,113 @@ pub async fn find(
     todo: impl Fn(&Cell) -> bool,
 ) -> Result<Option<Binaries>, RunError> {
     let cells: Vec<_> = request.plan.cells.iter().filter(|cell| todo(cell)).collect();
-    let conventional = |cell: &&Cell| cell.system == System::Conventional;
-    let local = |cell: &&Cell| cell.spec.cluster.provider.is_local();
-    let planes = cells.iter().filter(|cell| !conventional(cell) && local(cell));
-    let versions: BTreeSet<_> =
-        planes.clone().map(|cell| Versions::of(&cell.spec.cluster)).collect();
-    let kine = planes.clone().any(|cell| !cell.spec.cluster.datastore.is_etcd());
-    let needs_datastore = |cell: &&Cell| cell.spec.cluster.datastore.is_server();
-    let servers = cells.iter().copied().filter(|cell| conventional(cell) || needs_datastore(cell));
-    let mut servers = servers.filter(|cell| cell.spec.servers.run_in.is_processes());
-    let images = servers.next().map(|cell| images(&cell.spec.servers));
-    // Servers in containers cannot have separate disks.
-    let disks = cells.iter().any(|cell| cell.spec.cluster.disk.is_some());
-    let controllers = cells.iter().any(|cell| cell.spec.cluster.controller_manager.is_some());
-    // A download or build blocks for minutes. It gets its own thread, so that it can be
-    // interrupted.
-    let (sender, mut messages) = tokio::sync::mpsc::unbounded_channel();
-    let mut finder = request.finder.clone();
-    finder.features.extend(cells.iter().copied().filter(local).flat_map(features));
-    let find = move || -> Result<Binaries, RunError> {
-        let forward = ChannelProgress(sender);
-        let mut assets = Vec::new();
-        for versions in versions {
-            versions.select(&mut finder);
-            assets.push((versions, finder.find(controllers, &forward)?));
-        }
-        let given = kab_lab::servers::external_postgres_url().is_some();
+    let wanted = Wanted::by(&cells, &request.finder);
+    tokio::select! {
+        biased;
+        () = stop.wait() => Ok(None),
+        found = run_blocking(progress, move |progress| wanted.find(progress)) => found.map(Some),
+    }
+}
+
+/// Which binaries some cells run.
+pub(super) struct Wanted {
+    finder: Finder,
+    control_planes: BTreeSet<Versions>,
+    controller_manager: bool,
+    etcdutl: bool,
+    kine: bool,
+    /// PostgreSQL and NATS as processes.
+    servers: bool,
+    /// Images that may replace these two binaries.
+    fallback: Option<Images>,
+}
+
+impl Wanted {
+    pub(super) fn by(cells: &[&Cell], finder: &Finder) -> Self {
+        let all = || cells.iter().copied();
+        let local = || all().filter(|cell| cell.spec.cluster.provider.is_local());
+        let planes = || local().filter(|cell| cell.system.has_apiserver());
         let servers =
-            images.map(|images| find_servers(!given, disks, &images, &forward)).transpose()?;
-        let kine = match kine {
-            true => Some(ServerFinder::from_env()?.find_kine(&forward)?),
-            false => None,
-        };
-        Ok(Binaries { assets, servers: servers.flatten(), kine })
-    };
-    let mut finding = tokio::task::spawn_blocking(find);
-    loop {
-        tokio::select! {
-            biased;
-            () = stop.wait() => return Ok(None),
-            Some(message) = messages.recv() => message.print(progress),
-            found = &mut finding => {
-                while let Ok(message) = messages.try_recv() {
-                    message.print(progress);
-                }
-                return match found {
-                    Ok(binaries) => Ok(Some(binaries?)),
-                    Err(panic) => std::panic::resume_unwind(panic.into_panic()),
-                };
-            }
+            all().find(|cell| uses_servers(cell) && cell.spec.servers.run_in.is_processes());
+        // Servers in containers cannot have separate disks.
+        let disks = all().any(|cell| cell.spec.cluster.disk.is_some());
+        let mut steps = planes().flat_map(|cell| &cell.spec.steps);
+        let mut finder = finder.clone();
+        finder.features.extend(local().flat_map(features));
+        Self {
+            finder,
+            control_planes: planes().map(|cell| Versions::of(&cell.spec.cluster)).collect(),
+            controller_manager: all().any(|cell| cell.spec.cluster.controller_manager.is_some()),
+            etcdutl: steps.any(|step| step.verb == Verb::Etcd(Maintenance::RestoreBumped)),
+            kine: planes().any(|cell| !cell.spec.cluster.datastore.is_etcd()),
+            servers: servers.is_some(),
+            fallback: servers.filter(|_| !disks).map(|cell| images(&cell.spec.servers)),
         }
     }
+
+    /// Returns the Go programs that kab would have to download or build.
+    pub(super) fn missing(&self, others: &ServerFinder) -> BTreeSet<Missing> {
+        let mut missing = BTreeSet::new();
+        for versions in &self.control_planes {
+            let finder = versions.select(&self.finder);
+            missing.extend(finder.missing(self.controller_manager));
+            if self.etcdutl {
+                missing.extend(GoProgram::etcdutl(&finder.etcd_version()).missing(others));
+            }
+        }
+        if self.kine {
+            missing.extend(GoProgram::kine().missing(others));
+        }
+        if self.servers {
+            let nats = GoProgram::nats().missing(others);
+            missing.extend(nats.filter(|nats| nats.has_download || !self.can_use_containers()));
+        }
+        missing
+    }
+
+    fn find(&self, progress: &dyn Progress) -> Result<Binaries, RunError> {
+        let others = ServerFinder::from_env()?;
+        let (mut assets, mut etcdutl) = (Vec::new(), BTreeMap::new());
+        for &versions in &self.control_planes {
+            let found = versions.select(&self.finder).find(self.controller_manager, progress)?;
+            if self.etcdutl {
+                let tool = GoProgram::etcdutl(&found.etcd.version).find(&others, progress)?;
+                etcdutl.insert(versions, tool.program);
+            }
+            assets.push((versions, found));
+        }
+        let servers = if self.servers { self.find_servers(&others, progress)? } else { None };
+        let kine = self.kine.then(|| GoProgram::kine().find(&others, progress)).transpose()?;
+        Ok(Binaries { assets, servers, kine, etcdutl })
+    }
+
+    /// Finds PostgreSQL and NATS. Returns `None` to fall back to containers.
+    fn find_servers(
+        &self,
+        finder: &ServerFinder,
+        progress: &dyn Progress,
+    ) -> Result<Option<ServerPrograms>, ServerError> {
+        match finder.find(kab_lab::servers::external_postgres_url().is_none(), progress) {
+            Err(error @ (ServerError::NoPostgres { .. } | ServerError::Unavailable { .. }))
+                if self.can_use_containers() =>
+            {
+                // Omit the installation advice after the first line.
+                let why = error.to_string().lines().next().unwrap_or_default().to_owned();
+                progress.status(&format!("{why} Both servers run in containers instead"));
+                Ok(None)
+            }
+            found => found.map(Some),
+        }
+    }
+
+    fn can_use_containers(&self) -> bool {
+        self.fallback.as_ref().is_some_and(Images::are_available)
+    }
+}
+
+/// Returns true if `cell` starts PostgreSQL and NATS.
+pub(super) fn uses_servers(cell: &Cell) -> bool {
+    cell.system == System::Conventional || cell.spec.cluster.datastore.is_server()
 }
 
 /// Returns the version-dependent control plane features that `cell` needs.
@@ -120,53 +182,4 @@ fn features(cell: &Cell) -> impl Iterator<Item = Feature> {
         (hardened, Feature::Hardening),
     ];
     needed.into_iter().filter_map(|(needed, feature)| needed.then_some(feature))
-}
-
-/// Finds PostgreSQL and NATS. Returns `None` to fall back to containers if a binary is missing,
-/// `images` are present, and no separate `disks` are needed.
-fn find_servers(
-    postgres: bool,
-    disks: bool,
-    images: &Images,
-    progress: &dyn Progress,
-) -> Result<Option<ServerPrograms>, ServerError> {
-    match ServerFinder::from_env()?.find(postgres, progress) {
-        Err(error @ (ServerError::NoPostgres { .. } | ServerError::NoNats { .. }))
-            if !disks && images.are_available() =>
-        {
-            // Omit the installation advice after the first line.
-            let why = error.to_string().lines().next().unwrap_or_default().to_owned();
-            progress.status(&format!("{why} Both servers run in containers instead"));
-            Ok(None)
-        }
-        found => found.map(Some),
-    }
-}
-
-/// A progress message from the blocking thread.
-enum ProgressMessage {
-    Status(String),
-    Bytes(String, u64, Option<u64>),
-}
-
-impl ProgressMessage {
-    fn print(self, progress: &dyn Progress) {
-        match self {
-            Self::Status(text) => progress.status(&text),
-            Self::Bytes(what, done, total) => progress.bytes(&what, done, total),
-        }
-    }
-}
-
-struct ChannelProgress(tokio::sync::mpsc::UnboundedSender<ProgressMessage>);
-
-impl Progress for ChannelProgress {
-    fn status(&self, text: &str) {
-        // The receiver is dropped when the run is stopped.
-        let _ = self.0.send(ProgressMessage::Status(text.to_owned()));
-    }
-
-    fn bytes(&self, what: &str, done: u64, total: Option<u64>) {
-        let _ = self.0.send(ProgressMessage::Bytes(what.to_owned(), done, total));
-    }
 }

@@ -33,11 +33,9 @@ pub async fn run(
             cluster.track_processes();
         }
         Maintenance::RestoreBumped => {
-            let version = cluster.local().map(|local| local.conditions().versions["etcd"].clone());
-            let etcdutl = kab_lab::assets::go_tool::etcdutl(&version.unwrap_or_default());
-            let etcdutl = etcdutl.find(cluster.supervisor, recorder.progress).await;
-            let etcdutl = etcdutl.map_err(StepError::Condition)?;
-            local.restore(cluster.supervisor, Some(&etcdutl)).await?;
+            let missing = "internal error: etcdutl was not resolved; please report it";
+            let etcdutl = cluster.etcdutl.ok_or_else(|| StepError::Condition(missing.into()))?;
+            local.restore(cluster.supervisor, Some(etcdutl)).await?;
             cluster.track_processes();
         }
         Maintenance::MoveLeader => local.move_leader().await.map_err(LabError::from)?,

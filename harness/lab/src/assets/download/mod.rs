@@ -1,4 +1,4 @@
-//! Downloads files over unreliable networks: retries, resumes, and verifies a pinned SHA-256.
+//! Downloads files over unreliable networks: retries, resumes, and verifies a SHA-256.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Write};
@@ -44,8 +44,8 @@ pub enum DownloadError {
     Stalled { url: String, stall: Duration, done: u64 },
     #[error("cannot download {url}: the connection ended after {done} bytes: {reason}")]
     Disconnected { url: String, done: u64, reason: String },
-    #[error("cannot use the download {url}: its SHA-256 is {found}, not the pinned {pinned}")]
-    Digest { url: String, pinned: String, found: String },
+    #[error("cannot use the download {url}: its SHA-256 is {found}, not the expected {expected}")]
+    Digest { url: String, expected: String, found: String },
     #[error("cannot unpack {url}: it does not contain {member}")]
     Member { url: String, member: String },
     #[error("{action} {} failed: {source}", path.display())]
@@ -98,8 +98,8 @@ pub(super) fn download(
             return Ok(());
         }
         fs::remove_file(target.partial).map_err(io_error("removing", target.partial))?;
-        let (url, pinned) = (target.url.to_owned(), target.sha256.to_owned());
-        let error = DownloadError::Digest { url, pinned, found };
+        let (url, expected) = (target.url.to_owned(), target.sha256.to_owned());
+        let error = DownloadError::Digest { url, expected, found };
         if !resumed {
             return Err(error);
         }
@@ -107,6 +107,27 @@ pub(super) fn download(
         progress.status(&format!("{error}; retrying from the start"));
         resumed = false;
     }
+}
+
+/// Downloads a small text file, such as a list of checksums.
+pub(super) fn download_text(url: &str, retry: RetryPolicy) -> Result<String, DownloadError> {
+    let http = http(retry);
+    let attempt = || {
+        let mut response = get(&http, url, 0, retry)?;
+        let (url, status) = (url.to_owned(), response.status());
+        if status != StatusCode::OK {
+            return Err(DownloadError::Status { url, status });
+        }
+        let text = response.body_mut().read_to_string();
+        text.map_err(|error| DownloadError::Unreachable { url, reason: error.to_string() })
+    };
+    for _ in 1..retry.attempts {
+        match attempt() {
+            Err(error) if error.is_transient() => {}
+            result => return result,
+        }
+    }
+    attempt()
 }
 
 fn http(retry: RetryPolicy) -> ureq::Agent {
@@ -126,6 +147,29 @@ fn http(retry: RetryPolicy) -> ureq::Agent {
         .into()
 }
 
+/// Requests a file from byte `offset` on.
+fn get(
+    http: &ureq::Agent,
+    url: &str,
+    offset: u64,
+    retry: RetryPolicy,
+) -> Result<http::Response<ureq::Body>, DownloadError> {
+    let mut request = http.get(url);
+    if offset > 0 {
+        request = request.header(header::RANGE, format!("bytes={offset}-"));
+    }
+    let url = url.to_owned();
+    request.call().map_err(|error| match error {
+        ureq::Error::Timeout(ureq::Timeout::RecvResponse | ureq::Timeout::PerRead) => {
+            DownloadError::Stalled { url, stall: retry.stall, done: offset }
+        }
+        ureq::Error::Io(e) if e.kind() == io::ErrorKind::UnexpectedEof => {
+            DownloadError::Disconnected { url, done: offset, reason: e.to_string() }
+        }
+        other => DownloadError::Unreachable { url, reason: other.to_string() },
+    })
+}
+
 /// Makes one attempt: requests the missing range and appends it.
 fn fetch(
     http: &ureq::Agent,
@@ -135,19 +179,7 @@ fn fetch(
 ) -> Result<(), DownloadError> {
     let url = || target.url.to_owned();
     let offset = length(target.partial);
-    let mut request = http.get(target.url);
-    if offset > 0 {
-        request = request.header(header::RANGE, format!("bytes={offset}-"));
-    }
-    let response = request.call().map_err(|error| match error {
-        ureq::Error::Timeout(ureq::Timeout::RecvResponse | ureq::Timeout::PerRead) => {
-            DownloadError::Stalled { url: url(), stall: retry.stall, done: offset }
-        }
-        ureq::Error::Io(e) if e.kind() == io::ErrorKind::UnexpectedEof => {
-            DownloadError::Disconnected { url: url(), done: offset, reason: e.to_string() }
-        }
-        other => DownloadError::Unreachable { url: url(), reason: other.to_string() },
-    })?;
+    let response = get(http, target.url, offset, retry)?;
     let status = response.status();
     let start = match status {
         StatusCode::PARTIAL_CONTENT if begins_at(response.headers(), offset) => offset,

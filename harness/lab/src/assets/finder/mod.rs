@@ -4,17 +4,19 @@
 //! build with Go.
 
 use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::{env, io};
 
 use super::build::{self, BuildError, GoModule, control_plane};
 use super::cache::{Cache, CacheWriter, Provenance};
-use super::download::{DownloadRequest, RetryPolicy, download, unpack};
-use super::pins::{Pin, Release, pin};
-use super::probe::{self, Unusable, is_executable, make_executable, minor_version};
-use super::{Asset, Assets, Component, Feature, default_cache};
+use super::download::RetryPolicy;
+use super::mirrors::Mirrors;
+use super::pins::{Release, pin};
+use super::probe::{self, Unusable, is_executable, minor_version};
+use super::release_file::ReleaseFile;
+use super::{Asset, Assets, Component, Feature, Missing, default_cache};
 use crate::host::ARCH;
-use crate::progress::Progress;
+use crate::progress::{Progress, Silent};
 
 /// Settings for finding the control plane binaries.
 #[derive(Debug, Clone)]
@@ -38,41 +40,6 @@ pub struct Finder {
     pub features: Vec<Feature>,
 }
 
-/// Base URLs for downloads. `None` disables the download.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Mirrors {
-    /// Serves `v1.36.3/bin/linux/amd64/kube-apiserver`.
-    pub kubernetes: Option<String>,
-    /// Serves `v3.6.8/etcd-v3.6.8-linux-amd64.tar.gz`.
-    pub etcd: Option<String>,
-}
-
-impl Mirrors {
-    /// No downloads at all.
-    pub const NONE: Self = Self { kubernetes: None, etcd: None };
-
-    /// Reads `$KAB_MIRROR_KUBERNETES` and `$KAB_MIRROR_ETCD`, which default to the official sites.
-    /// The value `none` disables the download.
-    pub fn from_env() -> Self {
-        let mirror = |name, official: &str| match env::var(name) {
-            Ok(none) if none == "none" => None,
-            Ok(base) if !base.is_empty() => Some(base),
-            _ => Some(official.to_owned()),
-        };
-        Self {
-            kubernetes: mirror("KAB_MIRROR_KUBERNETES", "https://dl.k8s.io"),
-            etcd: mirror("KAB_MIRROR_ETCD", "https://github.com/etcd-io/etcd/releases/download"),
-        }
-    }
-
-    fn base(&self, component: Component) -> Option<&str> {
-        match component {
-            Component::Etcd => self.etcd.as_deref(),
-            Component::Apiserver | Component::ControllerManager => self.kubernetes.as_deref(),
-        }
-    }
-}
-
 /// An error from resolving a control plane binary.
 #[derive(Debug, thiserror::Error)]
 pub enum AssetError {
@@ -87,8 +54,8 @@ pub enum AssetError {
         "cannot find, download, or build {component}.\n  download: {download}\n  build: \
          {build}\nDo one of these:\n  - install Go 1.26 or later (https://go.dev/dl) and run the \
          command again;\n  - set KUBEBUILDER_ASSETS to a folder that contains etcd and \
-         kube-apiserver;\n - set KAB_MIRROR_KUBERNETES and KAB_MIRROR_ETCD to mirrors of \
-         https://dl.k8s.io and of\n https://github.com/etcd-io/etcd/releases/download that this \
+         kube-apiserver;\n  - set KAB_MIRROR_KUBERNETES and KAB_MIRROR_ETCD to mirrors of \
+         https://dl.k8s.io and of\n    https://github.com/etcd-io/etcd/releases/download that this \
          machine can reach."
     )]
     Unavailable { component: Component, download: String, build: BuildError },
@@ -119,20 +86,7 @@ impl Finder {
         controller_manager: bool,
         progress: &dyn Progress,
     ) -> Result<Assets, AssetError> {
-        let find = |component| {
-            let other = self.etcd_of.filter(|_| component == Component::Etcd);
-            let release = other.unwrap_or(self.release);
-            Search {
-                finder: self,
-                release,
-                exact: self.exact || other.is_some(),
-                cache: Cache::new(&self.cache, release),
-                component,
-                pin: pin(release, component, ARCH),
-                progress,
-            }
-            .run()
-        };
+        let find = |component| self.search(component, progress).run();
         // Comes first, because its build also contains the other components.
         let controller_manager =
             controller_manager.then(|| find(Component::ControllerManager)).transpose()?;
@@ -141,6 +95,45 @@ impl Finder {
             apiserver: find(Component::Apiserver)?,
             controller_manager,
         })
+    }
+
+    /// Returns the binaries that [`Self::find`] would have to download or build.
+    pub fn missing(&self, controller_manager: bool) -> Vec<Missing> {
+        let manager = controller_manager.then_some(Component::ControllerManager);
+        let components = [Component::Etcd, Component::Apiserver].into_iter().chain(manager);
+        components
+            .map(|component| self.search(component, &Silent))
+            .filter(|search| matches!(search.present(), Ok(None)))
+            .map(|search| Missing {
+                name: search.component.name(),
+                has_download: search.pin.is_some_and(|file| self.mirrors.is_enabled(file.site)),
+            })
+            .collect()
+    }
+
+    /// Returns the version of the etcd that [`Self::find`] would return.
+    pub fn etcd_version(&self) -> String {
+        let search = self.search(Component::Etcd, &Silent);
+        let present = search.present().ok().flatten();
+        present.map_or_else(|| search.release.etcd.to_owned(), |etcd| etcd.version)
+    }
+
+    pub fn has_go(&self) -> bool {
+        probe::on_path("go", &self.search_path).is_some()
+    }
+
+    fn search<'a>(&'a self, component: Component, progress: &'a dyn Progress) -> Search<'a> {
+        let other = self.etcd_of.filter(|_| component == Component::Etcd);
+        let release = other.unwrap_or(self.release);
+        Search {
+            finder: self,
+            release,
+            exact: self.exact || other.is_some(),
+            cache: Cache::new(&self.cache, release),
+            component,
+            pin: pin(release, component, ARCH),
+            progress,
+        }
     }
 }
 
@@ -152,16 +145,13 @@ struct Search<'a> {
     cache: Cache,
     component: Component,
     /// The release file, if one is pinned.
-    pin: Option<Pin>,
+    pin: Option<ReleaseFile>,
     progress: &'a dyn Progress,
 }
 
 impl Search<'_> {
     fn run(&self) -> Result<Asset, AssetError> {
-        if let Some(asset) = self.given()? {
-            return Ok(asset);
-        }
-        if let Some(asset) = self.installed().or_else(|| self.cached()) {
+        if let Some(asset) = self.present()? {
             return Ok(asset);
         }
         let failed = |source| AssetError::Cache { cache: self.finder.cache.clone(), source };
@@ -174,12 +164,19 @@ impl Search<'_> {
             Ok(asset) => return Ok(asset),
             Err(reason) => reason,
         };
-        self.progress.status(&format!("{download}; building it instead"));
+        if self.finder.has_go() {
+            self.progress.status(&format!("{download}; building {} instead", self.component));
+        }
         self.build(&writer).map_err(|build| AssetError::Unavailable {
             component: self.component,
             download,
             build,
         })
+    }
+
+    /// Searches this machine only.
+    fn present(&self) -> Result<Option<Asset>, AssetError> {
+        Ok(self.given()?.or_else(|| self.installed()).or_else(|| self.cached()))
     }
 
     /// Searches the user's paths. An unusable binary there is an error, and is never skipped.
@@ -277,46 +274,20 @@ impl Search<'_> {
     /// Downloads the component into the cache. The error is a message for the user.
     fn download(&self, writer: &CacheWriter<'_>) -> Result<Asset, String> {
         let component = self.component;
-        let Some(base) = self.finder.mirrors.base(component) else {
-            return Err(format!("downloads of {component} are disabled"));
-        };
-        let Some(pin) = &self.pin else {
+        let Some(file) = &self.pin else {
             return Err(format!("kab has no pinned digest of {component} for {ARCH}"));
         };
-        let url = format!("{}/{}", base.trim_end_matches('/'), pin.path);
-        self.progress.status(&format!("downloading {url}"));
-        let partial = writer.partial(&pin.sha256);
-        let wanted = DownloadRequest {
-            name: component.name(),
-            url: &url,
-            sha256: &pin.sha256,
-            partial: &partial,
-        };
-        download(wanted, self.finder.retry, self.progress).map_err(|e| e.to_string())?;
-        self.install(writer, &url, &partial, pin.member.as_deref()).map_err(|e| e.to_string())
-    }
-
-    fn install(
-        &self,
-        writer: &CacheWriter<'_>,
-        url: &str,
-        partial: &Path,
-        member: Option<&str>,
-    ) -> Result<Asset, Box<dyn std::error::Error>> {
-        let work_dir = writer.work_dir()?;
-        let program = work_dir.path().join(self.component.name());
-        match member {
-            Some(member) => {
-                unpack(partial, url, member, &program)?;
-                std::fs::remove_file(partial)?;
-            }
-            None => std::fs::rename(partial, &program)?,
-        }
-        make_executable(&program)?;
-        probe::version(&program, &[], self.component)?;
-        let origin = format!("downloaded from {url}");
-        let (program, provenance) = writer.put(self.component.name(), &program, origin)?;
-        Ok(self.asset(program, vec![], provenance.origin)?)
+        let Finder { mirrors, retry, .. } = self.finder;
+        let (program, provenance) = file
+            .install(
+                mirrors,
+                *retry,
+                writer,
+                |new| probe::version(new, &[], component),
+                self.progress,
+            )
+            .map_err(|error| error.to_string())?;
+        self.asset(program, vec![], provenance.origin).map_err(|error| error.to_string())
     }
 
     fn build(&self, writer: &CacheWriter<'_>) -> Result<Asset, BuildError> {

@@ -11,6 +11,8 @@ use std::time::Duration;
 use sha2::{Digest, Sha256};
 
 use super::*;
+use crate::assets::mirrors::Site;
+use crate::assets::release_file::Checksum;
 use crate::digest::hex;
 use crate::progress::{Collected, Silent};
 
@@ -51,11 +53,8 @@ impl Fixture {
         file
     }
 
-    fn search<'a>(&'a self, pin: Option<Pin>, progress: &'a dyn Progress) -> Search<'a> {
-        let Finder { release, exact, .. } = self.finder;
-        let cache = Cache::new(&self.finder.cache, release);
-        let component = Component::Etcd;
-        Search { finder: &self.finder, release, exact, cache, component, pin, progress }
+    fn search<'a>(&'a self, pin: Option<ReleaseFile>, progress: &'a dyn Progress) -> Search<'a> {
+        Search { pin, ..self.finder.search(Component::Etcd, progress) }
     }
 
     fn find(&self, progress: &dyn Progress) -> Result<Asset, AssetError> {
@@ -183,7 +182,7 @@ fn uses_untested_version_with_notice() {
 
 #[test]
 fn not_found_error_lists_remedies() {
-    let error = Fixture::new().find(&Silent).unwrap_err().to_string();
+    let error = Fixture::new().finder.find(false, &Silent).unwrap_err().to_string();
     for hint in
         ["Go 1.26", "KUBEBUILDER_ASSETS", "KAB_MIRROR_ETCD", "are disabled", "Go is not on PATH"]
     {
@@ -240,6 +239,11 @@ fn a_failed_build_shows_the_end_of_its_log_and_leaves_nothing() {
     assert_eq!(fixture.find(&Silent).unwrap().origin, "built from controlplane/ with go1.99");
 }
 
+fn etcd_file(sha256: String) -> ReleaseFile {
+    let (path, checksum) = ("v9/etcd".into(), Checksum::Pinned(sha256));
+    ReleaseFile { name: "etcd", site: Site::ETCD, path, checksum, member: None }
+}
+
 /// Serves `file`, delaying each response until `begin` receives a message. Returns the base URL and
 /// a channel with one message per request.
 fn server(file: Vec<u8>, begin: mpsc::Receiver<()>) -> (String, mpsc::Receiver<()>) {
@@ -274,10 +278,10 @@ impl Progress for Forward {
 fn concurrent_searches_download_once() {
     let mut fixture = Fixture::new();
     let program = format!("#!/bin/sh\n{ETCD}\n").into_bytes();
-    let pin = Pin { path: "v9/etcd".into(), sha256: hex(&Sha256::digest(&program)), member: None };
+    let pin = etcd_file(hex(&Sha256::digest(&program)));
     let (begin, gate) = mpsc::channel();
     let (base, requests) = server(program, gate);
-    fixture.finder.mirrors.etcd = Some(format!("{base}/"));
+    fixture.finder.mirrors = Mirrors::only(Site::ETCD, &format!("{base}/"));
     let (sender, messages) = mpsc::channel();
     let reporters = [Forward(sender.clone()), Forward(sender)];
 
@@ -306,13 +310,13 @@ fn a_download_that_fails_falls_back_on_the_build() {
     let (begin, gate) = mpsc::channel();
     begin.send(()).unwrap();
     let (base, _asked) = server(b"something else".to_vec(), gate);
-    fixture.finder.mirrors.etcd = Some(base.clone());
-    let pin = Pin { path: "v9/etcd".into(), sha256: "0".repeat(64), member: None };
+    fixture.finder.mirrors = Mirrors::only(Site::ETCD, &base);
+    let pin = etcd_file("0".repeat(64));
     let progress = Collected::default();
     let found = fixture.search(Some(pin), &progress).run().unwrap();
     assert_eq!(found.origin, "built from controlplane/ with go1.99");
     let messages = progress.messages();
-    assert!(messages.iter().any(|line| line.contains("not the pinned")), "{messages:?}");
+    assert!(messages.iter().any(|line| line.contains("not the expected")), "{messages:?}");
     assert!(messages.iter().any(|line| line.contains(&base)), "{messages:?}");
 }
 

@@ -1,0 +1,187 @@
+//! Works out whether a plan needs root, a container engine or Go, and whether this machine has them.
+//!
+//! It downloads nothing and starts no server, so `--dry-run` can show the result.
+
+use std::cell::OnceCell;
+
+use kab_lab::assets::{Finder, GoProgram, ServerError, ServerFinder};
+use kab_lab::engine::Engine;
+use kab_scenario::Plan;
+use kab_scenario::model::{Fault, NodeState, Provider, Verb};
+use kab_scenario::plan::Cell;
+
+use super::binaries::{Wanted, uses_servers};
+
+/// Something that a plan needs, and that kab cannot get by itself.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Requirement {
+    /// Continues a sentence after the scenario's name: `needs root to …`.
+    pub text: String,
+    /// False if the run cannot start. `text` then says what to do.
+    pub is_met: bool,
+}
+
+impl Requirement {
+    fn new(need: &str, obstacle: Option<&str>) -> Self {
+        let text = match obstacle {
+            Some(obstacle) => format!("needs {need}, but {obstacle}"),
+            None => format!("needs {need} (available)"),
+        };
+        Self { text, is_met: obstacle.is_none() }
+    }
+}
+
+/// What this machine offers to the user who runs kab.
+#[derive(Debug)]
+pub struct Machine {
+    control_plane: Finder,
+    others: ServerFinder,
+    is_privileged: bool,
+    /// Set on first use, because an engine can take seconds to respond.
+    engine_error: OnceCell<Option<String>>,
+}
+
+impl Machine {
+    pub fn new(control_plane: Finder) -> Result<Self, ServerError> {
+        Ok(Self {
+            control_plane,
+            others: ServerFinder::from_env()?,
+            is_privileged: kab_lab::is_privileged(),
+            engine_error: OnceCell::new(),
+        })
+    }
+
+    pub fn requirements(&self, plan: &Plan) -> Vec<Requirement> {
+        let cells: Vec<_> = plan.cells.iter().collect();
+        [self.root(&cells), self.engine(&cells), self.go(&cells)].into_iter().flatten().collect()
+    }
+
+    fn root(&self, cells: &[&Cell]) -> Option<Requirement> {
+        let purpose = cells.iter().copied().find_map(root_purpose)?;
+        let obstacle = "kab has no root privileges; run it as root, outside a container";
+        Some(Requirement::new(
+            &format!("root {purpose}"),
+            (!self.is_privileged).then_some(obstacle),
+        ))
+    }
+
+    fn engine(&self, cells: &[&Cell]) -> Option<Requirement> {
+        let user = cells.iter().copied().find_map(engine_user)?;
+        let error = self.engine_error.get_or_init(|| Some(Engine::find().err()?.to_string()));
+        Some(Requirement::new(&format!("a container engine for {user}"), error.as_deref()))
+    }
+
+    fn go(&self, cells: &[&Cell]) -> Option<Requirement> {
+        let mut missing = Wanted::by(cells, &self.control_plane).missing(&self.others);
+        if cells.iter().any(|cell| cell.spec.cluster.provider == Provider::Kind) {
+            missing.extend(GoProgram::kind().missing(&self.others));
+        }
+        let names = |has_download: bool| {
+            let binaries = missing.iter().filter(|binary| binary.has_download == has_download);
+            let names: Vec<_> = binaries.map(|binary| binary.name).collect();
+            (!names.is_empty()).then(|| names.join(", "))
+        };
+        let Some(to_build) = names(false) else {
+            let text = format!("needs Go only if kab cannot download {}", names(true)?);
+            return Some(Requirement { text, is_met: true });
+        };
+        let obstacle = "Go is not on PATH; install Go 1.26 or later, put the binaries on PATH, or \
+                        enable their downloads with KAB_MIRROR_*";
+        let obstacle = (!self.control_plane.has_go()).then_some(obstacle);
+        Some(Requirement::new(&format!("Go to build {to_build}"), obstacle))
+    }
+}
+
+fn root_purpose(cell: &Cell) -> Option<&'static str> {
+    let cluster = &cell.spec.cluster;
+    if cluster.disk.is_some() {
+        return Some("to mount the disk of `cluster.disk`");
+    }
+    let scans_files = cell.spec.steps.iter().any(|step| matches!(step.verb, Verb::ScanFiles(_)));
+    if scans_files && has_server_containers(cell) {
+        return Some("to read the files of PostgreSQL and NATS in containers");
+    }
+    let slows_a_node = cell.spec.steps.iter().any(|step| {
+        matches!(&step.verb, Verb::Fault(Fault::Node(node)) if node.becomes == NodeState::Slow)
+    });
+    (slows_a_node && cluster.provider == Provider::Kind)
+        .then_some("to delay the packets to a kind node")
+}
+
+fn has_server_containers(cell: &Cell) -> bool {
+    uses_servers(cell) && !cell.spec.servers.run_in.is_processes()
+}
+
+/// Returns the part of `cell` that runs in containers.
+fn engine_user(cell: &Cell) -> Option<&'static str> {
+    match cell.spec.cluster.provider {
+        Provider::Kind => Some("kind"),
+        Provider::K3s if cell.system.has_apiserver() => Some("k3s"),
+        _ if has_server_containers(cell) => Some("PostgreSQL and NATS"),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kab_lab::assets::Mirrors;
+
+    use super::*;
+
+    /// Returns a machine without binaries, downloads and Go. `equipped` adds root and an engine.
+    fn machine(equipped: bool) -> Machine {
+        let mut machine = Machine::new(Finder::from_env(vec![]).unwrap()).unwrap();
+        let nowhere = || ("/nonexistent".into(), "/nonexistent".into(), Mirrors::NONE);
+        let Machine { control_plane, others, .. } = &mut machine;
+        (control_plane.cache, control_plane.search_path, control_plane.mirrors) = nowhere();
+        (others.cache, others.search_path, others.mirrors) = nowhere();
+        control_plane.kubebuilder_assets = None;
+        others.given.clear();
+        let engine_error = (!equipped).then(|| "none responds".to_owned());
+        Machine { is_privileged: equipped, engine_error: engine_error.into(), ..machine }
+    }
+
+    fn plan(scenario: &str, set: &str) -> Plan {
+        let sets: Vec<_> = set.split_whitespace().map(str::to_owned).collect();
+        Plan::new(&kab_scenario::load(scenario, &sets).unwrap(), 1).unwrap()
+    }
+
+    #[test]
+    fn only_some_plans_need_root_or_an_engine() {
+        for (scenario, set, root, engine) in [
+            ("quickstart", "", false, false),
+            ("quickstart", "cluster.provider=kind", false, true),
+            ("quickstart", "systems=[conventional] servers.in=containers", false, true),
+            ("full-disk", "", true, false),
+            ("data-exposure", "", false, false),
+            ("data-exposure", "servers.in=containers", true, true),
+            ("no-multi-region", "", false, false),
+            ("node-loss-delivery", "steps.lost.fault.node.becomes=slow", true, true),
+        ] {
+            let plan = plan(scenario, set);
+            let cells: Vec<_> = plan.cells.iter().collect();
+            for equipped in [false, true] {
+                let machine = machine(equipped);
+                let found = [machine.root(&cells), machine.engine(&cells)];
+                let expected = [root, engine].map(|needed| needed.then_some(equipped));
+                assert_eq!(found.map(|need| Some(need?.is_met)), expected, "{scenario} {set}");
+            }
+        }
+    }
+
+    #[test]
+    fn go_is_needed_for_the_binaries_that_the_plan_runs() {
+        for (scenario, set, binaries) in [
+            ("quickstart", "", "etcd, kube-apiserver"),
+            ("quickstart", "cluster.provider=kind", "kind"),
+            ("quickstart", "cluster.datastore=sqlite", "etcd, kine, kube-apiserver"),
+            ("restore-time-travel", "", "etcd, etcdutl, kube-apiserver"),
+        ] {
+            let plan = plan(scenario, set);
+            let cells: Vec<_> = plan.cells.iter().filter(|cell| !uses_servers(cell)).collect();
+            let go = machine(false).go(&cells).unwrap();
+            let expected = format!("needs Go to build {binaries}, but");
+            assert!(!go.is_met && go.text.starts_with(&expected), "{go:?}");
+        }
+    }
+}

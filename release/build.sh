@@ -8,6 +8,9 @@ cd "$(dirname "$0")/.."
 out=$(realpath -m "${1:-target/dist}")
 target=$(rustc --version --verbose | sed -n 's/^host: //p')
 
+# musl has no NSS modules.
+[[ $target == *-musl* ]] || release/check-nss.sh
+
 RUSTFLAGS="-C target-feature=+crt-static" \
     cargo build --release --locked --package kab --target "$target"
 

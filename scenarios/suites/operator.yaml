@@ -15,5 +15,6 @@ spec:
         - { scenario: operator-permissions }
     - title: Faults
       run:
+        - { scenario: operator-bugs }
         - { scenario: operator-restart }
         - { scenario: operator-outage }

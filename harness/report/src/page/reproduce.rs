@@ -19,7 +19,11 @@ pub(super) fn command(record: &RunRecord) -> String {
     let is_from_operator =
         |set: &&String| set.starts_with("entity={") || set.starts_with("operator={");
     if scenario.set.iter().any(|set| is_from_operator(&set)) {
-        command.push_str(" --operator FILE");
+        let operator = scenario.set.iter().find_map(|set| set.strip_prefix("operator="));
+        let operator: serde_json::Value =
+            operator.and_then(|json| serde_json::from_str(json).ok()).unwrap_or_default();
+        let file = operator["source"].as_str().unwrap_or("FILE");
+        command.push_str(&format!(" --operator {}", shell_quote(file)));
     }
     for set in scenario.set.iter().filter(|set| !is_from_operator(set)) {
         command.push_str(&format!(" --set {}", shell_quote(set)));

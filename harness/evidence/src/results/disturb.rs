@@ -1,0 +1,38 @@
+//! Results of the step that looks for bugs in an operator.
+
+use serde::{Deserialize, Serialize};
+
+/// Results of a `disturb` step. A *life* is create, update, delete and create again of one object.
+/// A *case* is a life with one fault.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct DisturbResults {
+    /// Writes of the operator in an undisturbed life.
+    pub writes: usize,
+    /// Whether the life included a change of the spec.
+    pub updated: bool,
+    /// Bugs that show without a fault.
+    pub undisturbed_bugs: usize,
+    /// Cases that passed or failed.
+    pub cases: usize,
+    pub failed: usize,
+    /// Cases that ran without a result.
+    pub undecided: usize,
+    /// Cases that did not run, or whose fault did not occur.
+    pub left_out: usize,
+    pub bugs: Vec<OperatorBug>,
+    /// Sentences about what was not tested or not compared.
+    pub gaps: Vec<String>,
+}
+
+/// A wrong state that occurred twice in a row.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct OperatorBug {
+    /// The value of `only` that repeats it.
+    pub case: String,
+    /// `Killed after write 2 (create ConfigMap): 2 ConfigMaps instead of 1`.
+    pub title: String,
+    /// When the state was wrong, and each difference.
+    pub details: Vec<String>,
+}

@@ -1,0 +1,51 @@
+//! The bugs that `disturb` steps found, each with the command that repeats it, and what the steps did not test.
+
+use kab_evidence::record::RunRecord;
+use kab_evidence::results::DisturbResults;
+
+use super::reproduce;
+use crate::display::labels::cell_name;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct OperatorBugs {
+    pub bugs: Vec<Bug>,
+    pub gaps: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Bug {
+    pub title: String,
+    pub details: Vec<String>,
+    pub command: String,
+}
+
+impl OperatorBugs {
+    pub(super) fn of(record: &RunRecord) -> Self {
+        let steps =
+            record.cells.iter().flat_map(|cell| cell.steps.iter().map(move |step| (cell, step)));
+        let steps: Vec<_> = steps
+            .filter_map(|(cell, step)| {
+                Some((cell, &step.name, step.results_of::<DisturbResults>()?))
+            })
+            .collect();
+        let mut all = Self::default();
+        for (cell, step, results) in &steps {
+            let place = match steps.len() {
+                1 => String::new(),
+                _ => format!(" [{}, step {step}]", cell_name(cell)),
+            };
+            all.gaps.extend(results.gaps.iter().map(|gap| format!("{gap}{place}")));
+            all.bugs.extend(results.bugs.iter().map(|bug| {
+                let (only, mut record) = (format!("steps.{step}.disturb.only="), record.clone());
+                record.scenario.set.retain(|set| !set.starts_with(&only));
+                record.scenario.set.push(format!("{only}[{}]", bug.case));
+                Bug {
+                    title: format!("{}{place}", bug.title),
+                    details: bug.details.clone(),
+                    command: reproduce::command(&record),
+                }
+            }));
+        }
+        all
+    }
+}

@@ -1,0 +1,195 @@
+//! Runs undisturbed lives until two in a row agree. They give the expected states, the fields that
+//! vary anyway, and the bugs that need no fault.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use kab_evidence::results::OperatorBug;
+use kab_scenario::model::Disturb;
+
+use super::bug::bug;
+use super::case::{Phase, Write};
+use super::compare::{Ignored, count, differences};
+use super::error::DisturbError;
+use super::life::Lives;
+use super::state::{CURRENT, OBSERVED_GENERATION, State};
+
+const MAX_LIVES: usize = 5;
+
+pub struct Baseline {
+    /// The state after each phase before the first bug. A wrong state is nothing to compare with.
+    pub states: BTreeMap<Phase, State>,
+    /// The writes that occurred in both lives.
+    pub writes: Vec<Write>,
+    pub ignored: Ignored,
+    pub bugs: Vec<OperatorBug>,
+    /// The API server's message, if it rejected the update.
+    pub rejected_update: Option<String>,
+}
+
+#[derive(Default)]
+struct Life {
+    states: BTreeMap<Phase, State>,
+    /// The idle time for which each state lasted.
+    waited: BTreeMap<Phase, Duration>,
+    writes: Vec<Write>,
+    rejected_update: Option<String>,
+}
+
+/// What is wrong with a state.
+struct Flaw {
+    text: String,
+    /// Whether the object shows that the operator has work left.
+    is_unfinished: bool,
+}
+
+pub async fn record(lives: &mut Lives<'_>, by_user: &Ignored) -> Result<Baseline, DisturbError> {
+    let mut earlier = live(lives, None, by_user, false).await?;
+    let rejected_update = earlier.rejected_update.take();
+    let mut suspects_update = false;
+    for _ in 1..MAX_LIVES {
+        let later = live(lives, Some(&earlier), by_user, suspects_update).await?;
+        let mut ignored = by_user.clone();
+        for (left, right) in earlier.states.values().zip(later.states.values()) {
+            ignored.0.extend(differences(left, right, by_user).into_iter().map(|one| one.place));
+        }
+        let [before, flaws] = [&earlier, &later].map(|life| life.flaws(by_user, &ignored));
+        // An update without an effect shows only at the end of a life, too late for a long wait.
+        let is_unconfirmed =
+            flaws.keys().any(|phase| later.waited[phase] < lives.waits.confirmation);
+        if is_unconfirmed || !before.keys().eq(flaws.keys()) {
+            suspects_update |= is_unconfirmed;
+            earlier = later;
+            continue;
+        }
+        let Life { mut states, waited, mut writes, .. } = later;
+        let name = lives.name();
+        let bugs = flaws.iter().map(|(phase, texts)| {
+            let case = (Disturb::UNDISTURBED, "Without a fault");
+            bug(case, texts, *phase, waited[phase], &states[phase], &name)
+        });
+        let bugs = bugs.collect();
+        states.retain(|phase, _| flaws.keys().all(|flawed| phase < flawed));
+        writes.retain(|write| earlier.writes.iter().any(|other| other.id == write.id));
+        return Ok(Baseline { states, writes, ignored, bugs, rejected_update });
+    }
+    Err(DisturbError::Erratic)
+}
+
+/// Runs one life. It ends early if the object cannot be deleted.
+async fn live(
+    lives: &mut Lives<'_>,
+    earlier: Option<&Life>,
+    ignored: &Ignored,
+    suspects_update: bool,
+) -> Result<Life, DisturbError> {
+    let (mut life, waits) = (Life::default(), lives.waits);
+    lives.begin().await?;
+    for phase in [Phase::Create, Phase::Update, Phase::Delete, Phase::Recreate] {
+        if phase == Phase::Update && lives.bodies.patch.is_none() {
+            continue;
+        }
+        match (lives.enter(phase).await, phase, earlier) {
+            (Err(DisturbError::Rejected { message, .. }), Phase::Update, None) => {
+                (lives.bodies.patch, life.rejected_update) = (None, Some(message));
+                continue;
+            }
+            (entered, ..) => entered?,
+        }
+        let wait = |state: &State| match (life.flaw(phase, state, ignored), earlier) {
+            (Some(_), _) if phase == Phase::Create => waits.retry,
+            (Some(flaw), Some(_)) if flaw.is_unfinished => waits.retry,
+            (Some(_), Some(_)) => waits.confirmation,
+            (None, _) if suspects_update && phase == Phase::Update => waits.retry,
+            (None, Some(earlier)) if earlier.states.get(&phase) == Some(state) => waits.reaction,
+            _ => waits.quiet,
+        };
+        let state = lives.settle(&wait).await?;
+        if phase == Phase::Create && !state.is_reconciled {
+            return Err(DisturbError::NotReconciled);
+        }
+        let (waited, is_stuck) = (wait(&state), phase == Phase::Delete && state.parent.is_some());
+        life.waited.insert(phase, waited);
+        life.states.insert(phase, state);
+        if is_stuck {
+            break;
+        }
+    }
+    life.writes.clone_from(&lives.proxy().traffic().life.writes);
+    Ok(life)
+}
+
+impl Life {
+    /// Returns the sentences that describe each wrong state.
+    fn flaws(&self, by_user: &Ignored, varying: &Ignored) -> BTreeMap<Phase, Vec<String>> {
+        let of = |(&phase, state)| Some((phase, vec![self.flaw(phase, state, by_user)?.text]));
+        let mut flaws: BTreeMap<_, _> = self.states.iter().filter_map(of).collect();
+        // Leaked children would look like an effect of the new spec.
+        if flaws.is_empty() {
+            flaws.extend(self.update_without_effect(varying).map(|texts| (Phase::Update, texts)));
+        }
+        flaws
+    }
+
+    fn flaw(&self, phase: Phase, state: &State, ignored: &Ignored) -> Option<Flaw> {
+        let is_current = |state: &State| state.field(OBSERVED_GENERATION) == Some(CURRENT);
+        let was_current = self.states.get(&Phase::Create).is_some_and(is_current);
+        let text = match phase {
+            Phase::Delete if state.parent.is_none() => return leak(state, ignored),
+            Phase::Delete => match state.field("metadata.finalizers") {
+                Some(names) => format!("the delete is stuck: the finalizer {names} is not removed"),
+                None => "the object exists again after the delete".to_owned(),
+            },
+            Phase::Update if was_current && !is_current(state) => {
+                format!("the update is ignored: {OBSERVED_GENERATION} stays out of date")
+            }
+            _ if state.is_reconciled => return None,
+            Phase::Update => "the updated object is not reconciled".to_owned(),
+            Phase::Create | Phase::Recreate => "the new object is not reconciled".to_owned(),
+        };
+        Some(Flaw { text, is_unfinished: true })
+    }
+
+    /// Finds an update that changed no child, although a new object with its spec gets other ones.
+    fn update_without_effect(&self, ignored: &Ignored) -> Option<Vec<String>> {
+        let children = |phase| Some(State { parent: None, ..self.states.get(&phase)?.clone() });
+        let updated = children(Phase::Update)?;
+        let changed = differences(&updated, &children(Phase::Create)?, ignored);
+        let missed = differences(&updated, &children(Phase::Recreate)?, ignored);
+        let first = missed.first().filter(|_| changed.is_empty())?;
+        let title = format!("the update is ignored: it does not change {}", first.place);
+        let detail = |text| format!("{text}, compared with a new object with the same spec");
+        Some([title].into_iter().chain(missed.into_iter().map(|one| detail(one.text))).collect())
+    }
+}
+
+fn leak(state: &State, ignored: &Ignored) -> Option<Flaw> {
+    let mut kinds = BTreeMap::new();
+    for child in state.children.iter().filter(|child| !ignored.covers(&child.kind)) {
+        *kinds.entry(&child.kind).or_insert(0) += 1;
+    }
+    let left: Vec<_> = kinds.into_iter().map(|(kind, number)| count(number, kind)).collect();
+    let text = format!("the delete leaves {} behind", left.join(" and "));
+    (!left.is_empty()).then_some(Flaw { text, is_unfinished: false })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_old_observed_generation_is_an_ignored_update() {
+        let state = |generation: u32, observed: u32| {
+            let object = json!({
+                "metadata": { "generation": generation }, "status": { "observedGeneration": observed },
+            });
+            State { is_reconciled: true, ..State::of(Some(&object), &[], "-", &[].into()) }
+        };
+        let life = Life { states: [(Phase::Create, state(1, 1))].into(), ..Life::default() };
+        let flaw = |observed| life.flaw(Phase::Update, &state(2, observed), &Ignored::default());
+        assert!(flaw(1).unwrap().text.starts_with("the update is ignored"));
+        assert!(flaw(2).is_none());
+    }
+}

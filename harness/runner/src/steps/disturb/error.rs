@@ -1,0 +1,31 @@
+//! Why the step could not test the operator. None of these is a finding.
+
+use super::proxy::BoxError;
+
+#[derive(Debug, thiserror::Error)]
+pub enum DisturbError {
+    #[error("kab does not run the operator as a process; set `operator.command`")]
+    NoProcess,
+    #[error("cannot start the proxy for the operator: {0}")]
+    Proxy(BoxError),
+    #[error("the API server rejected {request}: {message}")]
+    Rejected { request: String, message: String },
+    #[error("timed out after {seconds} s because {cause}; see logs/operator.log")]
+    Unsettled { seconds: u64, cause: String },
+    #[error(
+        "the operator did not reconcile a new object, although there was no fault; see \
+         logs/operator.log, or raise `retriesWithin`"
+    )]
+    NotReconciled,
+    #[error(
+        "the operator behaves differently in each undisturbed life, so kab has nothing to compare \
+         with; raise `quiet`"
+    )]
+    Erratic,
+    #[error("this operator has no case `{name}`; set `only` to some of: {known}")]
+    UnknownCase { name: String, known: String },
+    #[error(transparent)]
+    Request(#[from] crate::api::RequestError),
+    #[error(transparent)]
+    Process(#[from] kab_lab::process::ProcessError),
+}

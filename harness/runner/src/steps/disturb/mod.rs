@@ -1,0 +1,217 @@
+//! The `disturb` step: finds bugs in an operator from the outside, with a fault at each write.
+//!
+//! ```text
+//! operator ─> listener ─> proxy ─> API server <─ life: create, update, delete, create again
+//!                           └─ traffic             └─ state ─> compare
+//! ```
+//!
+//! [`baseline`] records undisturbed lives, [`case`] derives the faults from their writes, and
+//! [`trial`] runs each. A correct operator reaches the same states with and without a fault, so the
+//! step needs no knowledge of what the operator does.
+
+mod baseline;
+mod bodies;
+mod bug;
+mod call;
+mod case;
+mod compare;
+mod error;
+mod life;
+mod listener;
+mod process;
+mod proxy;
+mod state;
+mod traffic;
+mod trial;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::FutureExt;
+use kab_backend::client::{connect, connect_anonymously};
+use kab_evidence::clock::Mono;
+use kab_evidence::results::DisturbResults;
+use kab_scenario::condition::Condition;
+use kab_scenario::model::Disturb;
+
+use self::baseline::Baseline;
+use self::bodies::Bodies;
+use self::case::{Case, Fault, Phase, Write};
+use self::compare::{Ignored, count};
+pub use self::error::DisturbError;
+use self::life::{Lives, Waits};
+use self::listener::Listener;
+use self::process::ProxiedOperator;
+use self::proxy::Proxy;
+use self::trial::Outcome;
+use super::StepError;
+use crate::cluster::Cluster;
+use crate::recorder::CellRecorder;
+use crate::sync::locked;
+use crate::system::System;
+use crate::workload::Workload;
+
+/// Restarts the operator behind the proxy, tests it, and restarts it without the proxy.
+pub async fn run(
+    name: &str,
+    step: &Disturb,
+    cluster: &Cluster<'_>,
+    system: &System,
+    workload: &Workload,
+    recorder: &CellRecorder<'_>,
+) -> Result<DisturbResults, StepError> {
+    let direct = locked(&system.operator).as_ref().map(|own| {
+        (own.child.clone(), own.process.clone(), own.kubeconfig.clone(), own.reconciled.clone())
+    });
+    let ((child, command, kubeconfig, reconciled), entity) =
+        direct.zip(system.entity.as_ref()).ok_or(DisturbError::NoProcess)?;
+    child.stop(Duration::ZERO).await;
+    let admin = connect(cluster.admin()?).await?;
+    let proxy = Arc::new(Proxy::new(connect_anonymously(&kubeconfig).await?, admin.clone()));
+    let listener =
+        Listener::start(Arc::clone(&proxy), &kubeconfig).await.map_err(DisturbError::Proxy)?;
+    let resource = format!("{}.{}", entity.plural, entity.group);
+    let mut lives = Lives {
+        step: name,
+        operator: ProxiedOperator { cluster, command, proxy, admin, resource, exits: 0 },
+        bodies: Bodies::generate(name, &step.payload, entity, &system.namespace().await, workload)?,
+        reconciled: Condition::compile(&reconciled).map_err(StepError::Condition)?,
+        waits: Waits::of(step),
+        begun: 0,
+    };
+    let results = test(step, &mut lives, recorder).boxed_local().await?;
+    lives.clean_up().await?;
+    lives.operator.stop().await?;
+    drop(listener);
+    if let Some(operator) = &mut *locked(&system.operator) {
+        operator.restart(cluster)?;
+    }
+    Ok(results)
+}
+
+async fn test(
+    step: &Disturb,
+    lives: &mut Lives<'_>,
+    recorder: &CellRecorder<'_>,
+) -> Result<DisturbResults, DisturbError> {
+    let until = Mono::now().plus(step.start_within.duration());
+    let baseline = baseline::record(lives, &Ignored(step.ignore.iter().cloned().collect())).await?;
+    print_writes(&baseline.writes, recorder);
+    baseline.bugs.iter().for_each(|bug| recorder.notice(&format!("bug: {}", bug.title)));
+    let updated = lives.bodies.patch.is_some();
+    let mut results = DisturbResults {
+        writes: baseline.writes.len(),
+        updated,
+        undisturbed_bugs: baseline.bugs.len(),
+        bugs: baseline.bugs.clone(),
+        gaps: baseline_gaps(&baseline, step, updated),
+        ..DisturbResults::default()
+    };
+    let cases = selected_cases(step, &baseline, lives)?;
+    let mut left_out: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    let mut started = 0;
+    for (case, number) in cases.iter().zip(1..) {
+        let Case { name, title, .. } = case;
+        let mut leave_out = |why| left_out.entry(why).or_default().push(name);
+        if !is_comparable(&case.fault, &baseline) {
+            leave_out("until the bug without a fault is fixed");
+        } else if started >= step.max_cases {
+            leave_out("because of the limit `maxCases`");
+        } else if Mono::now() > until {
+            leave_out("because of the time limit `startWithin`");
+        } else {
+            started += 1;
+            recorder.notice(&format!("case {number} of {}, {name}: {title}", cases.len()));
+            match trial::run(lives, &baseline, case).await? {
+                Outcome::Passed => results.cases += 1,
+                Outcome::PassedOnRepetition => {
+                    results.cases += 1;
+                    results.gaps.push(format!(
+                        "Case {name} passed only when kab repeated it with a longer wait: the \
+                         operator recovers slowly, or not every time."
+                    ));
+                }
+                Outcome::Failed(bug) => {
+                    recorder.notice(&format!("bug: {}", bug.title));
+                    results.cases += 1;
+                    results.failed += 1;
+                    results.bugs.push(bug);
+                }
+                Outcome::NotInjected => {
+                    leave_out("because the write or its conflict did not occur");
+                }
+                Outcome::Undecided(why) => {
+                    results.undecided += 1;
+                    results.gaps.push(format!("Case {name} has no result: {why}."));
+                }
+            }
+        }
+    }
+    for (why, names) in left_out {
+        results.left_out += names.len();
+        results.gaps.push(format!("Left out {why}: {}.", names.join(", ")));
+    }
+    if lives.operator.exits > 0 {
+        let times = count(lives.operator.exits, "time");
+        recorder.warn(format!("the operator exited {times} on its own, and kab started it again"));
+    }
+    Ok(results)
+}
+
+fn print_writes(writes: &[Write], recorder: &CellRecorder<'_>) {
+    for (write, number) in writes.iter().zip(1..) {
+        let (label, action) = (write.label(), write.id.phase.action());
+        recorder.notice(&format!("write {number}: {label}, after kab {action}"));
+    }
+}
+
+fn selected_cases(
+    step: &Disturb,
+    baseline: &Baseline,
+    lives: &Lives<'_>,
+) -> Result<Vec<Case>, DisturbError> {
+    let mut skippable = Vec::new();
+    if lives.proxy().traffic().watched.contains(&lives.operator.resource) {
+        skippable.extend(lives.bodies.patch.is_some().then_some(Phase::Update));
+        // With a finalizer, the object cannot disappear unless the operator sees the delete.
+        let is_free =
+            baseline.states.values().all(|state| state.field("metadata.finalizers").is_none());
+        skippable.extend(is_free.then_some(Phase::Delete));
+    }
+    let mut cases = case::cases(&baseline.writes, &skippable);
+    let names = cases.iter().map(|case| case.name.as_str());
+    let known: Vec<_> = names.chain([Disturb::UNDISTURBED]).collect();
+    if let Some(name) = step.only.iter().find(|name| !known.contains(&name.as_str())) {
+        return Err(DisturbError::UnknownCase { name: name.clone(), known: known.join(", ") });
+    }
+    cases.retain(|case| step.only.is_empty() || step.only.contains(&case.name));
+    Ok(cases)
+}
+
+/// Whether the baseline has a correct state after the fault.
+fn is_comparable(fault: &Fault, baseline: &Baseline) -> bool {
+    baseline.states.keys().any(|phase| match fault {
+        Fault::At(write, _) => *phase == write.phase,
+        Fault::Skip(skipped) => phase > skipped,
+    })
+}
+
+fn baseline_gaps(baseline: &Baseline, step: &Disturb, updated: bool) -> Vec<String> {
+    let mut gaps = Vec::new();
+    if !updated {
+        let why = match &baseline.rejected_update {
+            Some(message) => format!("the API server rejected the update ({message})"),
+            None => "the template has only fixed values".to_owned(),
+        };
+        gaps.push(format!(
+            "Updates were not tested: {why}. Write a valid change in `entity.patch`."
+        ));
+    }
+    let varying = baseline.ignored.0.iter().filter(|place| !step.ignore.contains(place));
+    let varying = varying.cloned().collect::<Vec<_>>().join(", ");
+    if !varying.is_empty() {
+        gaps.push(format!("Not compared, because they also vary without a fault: {varying}."));
+    }
+    gaps
+}

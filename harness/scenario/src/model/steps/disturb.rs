@@ -1,0 +1,138 @@
+//! The `disturb` step: looks for bugs in an operator, with a fault at each of its writes.
+
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{Action, Context, NonZeroRules};
+use crate::diagnostic::problem::Problem;
+use crate::measure::Kind::{self, Bool, Group, Int};
+use crate::model::Payload;
+use crate::model::cost::Cost;
+use crate::model::unit::Span;
+use crate::parse::tree::Node;
+
+/// Creates, updates, deletes and recreates an object. Repeats that with a fault at each write of
+/// your operator, and compares the resulting objects.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, rename_all = "camelCase", deny_unknown_fields)]
+pub struct Disturb {
+    /// Runs only these cases, such as `kill-2`; `undisturbed` is the life without a fault [default:
+    /// all].
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub only: Vec<String>,
+    /// Maximum number of cases.
+    pub max_cases: u32,
+    /// No case starts after this time.
+    pub start_within: Span,
+    /// The operator has finished when it is idle and no object changes for this time.
+    pub quiet: Span,
+    /// The longest pause of the operator before it retries. kab waits this long before it reports
+    /// that an object is not reconciled or not deleted.
+    pub retries_within: Span,
+    /// Kinds and fields that may differ, such as `ControllerRevision` or `Coupon.status.attempts`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ignore: Vec<String>,
+    /// Content of the object.
+    pub payload: Payload,
+}
+
+impl Default for Disturb {
+    fn default() -> Self {
+        Self {
+            only: Vec::new(),
+            max_cases: 100,
+            start_within: Duration::from_secs(200).into(),
+            quiet: Duration::from_secs(4).into(),
+            // kopf retries a failed handler after 60 s.
+            retries_within: Duration::from_secs(65).into(),
+            ignore: Vec::new(),
+            payload: Payload::default(),
+        }
+    }
+}
+
+impl Disturb {
+    /// The name of the life without a fault.
+    pub const UNDISTURBED: &str = "undisturbed";
+}
+
+fn is_case(name: &str) -> bool {
+    match name.split_once('-') {
+        Some(("kill" | "lost" | "conflict" | "stale", write)) => {
+            write.parse::<u32>().is_ok_and(|write| write > 0)
+        }
+        Some(("skip", change)) => ["update", "delete"].contains(&change),
+        _ => name == Disturb::UNDISTURBED,
+    }
+}
+
+const RESULTS: Kind = Group(&[
+    ("writes", Int),
+    ("updated", Bool),
+    ("undisturbedBugs", Int),
+    ("cases", Int),
+    ("failed", Int),
+    ("undecided", Int),
+    ("leftOut", Int),
+]);
+
+impl Action for Disturb {
+    const ALWAYS_DISRUPTIVE: bool = true;
+    const ALWAYS_NEEDS_API_SERVER: bool = true;
+    const RESULTS: Option<Kind> = Some(RESULTS);
+    const NONZERO: NonZeroRules = &[
+        ("/maxCases", "to run no case, write `only: [undisturbed]`"),
+        ("/startWithin", "to run no case, write `only: [undisturbed]`"),
+        ("/quiet", "the operator needs time to react; write a duration such as 4s"),
+        ("/retriesWithin", "the operator needs time to retry; write a duration such as 65s"),
+    ];
+
+    fn summary(&self) -> String {
+        match self.only.is_empty() {
+            true => {
+                format!("disturb each write of the operator, in at most {} cases", self.max_cases)
+            }
+            false => format!("disturb the operator: {}", self.only.join(", ")),
+        }
+    }
+
+    fn cost(&self) -> Cost {
+        let (all, quiet) = (self.start_within.duration(), self.quiet.duration());
+        // The undisturbed lives, or one case with its repetition.
+        let lives = quiet.saturating_mul(8);
+        let expected = if self.only.is_empty() { lives.max(all / 2) } else { lives };
+        let last_case = lives.saturating_add(self.retries_within.duration());
+        Cost::between(expected, all.saturating_add(last_case))
+    }
+
+    fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
+        let names = step.items_of("only").iter();
+        let unknown = names.filter(|name| name.text().is_some_and(|name| !is_case(name)));
+        let help = "write `kill-N`, `lost-N`, `conflict-N` or `stale-N` for write N, or \
+                    `skip-update`, `skip-delete` or `undisturbed`";
+        let mut problems: Vec<_> =
+            unknown.map(|name| name.problem("this is not a case").help(help)).collect();
+        match context.spec.get("operator").map(|operator| operator.get("inCluster")) {
+            None => {
+                let help = "add `operator` to the scenario";
+                problems.push(step.problem("there is no operator to disturb").help(help));
+            }
+            Some(Some(flag)) if flag.to_json() == true => {
+                let problem = step.problem("kab cannot disturb an operator that runs in a pod");
+                problems.push(problem.help("replace `inCluster` with `command`").unsupported());
+            }
+            Some(_) => {}
+        }
+        let cluster = context.spec.get("cluster");
+        let provider = cluster.and_then(|cluster| cluster.text_at("provider"));
+        if provider.is_none_or(|provider| provider == "local")
+            && cluster.and_then(|cluster| cluster.get("controllerManager")).is_none()
+        {
+            let help = "add `cluster: { controllerManager: {} }`";
+            problems.push(step.problem("this step needs the garbage collector").help(help));
+        }
+        problems
+    }
+}

@@ -25,7 +25,10 @@ jobs:
         run: sudo --preserve-env=PATH,HOME env KAB_TEST_SEARCH=50 cargo test -p kab --test all durability
       - name: Test other databases than etcd
         if: always()
-        run: sudo --preserve-env=PATH,HOME env KAB_REQUIRE_KINE=1 cargo test -p kab --test all datastores
+        run: sudo --preserve-env=PATH,HOME env KAB_REQUIRE=kine cargo test -p kab --test all datastores
+      - name: Find each known defect in both systems
+        if: always()
+        run: sudo --preserve-env=PATH,HOME env KAB_REQUIRE=both-systems cargo test -p kab --test all must_find -- --test-threads 1
       - name: Open an issue with the summary
         if: failure() && steps.run.outcome == 'failure'
         env: { GH_TOKEN: "${{ github.token }}" }

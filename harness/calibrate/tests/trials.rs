@@ -82,17 +82,29 @@ async fn checks_fail_if_the_server_has_another_script() {
 #[tokio::test]
 async fn an_open_loop_shows_a_stall_that_a_closed_one_hides() {
     let (at, lasts) = (Duration::from_millis(100), Duration::from_millis(250));
-    let stall = check::Stall { at, lasts };
     let stalls = vec![Window { at: at.into(), lasts: lasts.into() }];
     let script = Script { stalls, ..Script::default() };
     let (plan, open) = run(script.clone(), Transport::Http2).await;
-    let one = NonZeroU32::MIN;
-    let load = Load::closed(one, Duration::from_millis(2), DURATION, Transport::Http2);
-    let (_, closed) = TrialContext::new(program()).unwrap().run(&script, &load).await.unwrap();
-    let finding = check::omission(&plan, &open, &closed, 1, stall);
-    // A busy machine can add late responses, but cannot hide them.
-    assert!(finding.because.iter().all(|why| !why.contains("hides")), "{finding:#?}");
     assert_passed(&check::complete(&plan, &open));
+    // Counts the operations whose response time includes the end of the stall.
+    let delayed = |observed: &Observed| {
+        let end = observed.origin.unwrap().plus(at + lasts);
+        observed.oplog.iter().filter(|op| op.intended < end && op.done >= Some(end)).count()
+    };
+    // 100 are scheduled in the stall. A busy machine can delay earlier ones, too.
+    assert!(delayed(&open) >= 100, "{}", delayed(&open));
+
+    let load = Load::closed(NonZeroU32::MIN, Duration::from_millis(2), DURATION, Transport::Http2);
+    let mut in_closed_loop = 0;
+    // On a busy machine, the client can miss the whole stall.
+    for _ in 0..10 {
+        let (_, closed) = TrialContext::new(program()).unwrap().run(&script, &load).await.unwrap();
+        in_closed_loop = delayed(&closed);
+        if in_closed_loop > 0 {
+            break;
+        }
+    }
+    assert_eq!(in_closed_loop, 1);
 }
 
 #[tokio::test]

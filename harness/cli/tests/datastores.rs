@@ -1,14 +1,13 @@
-//! Runs the quickstart with each database that can replace etcd. kine takes minutes to build, so the test is skipped
-//! unless `KAB_REQUIRE_KINE` is set, as in the nightly workflow.
+//! Runs the quickstart with each database that can replace etcd.
 
 use kab_evidence::record::Verdict;
+use kab_test_needs::Need;
 
 use crate::common::Sandbox;
 
 #[test]
 fn the_quickstart_runs_on_every_database() {
-    if std::env::var_os("KAB_REQUIRE_KINE").is_none() {
-        eprintln!("not tested: other databases than etcd; set KAB_REQUIRE_KINE to test them");
+    if !Need::Kine.is_requested() {
         return;
     }
     let sandbox = Sandbox::new();

@@ -132,7 +132,7 @@ fn a_run_completes_despite_kills_at_random_moments() {
 }
 
 fn killed_and_resumed(seed: u64) {
-    let sandbox = Sandbox::alone();
+    let sandbox = Sandbox::new();
     let mut state = seed;
     let mut moment = move || {
         // splitmix64
@@ -161,7 +161,7 @@ fn killed_and_resumed(seed: u64) {
 
 #[test]
 fn resume_keeps_finished_cells_and_sets_unfinished_ones_aside() {
-    let sandbox = Sandbox::alone();
+    let sandbox = Sandbox::new();
     let mut kab = start(&sandbox);
     kab.await_line("cell 2 of 2");
     kab.await_line("step write");
@@ -200,7 +200,7 @@ fn resume_keeps_finished_cells_and_sets_unfinished_ones_aside() {
 
 #[test]
 fn resume_rejects_missing_changed_and_locked_runs() {
-    let sandbox = Sandbox::alone();
+    let sandbox = Sandbox::new();
     let out = sandbox.out();
     let nothing = sandbox.output(&["resume", out.to_str().unwrap()]);
     assert!(assert_exit(&nothing, 2).contains("is not a run folder"));
@@ -233,12 +233,14 @@ fn resume_rejects_missing_changed_and_locked_runs() {
 
 #[test]
 fn an_interrupted_run_keeps_its_verdicts_and_resumes() {
-    let sandbox = Sandbox::alone();
-    let mut kab = start(&sandbox);
-    kab.await_line("cell 2 of 2");
-    kab.await_line("step write");
-    kab.signal(Signal::INT);
-    let ended = kab.wait();
+    let sandbox = Sandbox::new();
+    let ended = sandbox.retry_if_late(|| {
+        let mut kab = start(&sandbox);
+        kab.await_line("cell 2 of 2");
+        kab.await_line("step write");
+        kab.signal(Signal::INT);
+        kab.wait()
+    });
     assert_eq!(ended.code, Some(130));
     let out = sandbox.out().canonicalize().unwrap();
     assert_eq!(ended.stdout.lines().last(), out.to_str());

@@ -1,9 +1,9 @@
-//! Tests `kab export`, and runs the SQL queries of `docs/data.md` on its output. The queries are skipped if pip
-//! cannot install DuckDB, unless `KAB_REQUIRE_DUCKDB` is set, as in CI.
+//! Tests `kab export`, and runs the SQL queries of `docs/data.md` on its output.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use kab_test_needs::Need;
 use serde_json::Value;
 
 use crate::common::{Sandbox, assert_exit};
@@ -28,11 +28,7 @@ fn duckdb() -> Option<PathBuf> {
     pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--target"]);
     let found = folder.join("duckdb").is_dir()
         || pip.arg(&folder).arg(DUCKDB).status().is_ok_and(|status| status.success());
-    if !found {
-        assert!(std::env::var_os("KAB_REQUIRE_DUCKDB").is_none(), "cannot install {DUCKDB}");
-        eprintln!("skipped: pip cannot install {DUCKDB}");
-    }
-    found.then_some(folder)
+    Need::DuckDb.is_met(found).then_some(folder)
 }
 
 /// Finds the row that has these column values.

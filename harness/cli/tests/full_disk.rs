@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use kab_evidence::record::{RunState, Verdict};
+use kab_test_needs::Need;
 use rustix::process::Signal;
 
 use crate::common::{KabProcess, Sandbox, assert_exit};
@@ -21,7 +22,7 @@ impl Disk {
             .args(["-t", "tmpfs", "-o", "size=64m", "kab-test"])
             .arg(&at)
             .output();
-        mount.is_ok_and(|output| output.status.success()).then_some(Self(at))
+        Need::Root.is_met(mount.is_ok_and(|output| output.status.success())).then(|| Self(at))
     }
 
     /// Fills the disk with one file, and returns its path.
@@ -86,7 +87,6 @@ fn mounted(sandbox: &Sandbox) -> Vec<String> {
 fn a_database_recovers_from_a_full_disk_and_the_disk_is_unmounted() {
     let sandbox = Sandbox::new();
     if Disk::mount(sandbox.path().join("disk")).is_none() {
-        eprintln!("SKIPPED: giving a store a disk of its own takes rights that this process lacks");
         return;
     }
     let file = sandbox.path().join("store.yaml");
@@ -117,7 +117,6 @@ fn a_database_recovers_from_a_full_disk_and_the_disk_is_unmounted() {
 fn a_full_evidence_disk_fails_the_run_and_names_the_file() {
     let sandbox = Sandbox::new();
     let Some(disk) = Disk::mount(sandbox.path().join("disk")) else {
-        eprintln!("SKIPPED: mounting a small tmpfs takes rights that this process lacks");
         return;
     };
     let out = disk.0.join("run");

@@ -1,25 +1,16 @@
 //! Tests runs on kind clusters, and that they leave no containers or objects behind.
-//!
-//! The tests need a container engine and a node image. Without an engine they are skipped, unless `KAB_REQUIRE_KIND`
-//! is set, as in CI.
 
 use kab_evidence::record::Verdict;
 use kab_lab::engine::Engine;
+use kab_test_needs::{Need, engine_runs_as_root};
 use rustix::process::Signal;
 
 use crate::common::{KabProcess, Sandbox, assert_exit, engine_resources};
 
-/// Returns the container engine, or `None` if the test should be skipped.
+/// Returns the container engine, or `None` if the test is skipped.
 fn engine() -> Option<Engine> {
-    let required = std::env::var_os("KAB_REQUIRE_KIND").is_some();
-    match Engine::find() {
-        Ok(engine) => Some(engine),
-        Err(error) if !required => {
-            eprintln!("not tried, for there is no container engine: {error}");
-            None
-        }
-        Err(error) => panic!("KAB_REQUIRE_KIND is set, but {error}"),
-    }
+    let engine = Need::Kind.check(Engine::find())?;
+    Need::Kind.is_met(engine_runs_as_root(&engine.run(["info"]).unwrap())).then_some(engine)
 }
 
 /// The cluster-scoped resources that a run creates.
@@ -50,6 +41,10 @@ fn start(sandbox: &Sandbox, scenario: &str) -> KabProcess {
 
 #[test]
 fn a_system_in_pods_is_measured_as_one_in_processes() {
+    // The scenario mounts a disk and delays packets.
+    if !Need::Root.is_met(rustix::process::geteuid().is_root()) {
+        return;
+    }
     let Some(engine) = engine() else { return };
     let sandbox = Sandbox::with_containers();
     let before = engine_resources(&engine);

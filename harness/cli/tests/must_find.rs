@@ -1,7 +1,7 @@
 //! Tests that kab detects each known defect of the original application.
 //!
-//! Each defect has a scenario whose claim must be refuted with the defect and confirmed without it. It runs on both
-//! the naive and the hardened system, which rules out other defects as the cause.
+//! Each defect has a scenario whose claim must be refuted with the defect and confirmed without it. It runs on the
+//! hardened system, where no other defect can be the cause, and on request also among all defects of the naive system.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,6 +12,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use kab_backend::defect::Defect;
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::{RunState, Verdict};
+use kab_test_needs::Need;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/must-find");
 
@@ -39,14 +40,14 @@ fn every_defect_has_a_scenario() {
     assert_eq!(found, all);
 }
 
-/// Runs a scenario on both systems, with and without `defect`. The error lists the wrong verdicts.
-fn check_detection(file: &Path, defect: &str) -> Result<(), String> {
+/// Runs a scenario on `system`, with and without `defect`. The error lists the wrong verdicts.
+fn check_detection(file: &Path, defect: &str, system: &str) -> Result<(), String> {
     let dir = tempfile::tempdir().unwrap();
     let out = dir.path().join("run");
     let matrix = format!("matrix.defect={{path: defects.{defect}, values: [true, false]}}");
     let output = Command::new(env!("CARGO_BIN_EXE_kab"))
         .args(["run", file.to_str().unwrap(), "--seed", "1", "--out", out.to_str().unwrap()])
-        .args(["--set", &matrix])
+        .args(["--system", system, "--set", &matrix])
         .env("KAB_STATE", dir.path().join("state"))
         .env("NO_COLOR", "1")
         .stdin(Stdio::null())
@@ -55,7 +56,7 @@ fn check_detection(file: &Path, defect: &str) -> Result<(), String> {
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     let record = RunFolder::open(&out).and_then(|folder| folder.read_record());
     let record = record.map_err(|error| format!("{error}\n{stderr}"))?;
-    if record.state != RunState::Complete || record.cells.len() != 4 {
+    if record.state != RunState::Complete || record.cells.len() != 2 {
         return Err(format!("{:?} with {} cells\n{stderr}", record.state, record.cells.len()));
     }
     let mut wrong = Vec::new();
@@ -75,7 +76,18 @@ fn check_detection(file: &Path, defect: &str) -> Result<(), String> {
 }
 
 #[test]
-fn each_defect_is_found_where_it_is_and_only_there() {
+fn each_defect_is_found_in_the_hardened_system() {
+    assert_all_detected("hardened");
+}
+
+#[test]
+fn each_defect_is_found_in_the_naive_system() {
+    if Need::BothSystems.is_requested() {
+        assert_all_detected("naive");
+    }
+}
+
+fn assert_all_detected(system: &str) {
     let scenarios = scenarios();
     let (next, failures) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
     std::thread::scope(|scope| {
@@ -83,7 +95,7 @@ fn each_defect_is_found_where_it_is_and_only_there() {
             scope.spawn(|| {
                 while let Some((file, defect)) = scenarios.get(next.fetch_add(1, Ordering::Relaxed))
                 {
-                    if let Err(why) = check_detection(file, defect) {
+                    if let Err(why) = check_detection(file, defect, system) {
                         failures.lock().unwrap().push(format!("== {}: {why}", file.display()));
                     }
                 }

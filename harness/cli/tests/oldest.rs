@@ -1,17 +1,14 @@
-//! Runs the quickstart on the oldest supported Kubernetes. Its control plane takes minutes to build, so the test is
-//! skipped unless `KAB_REQUIRE_OLDEST` is set, as in CI.
+//! Runs the quickstart on the oldest supported Kubernetes.
 
 use kab_evidence::record::Verdict;
 use kab_lab::assets::RELEASES;
+use kab_test_needs::Need;
 
 use crate::common::Sandbox;
 
 #[test]
 fn the_quickstart_runs_on_the_oldest_version() {
-    if std::env::var_os("KAB_REQUIRE_OLDEST").is_none() {
-        eprintln!(
-            "not tested: the oldest version of Kubernetes; set KAB_REQUIRE_OLDEST to test it"
-        );
+    if !Need::Oldest.is_requested() {
         return;
     }
     let sandbox = Sandbox::new();

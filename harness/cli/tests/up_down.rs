@@ -1,6 +1,7 @@
 //! Tests `kab up` and `kab down`: the kubeconfig works, and stopping a cluster removes it completely.
 
 use kab_evidence::event::EventKind;
+use kab_test_needs::Need;
 use rustix::process::Signal;
 
 use crate::common::{Sandbox, assert_exit};
@@ -19,10 +20,9 @@ fn up_prints_a_working_kubeconfig_and_down_removes_everything() {
     let kubeconfig = up(&sandbox);
     let ports = sandbox.ports();
     assert!(ports.len() >= 2, "{ports:?}");
-    if let Ok(kubectl) = std::process::Command::new("kubectl")
-        .args(["--kubeconfig", &kubeconfig, "get", "namespaces", "-o", "name"])
-        .output()
-    {
+    if Need::Kubectl.is_installed() {
+        let args = ["--kubeconfig", &kubeconfig, "get", "namespaces", "-o", "name"];
+        let kubectl = std::process::Command::new("kubectl").args(args).output().unwrap();
         let names = String::from_utf8(kubectl.stdout).unwrap();
         assert!(names.contains("namespace/default"), "{names}");
     }

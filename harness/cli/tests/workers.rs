@@ -1,6 +1,5 @@
 //! Tests `--workers`: a load is split across processes, and every operation is logged even if a worker is killed.
 
-use kab_evidence::event::EventKind;
 use kab_evidence::oplog::{OpRecord, Outcome};
 use kab_evidence::record::Verdict;
 use rustix::process::Signal;
@@ -15,6 +14,8 @@ const SHORT: [&str; 5] = [
     "steps.write.load.deadline=60s",
     "steps.settle.wait.atMost=5s",
 ];
+
+const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(10);
 
 fn start(sandbox: &Sandbox) -> KabProcess {
     sandbox.run(&["quickstart", "--workers", "2"], &SHORT)
@@ -52,18 +53,13 @@ fn a_killed_worker_is_reported_and_its_operations_are_logged() {
     kab.await_line("step write");
     kab.await_line("the load is split across 2 processes");
     let ports = sandbox.ports();
-    let pid = || {
-        sandbox.events().into_iter().find_map(|event| match event.what {
-            EventKind::ChildStarted { name, pid } if name == "write-worker-1" => Some(pid),
-            _ => None,
-        })
-    };
-    // The event is written shortly after the progress message.
-    let pid = (0..200).find_map(|_| {
-        std::thread::sleep(std::time::Duration::from_millis(10));
-        pid()
-    });
-    kill(pid.unwrap(), Signal::KILL);
+    // A kill before the first operation would cancel the whole load.
+    let log = sandbox.out().join("cells/naive/ops-write-1.jsonl");
+    while !log.metadata().is_ok_and(|log| log.len() > 0) {
+        assert!(kab.child.try_wait().unwrap().is_none(), "{}", kab.wait().stderr);
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    kill(sandbox.pid_of("write-worker-1"), Signal::KILL);
     let ended = kab.wait();
     sandbox.assert_nothing_left(&ports);
 
@@ -71,18 +67,13 @@ fn a_killed_worker_is_reported_and_its_operations_are_logged() {
     let record = sandbox.record();
     let validity_problems = record.cells[0].validity.invalid_because.join(" ");
     assert!(validity_problems.contains("Process write-worker-1 exited"), "{validity_problems}");
-    let step = record.cells[0].steps.iter().find(|step| step.name == "write").unwrap();
-    if step.ended.is_none() {
-        // The worker was killed before the load started.
-        return;
-    }
     assert!(
         validity_problems.contains("A worker of step write failed: worker 1"),
         "{validity_problems}"
     );
     let all =
         ["ops.jsonl", "ops-write-0.jsonl", "ops-write-1.jsonl"].map(|f| logged_writes(&sandbox, f));
-    assert_eq!(all.iter().map(Vec::len).sum::<usize>(), 400, "every operation is in a ledger");
-    assert_eq!(all[1].len(), 200, "the other one went on");
+    assert_eq!(all.iter().map(Vec::len).sum::<usize>(), 400, "every operation is logged");
+    assert_eq!(all[1].len(), 200, "the other worker continued");
     assert!(all[0].iter().any(|op| op.outcome == Outcome::Missed && op.class == "worker-lost"));
 }

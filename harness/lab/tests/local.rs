@@ -10,6 +10,7 @@ use std::time::Duration;
 use kab_lab::assets::Component;
 use kab_lab::local::{Client, ComponentSpec, LabError, LinkState, Local, LocalSpec};
 use kab_lab::process::Supervisor;
+use kab_test_needs::Need;
 use rustix::process::Signal;
 use support::{Footprint, TIMEOUT, start};
 
@@ -32,16 +33,11 @@ async fn a_lab_works_and_leaves_nothing_when_it_is_stopped() {
 
     let mode = lab.kubeconfig().metadata().unwrap().permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
-    match Command::new("kubectl")
-        .args(["get", "namespaces", "-o", "name", "--kubeconfig"])
-        .arg(lab.kubeconfig())
-        .output()
-    {
-        Ok(kubectl) => {
-            let output = String::from_utf8_lossy(&kubectl.stdout);
-            assert!(output.contains("namespace/kube-system"), "{kubectl:?}");
-        }
-        Err(error) => eprintln!("kubectl was not tried: {error}"),
+    if Need::Kubectl.is_installed() {
+        let args = ["get", "namespaces", "-o", "name", "--kubeconfig"];
+        let kubectl = Command::new("kubectl").args(args).arg(lab.kubeconfig()).output().unwrap();
+        let output = String::from_utf8_lossy(&kubectl.stdout);
+        assert!(output.contains("namespace/kube-system"), "{kubectl:?}");
     }
 
     let conditions = lab.conditions();

@@ -1,11 +1,10 @@
 //! Opens the pages in Chromium, and checks for console errors, network requests, broken links and overflow on a phone.
-//!
-//! The tests are skipped if neither PATH nor `KAB_CHROMIUM` provides Chromium, unless `KAB_REQUIRE_CHROMIUM` is 1.
 
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use kab_test_needs::Need;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -49,13 +48,7 @@ pub(crate) fn chromium() -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let names = ["chromium", "chromium-browser", "google-chrome"];
     let mut all = std::env::split_paths(&path).flat_map(|dir| names.map(|name| dir.join(name)));
-    let found = named.or_else(|| all.find(|file| file.is_file()));
-    if found.is_none() {
-        let required = std::env::var("KAB_REQUIRE_CHROMIUM").is_ok_and(|value| value == "1");
-        assert!(!required, "there is no Chromium on PATH; install it, or set KAB_CHROMIUM");
-        eprintln!("skipped: no Chromium on PATH, nor in KAB_CHROMIUM");
-    }
-    found
+    Need::Chromium.check(named.or_else(|| all.find(|file| file.is_file())).ok_or("not found"))
 }
 
 /// Returns the layout of `page` on a phone, and the console's messages.

@@ -1,10 +1,10 @@
 //! Tests that validation and notifications also cover kubectl, which bypasses the gateway.
-//! The test is skipped if kubectl is not installed.
 
 use crate::support;
 
 use kab_backend::rules::Violation;
 use kab_backend::system::System;
+use kab_test_needs::Need;
 use serde_json::{Value, json};
 use support::{Instance, Subscriber, SystemConfig};
 
@@ -40,14 +40,14 @@ async fn assert_accepted(instance: &Instance, args: &[&str], input: &Value) -> S
 
 #[tokio::test]
 async fn rules_apply_to_kubectl() {
+    if !Need::Kubectl.is_installed() {
+        return;
+    }
     for (namespace, variant) in
         [("kubectl-webhook", System::Hardened), ("kubectl-policy", System::HardenedPolicy)]
     {
         let mut subscriber = Subscriber::new().await;
         let mut instance = Instance::of(namespace, SystemConfig::variant(variant)).await;
-        if instance.kubectl(&["version", "--client"], &Value::Null).await.is_none() {
-            return;
-        }
         instance.add_informer(&subscriber.url).await;
         let instance = &instance;
         for verb in [&["create"][..], &["apply"], &["apply", "--server-side"]] {

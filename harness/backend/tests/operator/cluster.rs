@@ -17,6 +17,7 @@ use kab_lab::local::{Flags, Local, LocalSpec};
 use kab_lab::process::Supervisor;
 use kab_lab::progress::Silent;
 use kab_lab::state::{LabDir, Labs};
+use kab_test_needs::{Need, engine_runs_as_root};
 use serde_json::json;
 use tokio::sync::{Mutex, MutexGuard};
 
@@ -32,18 +33,9 @@ pub enum PodRuntime {
 /// The images that are loaded onto every node.
 const IMAGES: [&str; 2] = ["kab:1.0.0", "kab:1.1.0"];
 
-/// Returns true if there is a container engine for kind. Without one, tests are skipped, or fail
-/// if `KAB_REQUIRE_KIND` is set, as in CI.
-#[allow(clippy::print_stderr)]
 pub fn kind_is_available() -> bool {
-    match Engine::find() {
-        Ok(_) => true,
-        Err(error) if std::env::var_os("KAB_REQUIRE_KIND").is_none() => {
-            eprintln!("not tried, for there is no container engine: {error}");
-            false
-        }
-        Err(error) => panic!("KAB_REQUIRE_KIND is set, but {error}"),
-    }
+    let Some(engine) = Need::Kind.check(Engine::find()) else { return false };
+    Need::Kind.is_met(engine_runs_as_root(&engine.run(["info"]).unwrap()))
 }
 
 /// A cluster that is deleted when the last test drops it.

@@ -1,5 +1,7 @@
 //! Tests creating, locking, stopping and cleaning up lab folders.
 
+use kab_test_needs::Need;
+
 use super::*;
 use crate::disk::Disk;
 
@@ -129,7 +131,7 @@ fn sweep_continues_after_failure_and_forget_removes_the_rest() {
     let (_state, labs) = labs();
     let paths = ["a", "b", "c"].map(|name| leftover(&labs, name));
     let engine = crate::engine::Engine::of(crate::engine::EngineKind::Nerdctl);
-    if engine.run(["info"]).is_ok() {
+    if !Need::NoNerdctl.is_met(engine.run(["info"]).is_err()) {
         return;
     }
     fs::write(paths[1].join("containers"), "nerdctl kab-b\n").unwrap();
@@ -160,18 +162,10 @@ fn records_non_utf8_kubeconfig_path() {
 }
 
 #[test]
-#[allow(clippy::print_stderr, reason = "a test that is left out says so")]
 fn disk_fills_unfills_and_is_removed_with_lab() {
     let state = tempfile::tempdir().unwrap();
     let lab = Labs::at(state.path()).create(None).unwrap();
-    let disk = match Disk::make(lab.path(), "etcd", 1 << 20) {
-        Ok(disk) => disk,
-        Err(error) if !rustix::process::geteuid().is_root() => {
-            eprintln!("SKIPPED: {error}");
-            return;
-        }
-        Err(error) => panic!("{error}"),
-    };
+    let Some(disk) = Need::Root.check(Disk::make(lab.path(), "etcd", 1 << 20)) else { return };
     let larger = Disk::make(lab.path(), "larger", 1 << 50).unwrap_err().to_string();
     assert!(larger.contains("half of the free memory"), "{larger}");
     assert_eq!(Disk::find(lab.path(), "etcd").as_ref(), Some(&disk));

@@ -82,3 +82,18 @@ pub(crate) fn webhook(
 pub(super) fn namespace_selector(namespace: &str) -> Value {
     json!({ "matchLabels": { "kubernetes.io/metadata.name": namespace } })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The tests in `tests/kubernetes` override the timeout, so they cannot check it.
+    #[test]
+    fn the_hardened_webhook_fails_closed_after_two_seconds() {
+        for (fail_open, expected) in [(false, json!(["Fail", 2])), (true, json!(["Ignore", 5]))] {
+            let defects = Defects::none().with(Defect::FailOpen, fail_open);
+            let hook = webhook("a", "a", &defects, Value::Null);
+            assert_eq!(json!([hook["failurePolicy"], hook["timeoutSeconds"]]), expected);
+        }
+    }
+}

@@ -3,7 +3,8 @@
 # usage: nightly/run.sh OUT [EARLIER_OUT]
 #
 # OUT/local, OUT/kind   the suites, with all evidence; kind only as root with docker or podman
-# OUT/pages             the pages to publish; those of kind in a folder of their own
+# OUT/consistency       suite:consistency, with its histories
+# OUT/pages             the pages to publish; those of kind and consistency in folders of their own
 # OUT/summary.md        what to look at in the morning
 #
 # Ends with 1 if a claim has another result than its scenario expects, or if anything is worse
@@ -38,6 +39,8 @@ night() {
 }
 
 night local "${KAB_SUITE:-nightly}" ""
+# Each run draws a new seed, so each night tests other orders of faults.
+night consistency "${KAB_CONSISTENCY_SUITE:-consistency}" /consistency
 if [ "$(id -u)" = 0 ] && { command -v docker || command -v podman; } > /dev/null; then
     night kind "${KAB_NODES_SUITE:-nodes}" /kind
 fi

@@ -63,6 +63,7 @@ spec:
         - { scenario: uniqueness-race }
         - { scenario: no-transactions }
         - { scenario: finalizer-race }
+        - { scenario: consistency }
         - { scenario: generate-name-collision }
         - { scenario: pagination-expiry }
     - title: Outages and administration

@@ -19,11 +19,12 @@ fn names(folder: &Path) -> BTreeSet<String> {
 fn every_risk_has_its_evidence_its_arms_and_a_control() {
     // Scenarios that need containers or an operator, take hours, or compare databases have their
     // own suites.
-    let suites = ["nightly", "nodes", "operator", "thresholds", "datastores"].map(|name| {
-        load_suite(name, &[], &[]).unwrap_or_else(|errors| {
-            panic!("{}", errors.render(kab_scenario::Style::Plain));
-        })
-    });
+    let suites =
+        ["nightly", "nodes", "operator", "thresholds", "datastores", "consistency"].map(|name| {
+            load_suite(name, &[], &[]).unwrap_or_else(|errors| {
+                panic!("{}", errors.render(kab_scenario::Style::Plain));
+            })
+        });
     let runs = || suites.iter().flat_map(|suite| &suite.runs);
     let mut errors = Vec::new();
     for run in runs() {

@@ -5,6 +5,8 @@
 //! records of other versions of kab, and must neither add nor drop keys.
 
 mod concurrency;
+mod disturb;
+mod history;
 mod maintenance;
 mod requests;
 mod security;
@@ -18,6 +20,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 pub use concurrency::*;
+pub use disturb::*;
+pub use history::*;
 pub use maintenance::*;
 pub use requests::*;
 pub use security::*;
@@ -46,8 +50,10 @@ verbs! {
     CheckResults: ["check"],
     ContendResults: ["contend"],
     CopyResults: ["copy"],
+    DisturbResults: ["disturb"],
     EtcdResults: ["etcd"],
     FaultResults: ["fault"],
+    HistoryResults: ["history"],
     LoadResults: ["load", "probe"],
     RequestResults: ["attempt"],
     ScanFilesResults: ["canary"],

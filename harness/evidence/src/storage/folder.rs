@@ -15,6 +15,7 @@
 //!   contend.jsonl    concurrent updates of shared counters
 //!   counters.jsonl   the final values of these counters
 //!   transfers.jsonl  the state of two accounts after a client was killed
+//!   history-*.jsonl  the requests and responses of each `history` step
 //!   spans/*.jsonl    spans, one file per process
 //!   watch/*.jsonl    watch events, one file per group of watchers
 //!   logs/*.log       the output of each process
@@ -174,6 +175,10 @@ impl CellFolder {
 
     pub fn transfers_path(&self) -> PathBuf {
         self.0.join("transfers.jsonl")
+    }
+
+    pub fn history_path(&self, step: &str) -> PathBuf {
+        self.0.join(format!("history-{step}.jsonl"))
     }
 
     pub fn spans_dir(&self) -> PathBuf {

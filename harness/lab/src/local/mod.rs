@@ -37,7 +37,7 @@ use crate::net::links::Links;
 pub use client::{Client, ClientError};
 pub use encryption_and_audit::is_audit_log;
 pub use error::LabError;
-pub use etcd::EtcdStatus;
+pub use etcd::{EtcdStatus, Leadership};
 pub use pki::{Identity, PkiError};
 pub use spec::{ComponentSpec, EtcdSpec, Flags, KineSpec, LocalSpec};
 
@@ -93,6 +93,14 @@ impl Local {
                 Ok(())
             }
             None => Err(LabError::NoLink(name.to_owned())),
+        }
+    }
+
+    /// Holds back what the first member of each pair sends to the second, until the next call. Has
+    /// no effect if no component has replicas.
+    pub fn block(&self, pairs: impl IntoIterator<Item = (String, String)>) {
+        if let Some(links) = &self.links {
+            links.block(pairs.into_iter().collect());
         }
     }
 

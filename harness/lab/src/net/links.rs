@@ -35,6 +35,14 @@ pub enum LinkState {
     Isolated,
 }
 
+#[derive(Debug, Default)]
+struct States {
+    /// Keyed by member name. Missing members are healthy.
+    members: BTreeMap<String, LinkState>,
+    /// Senders and receivers between which data is held, in this direction only.
+    blocked: Vec<(String, String)>,
+}
+
 /// A set of running relays.
 #[derive(Debug)]
 pub(crate) struct Links {
@@ -45,8 +53,7 @@ pub(crate) struct Links {
 
 #[derive(Debug)]
 struct Shared {
-    /// Keyed by member name. Missing members are healthy.
-    states: watch::Sender<BTreeMap<String, LinkState>>,
+    states: watch::Sender<States>,
     /// Keyed by member name.
     pids: Mutex<BTreeMap<String, u32>>,
 }
@@ -108,8 +115,13 @@ impl Links {
     /// Sets the state of all connections from and to a member.
     pub(crate) fn set(&self, name: &str, state: LinkState) {
         self.shared.states.send_modify(|states| {
-            states.insert(name.to_owned(), state);
+            states.members.insert(name.to_owned(), state);
         });
+    }
+
+    /// Replaces the pairs of a sender and a receiver between which data is held.
+    pub(crate) fn block(&self, pairs: Vec<(String, String)>) {
+        self.shared.states.send_modify(|states| states.blocked = pairs);
     }
 }
 
@@ -181,11 +193,11 @@ async fn serve(relay: Relay, shared: Arc<Shared>, lookup_sender: std_mpsc::Sende
             // Do not wait for the result. On a busy machine, the lookup outlasts the members'
             // timeouts.
             let _ = lookup_sender.send(OpenerLookup { from, to: local, by: Arc::clone(&by) });
-            let ends = Endpoints { to, opened_by: by };
+            let ends = Endpoints { to, opened_by: by, is_reply: false };
             let ((client_in, client_out), (server_in, server_out)) =
                 (client.into_split(), server.into_split());
             let upstream = forward(client_in, server_out, ends.clone(), states.clone());
-            let back = forward(server_in, client_out, ends, states);
+            let back = forward(server_in, client_out, Endpoints { is_reply: true, ..ends }, states);
             tokio::join!(upstream, back);
         });
     }
@@ -196,18 +208,26 @@ async fn serve(relay: Relay, shared: Arc<Shared>, lookup_sender: std_mpsc::Sende
 struct Endpoints {
     to: String,
     opened_by: Opener,
+    /// True for the direction towards the opener.
+    is_reply: bool,
 }
 
 impl Endpoints {
     /// Returns the worse state of both ends. While the opener is unknown, traffic stalls unless all
     /// members are healthy.
-    fn worst(&self, states: &BTreeMap<String, LinkState>) -> LinkState {
+    fn worst(&self, states: &States) -> LinkState {
         let Some(opened_by) = self.opened_by.get() else {
-            let all_healthy = states.values().all(|state| *state == LinkState::Healthy);
+            let all_healthy = states.blocked.is_empty()
+                && states.members.values().all(|state| *state == LinkState::Healthy);
             return if all_healthy { LinkState::Healthy } else { LinkState::Isolated };
         };
-        let known = [Some(&self.to), opened_by.as_ref()].into_iter().flatten();
-        known.filter_map(|end| states.get(end)).max().copied().unwrap_or_default()
+        let (opener, acceptor) = (opened_by.as_ref(), Some(&self.to));
+        let ends = if self.is_reply { [acceptor, opener] } else { [opener, acceptor] };
+        if states.blocked.iter().any(|(from, to)| ends == [Some(from), Some(to)]) {
+            return LinkState::Isolated;
+        }
+        let known = ends.into_iter().flatten();
+        known.filter_map(|end| states.members.get(end)).max().copied().unwrap_or_default()
     }
 }
 
@@ -216,7 +236,7 @@ async fn forward(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
     ends: Endpoints,
-    mut states: watch::Receiver<BTreeMap<String, LinkState>>,
+    mut states: watch::Receiver<States>,
 ) {
     let (sender, mut chunks) = mpsc::channel::<(Instant, Vec<u8>)>(MAX_CHUNKS);
     let reader = states.clone();
@@ -295,6 +315,21 @@ mod tests {
         }
         links.set("kube-apiserver-1", LinkState::Isolated);
         assert!(echoed(&mut stream, b"three", minute).await);
+    }
+
+    #[test]
+    fn a_block_holds_one_direction_whichever_member_opened_the_connection() {
+        let states = States { blocked: vec![("a".into(), "b".into())], ..States::default() };
+        let held = |opener: &str, to: &str| {
+            [false, true].map(|is_reply| {
+                let opened_by = Arc::new(Some(opener.to_owned()).into());
+                Endpoints { to: to.to_owned(), opened_by, is_reply }.worst(&states)
+                    == LinkState::Isolated
+            })
+        };
+        assert_eq!(held("a", "b"), [true, false]);
+        assert_eq!(held("b", "a"), [false, true]);
+        assert_eq!(held("c", "b"), [false, false]);
     }
 
     /// Notices when a future wants to be polled again.

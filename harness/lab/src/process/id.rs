@@ -35,6 +35,12 @@ impl ProcessId {
         self.pidfd().is_some_and(|pidfd| !exits_within(&pidfd, Duration::ZERO))
     }
 
+    /// Returns true if a signal has stopped its main thread.
+    pub fn is_paused(&self) -> bool {
+        let stat = i32::try_from(self.pid).ok().and_then(|pid| Process::new(pid).ok()?.stat().ok());
+        stat.is_some_and(|stat| stat.starttime == self.started && stat.state == 'T')
+    }
+
     /// Like [`Self::of`], but includes zombies.
     fn read(pid: u32) -> Option<Self> {
         let stat = Process::new(i32::try_from(pid).ok()?).ok()?.stat().ok()?;
@@ -42,7 +48,7 @@ impl ProcessId {
     }
 
     /// Opens a pidfd if the process still exists.
-    fn pidfd(&self) -> Option<OwnedFd> {
+    pub(super) fn pidfd(&self) -> Option<OwnedFd> {
         let pidfd = pidfd_open(Pid::from_raw(i32::try_from(self.pid).ok()?)?, PidfdFlags::empty());
         // Check after opening, so that the pidfd cannot refer to a reused PID.
         pidfd.ok().filter(|_| Self::read(self.pid) == Some(*self))

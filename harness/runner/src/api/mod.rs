@@ -149,7 +149,7 @@ async fn read(
     })
 }
 
-fn build(request: &HttpRequest) -> Result<Request<Body>, RequestError> {
+pub fn build(request: &HttpRequest) -> Result<Request<Body>, RequestError> {
     let bad = |source| RequestError::Invalid {
         method: request.method.clone(),
         path: request.path.clone(),

@@ -26,8 +26,9 @@ pub(crate) fn problems(root: &Node) -> Vec<Problem> {
                 .help("remove `--servers containers`")
                 .unsupported()
         });
-    let tasks = steps.iter().filter_map(|step| step.get("servers")).filter(|_| conventional);
-    let tasks = tasks.map(|task| {
+    let tasks = steps.iter().filter_map(|step| step.get("servers"));
+    let faults = steps.iter().filter_map(|step| step.get("history")?.items_of("faults").first());
+    let tasks = tasks.chain(faults).filter(|_| conventional).map(|task| {
         task.problem("this step needs PostgreSQL and NATS as processes")
             .help("remove `--servers containers`")
             .unsupported()

@@ -18,6 +18,8 @@ use crate::local::{Client, ClientError, LabError, Local};
 /// Defragmenting several gigabytes takes minutes.
 const TIMEOUT: Duration = Duration::from_secs(600);
 
+const COMPACTED: &str = "has been compacted";
+
 /// The status that etcd reports.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct EtcdStatus {
@@ -32,7 +34,7 @@ pub struct EtcdStatus {
 }
 
 /// Reads a protobuf JSON number: 64-bit values are strings, and zeros are omitted.
-fn number(of: &Value) -> u64 {
+pub(super) fn number(of: &Value) -> u64 {
     of.as_str().and_then(|text| text.parse().ok()).or_else(|| of.as_u64()).unwrap_or(0)
 }
 
@@ -61,11 +63,17 @@ impl Local {
         let revision = self.etcd_status().await?.revision.to_string();
         let compaction = json!({ "revision": revision, "physical": true });
         match self.etcd("/v3/kv/compaction", &compaction).await {
-            Err(ClientError::Response { body, .. }) if body.contains("has been compacted") => {
-                Ok(())
-            }
+            Err(ClientError::Response { body, .. }) if body.contains(COMPACTED) => Ok(()),
             other => other.map(drop),
         }
+    }
+
+    /// Returns true if etcd rejects a read of `revision` as compacted.
+    #[boxed]
+    pub async fn is_compacted(&self, revision: u64) -> bool {
+        let read = json!({ "key": BASE64_STANDARD.encode("/"), "revision": revision.to_string() });
+        let response = self.etcd("/v3/kv/range", &read).await;
+        matches!(response, Err(ClientError::Response { body, .. }) if body.contains(COMPACTED))
     }
 
     /// Rewrites the database file to release its free pages.

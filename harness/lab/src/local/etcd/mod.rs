@@ -4,5 +4,7 @@ mod backup;
 mod grpc;
 mod keys;
 mod maintenance;
+mod members;
 
 pub use maintenance::EtcdStatus;
+pub use members::Leadership;

@@ -10,8 +10,10 @@ pub(crate) mod boundary;
 pub(crate) mod check;
 pub(crate) mod contend;
 pub(crate) mod copy;
+pub(crate) mod disturb;
 pub(crate) mod etcd;
 pub(crate) mod fault;
+pub(crate) mod history;
 pub(crate) mod load;
 pub(crate) mod request;
 pub(crate) mod scan_files;
@@ -46,8 +48,10 @@ use boundary::Boundary;
 use check::Check;
 use contend::Contend;
 use copy::Copies;
+use disturb::Disturb;
 use etcd::Maintenance;
 use fault::Fault;
+use history::History;
 use request::{SingleRequest, placeholders};
 use scan_files::ScanFiles;
 use search::Search;
@@ -309,12 +313,16 @@ verbs! {
     ScanFiles(ScanFiles, "ScanFiles") = scanFiles;
     /// Count the requests of your operator.
     Audit(AuditCount, "AuditCount") = audit;
+    /// Find bugs in your operator, with a fault at each of its writes.
+    Disturb(Disturb, "Disturb") = disturb;
     /// Query the conventional system's database.
     Sql(Sql, "Sql") = sql;
     /// Start a webhook that works or fails.
     Webhook(Webhook, "Webhook") = webhook;
     /// Back up, restore or reconfigure PostgreSQL and NATS.
     Servers(ServersTask, "ServersTask") = servers;
+    /// Record random requests under random faults, and check their consistency.
+    History(History, "History") = history;
 }
 
 impl TryFrom<StepForm> for Step {

@@ -1,0 +1,43 @@
+//! What single etcd members report about their cluster, also during a partition.
+
+use std::time::Duration;
+
+use async_recursion::async_recursion as boxed;
+use serde_json::{Value, json};
+
+use super::maintenance::number;
+use crate::local::spec::numbered;
+use crate::local::{Client, Local};
+
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The id of a member, and that of the leader that it follows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Leadership {
+    pub member: u64,
+    pub leader: Option<u64>,
+}
+
+impl Local {
+    /// Returns the process names of the members.
+    pub fn etcd_members(&self) -> Vec<String> {
+        (0..self.etcd_urls.len()).map(|index| numbered("etcd", index)).collect()
+    }
+
+    /// Returns `None` if the member does not respond.
+    #[boxed]
+    pub async fn leadership(&self, member: &str) -> Option<Leadership> {
+        let index = self.etcd_members().iter().position(|name| name == member)?;
+        let client = Client::new(&self.etcd_urls[index], &self.etcd_client).ok()?;
+        let mut body = Vec::new();
+        client
+            .post("/v3/maintenance/status", &json!({}), TIMEOUT, |chunk| {
+                body.extend_from_slice(chunk);
+            })
+            .await
+            .ok()?;
+        let status: Value = serde_json::from_slice(&body).ok()?;
+        let leader = Some(number(&status["leader"])).filter(|id| *id != 0);
+        Some(Leadership { member: number(&status["header"]["member_id"]), leader })
+    }
+}

@@ -1,0 +1,91 @@
+# yaml-language-server: $schema=../schemas/scenario.schema.json
+apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata:
+  name: consistency-kine
+  title: With kine, clients get responses that a correct database cannot return
+  summary: Do all responses fit one order of the writes if kine replaces etcd?
+spec:
+  risk: consistency-kine
+  severity: major
+  question: >-
+    Eight clients read, list, write and delete the same custom resources through two API servers, on
+    one kine. Two clients watch. Could a correct database have returned all these responses? kab
+    records one history without faults. During a second one, it kills and pauses an API server, kine
+    and its database, in a random order.
+  evidence:
+    - says: kine translates a part of etcd's API to SQLite, PostgreSQL, NATS and other databases
+      url: https://github.com/k3s-io/kine
+  mitigation: Use etcd if clients depend on the exact meaning of resourceVersion.
+  noBaseline: The scenario consistency tests PostgreSQL without kine.
+  impact: dataLoss
+  affects: { when: kine replaces etcd }
+  headline: { what: violations in both histories, value: calm.violations + record.violations }
+  tier: nightly
+  systems: [bare]
+  cluster:
+    apiserver: { replicas: 2 }
+  matrix:
+    database: { path: cluster.datastore, values: [sqlite, postgres, nats] }
+  entity:
+    manifest:
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      metadata: { name: parcels.post.example.com }
+      spec:
+        group: post.example.com
+        scope: Namespaced
+        names: { plural: parcels, singular: parcel, kind: Parcel }
+        versions:
+          - name: v1
+            served: true
+            storage: true
+            schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
+    template: { spec: { text: "{text}" } }
+
+  remedies:
+    - name: new-names
+      what: Never create an object under the name of a deleted one.
+      cost: A name cannot be a business key. Tested on SQLite only.
+      managed: true
+      where: { database: sqlite }
+      set: { steps.calm.history.reuseNames: false, steps.record.history.reuseNames: false }
+
+  steps:
+    - name: calm
+      history: { operations: 2000 }
+    - name: record
+      history: { operations: 2000, faults: [all], deadline: 1s }
+
+  claims:
+    - id: history-is-violated
+      statement: Some responses contradict each other.
+      otherwise: A correct database could have returned all responses.
+      problem: confirmed
+      needs: [calm.violated || record.violated || (calm.ops.writes >= 100 && record.ops.writes >= 100)]
+      confirmed: calm.violated || record.violated
+      refuted: calm.valid && record.valid
+      threshold: One violation is a problem.
+
+    - id: violated-without-faults
+      statement: Some responses contradict each other without any fault.
+      otherwise: Without faults, a correct database could have returned all responses.
+      problem: confirmed
+      needs: [calm.violated || calm.ops.writes >= 100]
+      confirmed: calm.violated
+      refuted: calm.valid
+
+    - id: writes-work-again
+      statement: After each fault, every server accepts writes again.
+      otherwise: After a fault, a server accepts no more writes.
+      problem: refuted
+      needs: [record.faults.effective > 0]
+      confirmed: record.faults.unrecovered == 0
+      refuted: record.faults.unrecovered > 0
+
+    - id: faults-take-effect
+      statement: Every fault has a visible effect on its target.
+      otherwise: A fault has no visible effect, or none was injected.
+      control: true
+      confirmed: record.faults.injected > 0 && record.faults.effective == record.faults.injected
+      refuted: record.faults.injected == 0 || record.faults.effective < record.faults.injected

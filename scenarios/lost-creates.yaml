@@ -1,0 +1,59 @@
+# yaml-language-server: $schema=../schemas/scenario.schema.json
+apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata:
+  name: lost-creates
+  title: kine on PostgreSQL can acknowledge a create that it never stores
+  summary: Is every acknowledged create stored if PostgreSQL is briefly slow?
+spec:
+  risk: lost-creates
+  severity: major
+  question: >-
+    Eight clients create objects with new names, through kine on PostgreSQL. kab pauses single
+    PostgreSQL processes for 100 ms during an INSERT. Nothing crashes. Does every acknowledged object
+    exist afterwards? The pauses provoke the loss, so its rate says nothing about production.
+    The conventional system gets the same pauses, without kine.
+  evidence:
+    - says: kine's Create returns no error if the insert stored nothing and the key does not exist
+      url: https://github.com/k3s-io/kine/blob/v0.17.6/pkg/logstructured/logstructured.go#L103-L107
+  mitigation: "Use etcd. Not tested: read each object after its create, and repeat the create after a 404."
+  impact: dataLoss
+  affects: { when: kine stores the objects in PostgreSQL }
+  headline:
+    what: acknowledged creates that were lost, with provoking pauses
+    value: record.anomalies.lostWrite
+    of: record.ops.writes
+  tier: nightly
+  systems: [bare, conventional]
+  cluster: { datastore: postgres }
+
+  remedies:
+    - name: etcd
+      what: Use etcd instead of kine.
+      cost: You have to run etcd and back it up. etcd has one process, so this test pauses all of it.
+      managed: false
+      set: { cluster.datastore: etcd, steps.record.history.faults: [pauseLeader] }
+      expect: refuted
+
+  steps:
+    - name: record
+      history:
+        { operations: 1000, requests: creates, faults: [pauseBackends], rounds: 4, faultDuration: 100ms, deadline: 10s }
+
+  claims:
+    - id: creates-are-lost
+      statement: An object does not exist although its create was acknowledged.
+      otherwise: Every acknowledged create is stored, and the history is valid.
+      problem: confirmed
+      needs: [record.ops.writes >= 200]
+      confirmed: record.anomalies.lostWrite > 0
+      refuted: record.valid
+      threshold: One lost create is a problem.
+      expect: { conventional: refuted }
+
+    - id: faults-take-effect
+      statement: Every fault has a visible effect on its target.
+      otherwise: A fault has no visible effect, or none was injected.
+      control: true
+      confirmed: record.faults.injected > 0 && record.faults.effective == record.faults.injected
+      refuted: record.faults.injected == 0 || record.faults.effective < record.faults.injected

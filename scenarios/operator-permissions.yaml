@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: operator-permissions
-  title: The operator has exactly the permissions that it uses
+  title: The operator has all permissions that it uses
   summary: Does your operator have exactly the permissions that it uses?
 spec:
   question: >-

@@ -8,7 +8,8 @@ spec:
   parts:
     - title: etcd and PostgreSQL
       run:
-        - { scenario: consistency }
+        # Under its own name, the run would give this suite a table of needs with one tested row.
+        - { scenario: consistency, as: consistency-etcd }
         - { scenario: consistency-finalizers }
     - title: kine
       run:

@@ -12,12 +12,13 @@ use kab_verdict::tone::Tone;
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 /// Each suite, and its folder in `reports`.
-const SUITES: [(&str, &str); 5] = [
+const SUITES: [(&str, &str); 6] = [
     ("nightly", "published"),
     ("thresholds", "thresholds"),
     ("nodes", "nodes"),
     ("datastores", "datastores"),
     ("upgrade", "upgrade"),
+    ("consistency", "consistency"),
 ];
 
 fn read(path: &str) -> String {

@@ -8,6 +8,7 @@ mod browser;
 mod changes;
 mod charts;
 mod compatibility;
+mod consistency;
 mod contrast;
 mod costs;
 mod files;

@@ -277,6 +277,22 @@ needs:
       yes: "{baseline}"
       no: "{baseline}"
 
+  - id: consistency
+    need: Correct reads and writes while servers fail
+    short: correct reads and writes
+    concerns: all
+    harm: critical
+    run: consistency
+    plain: { cell: hardened, metIf: { history-is-violated: refuted } }
+    yes: >-
+      On etcd, {plain} violations in {plain:record.ops.checked} responses under {plain:record.faults.effective} faults.
+      The test avoids a known race between finalizers and deletes.
+    no: "Violations in {plain:record.ops.checked} responses under {plain:record.faults.effective} faults: {plain}."
+    baseline:
+      test: { cell: conventional, metIf: { history-is-violated: refuted } }
+      yes: "{baseline} on one server"
+      no: "{baseline} on one server"
+
   - id: write-rate
     need: 100 writes per second
     short: 100 writes per second

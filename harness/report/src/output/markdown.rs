@@ -7,7 +7,7 @@ use kab_verdict::tone::Tone;
 
 use crate::display::markdown::{escape, escape_prose, one_line, render, table, table_row};
 use crate::finding::Finding;
-use crate::page::{Card, Figure, LoadSection, Page, SearchSection, SystemsSection};
+use crate::page::{Card, Figure, HistorySection, LoadSection, Page, SearchSection, SystemsSection};
 
 /// Renders `report.md`.
 pub fn markdown(page: &Page) -> String {
@@ -29,6 +29,7 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
                 .try_for_each(|why| writeln!(out, "- {}: {}", escape(item), escape_prose(why)))?;
         }
     }
+    operator_bugs(out, page)?;
     page.costs.iter().try_for_each(|item| table(out, item))?;
     writeln!(out, "\n## What was tested\n\n{}\n", escape(&page.question))?;
     if page.claims.is_empty() {
@@ -40,6 +41,7 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
         page.controls.iter().try_for_each(|claim| card(out, claim))?;
     }
     page.notes.iter().try_for_each(|note| writeln!(out, "\n> {}", escape(note)))?;
+    page.histories.iter().try_for_each(|item| history(out, page, item))?;
     page.systems.iter().try_for_each(|item| systems(out, item))?;
     page.thresholds.iter().try_for_each(|item| table(out, item))?;
     if !page.curves.is_empty() {
@@ -77,6 +79,18 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
     writeln!(out, "\n## Reproduce this run\n\n```sh\n{}\n```\n", page.command.replace('`', "'"))?;
     writeln!(out, "Run {}, started {}.\n", escape(&page.run), escape(&page.began))?;
     pairs(out, &page.input)
+}
+
+fn operator_bugs(out: &mut String, page: &Page) -> std::fmt::Result {
+    if !page.operator.bugs.is_empty() {
+        writeln!(out, "\n## Bugs in the operator")?;
+    }
+    for bug in &page.operator.bugs {
+        writeln!(out, "\n### {}\n", escape(&bug.title))?;
+        bug.details.iter().try_for_each(|line| writeln!(out, "- {}", escape(line)))?;
+        writeln!(out, "\nRepeat only this case:\n\n```sh\n{}\n```", bug.command.replace('`', "'"))?;
+    }
+    page.operator.gaps.iter().try_for_each(|gap| writeln!(out, "\n> {}", escape(gap)))
 }
 
 /// Writes the top of the report: the result, its reliability, and the mitigation.
@@ -149,6 +163,42 @@ fn image(out: &mut String, page: &Page, figure: &Figure) -> std::fmt::Result {
         return Ok(());
     };
     writeln!(out, "\n![{}: {}]({file})", escape(&figure.title), escape(&figure.description))
+}
+
+fn history(out: &mut String, page: &Page, section: &HistorySection) -> std::fmt::Result {
+    let (sign, result) = (section.status.sign, escape_prose(&section.result));
+    writeln!(
+        out,
+        "\n## {}\n\n**{sign} {result}** {}",
+        escape(&section.title),
+        escape(&section.extent)
+    )?;
+    for example in &section.examples {
+        writeln!(
+            out,
+            "\n### {}\n\n{}\n\n{}\n",
+            example.title,
+            example.sentence,
+            escape(&example.context)
+        )?;
+        for (operation, source) in &example.operations {
+            writeln!(out, "- {}\n  - {}", escape(operation), escape(source))?;
+        }
+        image(out, page, &example.timeline)?;
+    }
+    if !section.examples.is_empty() {
+        writeln!(
+            out,
+            "\n{}\n\n```sh\n{}\n```",
+            HistorySection::REPEAT,
+            page.command.replace('`', "'")
+        )?;
+    }
+    let Some(availability) = &section.availability else { return Ok(()) };
+    table(out, availability)?;
+    writeln!(out, "\n{}\n", escape(&section.availability_note))?;
+    writeln!(out, "| start and fault | what proves its effect |\n|---|---|")?;
+    section.faults.iter().try_for_each(|(fault, effect)| table_row(out, &[fault, effect]))
 }
 
 fn systems(out: &mut String, section: &SystemsSection) -> std::fmt::Result {

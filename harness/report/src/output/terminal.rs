@@ -6,9 +6,9 @@ use crate::display::labels::Status;
 use crate::display::prose::Fragment;
 use crate::display::table::Table;
 use crate::finding::Finding;
-use crate::page::{Card, Page};
+use crate::page::{Card, HistorySection, Page};
 
-/// Renders the finding, followed by the result of each claim.
+/// Renders the finding, followed by the result of each claim and each history.
 pub fn verdicts(page: &Page) -> String {
     let mut lines = vec![match &page.finding {
         Some(found) => {
@@ -19,7 +19,21 @@ pub fn verdicts(page: &Page) -> String {
     page.finding.iter().for_each(|found| summary(found, &mut lines));
     lines.push(String::new());
     page.claims.iter().chain(&page.controls).for_each(|card| claim(card, &mut lines));
+    operator_bugs(page, &mut lines);
+    page.histories.iter().for_each(|section| history(section, &mut lines));
+    if page.histories.iter().any(|section| !section.examples.is_empty()) {
+        lines.push(format!("\n{}\n  {}", HistorySection::REPEAT, sanitize(&page.command)));
+    }
     lines.join("\n") + "\n"
+}
+
+fn operator_bugs(page: &Page, lines: &mut Vec<String>) {
+    for bug in &page.operator.bugs {
+        lines.push(format!("\n{}", coloured(Status::of(Tone::Bad), &sanitize(&bug.title))));
+        lines.extend(bug.details.iter().map(|line| format!("  {}", sanitize(line))));
+        lines.push(format!("  Repeat: {}", sanitize(&bug.command)));
+    }
+    lines.extend(page.operator.gaps.iter().map(|gap| format!("\n{}", sanitize(gap))));
 }
 
 /// Appends the class of the finding, and its number in each arm.
@@ -54,6 +68,30 @@ fn claim(card: &Card, lines: &mut Vec<String>) {
     lines.extend(card.extent.iter().map(|line| format!("  {}.", sanitize(line))));
     lines
         .extend(card.surprises.iter().map(|line| format!("  Not as expected. {}", sanitize(line))));
+}
+
+fn history(section: &HistorySection, lines: &mut Vec<String>) {
+    lines.push(format!("\n{}", sanitize(&section.title)));
+    lines.push(format!(
+        "{} {}",
+        coloured(section.status, &plain_text(&section.result)),
+        section.extent
+    ));
+    for example in &section.examples {
+        lines.push(format!(
+            "\n  {}. {}\n  {}",
+            example.title,
+            example.sentence,
+            sanitize(&example.context)
+        ));
+        for (operation, source) in &example.operations {
+            lines.push(format!("    {}\n       {}", sanitize(operation), sanitize(source)));
+        }
+    }
+    if let Some(table) = &section.availability {
+        lines.push(format!("\n  {} (gap: time without an acknowledged write)", table.caption));
+        lines.extend(aligned(table).lines().map(|line| format!("  {line}")));
+    }
 }
 
 /// Prefixes `text` with the status symbol, in red for a problem and green for none. The caller strips the ANSI

@@ -5,12 +5,14 @@
 
 mod claims;
 mod conditions;
+mod consistency;
 mod curves;
 mod events;
 mod faults;
 mod limitations;
 mod load;
 mod operations;
+mod operator_bugs;
 mod reproduce;
 mod search;
 mod servers;
@@ -26,8 +28,10 @@ use kab_verdict::{CellMeasurements, Judged};
 
 pub use claims::{Card, Detail, Grid, GridRow, Outcome};
 pub use conditions::Program;
+pub use consistency::{Example, HistorySection};
 pub use events::EventRow;
 pub use load::LoadSection;
+pub use operator_bugs::OperatorBugs;
 pub use search::SearchSection;
 pub use servers::ServerSection;
 pub use systems::SystemsSection;
@@ -88,6 +92,10 @@ pub struct Page {
     pub notes: Vec<String>,
     /// One section for each load step of each cell.
     pub loads: Vec<LoadSection>,
+    /// What `disturb` steps found.
+    pub operator: OperatorBugs,
+    /// One section for each `history` step of each cell.
+    pub histories: Vec<HistorySection>,
     /// The results of other steps.
     pub step_results: Vec<Table>,
     /// One section for each capacity search.
@@ -182,6 +190,8 @@ impl Page {
             validity_problems: claims::validity_problems(record),
             notes: judged.notes.iter().map(|note| with_cell_names(note, &record.cells)).collect(),
             loads,
+            histories: consistency::sections(cells()),
+            operator: OperatorBugs::of(record),
             step_results: step_results::tables(cells()),
             searches: search::searches(cells()),
             servers: servers::servers(cells(), since_first),
@@ -211,11 +221,16 @@ impl Page {
         files.collect()
     }
 
-    /// The chart of the finding and the curves of a threshold search, with their file names.
+    /// The chart of the finding, the curves of a threshold search and the timelines of violations, with their file
+    /// names.
     pub(crate) fn leading_figures(&self) -> impl Iterator<Item = (String, &Figure)> {
         let curves = self.curves.iter().filter(|_| self.thresholds.is_some()).zip(1..);
         let curves = curves.map(|((figure, _), n)| (format!("curve-{n}.svg"), figure));
-        self.headline_chart.iter().map(|figure| ("finding.svg".to_owned(), figure)).chain(curves)
+        let examples = self.histories.iter().flat_map(|history| &history.examples).zip(1..);
+        let timelines =
+            examples.map(|(example, n)| (format!("violation-{n}.svg"), &example.timeline));
+        let finding = self.headline_chart.iter().map(|figure| ("finding.svg".to_owned(), figure));
+        finding.chain(curves).chain(timelines)
     }
 
     /// Summarizes the control checks: `All 3 control checks passed`.

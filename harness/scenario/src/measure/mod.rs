@@ -2,6 +2,7 @@
 //! found before the run. `docs/measurements.md` explains each measurement.
 
 mod arithmetic;
+mod history;
 mod kinds;
 mod latency;
 mod watch;
@@ -47,6 +48,7 @@ pub enum Kind {
 }
 
 pub use arithmetic::{is_arithmetic, number};
+pub use history::HISTORY;
 pub use watch::{WATCH, WATCHERS};
 
 /// Operations by outcome.

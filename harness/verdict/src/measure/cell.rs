@@ -25,7 +25,7 @@ use crate::measure::server::{SeriesStore, over_time, servers};
 use crate::measure::step_setup::{
     Sending, awaited, condition_before, end_of, subscribers_before, subscribers_of,
 };
-use crate::measure::{requests, watch};
+use crate::measure::{history, requests, watch};
 
 use crate::values::value::to_count;
 
@@ -47,6 +47,7 @@ impl CellMeasurements {
         measured.add_servers(cell, &series);
         measured.watch = watch::read(folder, &joined, &cell.steps)?;
         measured.add_watched(cell);
+        measured.histories = history::read(folder, cell)?;
         measured.add_deletes(folder, cell, &joined)?;
         measured.add_reviews(folder, &joined)?;
         measured.add_loss_details(folder, cell)?;

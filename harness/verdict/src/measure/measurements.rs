@@ -9,6 +9,7 @@ use kab_evidence::results::Media;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::measure::history::CheckedHistory;
 use crate::measure::loss::Loss;
 use crate::measure::operations::apiserver_time::ApiServerTime;
 use crate::measure::operations::delivery::{Coverage, Delivery};
@@ -51,6 +52,9 @@ pub struct CellMeasurements {
     /// Results of the `request` steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attempts: Vec<RequestSummary>,
+    /// Results of the `history` steps.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub histories: Vec<CheckedHistory>,
     /// Results that steps recorded themselves, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub found: Vec<RecordedResults>,
@@ -250,10 +254,13 @@ impl CellMeasurements {
         steps.chain(metered).for_each(Cost::clear_written_bytes);
     }
 
-    /// Explains that `path` has no value because revisions went back. Returns `None` for any other
-    /// cause.
+    /// Explains that `path` has no value because revisions went back, or a history is undecided.
+    /// Returns `None` for any other cause.
     pub fn why_unchecked(&self, path: &str) -> Option<String> {
         let (root, _) = path.split_once('.')?;
+        if let Some(history) = self.histories.iter().find(|history| history.step == root) {
+            return Some(format!("{path} is not known: {}", history.limitation?.reason()));
+        }
         let watch = self.watch.as_ref()?;
         let rollback = watch.rollback.as_ref()?;
         let watched = root == "watch" || watch.groups.iter().any(|group| group.step == root);

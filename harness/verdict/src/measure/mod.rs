@@ -1,9 +1,10 @@
 //! Stage 1: turns the evidence of a matrix cell into [`measurements`].
 //!
-//! Start at `cell`, which calls the others. [`operations`], [`requests`], [`server`], [`resources`]
-//! and [`watch`] each measure one kind of evidence. [`query`] reads the result by name.
+//! Start at `cell`, which calls the others. [`operations`], [`requests`], [`server`], [`resources`],
+//! [`history`] and [`watch`] each measure one kind of evidence. [`query`] reads the result by name.
 
 mod cell;
+pub mod history;
 pub mod loss;
 pub mod measurements;
 pub mod operations;

@@ -2,8 +2,11 @@
 //! way; this module renames fields, and omits values that would mislead.
 
 use kab_evidence::attempt::{Class, Selected};
+use kab_history::Validity;
+use kab_scenario::measure::{HISTORY, Kind};
 use serde_json::{Map, Value as Json, json};
 
+use crate::measure::history::CheckedHistory;
 use crate::measure::measurements::{Capacity, Metered, StepMeasurements};
 use crate::measure::operations::apiserver_time::ApiServerTime;
 use crate::measure::operations::kinds::KindMeasurements;
@@ -129,6 +132,45 @@ pub(super) fn attempt(of: &RequestSummary) -> Json {
         "answered": of.answered,
         "outcomes": outcomes.into_iter().collect::<Map<_, _>>(),
     })
+}
+
+/// Converts a `history` step. If it is undecided, "not violated" and "0 violations" would mislead.
+pub(super) fn history(of: &CheckedHistory) -> Json {
+    let is_undecided = of.validity() == Validity::Undecided;
+    let count = |name: &str| {
+        of.anomalies
+            .iter()
+            .find(|found| json!(found.anomaly) == name)
+            .map_or(0, |found| found.count)
+    };
+    let names = HISTORY.get("anomalies").into_iter().flat_map(Kind::names);
+    let result = json!({
+        "valid": of.validity() == Validity::Valid,
+        "violated": of.validity() == Validity::Violated,
+        "violations": of.violations(),
+        "anomalies": names.map(|name| (name.to_owned(), count(name).into())).collect::<Map<_, _>>(),
+    });
+    let faults = of.faults();
+    let mut times: Vec<_> = faults.iter().filter_map(|fault| fault.recovery).collect();
+    times.sort_unstable();
+    let unrecovered = faults.len() - times.len();
+    let recovery =
+        json!({ "p50": times.get(times.len().saturating_sub(1) / 2), "max": times.last() });
+    let effective = faults.iter().filter(|fault| fault.effect.is_some()).count();
+    let counts = of.availability.as_ref().map(|availability| {
+        json!({
+            "ops": of.ops,
+            "objects": of.objects,
+            "faults": { "injected": faults.len(), "effective": effective, "unrecovered": unrecovered },
+            "availability": availability,
+            "recovery": (unrecovered == 0).then_some(recovery),
+        })
+    });
+    merged(
+        [Some(json!({ "undecided": is_undecided })), counts, (!is_undecided).then_some(result)]
+            .into_iter()
+            .flatten(),
+    )
 }
 
 /// Converts the server metrics of a step without an operation log.

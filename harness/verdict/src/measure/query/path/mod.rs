@@ -57,6 +57,9 @@ impl Paths {
             let all = json::merged([json::attempt(of)].into_iter().chain(metered(&of.step)));
             paths.put(&of.step, measure::SINGLE_REQUEST, Some(&all));
         }
+        for of in &cell.histories {
+            paths.put(&of.step, measure::HISTORY, Some(&json::history(of)));
+        }
         for of in &cell.found {
             let all = json::merged([json!(of.results)].into_iter().chain(metered(&of.step)));
             paths.verb(&of.step, &of.verb, &all);

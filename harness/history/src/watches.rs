@@ -1,0 +1,81 @@
+//! Checks that each watch delivered exactly the changes in its range of revisions.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+use crate::index::Index;
+use crate::operation::{Event, EventKind, Request, Response};
+use crate::violation::{Anomaly, Violation};
+
+pub(crate) fn check(index: &Index<'_>, violations: &mut Vec<Violation>) {
+    // For each position in `index.changes`, the watches that skipped it.
+    let mut skipped = BTreeMap::<usize, Vec<u64>>::new();
+    let mut sequence_errors = Vec::new();
+    for watch in index.history {
+        let (Request::Watch { after }, Response::Events { bookmark, events }) =
+            (watch.request, &watch.response)
+        else {
+            continue;
+        };
+        let delivered: HashSet<_> =
+            events.iter().map(|event| (event.version.revision, event.key)).collect();
+        let last = events.iter().map(|event| event.version.revision).fold(*bookmark, u64::max);
+        let end_of =
+            |revision| index.changes.partition_point(|change| change.version.revision <= revision);
+        for position in end_of(after)..end_of(last) {
+            let change = &index.changes[position];
+            if !delivered.contains(&(change.version.revision, change.key)) {
+                skipped.entry(position).or_default().push(watch.id);
+            }
+        }
+        check_sequence(watch.id, after, events, &mut sequence_errors);
+    }
+    for (position, watches) in skipped {
+        let change = &index.changes[position];
+        let violation = |anomaly, operations: &[u64]| {
+            Violation::new(anomaly, change.key, operations.iter().copied())
+                .at(change.version.revision)
+        };
+        // If only one watch lacks a write, the fault may be the watch's.
+        if !change.is_confirmed && watches.len() > 1 {
+            violations
+                .push(violation(Anomaly::LostWrite, &[change.witness(), watches[0], watches[1]]));
+        } else {
+            violations.extend(
+                watches
+                    .iter()
+                    .map(|watch| violation(Anomaly::DroppedEvent, &[*watch, change.witness()])),
+            );
+        }
+    }
+    violations.append(&mut sequence_errors);
+}
+
+/// Revisions increase, and each object is added, then modified, then deleted.
+fn check_sequence(
+    watch: u64,
+    mut revision: u64,
+    events: &[Event],
+    violations: &mut Vec<Violation>,
+) {
+    let mut previous = HashMap::new();
+    for event in events {
+        let anomaly = match previous.insert(event.key, event) {
+            _ if event.version.revision <= revision => Some(Anomaly::WrongEvent),
+            Some(before) => {
+                let (ended, begins) =
+                    (before.kind == EventKind::Deleted, event.kind == EventKind::Added);
+                if before.version.uid == event.version.uid {
+                    (ended || begins).then_some(Anomaly::WrongEvent)
+                } else {
+                    (!ended || !begins).then_some(Anomaly::DroppedEvent)
+                }
+            }
+            None => None,
+        };
+        violations.extend(anomaly.map(|anomaly| {
+            Violation::new(anomaly, event.key, [watch, event.version.write])
+                .at(event.version.revision)
+        }));
+        revision = revision.max(event.version.revision);
+    }
+}

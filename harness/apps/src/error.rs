@@ -1,4 +1,6 @@
 //! The errors that end an app's process.
+//!
+//! An app is one process of a system under test, such as the gateway or the informer.
 
 use std::path::PathBuf;
 

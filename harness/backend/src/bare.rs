@@ -77,6 +77,7 @@ impl BareSystem {
         &self.spec.namespace
     }
 
+    /// Returns the system's deliberate flaws: always none.
     pub const fn defects(&self) -> &Defects {
         &self.defects
     }

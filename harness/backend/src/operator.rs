@@ -234,6 +234,7 @@ impl LocalOperator {
         Ok(())
     }
 
+    /// Returns the replacement for the kubelet, which runs the pods as local processes.
     pub const fn standin(&self) -> &StandIn {
         &self.standin
     }

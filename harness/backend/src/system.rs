@@ -153,6 +153,7 @@ impl Deployed {
         }
     }
 
+    /// Returns the deliberate flaws that this system was deployed with.
     pub fn defects(&self) -> &Defects {
         match self {
             Self::Kubernetes(system) => system.defects(),

@@ -1,5 +1,7 @@
 //! Sets up the servers that the tools send load to: a local control plane with the Todo CRD and one
 //! ordinary service account, and the null server.
+//!
+//! The null server is kab's own test server, which stores nothing.
 
 use std::path::{Path, PathBuf};
 
@@ -48,6 +50,7 @@ pub enum SetupError {
 
 /// A running control plane that is prepared for the tasks.
 pub struct Cluster {
+    /// The control plane, as processes on this machine.
     pub local: Local,
     pub endpoint: Endpoint,
 }

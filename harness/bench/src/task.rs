@@ -1,4 +1,6 @@
 //! The workloads that every tool in the comparison runs.
+//!
+//! The null server is kab's own test server, which stores nothing.
 
 use std::time::Duration;
 

@@ -1,5 +1,7 @@
 //! `kab bench-worker`: runs one task with kab's load generator, including its operation log. It is
 //! a separate process, so that it can be measured like the other tools.
+//!
+//! The null server is kab's own test server, which stores nothing.
 
 use std::net::SocketAddr;
 use std::num::{NonZeroU32, NonZeroU64};

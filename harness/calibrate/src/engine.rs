@@ -49,6 +49,7 @@ impl Transport {
 /// The load of a trial, which consists of create requests.
 #[derive(Debug, Clone)]
 pub struct Load {
+    /// When operations start: on a schedule, or in a closed loop.
     pub arrivals: Arrivals,
     /// Maximum number of operations in flight.
     pub in_flight: u32,

@@ -1,4 +1,6 @@
 //! The errors that prevent a calibration from running.
+//!
+//! A calibration checks kab's measurements against a scripted test server, the null server.
 
 use std::time::Duration;
 

@@ -31,7 +31,7 @@ pub use null::{NullServer, Program};
 pub use suite::Suite;
 pub use trial::TrialContext;
 
-/// Calibrates this kab on this machine, with `program` as the null server.
+/// Checks the running kab binary on this machine, with `program` as the null server.
 ///
 /// # Errors
 /// If a trial cannot run. Failed checks are part of the result.

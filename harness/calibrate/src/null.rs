@@ -16,6 +16,7 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(Debug, Clone)]
 pub struct Program {
     pub path: PathBuf,
+    /// The arguments before the path of the configuration file.
     pub leading_args: Vec<OsString>,
 }
 

@@ -26,9 +26,11 @@ pub struct Observed {
     pub measured: StepMeasurements,
     /// The requests that the server received.
     pub requests: Vec<ReceivedRequest>,
+    /// The periods in which the server did not listen.
     pub outages: Vec<Outage>,
     /// When the server's script started, if its log says so.
     pub origin: Option<Mono>,
+    /// CPU use and contention during the trial.
     pub machine: MachineLoad,
 }
 

@@ -1,6 +1,7 @@
 //! Parses process names such as `informer-0-1` and `kab02-informer-0` into an instance of the
 //! system and a kind of process. Evidence identifies processes only by these names.
 
+/// The kinds of processes whose exits kab counts: the application's, and the API server.
 pub const KINDS: [&str; 7] =
     ["gateway", "webhook", "informer", "operator", "relay", "consumer", APISERVER];
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use crate::operation::{Consistency, EventKind, Key, Operation, Request, Response, Version};
 
+/// A history, arranged for the look-ups of the checks.
 pub(crate) struct Index<'a> {
     pub history: &'a [Operation],
     pub objects: BTreeMap<Key, ObjectHistory<'a>>,
@@ -24,13 +25,15 @@ pub(crate) struct ObjectHistory<'a> {
     deletes: HashMap<Option<u64>, u64>,
 }
 
+/// A new version of an object, or its deletion, that a client saw.
 #[derive(Clone, Copy)]
 pub(crate) struct Change {
     pub key: Key,
     pub version: Version,
     pub is_deletion: bool,
-    /// When a client first saw it, and in which operation.
+    /// When a client first saw it, in nanoseconds on the run's clock.
     pub seen_at: u64,
+    /// The id of the operation that first saw it.
     pub seen_by: u64,
     /// True if an operation other than its own write saw it.
     pub is_confirmed: bool,
@@ -153,6 +156,7 @@ impl<'a> ObjectHistory<'a> {
         self.changes.shrink_to_fit();
     }
 
+    /// The changes that are not deletions, by revision.
     pub fn versions(&self) -> impl DoubleEndedIterator<Item = &Change> {
         self.changes.iter().filter(|change| !change.is_deletion)
     }

@@ -13,9 +13,11 @@ const MAX_FAILURES: usize = 200;
 pub(crate) struct Outcome {
     /// The operations whose responses no order explains.
     pub failures: Vec<Operation>,
+    /// True if the check reached a limit before the end of the history.
     pub is_undecided: bool,
 }
 
+/// Searches for an order of `calls` that respects real time and explains each response.
 pub(crate) fn check(object: &ObjectHistory<'_>, mut calls: Vec<Operation>) -> Outcome {
     let versions: Vec<_> = object.versions().map(|change| change.version).collect();
     let (mut failures, mut initial) = (Vec::new(), None);

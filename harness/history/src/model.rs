@@ -6,9 +6,12 @@ use crate::operation::{Precondition, Request, Response, Version};
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Stored {
     pub revision: Option<u64>,
+    /// The id of the operation whose value the object holds.
     pub write: Option<u64>,
     pub uid: Option<u64>,
+    /// True if the object has a finalizer.
     pub finalizer: bool,
+    /// True if `deletionTimestamp` is set.
     pub deleting: bool,
 }
 

@@ -149,6 +149,7 @@ impl Operation {
         }
     }
 
+    /// Returns true if both operations were in flight at the same time.
     pub(crate) const fn overlaps(&self, other: &Self) -> bool {
         self.start <= other.end && other.start <= self.end
     }

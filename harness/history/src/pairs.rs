@@ -14,6 +14,7 @@ pub(crate) struct BadWrite<'a> {
     pub violation: Violation,
 }
 
+/// Finds writes that ignored a finalizer or a precondition, or removed an object a second time.
 pub(crate) fn check_writes<'a>(key: Key, object: &ObjectHistory<'a>) -> Vec<BadWrite<'a>> {
     let deletions =
         object.changes.iter().filter(|change| change.is_deletion && change.version.finalizer);

@@ -5,6 +5,7 @@ use crate::index::{Change, Index, List, ObjectHistory};
 use crate::operation::{Consistency, Request, Response};
 use crate::violation::{Anomaly, Violation};
 
+/// Adds a violation for each read that is too old, and each LIST that is not a snapshot.
 pub(crate) fn check(index: &Index<'_>, violations: &mut Vec<Violation>) {
     for list in &index.lists {
         check_list(index, list, violations);

@@ -46,6 +46,7 @@ pub enum Anomaly {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
     pub anomaly: Anomaly,
+    /// The affected object, if the violation concerns a single one.
     pub key: Option<Key>,
     /// The ids of the operations that contradict each other. The most suspect comes first.
     pub operations: Vec<u64>,
@@ -64,6 +65,7 @@ impl Violation {
         Self { anomaly, key: key.into(), operations, revision: None }
     }
 
+    /// Sets the revision at which the violation shows.
     pub(crate) fn at(self, revision: u64) -> Self {
         Self { revision: Some(revision), ..self }
     }

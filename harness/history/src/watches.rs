@@ -6,6 +6,7 @@ use crate::index::Index;
 use crate::operation::{Event, EventKind, Request, Response};
 use crate::violation::{Anomaly, Violation};
 
+/// Adds a violation for each event that is missing, repeated, out of order or of the wrong type.
 pub(crate) fn check(index: &Index<'_>, violations: &mut Vec<Violation>) {
     // For each position in `index.changes`, the watches that skipped it.
     let mut skipped = BTreeMap::<usize, Vec<u64>>::new();

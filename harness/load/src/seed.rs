@@ -20,6 +20,7 @@ use crate::work::Work;
 /// The settings of a seeding step.
 #[derive(Debug, Clone)]
 pub struct SeedSpec {
+    /// What the operations contain, and where they are sent.
     pub work: Work,
     /// The number of entities to create.
     pub count: u64,

@@ -14,7 +14,9 @@ const DEFAULT_HTTP2_CONNECTIONS: u32 = 4;
 /// The settings of a load.
 #[derive(Debug, Clone)]
 pub struct LoadSpec {
+    /// What the operations contain, and where they are sent.
     pub work: Work,
+    /// When operations start: on a schedule, or in a closed loop.
     pub arrivals: Arrivals,
     /// The start of the schedule, shared by all workers. Set it a few milliseconds ahead, so that
     /// the first operation is not late.

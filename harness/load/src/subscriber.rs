@@ -28,7 +28,7 @@ use tokio::task::{JoinHandle, JoinSet};
 /// The path that informers POST notifications to.
 pub const NOTIFICATIONS_PATH: &str = "/api/todonotifications";
 
-/// Generous: a notification has only two short fields.
+/// Generous: a notification has only a few short fields.
 const MAX_BODY_BYTES: usize = 64 * 1024;
 
 /// How long running requests may take during shutdown.

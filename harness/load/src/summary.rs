@@ -22,9 +22,9 @@ pub struct LoadSummary {
     /// The acknowledged creates, updates and patches, in order. Watchers must see these ids.
     pub acked: Vec<OpId>,
     pub outcomes: Outcomes,
-    /// The number of operations per outcome class.
+    /// The number of operations per outcome class, such as `http-201` or `deadline`.
     pub classes: BTreeMap<String, u64>,
-    /// An update counts twice, because it has two responses.
+    /// The responses by encoding. An update with a read before its write counts twice.
     pub media: EncodingCounts,
     /// The scheduled start of the first reached operation.
     pub first_intended: Option<Mono>,
@@ -47,6 +47,7 @@ pub struct LoadSummary {
 /// An operation that was not acknowledged.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
+    /// The operation's number within its load.
     pub index: u64,
     /// The entity's name, where it has one.
     pub key: Option<String>,
@@ -60,8 +61,11 @@ pub struct Failure {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Outcomes {
     pub ok: u64,
+    /// Certainly not applied.
     pub failed: u64,
+    /// Unknown outcome: the server may have applied them.
     pub indeterminate: u64,
+    /// Dropped by the generator, and never sent.
     pub missed: u64,
 }
 
@@ -112,8 +116,10 @@ impl LoadSummary {
 #[derive(Debug)]
 pub(crate) struct Ended {
     pub op: OpId,
+    /// True for creates, updates and patches.
     pub has_payload: bool,
     pub outcome: Outcome,
+    /// Nanoseconds from the scheduled start to sending; `None` if it was dropped.
     pub send_delay: Option<u64>,
     pub class: Cow<'static, str>,
 }

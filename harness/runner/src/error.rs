@@ -27,6 +27,7 @@ pub enum RunError {
     Servers(#[from] ServerError),
     #[error(transparent)]
     Plan(#[from] PlanError),
+    /// A cell could not be started or recorded.
     #[error(transparent)]
     Begin(#[from] CellError),
 }
@@ -38,6 +39,7 @@ pub enum CellError {
     Dir(#[from] StateError),
     #[error(transparent)]
     Process(#[from] ProcessError),
+    /// The local control plane failed.
     #[error(transparent)]
     Lab(#[from] LabError),
     #[error(transparent)]

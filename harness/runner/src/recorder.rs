@@ -1,6 +1,8 @@
 //! Keeps `record.json` and `events.jsonl` up to date during a run.
 //!
 //! Every change replaces the whole record, so a killed run leaves a valid record of its progress.
+//!
+//! A run has one part at first; each `kab resume` adds another.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -92,6 +94,7 @@ impl Recorder {
         })
     }
 
+    /// Records that the step `name` starts now. `verb` is its type, such as `load`.
     pub fn step_started(&self, name: &str, verb: &str) -> Result<(), RecorderError> {
         self.event(EventKind::StepStarted { step: name.to_owned() });
         self.update_cell(|cell| {
@@ -148,9 +151,11 @@ impl Recorder {
 
 /// The outputs of one cell: its evidence folder, its operation log, and messages to the user.
 pub struct CellRecorder<'a> {
+    /// The recorder of the whole run.
     pub run: &'a Recorder,
     pub progress: &'a dyn Progress,
     pub folder: CellFolder,
+    /// The operation log, with one line for each operation of a load.
     pub oplog: Arc<JsonlWriter<OpRecord>>,
 }
 

@@ -1,4 +1,6 @@
 //! The input of a run, which the command line assembles.
+//!
+//! A kept cluster is one that `kab up` started; it outlives the run.
 
 use std::path::PathBuf;
 
@@ -27,6 +29,6 @@ pub struct Request {
     pub lab: Option<String>,
     /// When the user started the command. The startup time counts from here.
     pub asked: ClockAnchor,
-    /// The latest calibration of this kab on this machine, for the reports.
+    /// The latest calibration of this build of kab on this machine, for the reports.
     pub calibration: Option<Calibration>,
 }

@@ -34,6 +34,7 @@ pub struct SuiteRun {
     pub part: String,
     /// Name of the run and of its folder.
     pub name: String,
+    /// The validated scenario, with the changes of the suite and of `--set` applied.
     pub loaded: Loaded,
 }
 

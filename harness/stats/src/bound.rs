@@ -32,8 +32,9 @@ const NEARLY_INDEPENDENT: f64 = 2.0;
 /// One-sided bounds of a percentile, each at the 95 % level by itself.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Bounds {
+    /// The true percentile is at least this, in the unit of the samples.
     pub low: i64,
-    /// `None` with too few samples.
+    /// The true percentile is at most this; `None` with too few samples.
     pub high: Option<i64>,
     /// Effective sample size; 0 if the correlation lasts too long to estimate it.
     pub effective: f64,

@@ -183,6 +183,7 @@ pub struct Curve {
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Point {
     pub writers: u32,
+    /// The share of attempts that conflicted, from 0 to 1.
     pub conflict_rate: f64,
 }
 

@@ -46,6 +46,7 @@ pub enum Blocks {
 /// A statistic of one run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Estimate {
+    /// The mean or percentile of the samples, in their unit.
     pub value: f64,
     /// Its 95 % interval, or why there is none.
     pub interval: Result<Interval, NoInterval>,

@@ -156,6 +156,7 @@ impl PrefixSums {
         Self { sums, variance: squares / n.max(1) as f64 }
     }
 
+    /// Returns the number of samples.
     pub fn len(&self) -> usize {
         self.sums.len() - 1
     }

@@ -49,6 +49,7 @@ impl WatchSpec {
         }
     }
 
+    /// Describes this group for its log file. `bookmarks` says whether the log contains bookmarks.
     pub(crate) fn evidence(&self, client: WatchClient, bookmarks: bool) -> WatchGroup {
         WatchGroup {
             step: self.step.clone(),

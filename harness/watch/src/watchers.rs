@@ -47,13 +47,16 @@ pub struct Watchers {
     pub(crate) progress: Arc<Progress>,
     pub(crate) stop: Stop,
     pub(crate) thread: Option<thread::JoinHandle<()>>,
+    /// Receives the totals or the error when the thread ends.
     pub(crate) result: Option<oneshot::Receiver<Result<Summary, WatchError>>>,
 }
 
 /// The signal that stops the thread.
 #[derive(Debug)]
 pub(crate) enum Stop {
+    /// Sets the flag, and wakes the thread's event loop.
     Raw { stop: Arc<AtomicBool>, waker: Waker, thread: thread::Thread },
+    /// Dropping the sender stops the thread's async tasks.
     Async(Option<oneshot::Sender<()>>),
 }
 
@@ -72,6 +75,7 @@ impl Stop {
 }
 
 impl Watchers {
+    /// Returns the live counts of connected watchers and received events.
     pub fn progress(&self) -> &Progress {
         &self.progress
     }

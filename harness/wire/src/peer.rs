@@ -21,7 +21,7 @@ pub struct Peer {
     pub path_prefix: String,
     /// The CONNECT request with which each connection begins, if `address` is a proxy.
     pub tunnel: Option<String>,
-    /// `None` for plain TCP.
+    /// The TLS settings, and the name that the certificate must have; `None` for plain TCP.
     pub tls: Option<(Arc<ClientConfig>, ServerName<'static>)>,
     pub protocol: Protocol,
     /// Headers of every request: `authorization`, `accept`, `user-agent`.

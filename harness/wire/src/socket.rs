@@ -36,6 +36,7 @@ impl Socket {
         sockopt::socket_error(&self.0)?.map_err(io::Error::from)
     }
 
+    /// Writes as much of `bytes` as the kernel accepts now. Never raises SIGPIPE.
     pub(crate) fn write(&self, bytes: &[u8]) -> io::Result<Transfer> {
         transfer(rustix::net::send(&self.0, bytes, SendFlags::NOSIGNAL))
     }

@@ -28,6 +28,8 @@ pub(crate) struct Received {
 }
 
 impl Tls {
+    /// Prepares a session with the server `name`. The handshake offers `alpn_protocols`, such as
+    /// `h2`.
     pub(crate) fn new(
         config: &Arc<ClientConfig>,
         name: &ServerName<'static>,

@@ -215,7 +215,9 @@ pub(super) struct NoticeSchema {
 pub(crate) struct NaiveError<'a> {
     #[serde(borrow)]
     pub(crate) message: Cow<'a, str>,
+    /// The HTTP status that the API server returned, if any.
     pub(crate) code: Option<u16>,
+    /// Always `Failure`.
     #[serde(borrow)]
     pub(crate) status: Cow<'a, str>,
 }

@@ -56,6 +56,7 @@ pub const TRANSACTIONS_PATH: &str = "/api/todotransactions";
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct GatewayConfig {
     pub store: StoreConfig,
+    /// The deliberate flaws that this process has.
     pub defects: Defects,
     /// Name of this replica in the response to `GET /api/todonotifications`.
     pub pod_name: String,

@@ -33,9 +33,12 @@ pub(crate) enum ProblemKind {
     Invalid,
     TooLarge,
     Throttled,
+    /// The store no longer has the history after the requested position.
     Expired,
     Unsupported,
+    /// A required component is down. Nothing was written.
     Unavailable,
+    /// The write may or may not have been stored.
     Indeterminate,
 }
 

@@ -35,6 +35,8 @@ pub(super) struct Cache {
 }
 
 impl Cache {
+    /// Creates an empty cache. With `replay`, every listed Todo counts as a change. With
+    /// `has_status`, changes of only the status are ignored.
     pub(super) fn new(replay: bool, has_status: bool) -> Self {
         Self { replay, has_status, ..Self::default() }
     }

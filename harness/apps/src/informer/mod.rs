@@ -62,6 +62,7 @@ pub struct InformerConfig {
     /// Holder identity in the Lease, unique among running replicas. Generated if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub identity: Option<String>,
+    /// The deliberate flaws that this process has.
     #[serde(default)]
     pub defects: Defects,
     #[serde(default)]

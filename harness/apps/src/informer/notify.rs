@@ -45,6 +45,7 @@ struct Details<'a> {
 #[derive(Debug)]
 pub(super) struct Attempt {
     posted: Mono,
+    /// The subscriber's HTTP status, or why no response arrived.
     pub(super) result: Result<StatusCode, String>,
 }
 
@@ -72,6 +73,7 @@ impl Notifier {
         })
     }
 
+    /// Returns the deliberate flaws that this informer has.
     pub(super) const fn defects(&self) -> &Defects {
         &self.config.defects
     }

@@ -85,6 +85,8 @@ pub(super) struct Reflector {
 }
 
 impl Reflector {
+    /// Creates a reflector that sends changes to `out`. It signals `established` when the first
+    /// watch is open.
     pub(super) fn new(
         todos: Api<Todo>,
         options: ReflectorOptions,

@@ -77,6 +77,7 @@ impl WatchRecorder {
         self.line(WatchLine::Opened { w: 0, at: Mono::now() });
     }
 
+    /// Records a watch event that arrived at `at`.
     pub fn event(&mut self, at: Mono, kind: WatchKind, todo: &Todo) {
         self.write(|log| {
             if let Some(e) = describe(log, kind, todo) {
@@ -85,6 +86,7 @@ impl WatchRecorder {
         });
     }
 
+    /// Records a bookmark, unless its revision is not a number.
     pub fn bookmark(&mut self, at: Mono, revision: &str) {
         if let Ok(rv) = revision.parse() {
             self.line(WatchLine::Bookmark { w: 0, at, rv });

@@ -51,6 +51,7 @@ pub const IN_FLIGHT: usize = 16;
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ConsumerConfig {
     pub broker: BrokerConfig,
+    /// The consumer receives only the changes of this tenant.
     pub tenant: String,
     /// Index of the subscriber, from 0.
     pub subscriber: u32,

@@ -19,6 +19,7 @@ const MAX_BACKOFF: Duration = Duration::from_secs(60);
 pub(super) struct Context {
     pub(super) client: Client,
     pub(super) config: OperatorConfig,
+    /// Publishes Kubernetes Events.
     pub(super) recorder: Recorder,
     /// Cache of all watched instances.
     pub(super) instances: Store<K8sAsBackend>,

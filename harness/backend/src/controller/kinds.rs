@@ -104,6 +104,7 @@ impl ResourceType {
         }
     }
 
+    /// Describes this type for kube's dynamic API.
     pub(super) fn resource(&self) -> ApiResource {
         let gvk = GroupVersionKind::gvk(self.group, self.version, self.kind);
         ApiResource::from_gvk_with_plural(&gvk, self.plural)

@@ -62,6 +62,7 @@ pub struct OperatorConfig {
     /// The namespace to watch; by default, all.
     #[serde(default)]
     pub namespace: Option<String>,
+    /// How clients and the API server reach the pods.
     #[serde(default)]
     pub reach: Addressing,
     #[serde(default)]

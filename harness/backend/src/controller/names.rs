@@ -39,6 +39,7 @@ pub(super) struct Names {
 pub(super) struct InvalidName(String);
 
 impl Names {
+    /// Fails if the name of `backend` cannot be part of a Service name.
     pub(super) fn of(backend: &K8sAsBackend) -> Result<Self, InvalidName> {
         let instance = backend.name_any();
         let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';

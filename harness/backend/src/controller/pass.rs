@@ -38,6 +38,7 @@ pub(super) enum ChangeKind {
 #[derive(Debug)]
 pub(super) struct Change {
     pub(super) kind: ChangeKind,
+    /// The object as `Kind name`.
     pub(super) title: String,
     pub(super) object: ObjectReference,
 }
@@ -46,12 +47,15 @@ pub(super) struct Change {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{action} {object} failed: {cause}")]
 pub(super) struct Failure {
+    /// What failed, such as `applying`.
     pub(super) action: &'static str,
+    /// Usually `Kind name`.
     pub(super) object: String,
     pub(super) cause: String,
 }
 
 impl Failure {
+    /// Returns a `map_err` adapter that names the failed action and its object.
     pub(super) fn of(
         action: &'static str,
         object: impl Into<String>,
@@ -86,6 +90,7 @@ pub(super) fn cause(error: &kube::Error) -> String {
 /// One reconciliation of one instance, with its results so far.
 pub(super) struct Pass<'a> {
     pub(super) context: &'a Context,
+    /// Builds the instance's desired objects.
     pub(super) plan: InstancePlan<'a>,
     /// The objects that existed after the previous pass, as `Kind name`.
     known: BTreeSet<&'a str>,

@@ -1,5 +1,7 @@
 //! Reconciles one instance: applies its objects, prunes obsolete ones, and writes Events and
 //! status.
+//!
+//! The stand-in runs pods as local processes, in clusters without nodes.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -48,6 +50,8 @@ impl From<finalizer::Error<Self>> for ReconcileError {
     }
 }
 
+/// Applies the instance's objects, or deletes them if the instance is being deleted. Returns when
+/// to reconcile again.
 pub(super) async fn reconcile(
     backend: Arc<K8sAsBackend>,
     context: Arc<Context>,
@@ -81,6 +85,7 @@ pub(super) async fn reconcile(
     Ok(action)
 }
 
+/// Logs a failed reconciliation, and schedules the next one with backoff.
 pub(super) fn retry(
     backend: Arc<K8sAsBackend>,
     error: &ReconcileError,

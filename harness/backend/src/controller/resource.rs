@@ -123,7 +123,7 @@ fn conditions(_: &mut SchemaGenerator) -> Schema {
 }
 
 impl BackendSpec {
-    /// Returns the configured defects, or by default those of the variant.
+    /// Returns the configured defects (deliberate flaws), or by default those of the variant.
     pub fn defects(&self) -> Defects {
         self.defects.clone().unwrap_or_else(|| Defects::of(self.variant))
     }

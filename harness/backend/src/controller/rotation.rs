@@ -33,6 +33,7 @@ pub(super) struct TlsState {
     pub(super) authorities: String,
     /// When the current certificate came into use.
     pub(super) issued: Timestamp,
+    /// The successor, during a rotation.
     pub(super) next: Option<Staged>,
 }
 
@@ -41,6 +42,7 @@ pub(super) struct TlsState {
 pub(super) struct Staged {
     pub(super) certificate: String,
     pub(super) key: String,
+    /// When it was stored.
     pub(super) staged: Timestamp,
 }
 

@@ -1,6 +1,6 @@
 //! Issues the webhook's certificate, stores it in a Secret, and carries out its rotation.
 //!
-//! The Secret's `checksum` key holds a checksum, which reveals changes by other clients.
+//! The Secret's `seal` key holds a checksum, which reveals changes by other clients.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;

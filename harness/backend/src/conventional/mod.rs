@@ -68,6 +68,7 @@ impl Endpoints {
         RelayConfig { database: database.relay_url().to_owned(), broker: self.broker.clone() }
     }
 
+    /// Configures a consumer that posts the changes of `tenant` to subscriber `index` at `url`.
     pub(crate) fn consumer_config(&self, tenant: &str, index: u32, url: &str) -> ConsumerConfig {
         ConsumerConfig {
             broker: self.broker.clone(),
@@ -134,6 +135,7 @@ impl ConventionalSystem {
         &self.spec.namespace
     }
 
+    /// Returns the deliberate flaws that this system was deployed with.
     pub const fn defects(&self) -> &Defects {
         &self.spec.defects
     }

@@ -48,6 +48,7 @@ pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub struct DeploySpec {
     /// An administrator's kubeconfig. Unused by a system without a cluster.
     pub kubeconfig: PathBuf,
+    /// The system under test to deploy.
     pub variant: System,
     /// The enabled defects; usually those of the variant.
     pub defects: Defects,

@@ -59,6 +59,7 @@ impl KubernetesSystem {
         self.gateway
     }
 
+    /// Returns the deliberate flaws that this system was deployed with.
     pub const fn defects(&self) -> &Defects {
         &self.spec.defects
     }

@@ -34,7 +34,9 @@ pub enum Account {
 /// The properties of a deployment that determine the required permissions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Needs {
+    /// The system under test to deploy.
     pub variant: System,
+    /// The system's deliberate flaws. They decide which roles its processes get.
     pub defects: Defects,
     /// Whether an operator deploys it.
     pub by_operator: bool,

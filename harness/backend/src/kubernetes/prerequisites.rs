@@ -22,6 +22,7 @@ const ACCOUNTS: &[&str] = &["gateway", "informer"];
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Created {
     pub(super) namespace: bool,
+    /// The Todo CRD.
     pub(super) definition: bool,
 }
 

@@ -67,6 +67,7 @@ impl ConventionalPods {
         &self.spec.deploy.namespace
     }
 
+    /// Returns the deliberate flaws that this system was deployed with.
     pub const fn defects(&self) -> &Defects {
         &self.spec.deploy.defects
     }

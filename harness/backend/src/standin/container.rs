@@ -19,6 +19,7 @@ const MAX_BACKOFF: Duration = Duration::from_secs(30);
 /// The command line, environment and log file of a container's process.
 #[derive(Debug)]
 pub(super) struct Launch {
+    /// The container's name in the pod template.
     pub(super) name: String,
     pub(super) namespace: String,
     /// `pod/container`, for messages.

@@ -22,11 +22,13 @@ pub enum StandInError {
 }
 
 impl StandInError {
+    /// Returns a `map_err` adapter that names the failed request.
     pub(super) fn api(action: impl Into<String>) -> impl FnOnce(kube::Error) -> Self {
         let action = action.into();
         move |source| Self::Api { action, source: Box::new(source) }
     }
 
+    /// Returns a `map_err` adapter that names the failed I/O action.
     pub(super) fn io(action: impl Into<String>) -> impl FnOnce(std::io::Error) -> Self {
         let action = action.into();
         move |source| Self::Io { action, source }

@@ -41,6 +41,7 @@ pub struct Container {
     pub deployment: String,
     pub pod: String,
     pub name: String,
+    /// The local process that replaces the container.
     pub child: Child,
 }
 

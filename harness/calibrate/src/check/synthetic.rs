@@ -21,7 +21,9 @@ pub(crate) fn ms(n: u64) -> Duration {
 /// The schedule and the logs of both the generator and the server.
 pub(crate) struct FakeTrial {
     pub start: Mono,
+    /// The scheduled start of each operation.
     pub due: Vec<Mono>,
+    /// The load generator's operation log.
     pub oplog: Vec<OpRecord>,
     pub requests: Vec<ReceivedRequest>,
     pub outages: Vec<Outage>,
@@ -81,6 +83,7 @@ impl FakeTrial {
         trial
     }
 
+    /// Returns the schedule that checks compare the logs with.
     pub(crate) fn plan(&self) -> LoadPlan {
         LoadPlan {
             description: "as the test says".to_owned(),

@@ -23,6 +23,7 @@ pub struct ServerConfig {
     pub evidence: Option<PathBuf>,
     /// Time zero of the script. Defaults to when the server is ready.
     pub origin: Option<Mono>,
+    /// The delays and failures to apply to requests.
     pub script: Script,
     pub objects: Objects,
     pub watch: Watch,

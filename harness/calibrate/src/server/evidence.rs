@@ -46,6 +46,7 @@ pub enum ServerEvent {
     Began {
         origin: Mono,
     },
+    /// The server did not listen for a time.
     Gone(Outage),
     Request(ReceivedRequest),
     /// A watch event with the resourceVersion `rv` was published.

@@ -72,6 +72,7 @@ pub(super) struct ObjectFactory {
 }
 
 impl ObjectFactory {
+    /// `server` becomes the prefix of all UIDs.
     pub(super) fn new(objects: &Objects, server: u32) -> Self {
         let mut factory = Self { server, ..Self::default() };
         let bare = factory.object("listed-00000000", 0, 0).len();

@@ -95,7 +95,9 @@ pub struct SlowStart {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Action {
     Respond,
+    /// Returns this HTTP status.
     Reject(u16),
+    /// Resets the connection or the HTTP/2 stream, without a response.
     Reset,
 }
 

@@ -24,13 +24,17 @@ use super::{Disconnect, Ready, ServerError, tls};
 /// State that all connections share.
 pub(super) struct Server {
     pub config: ServerConfig,
+    /// The address and CA certificate that the server reports at its start.
     pub ready: Ready,
     /// Time zero of the script.
     pub origin: Mono,
     pub tls: Option<TlsAcceptor>,
     pub timer: Timer,
+    /// The recent watch events, from which all watches read.
     pub feed: Arc<Feed>,
+    /// The record of requests, outages and watches.
     pub log: Arc<EventLog>,
+    /// Generates the objects in responses.
     pub factory: ObjectFactory,
     /// The initial listener, until the accept loop takes it.
     pub listener: Mutex<Option<TcpListener>>,

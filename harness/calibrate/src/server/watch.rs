@@ -58,6 +58,7 @@ pub(super) struct WatchParams {
     pub after: Option<u64>,
     pub bookmarks: bool,
     pub timeout: Option<Duration>,
+    /// The operation id in the `traceparent` header.
     pub op: Option<OpId>,
 }
 

@@ -37,13 +37,16 @@ pub struct Init {
     /// Write the scenario to this file [default: NAME.yaml, where NAME is the plural of the kind]
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
+    /// Copy the template from your object in this file or folder [default: config/samples of a project]
+    #[arg(long, value_name = "PATH")]
+    pub sample: Option<PathBuf>,
     /// Test your operator, too: the command that starts it, with its arguments.
     #[arg(long, value_name = "COMMAND")]
     pub operator: Option<String>,
     /// File or folder with the operator's service account and roles; repeatable.
     #[arg(long, value_name = "PATH")]
     pub manifests: Vec<PathBuf>,
-    /// Condition on a reconciled object, in CEL [default: has(object.status)]
+    /// Condition on a reconciled object, in CEL [default: from the CRD's schema]
     #[arg(long, value_name = "CEL")]
     pub ready: Option<String>,
 }

@@ -6,6 +6,7 @@ use std::path::Path;
 use super::block_on;
 use crate::exit::{Exit, Failure, OrExit};
 
+/// Runs the process `name`, such as `gateway` or `null`, with the JSON file `config`.
 pub fn run(name: &str, config: &Path) -> Result<Exit, Failure> {
     if name == "null" {
         kab_calibrate::server::run(config).or_exit(Exit::Environment)?;

@@ -1,4 +1,6 @@
 //! `kab clean`: removes the processes, containers, files and cluster objects that a killed kab left behind.
+//!
+//! A lab is a test cluster that kab starts, with its folder.
 
 use std::fmt::Display;
 use std::path::Path;

@@ -11,6 +11,7 @@ use crate::exit::{Exit, Failure, OrExit};
 pub struct Requirements(Vec<(String, Requirement)>);
 
 impl Requirements {
+    /// Checks this machine against `runs`, each given as name and plan.
     pub fn of<'a>(
         runs: impl IntoIterator<Item = (&'a String, &'a Plan)>,
         assets: &AssetArgs,

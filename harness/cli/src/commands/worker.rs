@@ -7,6 +7,7 @@ use tokio::io::{BufReader, stdin, stdout};
 use super::block_on;
 use crate::exit::{Exit, Failure, OrExit};
 
+/// Takes commands from the TCP address `connect`, or from stdin if it is `None`.
 pub fn run(connect: Option<SocketAddr>) -> Result<Exit, Failure> {
     // TLS needs a crypto provider, and in a pod no other code has installed one.
     kab_backend::client::install_tls_provider();

@@ -83,6 +83,7 @@ const GROUPS: [(&str, Variables); 3] = [
     ("Set by kab for its own processes", INTERNAL),
 ];
 
+/// Renders the Markdown section, with a table for each group of variables.
 pub(super) fn tables() -> String {
     let mut text = "\n## Environment variables\n".to_owned();
     for (title, variables) in GROUPS {

@@ -33,6 +33,7 @@ impl Latencies {
         )
     }
 
+    /// Counts one duration. One above [`MAX_LATENCY`] counts as that limit.
     pub fn record_nanos(&mut self, nanos: u64) {
         self.0.saturating_record(nanos);
     }

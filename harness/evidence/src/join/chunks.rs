@@ -186,6 +186,7 @@ fn to_jsonl_error(path: &Path, error: ChunkError) -> JsonlError {
     }
 }
 
+/// Returns a function for `map_err` that adds the path and the `action`, such as "reading".
 pub(super) fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> JsonlError {
     let path = path.to_owned();
     move |source| JsonlError::Io { action, path, source }

@@ -20,6 +20,8 @@ use crate::span::{Change, Span};
 use crate::store::StoredEntity;
 
 /// A [`Span`], reduced to the fields that a trace keeps.
+/// `revision` is the resourceVersion, `seen` is when the informer decoded the change, and
+/// `nameless` marks a notification without a UID.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum SpanLine {
     Gateway { op: Option<OpId>, times: GatewayTimes, revision: Option<NonZeroU64> },

@@ -59,12 +59,14 @@ pub struct Trace {
     pub class: u16,
     /// The scheduled start.
     pub intended: Mono,
+    /// When the request was sent; `None` if it never was.
     pub sent: Option<Mono>,
     /// When its outcome was known.
     pub done: Option<Mono>,
     pub gateway: Option<GatewayTimes>,
     /// The gateway's validation on behalf of the webhook.
     pub validate: Option<Interval>,
+    /// The admission webhook's review of the write.
     pub webhook: Option<Interval>,
     /// When an informer first decoded the change.
     pub seen: Option<Mono>,

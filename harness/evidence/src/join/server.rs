@@ -59,6 +59,7 @@ impl Layer {
 pub struct ServerSpan {
     /// The operation, as an index into [`super::Joined::traces`].
     pub trace: u32,
+    /// The span's own id, which its children have as `parent`.
     pub id: u64,
     /// The id of the parent span. For a request span, this is the client's span or 0.
     pub parent: u64,
@@ -69,7 +70,9 @@ pub struct ServerSpan {
 /// A parsed [`crate::span::Span::Server`], with numeric span ids. `parent` is 0 for a root span.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct ServerLine {
+    /// The W3C trace id. It equals the operation id if the API server continued the client's trace.
     pub trace: OpId,
+    /// The operation that the span links to. Only request spans have it.
     pub op: Option<OpId>,
     pub id: u64,
     pub parent: u64,
@@ -86,6 +89,7 @@ pub(super) struct Unresolved {
 }
 
 impl Unresolved {
+    /// Keeps `line` until all files are read, and notes which operation its trace belongs to.
     pub(super) fn add(&mut self, index: &OpIndex, line: ServerLine) {
         if let Some(trace) = line.op.and_then(|op| index.get(op)) {
             self.links.insert(line.trace, trace);

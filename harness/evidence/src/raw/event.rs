@@ -1,5 +1,7 @@
 //! The format of `events.jsonl`: the timeline of a run's steps, processes, faults and warnings.
 //! Validity checks and reports read it to learn what happened during a measurement.
+//!
+//! `naive` is the system under test with known defects.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -7,7 +7,9 @@ use serde_json::{Map, Value};
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct ContendResults {
+    /// Increments that the server confirmed.
     pub acknowledged: u64,
+    /// Attempts that were rejected because of another writer's change.
     pub conflicts: u64,
     /// Attempts with an unknown outcome.
     pub indeterminate: u64,
@@ -28,8 +30,9 @@ pub struct ContendResults {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct CurveFit {
-    /// The fitted parameter; see `kab_stats::contention`.
+    /// The fitted parameter: conflicts that each other writer causes per successful write.
     pub exposure: f64,
+    /// The largest difference between the curve and a measured conflict rate, from 0 to 1.
     pub largest_error: f64,
 }
 
@@ -37,6 +40,7 @@ pub struct CurveFit {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct SimulationFit {
+    /// The largest difference in any round, from 0 to 1.
     pub largest_error: f64,
 }
 
@@ -52,6 +56,7 @@ pub struct TransferResults {
     /// Clients that were killed during a transfer.
     pub interrupted: usize,
     /// Pairs with a wrong total before stored intents were completed.
+    /// An intent is a third object that describes the transfer, so that kab can finish it.
     pub half_done: Option<usize>,
     /// Pairs with a wrong total at the end.
     pub broken: Option<usize>,

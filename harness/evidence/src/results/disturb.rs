@@ -15,6 +15,7 @@ pub struct DisturbResults {
     pub undisturbed_bugs: usize,
     /// Cases that passed or failed.
     pub cases: usize,
+    /// Cases that ended in a wrong state.
     pub failed: usize,
     /// Cases that ran without a result.
     pub undecided: usize,
@@ -29,7 +30,7 @@ pub struct DisturbResults {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct OperatorBug {
-    /// The value of `only` that repeats it.
+    /// The name of the case, such as `kill-2`. Put it in the step's `only` to repeat the case.
     pub case: String,
     /// `Killed after write 2 (create ConfigMap): 2 ConfigMaps instead of 1`.
     pub title: String,

@@ -1,4 +1,6 @@
 //! Results of a `history` step: what the evaluation needs besides the file of operations.
+//!
+//! The step records random requests under random faults, for a later check of consistency.
 
 use serde::{Deserialize, Serialize};
 

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+/// Results of a `fault` step, which disrupts a process, node or subscriber, or reverts that.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct FaultResults {
@@ -22,6 +23,7 @@ pub struct EtcdResults {
     pub before: DatabaseSize,
     pub after: DatabaseSize,
     pub revision: u64,
+    /// The number of active alarms, such as NOSPACE.
     pub alarms: u64,
 }
 

@@ -14,9 +14,11 @@ pub struct RequestResults {
     pub attempts: Option<u64>,
     /// The name of the outcome, such as `applied` or `conflict`.
     pub class: String,
+    /// How long the request took.
     pub milliseconds: f64,
     /// Size of the response body.
     pub bytes: u64,
+    /// The HTTP status; `None` without a response.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub status: Option<u16>,
     /// The value that `select` found in the response.
@@ -24,6 +26,7 @@ pub struct RequestResults {
     pub selected: Option<Selected>,
 }
 
+/// Results of an `apply` step, which creates, changes or deletes objects from manifests.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct ApplyResults {
@@ -47,6 +50,7 @@ pub struct ReadyTimes {
 }
 
 /// Results of a `boundary` step: the size at which requests start to fail.
+/// The step varies the size with *filler*, a repeated text in the request.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct BoundaryResults {
@@ -75,6 +79,7 @@ pub struct LargestAccepted {
     pub count: Option<u64>,
 }
 
+/// The smallest request that failed.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct SmallestRejected {
@@ -87,13 +92,16 @@ pub struct SmallestRejected {
     pub class: String,
     /// The component that rejected the request.
     pub by: Option<String>,
+    /// The error message of the rejection.
     #[serde(rename = "says")]
     pub message: String,
 }
 
+/// Results of an `sql` step, which sends statements to PostgreSQL.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct SqlResults {
+    /// True if PostgreSQL returned no error.
     pub ok: bool,
     /// The SQLSTATE of an error; otherwise empty.
     pub state: String,

@@ -21,6 +21,7 @@ pub struct AccessResults {
     /// Identities with a leak.
     pub leaking: usize,
     /// Leaks whose response contained a marker value.
+    /// kab stores these unique values in test objects, so a marker proves that data was read.
     pub proven: usize,
     /// A few of the leaking requests, as text.
     pub proof: Option<String>,
@@ -60,6 +61,7 @@ pub struct AuditResults {
     /// Its resident memory, in bytes.
     pub memory: Option<u64>,
     pub requests: u64,
+    /// The rate of `requests`.
     pub per_minute: Option<f64>,
     pub reads: u64,
     pub writes: u64,
@@ -67,17 +69,23 @@ pub struct AuditResults {
     pub renewals: u64,
     /// Writes that left the resourceVersion unchanged.
     pub unchanged: u64,
+    /// The most frequent request with its count, as text.
     #[serde(rename = "most")]
     pub most_frequent: Option<String>,
+    /// Requests rejected for a stale version.
     pub conflicts: u64,
+    /// Requests rejected by a rate limit.
     pub throttled: u64,
+    /// Requests rejected for a missing permission.
     pub denied: u64,
-    /// `None` if the roles name no permissions other than wildcards.
+    /// How many permissions the account has but did not use; `None` if its roles name no
+    /// permissions other than wildcards.
     pub unused_permissions: Option<usize>,
     /// The names of these permissions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unused: Option<String>,
     /// Whether the operator did its work with only the smallest role.
+    /// kab derives that role from the operator's recorded requests.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub role_works: Option<bool>,
     /// Permissions that the smallest role lacked in its last test.
@@ -91,6 +99,7 @@ pub struct AuditResults {
 /// Results of a `scanFiles` step by location, such as `wal`, `backup` or `logs`.
 pub type ScanFilesResults = BTreeMap<String, ScanCounts>;
 
+/// The result of searching the files of one location for a text.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ScanCounts {

@@ -6,6 +6,8 @@ use serde_json::Value;
 
 use crate::capacity::CapacityRecord;
 
+/// Results of a `seed` step, which creates objects before the measurement. A *bulk* seed writes all
+/// but the first directly into the database.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct SeedResults {
@@ -26,6 +28,7 @@ pub struct SeedResults {
     pub shape: Option<Value>,
 }
 
+/// Results of a `copy` step, which fills the database with copies of one stored object.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct CopyResults {
@@ -57,6 +60,7 @@ pub struct LoadResults {
     pub media: Option<Media>,
     /// Mean scheduled operations per second; `None` for a closed loop.
     pub intended_rate: Option<f64>,
+    /// True if requests followed a schedule; false if each client waited for its response.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub open_loop: Option<bool>,
     /// `gateway` or `apiserver`.
@@ -90,6 +94,7 @@ pub struct Media {
     pub other: u64,
 }
 
+/// Results of a `search` step, which finds the highest rate that meets an objective.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct SearchResults {
@@ -97,6 +102,7 @@ pub struct SearchResults {
     pub capacity: Option<CapacityRecord>,
 }
 
+/// Results of a `subscribe` step, which starts clients that receive changes.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct SubscribeResults {
@@ -106,6 +112,7 @@ pub struct SubscribeResults {
     /// The CEL condition that an object must meet before a write counts as delivered.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub when: Option<String>,
+    /// The requested number of clients that read a stream of changes directly.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub watchers: Option<u32>,
     /// Watchers that opened their stream.
@@ -116,6 +123,7 @@ pub struct SubscribeResults {
     pub resource: Option<String>,
 }
 
+/// Results of a `wait` step, which waits for deliveries, a condition, or a fixed time.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct WaitResults {

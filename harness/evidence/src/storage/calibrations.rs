@@ -1,4 +1,6 @@
 //! Saves and loads calibrations, one JSON file each, so that later runs can cite them.
+//!
+//! A calibration checks kab's own measurements against a test server with known behaviour.
 
 use std::fs;
 use std::path::{Path, PathBuf};

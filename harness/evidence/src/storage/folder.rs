@@ -248,6 +248,7 @@ pub fn replace(path: &Path, content: &[u8]) -> Result<(), FolderError> {
     fs::rename(&temporary, path).map_err(io_error("replacing", path))
 }
 
+/// Returns a function for `map_err` that adds the path and the `action`, such as "reading".
 pub(crate) fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> FolderError {
     let path = path.to_owned();
     move |source| FolderError::Io { action, path, source }

@@ -1,4 +1,6 @@
 //! The folder of a suite: `suite.json`, which lists the planned runs, and one subfolder per run.
+//!
+//! A suite is a list of scenarios that run in sequence and share one report.
 
 use std::path::{Path, PathBuf};
 
@@ -9,7 +11,7 @@ use crate::clock::ClockAnchor;
 use crate::folder::{FolderError, io_error, write_json};
 use crate::record::SchemaVersion;
 
-/// The version of [`SuiteRecord`]'s format that this kab writes.
+/// The version of [`SuiteRecord`]'s format in newly written files.
 pub const SUITE_VERSION: SchemaVersion = SchemaVersion(1);
 
 /// `suite.json`: the plan of a suite. The results are in the folders of the runs.

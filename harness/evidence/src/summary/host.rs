@@ -1,5 +1,7 @@
 //! Describes the machine of a run or a calibration, because measurements are comparable only on
 //! similar machines.
+//!
+//! A calibration checks kab's own measurements against a test server.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

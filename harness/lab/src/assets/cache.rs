@@ -57,6 +57,7 @@ impl Cache {
         &self.folder
     }
 
+    /// Returns the saved digests and versions of binaries.
     pub(super) const fn file_info(&self) -> &FileInfoCache {
         &self.file_info
     }

@@ -6,7 +6,9 @@ use std::env;
 /// The place where a project publishes its releases.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Site {
+    /// The environment variable that selects a mirror.
     pub variable: &'static str,
+    /// The base URL if no mirror is set.
     pub official: &'static str,
 }
 

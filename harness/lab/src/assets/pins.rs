@@ -210,6 +210,8 @@ pub(super) fn pin(release: Release, component: Component, arch: &str) -> Option<
     })
 }
 
+/// Returns the release archive of etcd `version` that contains etcdutl. `arch` is Go's name of the
+/// CPU architecture, here and below.
 pub(super) fn etcdutl(version: &str, arch: &str) -> ReleaseFile {
     let checksum = component_digest(Etcd, version, arch)
         .unwrap_or_else(|| Checksum::ListedIn(format!("{version}/SHA256SUMS")));

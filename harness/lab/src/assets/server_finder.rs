@@ -20,7 +20,9 @@ pub struct ServerFinder {
     pub given: BTreeMap<&'static str, PathBuf>,
     /// Folders in `PATH` format. Also used to find Go.
     pub search_path: OsString,
+    /// The root folder for downloaded and built binaries.
     pub cache: PathBuf,
+    /// The base URLs for downloads.
     pub mirrors: Mirrors,
     /// The user that runs PostgreSQL. `None` means kab's own user.
     pub account: Option<Account>,

@@ -90,9 +90,11 @@ impl Server {
 pub struct Request {
     pub(super) server: Server,
     pub(super) image: String,
+    /// The name of the container.
     pub(super) name: String,
     /// The value of [`LAB_LABEL`].
     pub(super) owner: String,
+    /// The network to join. `None` means the engine's default.
     pub(super) network: Option<String>,
 }
 

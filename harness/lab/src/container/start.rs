@@ -24,6 +24,7 @@ const SOCKET: &str = "podman.sock";
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
+/// Starts servers in containers that are removed with one lab.
 pub struct Starter<'a> {
     engine: Engine,
     /// `None` if kab must start a Podman service.

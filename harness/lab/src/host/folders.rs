@@ -14,6 +14,7 @@ pub(crate) fn snapshot(server: &Child, from: &Path, to: &Path) -> io::Result<()>
     copied
 }
 
+/// Deletes the folder `to`, and copies `from` to its place.
 pub(crate) fn replace(from: &Path, to: &Path) -> io::Result<()> {
     remove(to).and_then(|()| copy_folder(from, to))
 }

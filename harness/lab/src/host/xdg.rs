@@ -3,10 +3,8 @@
 use std::env;
 use std::path::PathBuf;
 
-/// Returns the first that is configured: `$own`, `$xdg/kab` or `
-/// /fallback/kab`.
-///
-/// `own` and `xdg` are variable names. The specification says to ignore a relative XDG path.
+/// Returns the first that is configured: `$own`, `$xdg/kab` or `$HOME/<fallback>/kab`. `own` and
+/// `xdg` are variable names. The specification says to ignore a relative XDG path.
 pub(crate) fn folder(own: &str, xdg: &str, fallback: &str) -> Option<PathBuf> {
     let set = |name| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     let own = set(own).and_then(|path| std::path::absolute(path).ok());
@@ -15,8 +13,8 @@ pub(crate) fn folder(own: &str, xdg: &str, fallback: &str) -> Option<PathBuf> {
     own.or_else(|| shared().or_else(home).map(|base| base.join("kab")))
 }
 
-/// Returns the cache root: `$KAB_CACHE`, `$XDG_CACHE_HOME/kab` or `
-/// /.cache/kab`, in this order.
+/// Returns the cache root: `$KAB_CACHE`, `$XDG_CACHE_HOME/kab` or `$HOME/.cache/kab`, in this
+/// order.
 pub fn default_cache() -> Option<PathBuf> {
     folder("KAB_CACHE", "XDG_CACHE_HOME", ".cache")
 }

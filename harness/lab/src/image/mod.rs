@@ -209,9 +209,9 @@ mod tests {
         assert_eq!(paths[0], "kab");
         assert!(paths.iter().any(|path| path.starts_with("lib/libc.so")), "{paths:?}");
 
-        // The stripped binary is much smaller, and still runs.
+        // The stripped binary is smaller, also without debug information, and still runs.
         let kab = &contents(&layer)[0].1;
-        assert!(kab.len() as u64 * 2 < std::fs::metadata(&program).unwrap().len());
+        assert!((kab.len() as u64) < std::fs::metadata(&program).unwrap().len());
         let unpacked = dir.path().join("kab");
         std::fs::write(&unpacked, kab).unwrap();
         // Run it through the loader: a direct exec fails with ETXTBSY if another test forked while

@@ -24,6 +24,7 @@ pub struct KindSpec {
     pub workers: u32,
     /// The user's kind configuration, which kab extends.
     pub config: Option<Value>,
+    /// Extra flags for the control plane.
     pub components: Components,
     /// The size in bytes of an in-memory disk for the first node's etcd.
     pub disk: Option<u64>,

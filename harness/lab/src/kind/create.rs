@@ -153,6 +153,7 @@ impl Kind {
         Err(KindError::Failed { command, exit: ended.to_string(), output, hint })
     }
 
+    /// Looks up the cluster's running containers, and stores them sorted by name.
     pub(super) fn find_nodes(&mut self) -> Result<(), KindError> {
         let filter = format!("label=io.x-k8s.kind.cluster={}", self.name);
         let found = self.engine.run(["ps", "--filter", &filter, "--format", "{{.Names}}"])?;

@@ -7,6 +7,9 @@
 //! Nodes share the host's kernel, and thus its clock and process table. Pods write spans to a
 //! shared folder and are measured like local processes. Remote clusters allow neither, so there the
 //! applications run on the host.
+//!
+//! A run can attach to a cluster that `kab up` started, instead of creating one. Evidence is the
+//! raw data of a run, here the spans.
 
 mod attach;
 mod config;

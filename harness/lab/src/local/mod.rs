@@ -3,6 +3,8 @@
 //!
 //! `spec` holds the settings, `plan` turns them into command lines, and `start` runs them.
 //! `restart` and `etcd` operate on the running control plane.
+//!
+//! The test conditions are the versions, settings and host that a report lists.
 
 mod client;
 mod conditions;

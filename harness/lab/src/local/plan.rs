@@ -26,9 +26,12 @@ const CONTROLLERS: &str = "namespace-controller,garbage-collector-controller,\
 #[derive(Debug)]
 pub(super) struct Plan<'a> {
     pub spec: &'a LocalSpec,
+    /// The binaries to run.
     pub assets: &'a Assets,
+    /// The folder for data and configuration files.
     pub dir: &'a Path,
     pub logs: PathBuf,
+    /// The certificates and keys.
     pub pki: &'a Pki,
     /// In order: etcd client, etcd peer, API server, controller manager; then two per extra etcd
     /// member; then one per extra API server.
@@ -42,11 +45,13 @@ pub(super) struct Plan<'a> {
 pub(super) struct PlannedProcess<'a> {
     /// The component name, with a number for replicas.
     pub name: String,
+    /// Its binary.
     pub asset: &'a Asset,
     pub args: Vec<String>,
 }
 
 impl Plan<'_> {
+    /// Returns the client URL of the first etcd member.
     pub(super) fn etcd_url(&self) -> String {
         format!("https://127.0.0.1:{}", self.ports[0])
     }
@@ -57,6 +62,7 @@ impl Plan<'_> {
         ports.map(|port| format!("https://127.0.0.1:{port}")).collect()
     }
 
+    /// Returns the URL of the first API server.
     pub(super) fn server(&self) -> String {
         self.servers()[0].clone()
     }
@@ -159,6 +165,7 @@ impl Plan<'_> {
         if self.spec.tracing.is_some() { tracing::with_export_settings(child) } else { child }
     }
 
+    /// Returns true for kube-controller-manager.
     pub(super) fn is_manager(asset: &Asset) -> bool {
         asset.name == Component::ControllerManager.name()
     }

@@ -24,9 +24,12 @@ pub struct ChildSpec {
     args: Vec<OsString>,
     env: Vec<(OsString, Option<OsString>)>,
     dir: Option<PathBuf>,
+    /// The stream that the caller also receives line by line, if any.
     pub(super) lines: Option<Stream>,
     account: Option<Account>,
+    /// Whether an unexpected exit is reported to the supervisor.
     pub(super) announced: bool,
+    /// Whether stdin is a pipe from kab.
     pub(super) input: bool,
 }
 

@@ -135,6 +135,7 @@ impl ResumeGuard {
         command.spawn().map(Self)
     }
 
+    /// Registers a process that the helper must resume.
     pub(super) fn add(&mut self, process: &ProcessId) -> io::Result<()> {
         self.0.stdin.as_mut().map_or(Ok(()), |stdin| writeln!(stdin, "{}", process.pid))
     }

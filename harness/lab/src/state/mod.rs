@@ -102,6 +102,7 @@ pub struct Labs(PathBuf);
 #[serde(rename_all = "camelCase")]
 pub struct LabRecord {
     pub name: String,
+    /// The kab process that holds the lab's lock.
     pub owner: ProcessId,
     /// True if the lab exists for a single run. Other processes must not stop it.
     #[serde(default)]
@@ -157,8 +158,7 @@ pub struct LabDir {
 }
 
 impl Labs {
-    /// Uses `$KAB_STATE`, `$XDG_STATE_HOME/kab` or `
-    /// /.local/state/kab`, in this order.
+    /// Uses `$KAB_STATE`, `$XDG_STATE_HOME/kab` or `$HOME/.local/state/kab`, in this order.
     pub fn from_env() -> Result<Self, StateError> {
         let place = crate::host::xdg::folder("KAB_STATE", "XDG_STATE_HOME", ".local/state");
         Ok(Self::at(&place.ok_or(StateError::NoState)?))

@@ -1,5 +1,8 @@
 //! Derives the result of a capacity search from its probes. It groups the probes by rate into
 //! levels, and finds the interval between passing and failing levels.
+//!
+//! A probe runs the load at one rate, in operations per second. It passes if it meets the
+//! scenario's objective.
 
 use std::fmt;
 

@@ -1,5 +1,8 @@
 //! Chooses the next probe of a capacity search, by the rules in the [parent module](super). A
 //! *rung* is one of the doubling rates of the initial climb.
+//!
+//! The search finds the highest rate that meets an objective. A *probe* runs the load once at one
+//! rate, and a *level* is all probes at that rate.
 
 use super::result::{Level, LevelStatus, levels, same_rate};
 use super::{Capacity, Probe, ProbeOutcome, Probed, Purpose};

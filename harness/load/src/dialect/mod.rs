@@ -27,6 +27,7 @@ pub use template::Template;
 /// An operation, independent of any API.
 #[derive(Debug, Clone, Copy)]
 pub struct OpInput<'a> {
+    /// The operation's unique id, for tracing.
     pub op: OpId,
     pub kind: OpKind,
     /// The entity's name; empty for a list.

@@ -22,6 +22,7 @@ const MAX_DETAIL_CHARS: usize = 200;
 /// How often a request that the server did not process is sent again, as in Go's HTTP/2 client.
 const MAX_RESENDS: u8 = 7;
 
+/// Where the request of an operation currently is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Location {
     /// It waits for a connection.
@@ -32,17 +33,20 @@ pub(crate) enum Location {
 
 /// One operation in flight.
 pub(crate) struct Flight {
+    /// The operation's number within its load.
     pub index: u64,
     pub kind: OpKind,
+    /// The index of the account that sends it, and of that account's connection pool.
     pub peer: usize,
     pub location: Location,
+    /// Its line for the operation log, completed when it ends.
     pub record: OpRecord,
     pub request: RequestBuffer,
     /// The sending client, in a closed loop.
     pub client: Option<u32>,
     /// How often it moved to another connection, because one failed before sending it.
     pub requeues: u8,
-    /// Whether it waits because the pool is at its limit.
+    /// Whether it waits because the connection pool is at its limit.
     pub queued: bool,
     pub was_assigned: bool,
     resends: u8,

@@ -13,6 +13,7 @@ impl StopSignal {
     /// Start no more operations, and log those in flight as abandoned.
     pub(crate) const ABANDON: u8 = 2;
 
+    /// Requests the stop `level`, unless a higher one is already set.
     pub(crate) fn raise(&self, level: u8) {
         self.0.fetch_max(level, Ordering::Release);
     }

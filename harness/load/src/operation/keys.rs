@@ -76,6 +76,7 @@ impl Keys {
         Ok(Self { entities, sampler, draws })
     }
 
+    /// Returns the number of entities to choose from.
     pub const fn entities(&self) -> NonZeroU64 {
         self.entities
     }

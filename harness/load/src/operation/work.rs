@@ -17,6 +17,7 @@ use crate::workload::{Action, Deadlines, Identities, Mix};
 pub struct Work {
     /// The step name for the operation log.
     pub step: String,
+    /// Chooses the kind and target of each operation.
     pub mix: Mix,
     /// Generates the payloads, and the names of new entities.
     pub todos: Todos,
@@ -25,6 +26,7 @@ pub struct Work {
     pub existing: Option<Todos>,
     /// After its deadline, an operation has an unknown outcome, or has failed if nothing was sent.
     pub deadlines: Deadlines,
+    /// Chooses the account that sends each operation.
     pub identities: Identities,
     /// The connection settings of each identity; at least one. If there are too few, they are
     /// reused in turn.
@@ -39,9 +41,12 @@ pub struct Work {
 
 /// An operation that is built in advance, so that sending it takes minimal time.
 pub(crate) struct Prepared {
+    /// The operation's number within its load.
     pub index: u64,
     pub kind: OpKind,
+    /// The index of the account that sends it, and of that account's connection pool.
     pub peer: usize,
+    /// Its line for the operation log, completed when it ends.
     pub record: OpRecord,
     pub request: RequestBuffer,
 }

@@ -22,7 +22,7 @@
 //!   version.
 //! - **One summary.** Reports contain complete HDR histograms, which merge without loss.
 //! - **Separate operation logs.** The job, which is opaque to the protocol, contains each log's
-//!   path. A child process writes into the cell's folder. A pod writes locally, and sends its lines
+//!   path. A child process writes into the run's folder. A pod writes locally, and sends its lines
 //!   after `done`; the report gives their number.
 //! - **End of stream means that the other side has exited.** A worker then stops. A coordinator
 //!   counts the worker as lost. Before the start, this aborts the load. After it, the other workers

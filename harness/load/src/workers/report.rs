@@ -15,14 +15,17 @@ use crate::summary::{EncodingCounts, LoadSummary};
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Report {
-    /// The number of operations in the slice.
+    /// The number of operations in the worker's part of the schedule.
     pub scheduled: u64,
     /// Operations whose start time came before the load stopped. The next four fields count them by
     /// [`Outcome`].
     pub reached: u64,
     pub ok: u64,
+    /// Certainly not applied.
     pub failed: u64,
+    /// Unknown outcome: the server may have applied them.
     pub indeterminate: u64,
+    /// Dropped by the generator, and never sent.
     pub missed: u64,
     /// The number of operations per outcome class.
     pub classes: BTreeMap<String, u64>,

@@ -72,6 +72,7 @@ fn with_error(predicted: f64, measured: f64, text: fn(f64) -> String) -> String 
     format!("{} ({})", text(measured), error(predicted, measured))
 }
 
+/// Formats a number of bytes: `2.50 KiB`.
 pub(crate) fn size(number: f64) -> String {
     bytes(rounded(number))
 }

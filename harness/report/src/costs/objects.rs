@@ -1,4 +1,6 @@
 //! Tables of what a stored object costs in etcd and in API server memory, and of how well the model predicts it.
+//!
+//! A held-out shape was not used to fit the model, so it tests the fit.
 
 use kab_verdict::cost::{Footprint, ObjectCosts, Shape};
 use kab_verdict::value::significant;
@@ -81,6 +83,7 @@ pub(super) fn units(costs: &ObjectCosts, table: &mut Table) {
 }
 
 /// Compares the predictions with the measurements of each object shape.
+/// The tables show the held-out shapes, all shapes, and the API server's peak memory.
 pub(super) fn errors(costs: &ObjectCosts) -> [Table; 3] {
     [held_out(costs), all_shapes(costs), resident(costs)]
 }

@@ -8,6 +8,7 @@ use crate::display::labels::cell_name;
 use crate::display::numbers::NO_DATA;
 use crate::display::table::Table;
 
+/// Builds the table. `machine` describes the hardware on which the model was fitted.
 pub(super) fn table(check: &WorkloadCheck<'_>, machine: &str) -> Table {
     let WorkloadCheck { workload, predicted, lasting, .. } = check;
     let mut caption = format!(

@@ -1,4 +1,6 @@
 //! Display names and symbols for systems, matrix cells, verdicts and classes of findings.
+//!
+//! A tone says whether a result is good, bad or neither.
 
 use std::collections::BTreeMap;
 
@@ -86,6 +88,7 @@ impl Status {
 
 /// Returns the sentence that follows a claim's status. A neutral claim does not use `otherwise`, because after the
 /// label "refuted" it would read as its opposite.
+/// `statement` is the claim's text, and `otherwise` is the text for its opposite.
 pub(crate) fn sentence(
     statement: &str,
     otherwise: Option<&str>,

@@ -3,6 +3,7 @@
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fragment {
     pub text: String,
+    /// True if the text is shown as inline code.
     pub code: bool,
 }
 

@@ -1,4 +1,6 @@
 //! The caveats printed beside a finding: how reliable it is, and which conditions bias its timings.
+//!
+//! A control check is a claim that tests the scenario itself.
 
 use kab_evidence::record::RunRecord;
 use kab_verdict::axes::sentence;

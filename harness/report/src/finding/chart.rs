@@ -1,4 +1,7 @@
 //! Chooses the chart for the headline number of a finding, and collects its data.
+//!
+//! An arm is one compared setup: with the problem, with a remedy, or the baseline (PostgreSQL and
+//! NATS). A tone says whether a result is good, bad or neither.
 
 use std::cmp::Ordering;
 

@@ -1,5 +1,8 @@
 //! The main result of a run: title, verdict, headline number and chart. It heads the run's report, and is the run's
 //! entry on the front page of a suite.
+//!
+//! An arm is one compared setup: with the problem, with a remedy, or the baseline (PostgreSQL and
+//! NATS). The hardened design follows best practice; the naive (typical) one has known defects.
 
 pub mod arms;
 pub(crate) mod caveats;
@@ -51,6 +54,7 @@ pub struct Finding {
     pub part_of: Option<String>,
     /// The chart of the headline number.
     pub chart: Option<Chart>,
+    /// The scenario's advice on what to do about the problem.
     pub mitigation: Option<Prose>,
     /// The worst consequence of the problem.
     pub impact: Option<Impact>,

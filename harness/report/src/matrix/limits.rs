@@ -1,4 +1,6 @@
 //! The table "How far it scales" on the front page: the results of all threshold searches in a suite.
+//!
+//! A search raises one parameter of a scenario (an axis) until an objective is no longer met.
 
 use kab_scenario::model::LimitScope;
 use kab_verdict::axes::axis;
@@ -11,9 +13,13 @@ pub(super) const LIMITS_CAPTION: &str = "Each limit is the highest tested value 
 
 /// The limits that one run found for one quantity, formatted for display.
 pub(super) struct LimitGroup {
+    /// The run's name in the suite, which is also its folder.
     pub run: String,
+    /// The searched quantity: `Writes per second, size 1kB`.
     pub what: String,
+    /// The condition that a value must meet to pass.
     pub objective: String,
+    /// Whether the limit applies to one namespace or to the whole cluster.
     pub scope: LimitScope,
     /// With several other axes, one limit for each value of the first. Otherwise a single limit.
     pub limits: Vec<Limit>,
@@ -23,10 +29,13 @@ pub(super) struct LimitGroup {
 pub(super) struct Limit {
     /// The axis value that this limit applies to, such as `one core`.
     pub variant: String,
+    /// The highest value that passed, with its measurement, if any, on a second line.
     pub passed: String,
+    /// The lowest value that failed, in the same format.
     pub failed: String,
     /// False if all tested values passed.
     pub is_found: bool,
+    /// The resource that ran out at the failure, such as CPU, if known.
     pub used_up: Option<String>,
     /// The range over this and earlier runs, if they disagree.
     pub range: Option<String>,

@@ -49,8 +49,8 @@ impl Outcome {
 const COSTS: [(&str, &str); 4] = [
     ("Requests sent per second, failed ones included", "rate.achieved"),
     ("Response time, p99", "response.p99"),
-    ("CPU time per request, of all servers", "cost.cpuPerOp"),
-    ("Written to the disk per request", "cost.bytesPerOp"),
+    ("CPU time per acknowledged request, of all servers", "cost.cpuPerOp"),
+    ("Written to the disk per acknowledged request", "cost.bytesPerOp"),
 ];
 
 /// Returns a row for each claim and matrix cell. `by_version` has the same runs for each version or database.

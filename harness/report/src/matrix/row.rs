@@ -1,4 +1,6 @@
 //! Summarizes one run as a row of a suite's front page. The serialized field names are part of `matrix.json`.
+//!
+//! A control check is a claim that tests the scenario itself.
 
 use kab_evidence::record::{Conditions, RunRecord, RunState, Verdict};
 use kab_evidence::suite::SuiteEntry;
@@ -20,8 +22,10 @@ use crate::finding::{Finding, caveats};
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Report {
     pub record: RunRecord,
+    /// The result for the risk that the scenario tests.
     #[serde(default)]
     pub risk: Option<Risk>,
+    /// The highest values that work, if kab searched them.
     #[serde(default)]
     pub thresholds: Vec<Threshold>,
 }
@@ -62,6 +66,7 @@ pub struct Row {
     pub(super) cases: Vec<SystemResult>,
     /// The name of the headline number.
     pub headline: Option<String>,
+    /// The scenario's advice on what to do about the problem.
     pub mitigation: Option<String>,
     /// Public reports of the problem.
     pub evidence: Vec<Source>,
@@ -220,6 +225,7 @@ impl Row {
     }
 
     /// Returns the class of the finding, or `None` if the run found no problem or did not complete.
+    /// The class says, for example, whether the problem is inherent or avoidable.
     pub fn class(&self) -> Option<Class> {
         let class = self.experiment.as_ref().and_then(|experiment| experiment.class);
         // Reports of earlier versions have no arms.

@@ -86,6 +86,7 @@ pub struct VersionChange {
     pub from: String,
     /// The new result.
     pub to: String,
+    /// Whether the new result is better, worse or only different.
     pub trend: Trend,
 }
 

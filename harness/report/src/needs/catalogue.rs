@@ -19,6 +19,7 @@ pub(super) static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| {
 pub(super) struct Catalogue {
     pub answers: Answers,
     pub needs: Vec<Need>,
+    /// The text directly below the table of needs.
     pub caption: String,
     pub background: Vec<Background>,
 }
@@ -27,13 +28,21 @@ pub(super) struct Catalogue {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Answers {
+    /// A need that all applications have is not met.
     pub no: Answer,
+    /// Another need is not met, and PostgreSQL and NATS are not known to fail it.
     pub some: Answer,
+    /// A need was not tested.
     pub unknown: Answer,
+    /// The only unmet needs are those that PostgreSQL and NATS fail, too.
     pub neither: Answer,
+    /// All needs are met, some only with a remedy.
     pub remedies: Answer,
+    /// All needs are met without a remedy.
     pub yes: Answer,
+    /// Added if a remedy is not available on a managed cluster.
     pub managed: String,
+    /// Added to `some` if the needs that all applications have are met.
     pub suited: String,
 }
 
@@ -52,10 +61,13 @@ pub struct Answer {
 #[serde(deny_unknown_fields)]
 pub(super) struct Need {
     pub id: String,
+    /// The heading of its row in the table.
     pub need: String,
+    /// Its name within a sentence.
     pub short: String,
     #[serde(default)]
     pub concerns: Concerns,
+    /// How severe it is if the need is not met.
     pub harm: Severity,
     pub run: String,
     /// The test on Kubernetes without a remedy.
@@ -86,6 +98,7 @@ pub enum Concerns {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct Test {
     pub cell: String,
+    /// The required verdict, by claim ID.
     pub met_if: BTreeMap<String, Verdict>,
 }
 

@@ -75,6 +75,7 @@ pub struct NeedResult {
 }
 
 impl NeedResult {
+    /// Returns true if readers select this need themselves, in the page's form "Your case".
     pub(crate) fn is_optional(&self) -> bool {
         self.concerns == Concerns::Some
     }
@@ -132,10 +133,12 @@ pub(crate) fn answer(results: &[NeedResult]) -> Answer {
     answer
 }
 
+/// Returns the text directly below the table of needs.
 pub(crate) fn caption() -> &'static str {
     &CATALOGUE.caption
 }
 
+/// Returns the fixed paragraphs that follow the caption.
 pub(crate) fn background() -> &'static [Background] {
     &CATALOGUE.background
 }

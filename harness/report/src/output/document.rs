@@ -13,7 +13,7 @@ use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 
-/// The version of [`Document`]'s format that this kab writes.
+/// The version of [`Document`]'s format that this build of kab writes.
 pub const REPORT_VERSION: SchemaVersion = SchemaVersion(1);
 
 /// `report.json`: the run record as evaluated for this report, and all measurements.

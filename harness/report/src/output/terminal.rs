@@ -1,4 +1,7 @@
 //! The summary that kab prints after a run: the verdicts, and the tables that compare systems and costs.
+//!
+//! An arm is one compared setup: with the problem, with a remedy, or the baseline (PostgreSQL and
+//! NATS).
 
 use kab_verdict::tone::Tone;
 

@@ -256,6 +256,7 @@ fn main_measurement(claim: &Claim, verdict: &VerdictRecord) -> Option<String> {
 }
 
 /// Lists why measurements are invalid: first for the whole run, then for each cell.
+/// Each entry has the display name of the run or cell, and the reasons.
 pub(super) fn validity_problems(record: &RunRecord) -> Vec<(String, Vec<Prose>)> {
     let reasons = |texts: &[String]| texts.iter().map(|reason| prose(reason)).collect::<Vec<_>>();
     let run = ("The whole run".to_owned(), reasons(&record.validity.invalid_because));

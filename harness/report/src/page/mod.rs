@@ -53,7 +53,7 @@ pub struct Page {
     pub question: String,
     /// The main result. `None` if the stored scenario can no longer be loaded.
     pub finding: Option<Finding>,
-    /// A one-sentence summary of all verdicts.
+    /// A one-sentence summary of all verdicts, and whether it is good, bad or neither.
     pub answer: (Prose, Tone),
     /// The chart of the headline number.
     pub headline_chart: Option<Figure>,
@@ -92,7 +92,7 @@ pub struct Page {
     pub notes: Vec<String>,
     /// One section for each load step of each cell.
     pub loads: Vec<LoadSection>,
-    /// What `disturb` steps found.
+    /// The bugs that `disturb` steps found in the operator under test.
     pub operator: OperatorBugs,
     /// One section for each `history` step of each cell.
     pub histories: Vec<HistorySection>,

@@ -1,4 +1,6 @@
 //! The bugs that `disturb` steps found, each with the command that repeats it, and what the steps did not test.
+//!
+//! A `disturb` step injects faults while the user's operator reconciles objects.
 
 use kab_evidence::record::RunRecord;
 use kab_evidence::results::DisturbResults;
@@ -9,6 +11,7 @@ use crate::display::labels::cell_name;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct OperatorBugs {
     pub bugs: Vec<Bug>,
+    /// Sentences about what the steps did not test.
     pub gaps: Vec<String>,
 }
 
@@ -16,6 +19,7 @@ pub struct OperatorBugs {
 pub struct Bug {
     pub title: String,
     pub details: Vec<String>,
+    /// The `kab run` command that repeats only this case.
     pub command: String,
 }
 

@@ -22,6 +22,7 @@ pub struct SearchSection {
     /// The condition that a probe must meet.
     pub objective: String,
     pub summary: String,
+    /// The key numbers, shown as boxes at the top.
     pub tiles: Vec<Tile>,
     pub figures: Vec<Figure>,
     pub probes: Table,

@@ -1,5 +1,7 @@
 //! The report section that compares the systems under test in one step: latency, losses, resource use, and whether
 //! their differences are significant.
+//!
+//! A defect is a design mistake that is built into a system on purpose.
 
 use kab_evidence::record::CellRecord;
 use kab_verdict::axes::{axes, spaced};
@@ -41,6 +43,7 @@ pub struct SystemsSection {
     /// Warnings about pairs that ran under different background load.
     pub load_warnings: Vec<String>,
     /// What each system cannot do, and which defects it was built with.
+    /// Each entry has the system's ID and the text.
     pub limitations: Vec<(String, String)>,
 }
 

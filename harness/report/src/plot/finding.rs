@@ -1,5 +1,7 @@
 //! Charts of a headline number: bars by system, or curves over an axis of the matrix. Problems are marked by both
 //! colour and symbol.
+//!
+//! A tone says whether a result is good, bad or neither.
 
 use kab_verdict::number::{Number, Unit};
 use kab_verdict::tone::Tone;
@@ -57,6 +59,7 @@ const fn tone_style(tone: Tone) -> (Paint, &'static str) {
 const FILE_WIDTH: u32 = 560;
 
 /// Draws `bars`, each below its name and its number.
+/// A line marks `limit`, the claim's threshold.
 pub fn bars(bars: &[Bar], limit: Option<&Number>) -> Plot {
     let draw = |width| draw_bars(width, bars, limit, tone_style);
     Plot { file: Some(draw(FILE_WIDTH)), ..responsive(0, 0, |size| draw(size.width)) }

@@ -11,6 +11,7 @@ use super::scale::{Axis, Scale};
 use super::svg::{Canvas, SUBPIXELS, canvas, set_hover};
 use super::{BAD, Drawing, FaultWindow, GRID, MUTED, Paint, Size};
 
+/// `(x, y)` in axis units.
 pub(super) type Position = (f64, f64);
 
 /// Top, right, bottom and left margin, with room for both axes and their titles.
@@ -88,6 +89,7 @@ impl<'a> Frame<'a> {
         self.series(LineSeries::new(points.iter().copied(), stroke(paint, width)), hover);
     }
 
+    /// Draws a line over the full height at `x`.
     pub fn vertical(&mut self, x: f64, paint: Paint, width: u32, hover: &str) {
         self.line(&[(x, self.y.start), (x, self.y.end)], paint, width, hover);
     }
@@ -106,10 +108,12 @@ impl<'a> Frame<'a> {
         self.series([TriangleMarker::new(at, 7 * SUBPIXELS, paint.filled())], hover);
     }
 
+    /// Fills the rectangle between two opposite `corners`.
     pub fn area(&mut self, corners: [Position; 2], paint: Paint, hover: &str) {
         self.series([Rectangle::new(corners, paint.filled())], hover);
     }
 
+    /// Converts a position to `(x, y)` in pixels of the drawing.
     pub fn pixels(&self, at: Position) -> (i32, i32) {
         let (x, y) = self.chart.backend_coord(&at);
         (x / SUBPIXELS, y / SUBPIXELS)

@@ -8,6 +8,7 @@ use plotters::coord::ranged1d::{KeyPointHint, NoDefaultFormatting, ValueFormatte
 use plotters::coord::types::RangedCoordf64;
 use plotters::prelude::{IntoLogRange, LogCoord, Ranged};
 
+/// The range of values that an axis covers, and how it places and labels its ticks.
 #[derive(Debug, Clone)]
 pub(super) struct Axis(pub Range<f64>, pub Scale);
 
@@ -23,6 +24,7 @@ pub(super) enum Scale {
 }
 
 impl Axis {
+    /// Returns an axis from 0 to `high`, or to 1 if `high` is not positive and finite.
     pub fn up_to(high: f64, scale: Scale) -> Self {
         Self(0.0..if high > 0.0 && high.is_finite() { high } else { 1.0 }, scale)
     }
@@ -31,6 +33,7 @@ impl Axis {
         Self::up_to(high, Scale::Named(Vec::new()))
     }
 
+    /// Returns a linear time axis from 0 to `seconds`.
     pub fn elapsed(seconds: f64) -> Self {
         Self::up_to(seconds, Scale::Linear(1.0, " s"))
     }

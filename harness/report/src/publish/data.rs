@@ -79,10 +79,12 @@ impl RunData {
         Ok(fs::read(&path).and_then(read).map_err(io_error("reading", &path))?)
     }
 
+    /// Rounds the points of all charts, so that the file compresses better.
     pub(super) fn round_charts(&mut self) {
         self.report.measurements.to_mut().iter_mut().for_each(round_charts);
     }
 
+    /// Returns the content of `data.json.gz`.
     pub(super) fn compressed(&self) -> io::Result<Vec<u8>> {
         let json = serde_json::to_vec(self)?;
         if let Some(file) = self.file.as_ref().filter(|file| file.json == json) {

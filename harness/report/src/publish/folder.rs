@@ -9,6 +9,7 @@ use kab_evidence::folder::{FolderError, replace};
 use super::{PublishError, io_error};
 use crate::matrix::README_HEADING;
 
+/// The content of each file, by its path including the published folder.
 pub(super) type Files = BTreeMap<PathBuf, Vec<u8>>;
 
 /// Fails unless `folder` is missing, empty, or published by kab.

@@ -16,6 +16,7 @@ pub struct ServedResource {
     pub subresource: Option<String>,
     /// The kind of the request body.
     pub kind: String,
+    /// The `apiVersion` of the request body. For a subresource, it can be of another group.
     pub body_api_version: String,
     pub namespaced: bool,
     pub verbs: Vec<String>,

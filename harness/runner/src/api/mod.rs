@@ -84,9 +84,12 @@ impl HttpRequest {
 /// The outcome of a request. `status` is `None` if the server did not respond.
 #[derive(Debug)]
 pub struct HttpResponse {
+    /// When the request was sent, on the monotonic clock.
     pub sent: Mono,
+    /// When the response was complete, or the request failed.
     pub done: Mono,
     pub status: Option<u16>,
+    /// The kind of outcome, such as applied, conflict or unknown.
     pub class: Class,
     /// The body, or its beginning.
     pub body: Bytes,
@@ -149,6 +152,7 @@ async fn read(
     })
 }
 
+/// Converts `request` for kube's client. Fails if its method, path or a header is invalid.
 pub fn build(request: &HttpRequest) -> Result<Request<Body>, RequestError> {
     let bad = |source| RequestError::Invalid {
         method: request.method.clone(),

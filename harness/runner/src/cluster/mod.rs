@@ -38,12 +38,15 @@ pub struct Cluster<'a> {
     pub plane: Option<ControlPlane>,
     /// PostgreSQL and NATS, for the conventional system or as the API server's datastore.
     pub servers: Option<Servers>,
+    /// Starts and stops kab's child processes.
     pub supervisor: &'a Supervisor,
     /// The kab binary, which also runs the applications and the load workers.
     pub program: &'a Path,
-    /// Present if a step needs it.
+    /// The path of `etcdutl`, etcd's tool for restores, if a step needs it.
     pub etcdutl: Option<&'a Path>,
+    /// The processes whose resource usage kab samples.
     pub pids: Pids,
+    /// The processes in containers and on nodes, which are not kab's children.
     pub node_processes: Mutex<NodeProcesses>,
     /// kab's own operator, if it deployed the system. It runs pods as local processes.
     pub operator: Option<LocalOperator>,

@@ -27,7 +27,7 @@ pub struct Binaries {
     pub servers: Option<ServerPrograms>,
     /// The etcd API for other datastores, if a cell needs it.
     pub kine: Option<Asset>,
-    /// Empty unless a step needs it.
+    /// The paths of `etcdutl`, etcd's tool for restores. Empty unless a step needs it.
     pub etcdutl: BTreeMap<Versions, PathBuf>,
 }
 
@@ -84,6 +84,7 @@ pub(super) struct Wanted {
 }
 
 impl Wanted {
+    /// Works out which binaries `cells` need, without searching for them yet.
     pub(super) fn by(cells: &[&Cell], finder: &Finder) -> Self {
         let all = || cells.iter().copied();
         let local = || all().filter(|cell| cell.spec.cluster.provider.is_local());

@@ -1,4 +1,6 @@
 //! The provider `kind`: creates or reuses a cluster, and describes it for the run record.
+//!
+//! A kept cluster is one that `kab up` started; it outlives the run.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -26,7 +28,8 @@ use crate::cluster::IMAGES;
 use crate::environment::CellContext;
 use crate::error::CellError;
 
-/// Creates a cluster, or attaches to a kept one, and loads this kab into its nodes as an image.
+/// Creates a cluster, or attaches to a kept one, and loads the running kab binary into its nodes as
+/// an image. Returns the cluster and its description for the run record.
 pub async fn kind(
     cx: &CellContext<'_>,
     cluster: &Cluster,

@@ -42,6 +42,7 @@ use crate::system::NAMESPACE;
 
 /// What a run provides to each of its cells.
 pub struct CellContext<'a> {
+    /// The input of the run: scenario, plan and folders.
     pub request: &'a Request,
     pub binaries: &'a Binaries,
     /// How often the run has been resumed.

@@ -51,6 +51,7 @@ impl Machine {
         })
     }
 
+    /// Returns those of root, a container engine and Go that `plan` needs, whether met or not.
     pub fn requirements(&self, plan: &Plan) -> Vec<Requirement> {
         let cells: Vec<_> = plan.cells.iter().collect();
         [self.root(&cells), self.engine(&cells), self.go(&cells)].into_iter().flatten().collect()

@@ -25,6 +25,7 @@ const MAX_CONCURRENT: usize = 8;
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Job {
+    /// The name of the step.
     pub step: String,
     pub load: Load,
     /// Seeds all random choices.
@@ -65,6 +66,7 @@ pub enum Endpoint {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Existing {
+    /// The name of the seed step, from which the names of its entities derive.
     pub step: String,
     pub payload: Payload,
     pub count: u64,

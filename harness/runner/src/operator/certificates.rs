@@ -121,6 +121,7 @@ impl Mount {
     }
 }
 
+/// Returns the folder from which controller-runtime reads webhook certificates by default.
 pub fn default_folder() -> PathBuf {
     env::temp_dir().join(DEFAULT_FOLDER)
 }

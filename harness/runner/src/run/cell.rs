@@ -1,6 +1,11 @@
 //! The life of one matrix cell: start, deploy, run the steps, collect, stop. See [`lifecycle`].
 //!
 //! The phases are boxed futures. Otherwise they compile into one huge function, which is slow.
+//!
+//! A defect is a design mistake that is built into a system on purpose.
+//!
+//! The record also lists the system's limitations (`differences`): what it cannot do, such as
+//! transactions.
 
 use std::sync::Arc;
 use std::time::Duration;

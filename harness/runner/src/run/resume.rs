@@ -1,4 +1,6 @@
 //! Resumes a killed, interrupted or failed run: keeps the finished cells, and runs the others.
+//!
+//! A run has one part at first; each `kab resume` adds another.
 
 use std::path::Path;
 

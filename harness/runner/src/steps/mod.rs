@@ -2,6 +2,8 @@
 //!
 //! [`Steps::run_verb`] passes each verb only the parts of the cell that it uses. Parallel steps
 //! share these parts, and hold no lock while they measure.
+//!
+//! A verb is the type of a step, such as `load` or `fault`.
 
 mod access;
 pub(crate) mod apply;
@@ -254,6 +256,7 @@ pub enum StepError {
     Watch(#[from] kab_watch::WatchError),
     #[error(transparent)]
     Account(#[from] kab_backend::client::ClientError),
+    /// An HTTP request or its client could not be built.
     #[error(transparent)]
     Ask(#[from] crate::api::RequestError),
     #[error(transparent)]
@@ -305,6 +308,7 @@ pub enum StepError {
     Unreadable { path: std::path::PathBuf, source: std::io::Error },
     #[error(transparent)]
     Process(#[from] kab_lab::process::ProcessError),
+    /// A CEL condition is invalid, or another precondition of the step is not met.
     #[error("{0}")]
     Condition(String),
     #[error(

@@ -1,5 +1,8 @@
 //! One object from the entity's template, outside of all measurements. Its life shows whether the
 //! template and the operator work: before the first step, and with the smallest role.
+//!
+//! The entity is the scenario's custom resource. The smallest role has only the permissions that
+//! the operator needed, according to the audit log.
 
 use std::time::Duration;
 

@@ -40,7 +40,7 @@ pub async fn by_operator(
     Ok((operator, Deployed::Kubernetes(Box::new(system))))
 }
 
-/// This kab, which is loaded into every node.
+/// The image of the running kab binary, which is loaded into every node.
 const IMAGE: &str = IMAGES[0];
 
 /// Deploys `count` instances as pods through kab's operator, and returns the first. With `backing`
@@ -90,6 +90,7 @@ pub async fn deploy_others(
 }
 
 /// Deploys the system `bare`: no applications, only the CRD of the scenario's entity, if any.
+/// With `is_installed`, the cluster has the CRD already, and kab does not apply it.
 pub async fn bare(
     spec: &DeploySpec,
     entity: Option<&Entity>,
@@ -106,6 +107,7 @@ pub async fn bare(
 
 /// Stops all instances, and returns how each process exited. Omits earlier exits that are
 /// `tolerated`.
+/// Each entry begins with the name of the process.
 pub async fn stop(
     system: Deployed,
     others: Vec<Deployed>,

@@ -45,6 +45,7 @@ pub struct OperatorProcess {
     pub reconciled: String,
     /// How long it may take for one object.
     pub timeout: Duration,
+    /// When the first process started. Restarts do not change it.
     pub started: Mono,
     /// The Roles and ClusterRoles that its manifests bind to its account.
     pub roles: Vec<Value>,

@@ -1,4 +1,7 @@
 //! The subscribers and watchers of a cell, and the writes that they should receive.
+//!
+//! A subscriber is an endpoint that the system under test notifies. A watcher reads changes
+//! directly from the API server or from NATS.
 
 use std::sync::Mutex;
 use std::time::Duration;

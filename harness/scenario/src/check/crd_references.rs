@@ -10,6 +10,8 @@ use crate::model::{Entity, Outline, Spec};
 use crate::parse::crd::KIND;
 use crate::parse::tree::Node;
 
+/// Reports unknown fields and CRDs in the steps. `root` is the document, and `spec` its typed form.
+/// Stops at the first step whose effect on CRDs only the run can tell.
 pub fn problems(root: &Node, spec: &Spec) -> Vec<Problem> {
     let own = root.at("/spec/entity/manifest").and_then(|found| crd_name(found.node));
     let mut defined: Vec<&str> = own.into_iter().collect();

@@ -1,4 +1,6 @@
 //! Checks that `spec.curves` refers to existing axes and measurements.
+//!
+//! A curve is a chart of measurements over an axis: a field that the scenario varies.
 
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};

@@ -8,6 +8,8 @@ use crate::parse::tree::Node;
 
 const HELP_OWN_CLUSTER: &str = "run this scenario with `--provider local` or `kind`";
 
+/// Reports a flag that names the wrong CRD, and each part of the scenario `root` that could change
+/// the user's CRD or objects. Reports nothing without the flag.
 pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
     let Some(consent) = root.at("/spec/cluster/useInstalledCrd") else { return Vec::new() };
     let of_crd = |field: &str| root.at(&format!("/spec/entity/manifest{field}"))?.node.text();

@@ -6,6 +6,8 @@ use crate::parse::tree::Node;
 /// The measurements of a request that come from `select`.
 const SELECTED: [&str; 4] = ["count", "found", "number", "value"];
 
+/// Finds JSON patches without their content type, and claims that read a selected value of a step
+/// without `select`. `root` is the scenario document.
 pub fn warnings(root: &Node) -> Vec<Problem> {
     let claims = root.items_at("/spec/claims").iter();
     let conditions = claims.flat_map(|claim| {

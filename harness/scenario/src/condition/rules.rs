@@ -17,7 +17,9 @@ use crate::measure::context;
 pub struct Violation<'a> {
     /// JSON pointer to the value.
     pub at: String,
+    /// The part of the CRD's schema that describes the value and contains the rule.
     pub schema: &'a Value,
+    /// The rule's CEL text.
     pub rule: &'a str,
     /// The rule's message, or else the rule.
     pub message: &'a str,

@@ -155,6 +155,7 @@ impl Place {
         (line + 1, column + 1)
     }
 
+    /// Returns the part of this range before its first line break.
     pub fn first_line(&self) -> Self {
         let length = self.text().find(['\n', '\r']).unwrap_or(self.range.len());
         let range = self.range.start..self.range.start + length;

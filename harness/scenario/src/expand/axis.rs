@@ -28,7 +28,9 @@ pub struct AxisSearch {
     pub axis: String,
     /// Id of the claim that must be confirmed for a value to pass.
     pub claim: String,
+    /// The first value to test, without its unit.
     pub from: u64,
+    /// The highest value to test, in the same unit.
     pub up_to: u64,
     /// The allowed gap between the highest passing and the lowest failing value, relative to the
     /// former.
@@ -80,6 +82,7 @@ pub struct ResolvedAxis {
     pub path: Path,
     /// Each value with its label. A search axis has only its first value.
     pub values: Vec<(Node, Value)>,
+    /// `None` if the axis lists its values.
     pub search: Option<AxisSearch>,
 }
 

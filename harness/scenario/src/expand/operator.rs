@@ -12,8 +12,8 @@ const SAMPLE: &str = include_str!("sample-operator.yaml");
 /// The value of `subscribe.when` that refers to the operator's condition.
 const RECONCILED: &str = "reconciled";
 
-/// Adds the sample operator if there is no command, resolves `when: reconciled`, and enables the
-/// audit log, which records the operator's requests.
+/// Adds the sample operator unless `command` or `inCluster` is set, and resolves `when: reconciled`.
+/// On `local` clusters, enables the audit log, which records the operator's requests.
 pub fn normalize(root: &mut Node) {
     let Some(spec) = root.get_mut("spec") else { return };
     let Some(operator) = spec.get("operator") else { return };

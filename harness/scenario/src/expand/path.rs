@@ -54,6 +54,7 @@ impl Path {
         Self(text.split('.').map(part).collect())
     }
 
+    /// Returns the first segment, which names a field of `spec`.
     pub fn first(&self) -> Option<&Key> {
         self.0.first()
     }

@@ -16,8 +16,10 @@ const MIN_TEXT_LENGTH: u64 = 64;
 /// A `spec` with at most this many fields counts as small.
 const SMALL_SPEC: usize = 5;
 
+/// The object that a generated scenario writes, and what the user must still correct in it.
 #[derive(Debug, Default)]
 pub struct Template {
+    /// The content, with placeholders such as `{text}`, which a load replaces with its payload.
     pub object: Value,
     /// The maximum length of its `{text}`, if limited.
     pub max_text: Option<u64>,

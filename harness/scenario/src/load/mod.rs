@@ -35,9 +35,11 @@ pub struct Loaded {
     /// The `--set` arguments, in the order given.
     pub sets: Vec<String>,
     pub warnings: Vec<Problem>,
+    /// The syntax tree of `scenario`, with source locations.
     pub(crate) root: Node,
+    /// The fields that the scenario varies, with their values.
     pub(crate) axes: Vec<ResolvedAxis>,
-    /// The remedies that get cells of their own.
+    /// The remedies that get cells of their own, each with the system that runs it.
     pub(crate) remedies: Vec<(System, Remedy)>,
 }
 

@@ -1,7 +1,11 @@
 //! The names and types of the measurements of a `history` step.
+//!
+//! The step records random requests under random faults. kab then checks whether a correct database
+//! could have returned the responses.
 
 use super::Kind::{self, Bool, Duration, Group, Int, Share};
 
+/// The number of consistency violations of each kind.
 const ANOMALIES: Kind = Group(&[
     ("ignoredFinalizer", Int),
     ("ignoredPrecondition", Int),
@@ -19,6 +23,7 @@ const ANOMALIES: Kind = Group(&[
     ("notLinearizable", Int),
 ]);
 
+/// Counts of the recorded requests, and of the events that watches delivered.
 const OPS: Kind = Group(&[
     ("sent", Int),
     ("checked", Int),
@@ -29,6 +34,7 @@ const OPS: Kind = Group(&[
     ("events", Int),
 ]);
 
+/// All that a scenario can read under the step's name, as in `STEP.anomalies.lostWrite`.
 pub const HISTORY: Kind = Group(&[
     ("valid", Bool),
     ("violated", Bool),

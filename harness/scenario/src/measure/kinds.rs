@@ -20,6 +20,7 @@ const PER_KIND: Kind = Group(&[
     ("service", LATENCIES_AND_OK),
 ]);
 
+/// Counts and latencies for each kind, as in `STEP.kinds.get.response.p99`.
 pub(super) const KINDS: Kind = Group(&[
     ("create", PER_KIND),
     ("get", PER_KIND),

@@ -68,6 +68,7 @@ impl LimitScope {
     }
 }
 
+/// By default, a search ends when the failing value is at most 25 % above the working one.
 pub(crate) const fn default_precision() -> f64 {
     0.25
 }

@@ -1,5 +1,7 @@
 //! The types of the scenario format. The published JSON schema is generated from them, so their doc
 //! comments appear in editors and in error messages.
+//!
+//! A *defect* is a known flaw of the tested application that a scenario can switch on.
 
 pub(crate) mod axis;
 mod cluster;
@@ -237,6 +239,7 @@ pub struct Spec {
 
 impl Spec {
     /// The axis that kab searches, if there is one.
+    /// Returns its name, and the settings of the search for its highest working value.
     pub fn searched(&self) -> Option<(&str, &Threshold)> {
         self.matrix.iter().find_map(|(name, axis)| Some((name.as_str(), axis.search.as_ref()?)))
     }

@@ -14,4 +14,5 @@ pub struct Optional {
     pub without: String,
 }
 
+/// The maximum number of entries in `spec.optional`.
 pub(crate) const MAX_GROUPS: usize = 10;

@@ -1,4 +1,6 @@
 //! The faults of a `history` step, and what each needs from the cluster.
+//!
+//! The step records random requests under these faults, for a check of consistency.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

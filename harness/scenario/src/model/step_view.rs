@@ -6,6 +6,7 @@ use crate::parse::tree::Node;
 #[derive(Clone, Copy)]
 pub(crate) struct StepView<'a> {
     pub(crate) name: Option<&'a str>,
+    /// The key of the step's action, such as `load`, and the settings under that key.
     pub(crate) verb: Option<(&'static str, &'a Node)>,
     /// True if the step starts together with the previous one.
     pub(crate) parallel: bool,

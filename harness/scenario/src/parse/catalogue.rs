@@ -20,6 +20,7 @@ pub(crate) fn shared_crd(file: &str) -> Option<&'static str> {
     CRDS.iter().find(|(known, _)| *known == name).map(|(_, text)| *text)
 }
 
+/// Returns `file` without `.yaml` or `.yml`.
 pub(crate) fn stem(file: &str) -> &str {
     file.strip_suffix(".yaml").or_else(|| file.strip_suffix(".yml")).unwrap_or(file)
 }

@@ -1,5 +1,7 @@
 //! Expands a loaded scenario into a plan: one cell for each combination of system, axis values and
 //! remedy. Cells that cannot run are rejected here, before any cluster starts.
+//!
+//! `naive` is the system under test with known defects.
 
 pub(crate) mod aggregation;
 mod bulk;
@@ -19,6 +21,7 @@ use crate::model::remedy::arms_include;
 use crate::model::{Remedy, Scenario, Spec, Start, Step, System};
 use crate::parse::tree::Node;
 
+/// A larger plan is rejected.
 pub const MAX_CELLS: usize = 10_000;
 
 /// How many values kab usually tests to find the highest one that works.

@@ -108,6 +108,7 @@ fn expected(claim: &Claim, system: &str) -> Option<Verdict> {
     Some(verdict_of(*expectation))
 }
 
+/// Converts a scenario's `expect` value to the verdict that meets it.
 pub(crate) const fn verdict_of(expectation: Expectation) -> Verdict {
     match expectation {
         Expectation::Confirmed => Verdict::Confirmed,

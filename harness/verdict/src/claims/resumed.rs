@@ -1,4 +1,6 @@
 //! Notes on a run that `kab resume` continued, whose cells may have run under different conditions.
+//!
+//! Conditions are the environment: cluster provider, versions, binaries and machine.
 
 use kab_evidence::record::{Conditions, RunRecord, RunState};
 

@@ -1,4 +1,7 @@
 //! Gives the cost model access to the valid matrix cells of its calibration scenarios.
+//!
+//! These scenarios measure the storage, memory and CPU time that objects and requests use. A
+//! *shape* is an object's size, number of fields and nesting.
 
 use kab_evidence::record::{CellRecord, RunRecord};
 use kab_evidence::results::{CopyResults, SeedResults};
@@ -13,6 +16,7 @@ const HELD_OUT: &str = "held out - ";
 
 /// A valid cell with its measurements.
 pub(super) struct Cell<'a> {
+    /// Its entry in `record.json`: parameters, steps and their results.
     pub record: &'a CellRecord,
     measured: &'a CellMeasurements,
     paths: Paths,

@@ -1,4 +1,6 @@
 //! Bytes per object in etcd and in the API server, fitted to a run of `cost-of-objects`.
+//!
+//! A *shape* is an object's size, number of fields and nesting.
 
 use kab_evidence::record::RunRecord;
 use schemars::JsonSchema;

@@ -1,4 +1,6 @@
 //! CPU time per request and memory per watcher, fitted to a run of `cost-of-requests`.
+//!
+//! A *shape* is an object's size, number of fields and nesting.
 
 use kab_evidence::record::RunRecord;
 use schemars::JsonSchema;

@@ -10,10 +10,12 @@ const MIN_ENTRIES: f64 = 2.0;
 const ENTRY_OVERHEAD: f64 = 110.0;
 
 /// Every 5 minutes, the API server compacts the versions that are older than 5 minutes.
+/// So etcd keeps an old version for up to this many seconds.
 pub(super) const ETCD_SECONDS: f64 = 600.0;
 
 const CACHE_SECONDS: f64 = 75.0;
 const MIN_CACHED: f64 = 100.0;
+/// The most versions that the watch cache keeps for one resource.
 pub(super) const MAX_CACHED: f64 = 102_400.0;
 
 /// Returns the bytes of etcd pages that a value of `bytes` occupies. A leaf has at least two

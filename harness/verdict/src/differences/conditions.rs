@@ -1,5 +1,7 @@
 //! Lists the conditions in which two runs differ: versions, flags, settings, machine and background
 //! load. Comparisons show them, because any of them may explain a changed number.
+//!
+//! A *defect* is a known flaw of the tested application that a scenario can switch on.
 
 use std::collections::BTreeSet;
 

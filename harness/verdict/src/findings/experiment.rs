@@ -16,6 +16,8 @@ use crate::measure::query::number::Number;
 use crate::values::axes::Axes;
 
 /// The systems that run on Kubernetes, the most realistic first.
+/// `hardened` follows best practice, `hardenedPolicy` replaces its webhook with an admission
+/// policy, `naive` has known defects, and `bare` is only an API server.
 pub const KUBERNETES: [&str; 4] = ["hardened", "hardenedPolicy", "naive", "bare"];
 
 /// The arms of a finding.
@@ -140,9 +142,11 @@ pub struct Overhead {
 
 /// The verdict on the finding's claim in one cell: the input of [`experiment`].
 pub(crate) struct Observation<'a> {
+    /// The cell's parameters by name, including its remedy, if any.
     pub axes: &'a Axes,
     pub measured: &'a CellMeasurements,
     pub verdict: Verdict,
+    /// Whether the verdict is good or bad news.
     pub tone: Tone,
 }
 

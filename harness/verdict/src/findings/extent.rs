@@ -10,6 +10,7 @@ use crate::values::axes::{Axes, amount, axes, axis, longest, plain, sentence, sp
 
 /// Describes where the problem starts on the [`longest`] axis, in one line per combination of the
 /// other axes. Ignores undecided cells.
+/// Each of `cells` has its axis values, and whether its result is good or bad news.
 pub fn extent(cells: &[(&Axes, Tone)]) -> Vec<String> {
     let Some(over) = &longest(cells.iter().map(|(axes, _)| *axes)) else { return Vec::new() };
     let mut lines = BTreeMap::<String, Vec<(f64, &Value, Tone)>>::new();

@@ -19,6 +19,7 @@ pub struct RunResults {
     pub name: String,
     /// Its record, with verdicts.
     pub record: RunRecord,
+    /// The measurements, in the order of `record.cells`.
     pub cells: Vec<CellMeasurements>,
     /// The claims, with defaults for `problem` applied. Empty if the scenario is unreadable.
     pub claims: Vec<Claim>,

@@ -73,9 +73,8 @@ impl Tone {
     }
 }
 
-/// Fills in `problem` for the claims that omit it. The first claim about a system states the risk,
-/// and is a problem if confirmed; the others are if refuted. Does nothing in a scenario without a
-/// risk.
+/// In a scenario with a `risk`, fills in `problem` where a claim omits it: `confirmed` for each
+/// system's first claim, which states the risk, and `refuted` for later ones.
 pub(crate) fn apply_problem_defaults(spec: &mut Spec) {
     if spec.risk.is_none() {
         return;

@@ -41,7 +41,7 @@ pub struct Cost {
     /// to the system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rest_cores: Option<f64>,
-    /// Bytes that the servers written to disk: pages made dirty, so that a
+    /// Bytes that the servers wrote to disk: pages made dirty, so that a
     /// write of a byte counts as a page. None where the data are in memory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub written: Option<u64>,

@@ -12,11 +12,12 @@ pub(crate) struct Sending {
     pub scheduled: Option<u64>,
     /// The kind of object, unless it is the system's own.
     pub resource: Option<String>,
+    /// True if requests went directly to the API server, and not through the application.
     pub bypasses_gateway: bool,
 }
 
 impl Sending {
-    /// Returns the defaults for a step with any other verb.
+    /// Reads the results of a `load` or `seed` step. Returns the defaults for any other step.
     pub fn of(step: &StepRecord) -> Self {
         let load = step.results_of::<LoadResults>().map(|r| (r.scheduled, r.resource, r.via));
         let seed = step.results_of::<SeedResults>().map(|r| (r.scheduled, r.resource, r.via));
@@ -25,6 +26,7 @@ impl Sending {
     }
 }
 
+/// Returns true for a load whose clients each wait for a response before the next request.
 pub(crate) fn is_closed_loop(step: &StepRecord) -> bool {
     step.results_of::<LoadResults>().is_some_and(|load| load.open_loop == Some(false))
 }

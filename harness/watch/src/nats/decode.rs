@@ -31,10 +31,12 @@ impl Message<'_> {
         self.header(RESOURCE_VERSION)?.parse().ok()
     }
 
+    /// Returns the load operation that caused the change, from the `traceparent` header.
     pub fn op(&self) -> Option<OpId> {
         OpId::from_traceparent(self.header(TRACEPARENT)?)
     }
 
+    /// Returns `Deleted` for a delete, and `Applied` for any other change.
     pub fn kind(&self) -> WatchKind {
         match memmem::find(self.body, br#""change":"deleted""#) {
             Some(_) => WatchKind::Deleted,

@@ -68,6 +68,8 @@ pub(super) struct Group {
 }
 
 impl Group {
+    /// Creates `count` watchers of the collection at `path`, and queues the request for their start
+    /// revision.
     pub fn new(path: String, count: u32, log: WatchLog, progress: Arc<Progress>) -> Self {
         let watchers = (0..=count).map(|_| WatcherState::default()).collect();
         Self {

@@ -56,6 +56,7 @@ pub type TypedTodo = Object<TypedSpec, serde_json::Value>;
 #[derive(Debug, Clone, Deserialize)]
 pub struct TypedSpec {
     pub message: String,
+    /// The due date.
     pub when: String,
 }
 
@@ -241,6 +242,7 @@ fn status_of(error: &kube::Error) -> Option<u16> {
     }
 }
 
+/// Appends `line` to the group's log, unless that is closed.
 pub(crate) fn write(shared: &Shared, line: WatchLine) {
     shared.with_log(|log| log.line(line));
 }

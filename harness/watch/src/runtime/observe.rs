@@ -42,14 +42,17 @@ impl Recorder {
         act(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
+    /// Discards the items of any earlier list.
     pub fn begin_list(&self) {
         self.state(|state| (state.list, state.listed) = (Vec::new(), None));
     }
 
+    /// Adds an object to the current list. `e` is its index in the log's table of events.
     pub fn list_item(&self, e: u32) {
         self.state(|state| state.list.push(e));
     }
 
+    /// Notes when the list completed. The next watch request logs the list.
     pub fn list_done(&self, at: Mono) {
         self.state(|state| state.listed = Some(at));
     }

@@ -10,6 +10,7 @@ use crate::socket::Transfer;
 const MAX_PROXY_RESPONSE: usize = 64 * 1024;
 
 impl Connection {
+    /// Checks that the TCP connection succeeded, and starts the tunnel, TLS or HTTP.
     pub(super) fn on_connected(&mut self) -> Result<(), ConnectionError> {
         self.socket.connected().map_err(ConnectionError::Connect)?;
         let Some(request) = &self.peer.tunnel else { return self.start_handshake() };

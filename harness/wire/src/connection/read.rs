@@ -11,6 +11,8 @@ use crate::{h1, h2};
 
 impl Connection {
     /// Drains the socket, and passes all response events to `sink`.
+    /// With each event, `sink` gets the time of the socket read and the caller's tag of the
+    /// request.
     pub(super) fn read(
         &mut self,
         scratch: &mut ReadBuffer,

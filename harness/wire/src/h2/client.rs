@@ -49,6 +49,7 @@ pub struct Client {
 impl Client {
     /// Creates a client that sends `headers` with every request. Appends the connection preface to
     /// `out`.
+    /// `authority` is `host:port`, and `secure` selects the scheme `https`.
     pub fn new(
         authority: &str,
         headers: &[(String, String)],
@@ -94,6 +95,7 @@ impl Client {
         self.going_away || self.next >= MAX_WINDOW
     }
 
+    /// Returns the number of requests in flight.
     pub fn open_streams(&self) -> usize {
         self.streams.len()
     }

@@ -6,12 +6,14 @@ pub(super) const HEADER_BYTES: usize = 9;
 /// The first bytes of every connection (section 3.4).
 pub(super) const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
+/// The largest flow control window. Also the mask for 31-bit fields, such as stream ids.
 pub(super) const MAX_WINDOW: u32 = (1 << 31) - 1;
 /// The initial flow control window of the connection and of each stream.
 pub(super) const DEFAULT_WINDOW: u32 = 65_535;
 /// The default maximum frame size. This client never raises its own limit.
 pub(super) const DEFAULT_FRAME_BYTES: usize = 16_384;
 
+/// Frame types.
 pub(super) mod kind {
     pub const DATA: u8 = 0;
     pub const HEADERS: u8 = 1;
@@ -24,6 +26,7 @@ pub(super) mod kind {
     pub const CONTINUATION: u8 = 9;
 }
 
+/// Bits of a frame's flags. Their meaning depends on the frame type.
 pub(super) mod flag {
     pub const END_STREAM: u8 = 1;
     pub const ACK: u8 = 1;
@@ -32,6 +35,7 @@ pub(super) mod flag {
     pub const PRIORITY: u8 = 32;
 }
 
+/// Ids of the parameters in a SETTINGS frame.
 pub(super) mod setting {
     pub const HEADER_TABLE_SIZE: u16 = 1;
     pub const ENABLE_PUSH: u16 = 2;
@@ -40,6 +44,7 @@ pub(super) mod setting {
     pub const MAX_FRAME_SIZE: u16 = 5;
 }
 
+/// Error codes of RST_STREAM.
 pub(super) mod code {
     pub const REFUSED_STREAM: u32 = 7;
     pub const CANCEL: u32 = 8;
@@ -48,9 +53,11 @@ pub(super) mod code {
 /// The nine-byte header of a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Head {
+    /// Bytes of payload after the header.
     pub length: usize,
     pub kind: u8,
     pub flags: u8,
+    /// The stream id; 0 for the whole connection.
     pub stream: u32,
 }
 
@@ -78,6 +85,7 @@ pub(super) fn head(out: &mut Vec<u8>, length: usize, kind: u8, flags: u8, stream
     out.extend_from_slice(&stream.to_be_bytes());
 }
 
+/// Appends a SETTINGS frame with these pairs of id and value.
 pub(super) fn settings(out: &mut Vec<u8>, settings: &[(u16, u32)]) {
     head(out, settings.len() * 6, kind::SETTINGS, 0, 0);
     for (id, value) in settings {
@@ -86,16 +94,19 @@ pub(super) fn settings(out: &mut Vec<u8>, settings: &[(u16, u32)]) {
     }
 }
 
+/// Appends a frame that lets the server send `increment` more bytes. Stream 0 is the connection.
 pub(super) fn window_update(out: &mut Vec<u8>, stream: u32, increment: u32) {
     head(out, 4, kind::WINDOW_UPDATE, 0, stream);
     out.extend_from_slice(&increment.to_be_bytes());
 }
 
+/// Appends an RST_STREAM frame, which ends `stream` with the error `code`.
 pub(super) fn reset(out: &mut Vec<u8>, stream: u32, code: u32) {
     head(out, 4, kind::RST_STREAM, 0, stream);
     out.extend_from_slice(&code.to_be_bytes());
 }
 
+/// Appends the acknowledgement of a PING whose payload was `data`.
 pub(super) fn pong(out: &mut Vec<u8>, data: &[u8]) {
     head(out, data.len(), kind::PING, flag::ACK, 0);
     out.extend_from_slice(data);

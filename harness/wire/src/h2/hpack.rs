@@ -48,6 +48,7 @@ enum Table {
 
 impl Encoder {
     /// An encoder of requests to `authority`, each with the headers `constant`.
+    /// `secure` selects the scheme `https`.
     pub fn new(authority: &str, constant: &[(String, String)], secure: bool) -> Self {
         let mut all = vec![(":authority".to_owned(), authority.to_owned())];
         all.extend_from_slice(constant);
@@ -65,6 +66,7 @@ impl Encoder {
     }
 
     /// Appends the block of one request.
+    /// `length` is the value of `content-length`; `None` omits that header.
     pub fn encode(
         &mut self,
         method: Method,

@@ -39,7 +39,8 @@ pub struct RemoteStore {
     limitations: Vec<Limitation>,
 }
 
-/// Returns the limitations of a gateway with `defects`, given those of the store behind it.
+/// Returns the features that a gateway with `defects` lacks. `of_store` lists those that its store
+/// lacks.
 pub fn limitations(of_store: &[Limitation], defects: &Defects) -> Vec<Limitation> {
     let mut limitations = of_store.to_vec();
     if defects.has(Defect::OneStatus) {

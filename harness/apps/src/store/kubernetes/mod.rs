@@ -59,7 +59,7 @@ pub struct KubernetesStore {
     limitations: Vec<Limitation>,
 }
 
-/// Returns the limitations of this store in a system with `defects`.
+/// Returns the features that this store lacks in a system with `defects`.
 pub fn limitations(defects: &Defects) -> Vec<Limitation> {
     let mut limitations =
         vec![Limitation::NoTransaction, Limitation::PositionsExpire, Limitation::SmallEntities];

@@ -24,6 +24,7 @@ fn with_all_violations(failure: QueryError, draft: &Draft<'_>) -> QueryError {
     }
 }
 
+/// Inserts a Todo, and returns it as stored. `op` identifies the load operation, for tracing.
 pub(super) async fn create<C: GenericClient>(
     client: &C,
     op: Option<OpId>,
@@ -90,6 +91,7 @@ pub(super) async fn list<C: GenericClient>(client: &C, query: &Query) -> Result<
     Ok(Page { items, next, revision: snapshot.map(Revision) })
 }
 
+/// Replaces a Todo and returns the new version; with `expected`, only if it has that revision.
 pub(super) async fn update<C: GenericClient>(
     client: &C,
     op: Option<OpId>,
@@ -122,6 +124,7 @@ pub(super) async fn update<C: GenericClient>(
     write.await.map_err(|failure| with_all_violations(failure, draft))
 }
 
+/// Deletes a Todo and returns its last version; with `expected`, only if it has that revision.
 pub(super) async fn delete<C: GenericClient>(
     client: &C,
     op: Option<OpId>,

@@ -50,6 +50,7 @@ impl Desired {
 pub(super) struct InstancePlan<'a> {
     pub(super) names: Names,
     pub(super) spec: &'a BackendSpec,
+    /// The deliberate flaws that this instance must have.
     pub(super) defects: Defects,
     /// See [`super::OperatorConfig::spans`].
     pub(super) spans: Option<&'a Path>,

@@ -50,6 +50,7 @@ impl InstancePlan<'_> {
         self.own(&kinds::CONFIG_MAP, self.names.local(APP), APP, body)
     }
 
+    /// Returns the ConfigMap with the webhook's configuration file.
     pub(super) fn webhook_config(&self) -> Desired {
         let webhook = json!({
             "gatewayUrl": format!("http://{}:80", self.names.host(APP)),

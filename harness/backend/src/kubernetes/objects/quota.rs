@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use super::INSTANCE_LABEL;
 use crate::entity::CRD_NAME;
 
+/// The name of the ResourceQuota object.
 pub(crate) const NAME: &str = "todos";
 
 fn quota_key() -> String {

@@ -59,6 +59,7 @@ impl WatchLog {
     }
 
     /// Returns the event number of a change, and writes its description if it is new.
+    /// `rv`, `uid` and `name` are those of the object, and `op` is the operation that wrote it.
     pub fn describe(
         &mut self,
         rv: Revision,

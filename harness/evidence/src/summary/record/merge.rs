@@ -1,5 +1,7 @@
 //! Combines the [`Conditions`] of cells that run different servers, because the run record has only
 //! one set of conditions.
+//!
+//! Conditions describe the environment of a run: versions, binaries, settings and machine.
 
 use std::collections::BTreeMap;
 

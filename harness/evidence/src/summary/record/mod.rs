@@ -1,5 +1,8 @@
 //! The format of `record.json`: a run's scenario, conditions, cells, steps and verdicts. It is the
 //! entry point for reading a run folder. New fields need defaults, so that older runs still open.
+//!
+//! The *original application* is crixo/k8s-as-backend, whose known flaws (*defects*) kab can
+//! reproduce. "This kab" is the build of kab that writes the record.
 
 mod merge;
 mod resumption;

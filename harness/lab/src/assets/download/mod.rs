@@ -65,8 +65,10 @@ impl DownloadError {
 /// A file to download.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct DownloadRequest<'a> {
+    /// Names the download in progress messages.
     pub name: &'a str,
     pub url: &'a str,
+    /// The expected digest, in hex.
     pub sha256: &'a str,
     /// The destination file. If it has content, the download resumes after it.
     pub partial: &'a Path,

@@ -27,7 +27,9 @@ pub struct Finder {
     pub kubebuilder_assets: Option<PathBuf>,
     /// Folders in `PATH` format. Also used to find Go.
     pub search_path: OsString,
+    /// The root folder for downloaded and built binaries.
     pub cache: PathBuf,
+    /// The base URLs for downloads.
     pub mirrors: Mirrors,
     pub retry: RetryPolicy,
     /// The release to download or build.

@@ -94,6 +94,7 @@ impl GoProgram {
         }
     }
 
+    /// Creates Kubernetes clusters whose nodes are containers.
     pub fn kind() -> Self {
         Self {
             version: KIND_VERSION.into(),

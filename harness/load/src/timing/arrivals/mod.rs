@@ -51,6 +51,7 @@ pub(crate) enum ArrivalQueue {
     Finished,
 }
 
+/// The state of this process's clients, each of which waits for its response before it sends again.
 pub(crate) struct ClosedLoop {
     closed: Closed,
     slice: u64,

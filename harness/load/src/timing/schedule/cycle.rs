@@ -30,6 +30,7 @@ impl Burst {
         Ok(Self { size, period, count })
     }
 
+    /// Returns the number of operations in all bursts.
     pub const fn count(&self) -> u64 {
         self.count
     }

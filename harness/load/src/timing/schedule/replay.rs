@@ -91,6 +91,7 @@ impl Series {
         Ok(points)
     }
 
+    /// Returns (length, start rate, end rate) for the period after each point.
     pub(super) fn pieces(&self) -> Result<Vec<(Duration, NanoRate, NanoRate)>, ScheduleError> {
         let next = self.points.iter().skip(1).copied().map(Some).chain([None]);
         let mut pieces = Vec::with_capacity(self.points.len());

@@ -7,6 +7,7 @@ use super::{between, wording};
 use crate::display::numbers::or_no_data;
 use crate::display::table::Table;
 
+/// Returns a table with a row for each fault, or `None` without faults.
 pub(super) fn table(history: &CheckedHistory) -> Option<Table> {
     let head =
         ["fault", "lasted", "writes", "consistent reads", "other reads", "longest gap", "recovery"];
@@ -30,6 +31,7 @@ pub(super) fn table(history: &CheckedHistory) -> Option<Table> {
     (!table.rows.is_empty()).then_some(table)
 }
 
+/// Returns the paragraph that explains the table's columns.
 pub(super) fn note(history: &CheckedHistory) -> String {
     let share = history.availability.as_ref().and_then(|availability| availability.during_faults);
     format!(
@@ -42,6 +44,7 @@ pub(super) fn note(history: &CheckedHistory) -> String {
     )
 }
 
+/// Returns two texts for each fault: its start and name, and what proves its effect.
 pub(super) fn effects(history: &CheckedHistory) -> Vec<(String, String)> {
     let effects = history.faults().iter().map(|fault| {
         let name = format!("{}: {}", between(history.start, fault.start), wording::fault(fault));

@@ -12,6 +12,7 @@ use crate::plot::{self, Period};
 pub struct Example {
     /// The anomaly and its count.
     pub title: String,
+    /// Explains this kind of anomaly.
     pub sentence: &'static str,
     /// The object, the time and the last fault.
     pub context: String,

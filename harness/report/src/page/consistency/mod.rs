@@ -73,6 +73,7 @@ impl HistorySection {
     }
 }
 
+/// Returns a section for each `history` step of each cell.
 pub(super) fn sections<'a>(cells: impl Iterator<Item = CellPair<'a>>) -> Vec<HistorySection> {
     let sections = cells.flat_map(|(cell, measured)| {
         measured.histories.iter().map(move |history| HistorySection::new(cell, history))

@@ -67,6 +67,7 @@ pub(super) const fn anomaly(anomaly: Anomaly) -> (&'static str, &'static str) {
     }
 }
 
+/// Names a fault, with its targets in brackets.
 pub(super) fn fault(fault: &FaultImpact) -> String {
     match fault.targets.is_empty() {
         true => fault.fault.clone(),
@@ -86,6 +87,7 @@ pub(super) const fn verb(request: Request) -> &'static str {
     }
 }
 
+/// Describes a request with its conditions: `DELETE, only if at revision 7`.
 pub(super) fn request(request: Request) -> String {
     let finalizer = match (request, request.finalizer()) {
         (_, Some(true)) => " with a finalizer",

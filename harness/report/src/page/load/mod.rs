@@ -19,6 +19,7 @@ pub struct LoadSection {
     /// The HTML anchor.
     pub id: String,
     pub title: String,
+    /// The key numbers, shown as boxes at the top.
     pub tiles: Vec<Tile>,
     pub latencies: Table,
     /// Explains which operations the latencies include.
@@ -29,9 +30,9 @@ pub struct LoadSection {
     pub distribution: Vec<Figure>,
     /// Latency and outcomes over time.
     pub overtime: Vec<Figure>,
-    /// Time per trace segment.
+    /// A write's time per trace segment, as bar and table: until acknowledgement and delivery.
     pub chains: Vec<(Figure, Table)>,
-    /// Time inside the API server, if tracing was on.
+    /// Time inside the API server, as explanation and table, if tracing was on.
     pub apiserver: Option<(String, Table)>,
 }
 

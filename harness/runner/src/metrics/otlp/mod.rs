@@ -119,6 +119,8 @@ impl Receiver {
 
     /// Waits for the API server's remaining spans, and stops. Spans are exported in order, so this
     /// sends one last request and waits for its span.
+    /// `nonce` is the prefix of operation ids; the last request's trace id derives from it. Returns
+    /// the statistics of the tracing, and the result of writing the spans.
     pub async fn finish(
         self,
         local: &Local,

@@ -54,6 +54,7 @@ pub struct Link {
 }
 
 impl OtlpSpan {
+    /// Returns the span's trace id. It has the same 16-byte format as an operation id.
     pub fn trace(&self) -> OpId {
         OpId::from_bytes(id(&self.trace_id))
     }

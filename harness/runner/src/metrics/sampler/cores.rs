@@ -8,6 +8,7 @@ use procfs::{CpuTime, CurrentSI, KernelStats};
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Cores {
     pub(super) busy: u64,
+    /// Time that the hypervisor gave to other virtual machines.
     pub(super) steal: u64,
     pub(super) idle: u64,
     /// The number of allowed cores.

@@ -51,7 +51,7 @@ impl Trees {
         Some(used)
     }
 
-    /// Returns each tree's CPU ticks at its last reading.
+    /// Returns each tree's root process id, and its CPU ticks at the last reading.
     pub(super) fn ticks(&self) -> impl Iterator<Item = (u32, u64)> {
         self.0.iter().map(|(pid, used)| (*pid, used.ticks))
     }

@@ -121,6 +121,7 @@ pub struct Changes(HashMap<Key, (f64, f64)>);
 
 impl Changes {
     /// Returns the samples of `page` that changed. Skips NaN and infinity, which JSON cannot store.
+    /// Each sample gets the time `at` and the server name `of`.
     pub fn of(&mut self, page: Page<'_>, at: Mono, of: &str) -> Vec<Sample> {
         let mut samples = Vec::new();
         for (key, series) in page.series {

@@ -37,10 +37,13 @@ struct Tested {
 }
 
 impl Narrowing {
+    /// Starts at `from`, and goes up to `up_to`. `precision` is the relative gap between a passed
+    /// and a failed value that ends the search: 0.25 means 25 %.
     pub(super) const fn new(from: u64, up_to: u64, precision: f64) -> Self {
         Self { from, up_to, precision, tested: Vec::new() }
     }
 
+    /// Adds the result of a test. `load` is the measurement as a share of its limit, if known.
     pub(super) fn record(&mut self, value: u64, works: bool, load: Option<f64>) {
         self.tested.push(Tested { value, works, load });
     }

@@ -1,5 +1,7 @@
 //! Builds the probes for every verb on every served resource, in several variants. All writes are
 //! dry runs, so no probe affects a later one.
+//!
+//! A fixture is an object that kab creates for the probes to address.
 
 use kab_scenario::model::{AccessRequest, includes_resource};
 use serde_json::{Value, json};

@@ -22,6 +22,7 @@ pub struct Marker {
     /// The object's resource. An identity that may read it in `place` may know the value.
     pub resource: String,
     pub group: String,
+    /// The object's namespace, or `cluster` if it has none.
     pub place: String,
 }
 
@@ -141,11 +142,13 @@ pub struct ProbeOutcome {
     pub decision: AuthzResult,
     /// Whether a SubjectAccessReview allows the request.
     pub reviewed: Option<bool>,
+    /// The number of markers in the response.
     pub markers: usize,
     pub leak: Option<Leak>,
 }
 
 /// Sums up all probes of a step.
+/// `unavailable` is the number of API group versions that did not respond.
 pub fn count(all: &[ProbeOutcome], step: &Access, unavailable: usize) -> AccessResults {
     let decisions = |decision| all.iter().filter(|one| one.decision == decision).count();
     let accesses = |leak| -> BTreeSet<&AccessRequest> {

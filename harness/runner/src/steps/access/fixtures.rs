@@ -25,6 +25,7 @@ const TIME: &str = "2030-01-01T00:00:00Z";
 /// Creates the objects that the step needs, as an administrator.
 pub struct Fixtures<'a> {
     pub client: &'a Client,
+    /// All resources that the API server serves.
     pub served: &'a [ServedResource],
     /// If true, existing objects must not be changed: kab deletes everything that it has labelled.
     pub outlives_run: bool,

@@ -1,4 +1,6 @@
 //! A probe: one HTTP request of the `access` step, with the permissions that it requires.
+//!
+//! A fixture is an object that kab creates for the probes to address.
 
 use kab_scenario::model::AccessRequest;
 use serde_json::{Value, json};
@@ -48,6 +50,7 @@ impl Probe {
         user.map(|(_, user)| user.as_str())
     }
 
+    /// Adds a header.
     pub fn with(mut self, header: &'static str, value: impl Into<String>) -> Self {
         self.headers.push((header, value.into()));
         self

@@ -91,14 +91,21 @@ struct Object {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Counts {
     pub reads: u64,
+    /// Requests other than get, list and watch, except those for Leases.
     pub writes: u64,
+    /// Responses with status 409.
     pub conflicts: u64,
+    /// Responses with status 429.
     pub throttled: u64,
+    /// Responses with status 403.
     pub denied: u64,
+    /// Writes of Leases, as for leader election.
     pub renewals: u64,
+    /// Writes that left the resourceVersion as it was.
     pub unchanged: u64,
     /// How often each permission was used.
     pub used: BTreeMap<Permission, u64>,
+    /// The permissions of the requests that got status 403.
     pub refused: BTreeSet<Permission>,
     /// `create` permissions that an update or a server-side apply needed for a new object.
     pub implied: BTreeSet<Permission>,

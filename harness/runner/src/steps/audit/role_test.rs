@@ -3,6 +3,9 @@
 //!
 //! A start with existing objects can need permissions that the first start did not. kab adds what
 //! is denied to the role, and repeats the test.
+//!
+//! The smallest role has only the permissions that the operator needed, according to the audit log.
+//! An object's life is its create, update and delete.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -40,11 +43,14 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 pub struct Outcome {
     /// Why the operator did not pass.
     pub failure: Option<String>,
+    /// The permissions denied in the last attempt, except those that its own roles lack, too.
     pub lacks: BTreeSet<Permission>,
+    /// What the test did not cover, as text: `updates, leader election`.
     pub untested: String,
 }
 
 pub struct Tester<'a> {
+    /// The name of the `audit` step.
     pub step: &'a str,
     pub test: &'a RoleTest,
     pub operator: &'a OperatorProcess,

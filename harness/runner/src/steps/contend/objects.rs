@@ -125,6 +125,7 @@ impl Kind {
 }
 
 impl Objects {
+    /// Creates the counters `names` at 0, and opens a connection for each writer.
     pub async fn set_up(
         names: &[String],
         step: &Contend,
@@ -176,6 +177,7 @@ impl Objects {
         self.apply(name, subresource, writer, force, &object)
     }
 
+    /// Makes one attempt to increment the counter `name`: reads it, and writes the next value.
     pub async fn add(&self, writer: u32, name: &str) -> Result<AttemptOutcome, StepError> {
         let read = self.get(name).await?;
         let before = exchange(&read, 0);

@@ -52,6 +52,7 @@ pub struct Exchange {
 }
 
 impl Exchange {
+    /// Returns the time from the request to its response, in nanoseconds.
     pub fn nanos(&self) -> u64 {
         between(self.sent, self.done)
     }
@@ -68,7 +69,9 @@ pub fn between(from: Mono, to: Mono) -> u64 {
 #[serde(rename_all = "camelCase")]
 pub struct FinalValue {
     pub step: String,
+    /// The number of writers, which identifies the round.
     pub writers: u32,
+    /// The counter's index, from 0.
     pub key: u32,
     pub name: String,
     /// None if it could not be read.

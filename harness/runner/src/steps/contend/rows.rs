@@ -37,6 +37,7 @@ impl Drop for Connection {
 }
 
 impl Rows {
+    /// Creates the counters `names` at 0, and opens a connection for each writer.
     pub async fn set_up(
         names: &[String],
         step: &Contend,
@@ -60,6 +61,7 @@ impl Rows {
         Ok(Self { connections, strategy: step.strategy, deadline: step.deadline.duration() })
     }
 
+    /// Makes one attempt to increment the counter `name`, on the connection of `writer`.
     pub async fn add(&self, writer: u32, name: &str) -> AttemptOutcome {
         let Connection(client, _) = &self.connections[writer as usize % self.connections.len()];
         if self.strategy == Strategy::SqlIncrement {
@@ -110,6 +112,7 @@ impl Rows {
         (exchange, response)
     }
 
+    /// Returns the value of the counter `name`, or `None` if it cannot be read.
     pub async fn read_final(&self, name: &str) -> Option<u64> {
         let Connection(client, _) = self.connections.first()?;
         let row = client.query_one("SELECT n FROM counter WHERE name = $1", &[&name]).await;

@@ -17,24 +17,37 @@ const SIMULATED: u64 = 20_000;
 #[serde(rename_all = "camelCase")]
 pub struct Round {
     pub writers: u32,
+    /// Increments that the server confirmed.
     pub acknowledged: u64,
+    /// Increments for which every attempt failed.
     pub given_up: u64,
+    /// Attempts with an unknown outcome.
     pub indeterminate: u64,
+    /// Attempts that failed for another reason than a conflict.
     pub refused: u64,
     pub attempts: u64,
     pub conflicts: u64,
+    /// Conflicts as a share of the attempts with a known outcome.
     pub conflict_rate: Option<f64>,
     pub attempts_per_success: Option<f64>,
+    /// Acknowledged increments per second.
     pub goodput: Option<f64>,
     pub requests: u64,
+    /// The requests of attempts that were not acknowledged.
     pub wasted_requests: u64,
+    /// The size of all request and response bodies; `None` for SQL.
     pub bytes: Option<u64>,
+    /// The part of `bytes` in attempts that were not acknowledged.
     pub wasted_bytes: Option<u64>,
     #[serde(flatten)]
     pub balance: Option<Balance>,
+    /// How often `metadata.generation` increased, over all counters, if they have one.
     pub generations: Option<u64>,
+    /// Acknowledged writes that did not increase the generation.
     pub unchanged: Option<u64>,
+    /// The duration of an acknowledged increment, over all its attempts.
     pub latency: Latency,
+    /// In acknowledged attempts, the time from the read's response to the write's response.
     pub window: Latency,
     pub model: Option<Model>,
 }
@@ -47,6 +60,7 @@ pub struct Balance {
     pub lost: u64,
     /// Missing increments, if all such attempts were applied.
     pub lost_at_most: u64,
+    /// `lost` as a share of the acknowledged increments.
     pub lost_rate: Option<f64>,
     /// Increments that no attempt explains.
     pub invented: u64,

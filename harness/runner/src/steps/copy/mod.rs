@@ -173,6 +173,7 @@ pub(super) struct Original {
 }
 
 impl Original {
+    /// Reads from etcd the object that has the API path `path`.
     pub async fn read(path: &str, local: &Local) -> Result<Self, StepError> {
         let keys = keys(path);
         for key in &keys {

@@ -21,7 +21,9 @@ pub struct Baseline {
     pub states: BTreeMap<Phase, State>,
     /// The writes that occurred in both lives.
     pub writes: Vec<Write>,
+    /// What is not compared: what the user excluded, and what varies without a fault.
     pub ignored: Ignored,
+    /// The bugs that occurred without a fault.
     pub bugs: Vec<OperatorBug>,
     /// The API server's message, if it rejected the update.
     pub rejected_update: Option<String>,
@@ -43,6 +45,8 @@ struct Flaw {
     is_unfinished: bool,
 }
 
+/// Runs lives without faults until two agree. `by_user` is what the user excluded from comparisons.
+/// Fails if no two in a row agree within `MAX_LIVES`.
 pub async fn record(lives: &mut Lives<'_>, by_user: &Ignored) -> Result<Baseline, DisturbError> {
     let mut earlier = live(lives, None, by_user, false).await?;
     let rejected_update = earlier.rejected_update.take();

@@ -20,12 +20,14 @@ const MAX_DRAWS: u64 = 20;
 pub struct Bodies {
     /// The path of the collection.
     pub collection: String,
+    /// The object of the first create.
     pub original: Value,
     /// A merge patch that changes more than metadata, if the template has one.
     pub patch: Option<Value>,
 }
 
 impl Bodies {
+    /// Builds the bodies from the template in `entity`, the scenario's custom resource.
     pub fn generate(
         step: &str,
         payload: &Payload,

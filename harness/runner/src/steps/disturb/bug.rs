@@ -12,6 +12,8 @@ const MAX_ITEMS: usize = 10;
 
 /// The first of `differences` becomes part of the title. `object` is the name of the life's object,
 /// which the user can look up in the operator's log.
+/// `case` names the tested fault (`kill-2`), and `cause` describes it. `idle` is how long the
+/// operator did nothing in the wrong `state`.
 pub fn bug(
     (case, cause): (&str, &str),
     differences: &[String],

@@ -11,6 +11,7 @@ pub enum Phase {
 }
 
 impl Phase {
+    /// Returns the words that follow "after kab" in messages.
     pub const fn action(self) -> &'static str {
         match self {
             Self::Create => "created the object",
@@ -37,6 +38,7 @@ pub struct WriteId {
 #[derive(Debug, Clone)]
 pub struct Write {
     pub id: WriteId,
+    /// The Kubernetes kind of the written object, or its resource if the kind is unknown.
     pub kind: String,
     /// Whether it may carry a resourceVersion. Other writes cannot conflict.
     pub is_conditional: bool,
@@ -66,6 +68,7 @@ pub enum WriteFault {
 
 #[derive(Debug, Clone)]
 pub enum Fault {
+    /// Injects the fault at this write.
     At(WriteId, WriteFault),
     /// The operator's watch misses this phase and the next, and then expires.
     Skip(Phase),
@@ -80,6 +83,7 @@ impl Fault {
     }
 }
 
+/// One test: a life with one fault.
 #[derive(Debug)]
 pub struct Case {
     /// `kill-2`.
@@ -90,6 +94,7 @@ pub struct Case {
 
 /// Returns the cases in the order in which they run. The second create comes last, because it
 /// mostly repeats the first.
+/// `skippable` are the phases that the operator's watch can be made to miss.
 pub fn cases(writes: &[Write], skippable: &[Phase]) -> Vec<Case> {
     let mut all = Vec::new();
     for &phase in skippable {

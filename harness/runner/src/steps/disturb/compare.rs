@@ -1,4 +1,6 @@
 //! Compares two states. Objects of a kind are paired by similarity, because names may be random.
+//!
+//! A state is a test object, and the objects that the operator created for it, at one moment.
 
 use std::collections::BTreeSet;
 
@@ -11,6 +13,7 @@ const MAX_VALUE_CHARS: usize = 60;
 pub struct Difference {
     /// `ConfigMap` for the number of objects, or `ConfigMap.data.text` for a field.
     pub place: String,
+    /// The difference in words: `1 ConfigMap instead of 2`.
     pub text: String,
 }
 

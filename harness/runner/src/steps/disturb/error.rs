@@ -1,4 +1,7 @@
 //! Why the step could not test the operator. None of these is a finding.
+//!
+//! The `disturb` step injects faults while an operator reconciles a test object. A life is one pass
+//! of that object through create, update, delete and create again.
 
 use super::proxy::BoxError;
 

@@ -60,11 +60,14 @@ impl Waits {
 
 /// Runs one life after another.
 pub struct Lives<'a> {
+    /// The name of the step, which becomes part of the objects' names.
     pub step: &'a str,
     pub operator: ProxiedOperator<'a>,
     pub bodies: Bodies,
+    /// The CEL condition that a reconciled object meets.
     pub reconciled: Condition,
     pub waits: Waits,
+    /// The number of lives started so far.
     pub begun: usize,
 }
 

@@ -22,6 +22,7 @@ pub struct ProxiedOperator<'a> {
     pub cluster: &'a Cluster<'a>,
     pub command: ChildSpec,
     pub proxy: Arc<Proxy>,
+    /// An administrator's client, which bypasses the proxy.
     pub admin: Client,
     /// The resource that it reconciles: `coupons.shop.example.com`.
     pub resource: String,

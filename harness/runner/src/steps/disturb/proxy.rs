@@ -44,14 +44,17 @@ struct Gate {
 }
 
 impl Proxy {
+    /// `upstream` forwards the operator's requests. `admin` changes objects to cause conflicts.
     pub fn new(upstream: Client, admin: Client) -> Self {
         Self { upstream, admin, traffic: Mutex::default(), gate: watch::Sender::default() }
     }
 
+    /// Locks the record of the operator's requests and of the pending fault.
     pub fn traffic(&self) -> MutexGuard<'_, Traffic> {
         locked(&self.traffic)
     }
 
+    /// Holds back the watch events of `resource`, until they are released or discarded.
     pub fn hold_events(&self, resource: &str) {
         self.gate.send_modify(|gate| gate.held = Some(resource.to_owned()));
     }

@@ -12,6 +12,7 @@ pub const CONFLICT_ANNOTATION: &str = "kab.dev/conflict";
 pub const NAME: &str = "NAME";
 
 pub const OBSERVED_GENERATION: &str = "status.observedGeneration";
+/// Replaces the value of `status.observedGeneration` if it equals `metadata.generation`.
 pub const CURRENT: &str = "up to date";
 
 /// Values by path, such as `status.conditions[Ready].status`.

@@ -14,11 +14,13 @@ pub const NAME_PREFIX: &str = "kab-test-";
 
 #[derive(Debug, Default)]
 pub struct Traffic {
+    /// The operator's latest process.
     pub operator: Option<Child>,
     /// Requests that wait for their response.
     pub in_flight: usize,
     /// The resources that the operator has listed or watched since its cache was last lost.
     pub listed: BTreeSet<String>,
+    /// The resources that it has watched at any time.
     pub watched: BTreeSet<String>,
     /// The paths of the Leases that it renews.
     pub leases: BTreeSet<String>,
@@ -40,7 +42,9 @@ pub struct LifeTraffic {
     pub uids: BTreeSet<String>,
     /// The resourceVersions that writes returned. A write that returns one again changed nothing.
     pub versions: BTreeSet<String>,
+    /// The write at which to inject a fault, and that fault.
     pub fault: Option<(WriteId, WriteFault)>,
+    /// True once the fault of this life has taken effect.
     pub is_injected: bool,
 }
 

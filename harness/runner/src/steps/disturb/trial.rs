@@ -2,6 +2,8 @@
 //!
 //! A wrong state is only a suspicion at first. It becomes a bug if a second life, with a much longer
 //! wait, ends with the same difference.
+//!
+//! The baseline has the state after each phase of a life without faults.
 
 use std::time::Duration;
 

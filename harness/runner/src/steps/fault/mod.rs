@@ -54,6 +54,7 @@ impl<'a> Injector<'a> {
     }
 }
 
+/// Injects the fault. Returns its name, its target and the time that the injection took.
 pub async fn run(
     step: &Fault,
     injector: &Injector<'_>,

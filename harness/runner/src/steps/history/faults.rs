@@ -34,11 +34,14 @@ const MIN_BACKEND_PAUSES: u32 = 10;
 const BACKEND_SCAN_INTERVAL: Duration = Duration::from_millis(500);
 
 pub struct Faults<'a> {
+    /// The settings of the `history` step.
     pub step: &'a History,
+    /// The system under test and its settings, which decide what faults are possible.
     pub planned: &'a plan::Cell,
     pub cluster: &'a Cluster<'a>,
     pub recorder: &'a CellRecorder<'a>,
     pub injector: &'a Injector<'a>,
+    /// Seeded random numbers for the order and the targets of the faults.
     pub draws: Draws,
 }
 

@@ -17,6 +17,7 @@ struct Todo {
     revision: String,
 }
 
+/// Builds the HTTP request of the operation `id`, for the Todo with the name `code`.
 pub fn request(id: u64, code: &str, request: Request) -> HttpRequest {
     let path = format!("{PATH}/{code}");
     let body = json!({ "code": code, "message": id.to_string(), "when": "2030-01-01T00:00:00Z" });
@@ -35,6 +36,7 @@ pub fn request(id: u64, code: &str, request: Request) -> HttpRequest {
     http
 }
 
+/// Translates the gateway's HTTP response to `request` for the history.
 pub fn response(request: Request, status: u16, body: &[u8]) -> Response {
     match (status, request) {
         (200, Request::Delete { .. }) => {

@@ -57,6 +57,7 @@ impl Generator {
         }
     }
 
+    /// Returns an unused key, which is the number in an object's name.
     pub const fn new_key(&mut self) -> Key {
         self.next_key += 1;
         self.next_key - 1
@@ -67,6 +68,7 @@ impl Generator {
         0..self.next_key
     }
 
+    /// Returns the next request of `client`, after the key of its object (`None` for a LIST).
     pub fn choose(&mut self, client: u32, draw: &mut Draw) -> (Option<Key>, Request) {
         if self.requests == HistoryRequests::Creates {
             return (Some(self.new_key()), Request::Create { finalizer: false });

@@ -28,6 +28,7 @@ pub struct Body {
     items: Option<Vec<Body>>,
     reason: Value,
     details: Value,
+    /// The HTTP status code, if the body is a `Status`.
     pub code: Value,
 }
 
@@ -49,13 +50,16 @@ impl Body {
     }
 }
 
+/// One page of a LIST response.
 pub struct Page {
     pub revision: u64,
+    /// For each object, the number in its name and its stored state.
     pub items: Vec<(Key, Version)>,
     /// The token for the next page; empty on the last.
     pub next: String,
 }
 
+/// Builds the requests for the objects of one history, and parses the responses.
 pub struct Objects {
     kind: Outline,
     api_version: String,
@@ -91,6 +95,7 @@ impl Objects {
         Self { kind, api_version, path, label: label.to_owned(), uids: RefCell::default() }
     }
 
+    /// Returns which requests this kind supports.
     pub fn features(&self) -> Features {
         if self.kind.group.is_empty() { Features::BuiltInKind } else { Features::CustomResource }
     }
@@ -188,6 +193,7 @@ impl Objects {
         HttpRequest::new("GET", &format!("{}&limit={limit}{position}", self.selection()))
     }
 
+    /// Parses a LIST response. Returns `None` if it is malformed.
     pub fn page(&self, body: &[u8]) -> Option<Page> {
         let body: Body = serde_json::from_slice(body).ok()?;
         let items =
@@ -195,6 +201,7 @@ impl Objects {
         Some(Page { revision: body.revision()?, items, next: body.metadata.r#continue })
     }
 
+    /// Builds the request that watches for changes after the revision `after`.
     pub fn watch(&self, after: u64) -> HttpRequest {
         let path = format!(
             "{}&watch=true&allowWatchBookmarks=true&resourceVersion={after}",
@@ -207,7 +214,8 @@ impl Objects {
         format!("{}?labelSelector={LABEL}%3D{}", self.path, self.label)
     }
 
-    /// An object without the annotation gets the write 0, which no operation has.
+    /// Returns the number in the object's name, and its state. An object without the annotation
+    /// gets the write 0, which no operation has.
     pub fn version(&self, object: &Body) -> Option<(Key, Version)> {
         let metadata = &object.metadata;
         let key = metadata.name.rsplit_once('-')?.1.parse().ok()?;

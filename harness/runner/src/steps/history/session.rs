@@ -71,10 +71,12 @@ impl Session {
         })
     }
 
+    /// Returns the builder of Kubernetes requests, or `None` if requests go to the gateway.
     pub const fn objects(&self) -> Option<&Objects> {
         self.objects.as_ref()
     }
 
+    /// Returns which requests the servers support.
     pub fn features(&self) -> Features {
         self.objects().map_or(Features::Gateway, Objects::features)
     }
@@ -92,6 +94,7 @@ impl Session {
         self.servers.iter().map(|server| server.acknowledged_writes.get()).collect()
     }
 
+    /// Returns the number of operations begun so far.
     pub fn sent(&self) -> u64 {
         self.last_id.get()
     }
@@ -121,6 +124,7 @@ impl Session {
         }
     }
 
+    /// Completes `operation` with `response` and the current time, logs it, and returns it.
     pub fn end(&self, operation: Operation, response: Response) -> Operation {
         let operation = Operation { end: Mono::now().nanos(), response, ..operation };
         self.log.append(operation.clone());

@@ -40,6 +40,7 @@ struct Line {
 }
 
 impl<'a> Watcher<'a> {
+    /// Creates a watcher that starts after `revision`. `client` is its number in the history.
     pub const fn new(session: &'a Session, client: u32, revision: u64) -> Self {
         Self { session, client, revision: Cell::new(revision) }
     }

@@ -44,6 +44,7 @@ const STACK_SIZE: usize = 16 << 20;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StepFacts<'a> {
     pub name: &'a str,
+    /// The step's action, such as `load`; empty if the step has no valid one.
     pub verb: &'a str,
     /// True if a subscriber is running when the step starts.
     pub delivered: bool,

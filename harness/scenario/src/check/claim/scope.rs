@@ -22,6 +22,7 @@ impl<'a> Scope<'a> {
         !matches!(self, Self::Claim([]))
     }
 
+    /// Finds the step called `name`. A search objective cannot refer to steps.
     pub(super) fn step(self, name: &str) -> Option<&'a StepFacts<'a>> {
         match self {
             Self::Claim(steps) => steps.iter().find(|step| step.name == name),

@@ -42,6 +42,7 @@ pub struct Mistake {
     /// Byte range in the template string.
     pub at: Range<usize>,
     pub message: String,
+    /// Advice on how to correct it.
     pub help: Option<String>,
 }
 

@@ -1,4 +1,6 @@
 //! The `audit` step: counts the requests of an account.
+//!
+//! The *smallest role* is an RBAC role that kab derives from the operator's recorded requests.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

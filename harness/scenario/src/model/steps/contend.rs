@@ -130,6 +130,7 @@ impl Counter {
 }
 
 impl Contend {
+    /// Returns the time of all rounds together.
     pub fn total_duration(&self) -> Duration {
         let rounds = u32::try_from(self.writers.len()).unwrap_or(u32::MAX);
         self.time.duration().saturating_mul(rounds)

@@ -1,4 +1,7 @@
 //! The `disturb` step: looks for bugs in an operator, with a fault at each of its writes.
+//!
+//! A *life* is create, update, delete and create again of one object. A *case* is a life with one
+//! fault.
 
 use std::time::Duration;
 
@@ -18,8 +21,8 @@ use crate::parse::tree::Node;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 pub struct Disturb {
-    /// Runs only these cases, such as `kill-2`; `undisturbed` is the life without a fault [default:
-    /// all].
+    /// Runs only these cases [default: all]. `kill-2` kills the operator after its second write, and
+    /// `undisturbed` is the life without a fault; docs/operator-bugs.md lists all cases.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub only: Vec<String>,
     /// Maximum number of cases.

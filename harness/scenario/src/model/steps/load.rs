@@ -16,6 +16,7 @@ use crate::parse::tree::Node;
 
 const HELP_ZERO_PERIOD: &str = "the pattern would repeat without end";
 const HELP_ZERO_THINK: &str = "omit `think` to send without delay";
+/// The advice in the error for a payload size of 0.
 pub(super) const HELP_ZERO_SIZE: &str = "write a size such as 1kB";
 
 /// The highest rate per second that needs no `--allow-disruptive` on an existing cluster.

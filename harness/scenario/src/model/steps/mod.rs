@@ -127,6 +127,7 @@ fn too_many(count: u64, what: &str) -> Option<String> {
 
 /// The rest of the scenario, for checking one step.
 pub(crate) struct Context<'a> {
+    /// The syntax tree of the scenario's `spec`.
     pub spec: &'a Node,
     /// The steps before it.
     pub earlier: &'a [StepView<'a>],
@@ -137,6 +138,7 @@ pub(crate) struct Context<'a> {
 }
 
 /// The constants and checks of an [`Action`], for lookup by verb name.
+/// Each field holds the item of that trait with the same name.
 pub(crate) struct VerbInfo {
     pub measured: Option<Kind>,
     pub results: Option<Kind>,
@@ -236,18 +238,21 @@ macro_rules! verbs {
         }
 
         impl Verb {
+            /// Describes the step for `--dry-run`.
             pub(crate) fn summary(&self) -> String {
                 match self {
                     $(Self::$verb(action) => action.summary(),)*
                 }
             }
 
+            /// Estimates the time, requests and bytes of the step.
             pub(crate) fn cost(&self) -> Cost {
                 match self {
                     $(Self::$verb(action) => action.cost(),)*
                 }
             }
 
+            /// Returns why the step can disrupt a shared cluster, apart from its data volume.
             pub(crate) fn disruption(&self) -> Option<String> {
                 match self {
                     $(Self::$verb(action) => action.disruption(),)*
@@ -431,6 +436,7 @@ impl Cost {
         Step::groups(steps).map(group).sum()
     }
 
+    /// Estimates the cost of one step, without the delay of its start.
     pub fn of_step(step: &Step) -> Self {
         step.verb.cost()
     }

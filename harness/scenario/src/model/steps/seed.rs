@@ -1,4 +1,6 @@
 //! The `seed` step: creates objects before the measurement.
+//!
+//! `naive` is the system under test with known defects.
 
 use std::time::Duration;
 

@@ -306,6 +306,7 @@ fn keyed_by_operation(schema: &mut schemars::Schema) {
     schema.insert("propertyNames".to_owned(), json!({ "oneOf": each }));
 }
 
+/// The default of `mix`: only creates.
 pub(crate) fn creates() -> BTreeMap<OpKind, u32> {
     BTreeMap::from([(OpKind::Create, 1)])
 }
@@ -314,10 +315,12 @@ fn only_creates(mix: &BTreeMap<OpKind, u32>) -> bool {
     *mix == creates()
 }
 
+/// The default of `maxInFlight`.
 pub(crate) const fn five_hundred() -> u32 {
     500
 }
 
+/// The default of `identities`.
 pub(crate) const fn one() -> u16 {
     1
 }

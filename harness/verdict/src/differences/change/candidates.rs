@@ -55,6 +55,7 @@ pub(super) struct Candidate<'a> {
 }
 
 impl Candidate<'_> {
+    /// Returns the names of the run and of the system under test that the number belongs to.
     pub fn run_and_system(&self) -> (&str, &str) {
         (self.run, &self.of.system)
     }
@@ -272,7 +273,7 @@ impl<'a> CellPair<'a> {
             _ => false,
         };
         if cpu(&self.a) && cpu(&self.b) {
-            let what = format!("CPU time per request of step `{step}`");
+            let what = format!("CPU time per acknowledged request of step `{step}`");
             all.extend(self.at(&format!("{step}.cost.cpuPerOp"), what, false));
         }
         all

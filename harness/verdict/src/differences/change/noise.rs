@@ -1,4 +1,4 @@
-//! Decides whether a number changed by more than two runs of the same software differ.
+//! Decides whether the difference between two runs exceeds the noise between runs.
 //!
 //! A confidence interval covers one number in one run, so two corrections apply. The false alarm
 //! rate is divided among all comparisons (Bonferroni). And runs vary more than their intervals
@@ -13,7 +13,7 @@ use crate::measure::query::number::Number;
 const FALSE_ALARM_RATE: f64 = 0.01;
 /// Latencies and shares of unchanged software differ by less than this factor.
 pub(super) const RUN_VARIATION: f64 = 1.25;
-/// The factor for a number that is read once per run.
+/// A number that is read once per run has changed if it differs by more than this factor.
 const READING_FACTOR: f64 = 1.5;
 /// The factor for results that do not depend on timing: size limits and permission checks.
 const EXACT_FACTOR: f64 = 1.01;
@@ -29,9 +29,9 @@ pub const RULES: [&str; 4] = [
      runs of the same software differ, too.",
     "Counts out of a total, such as failed requests: the shares must differ by more than chance \
      explains, and by more than 25 %. Requests that depend on each other count as one.",
-    "Limits that kab finds by trying, such as the largest object: more than 1 %.",
-    "Everything else is read once in each run and has no interval, such as CPU time per request: \
-     more than 50 %.",
+    "Size limits and permission checks: more than 1 %.",
+    "Everything else is read once in each run and has no interval, such as CPU time per request or \
+     the result of a threshold search: more than 50 %.",
 ];
 
 /// How a number was obtained, which selects the test.
@@ -51,6 +51,7 @@ pub(super) enum NumberKind {
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Share {
     pub count: f64,
+    /// The total.
     pub of: f64,
     /// Effective sample size divided by the total, in (0, 1].
     pub independent: f64,

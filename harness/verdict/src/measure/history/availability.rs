@@ -16,11 +16,13 @@ use crate::values::value::Nanos;
 /// A longer time without an acknowledged write is an outage.
 pub const MAX_GAP: Nanos = Nanos(500_000_000);
 
+// How much of the time the system accepted writes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Availability {
     /// The share of time outside outages.
     pub overall: Option<f64>,
+    // The same share, over only the time in which a fault was in place.
     pub during_faults: Option<f64>,
     pub faults: Vec<FaultImpact>,
 }
@@ -29,9 +31,13 @@ pub struct Availability {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct FaultImpact {
+    // The name in the scenario, such as `killLeader`.
     pub fault: String,
+    // The affected processes, such as `etcd-1`.
     pub targets: Vec<String>,
+    // When the fault was in place, in nanoseconds on the run's clock.
     pub start: u64,
+    // When kab began to revert it, on the same clock.
     pub end: u64,
     /// What proves that the fault took effect.
     pub effect: Option<String>,
@@ -56,6 +62,7 @@ pub struct Answered {
 }
 
 impl Availability {
+    /// Compares the times of the recorded `operations` with those of the faults in `results`.
     pub(super) fn new(results: &HistoryResults, operations: &[Operation]) -> Self {
         let acknowledged = operations.iter().filter(|operation| operation.is_acknowledged_write());
         let mut times: Vec<_> =

@@ -1,5 +1,8 @@
 //! Evaluates `history` steps: checks their operations with [`kab_history`], and measures the
 //! availability. The result has an example of each anomaly, so that reports need no evidence.
+//!
+//! A history is a log of random requests under random faults. An anomaly is a kind of response that
+//! a correct database cannot return.
 
 mod availability;
 #[cfg(test)]
@@ -44,7 +47,9 @@ pub struct HistoryOps {
     pub sent: u64,
     /// With a response about the data, including 404 and 409.
     pub checked: u64,
+    // Requests that failed without an effect.
     pub rejected: u64,
+    // Requests with an unknown outcome, as after a timeout.
     pub unknown: u64,
     /// Acknowledged writes.
     pub writes: u64,
@@ -85,6 +90,7 @@ pub enum Limitation {
 }
 
 impl Limitation {
+    /// Returns the explanation for reports, as part of a sentence.
     pub const fn reason(self) -> &'static str {
         match self {
             Self::IncompleteFile => {
@@ -115,6 +121,7 @@ pub(super) fn read(
 }
 
 impl CheckedHistory {
+    /// Checks the `operations` that the step named `step` recorded.
     pub fn new(step: &str, results: &HistoryResults, operations: &[Operation]) -> Self {
         let step = step.to_owned();
         // Each read of a write that is missing in the file would look like a violation.
@@ -151,10 +158,12 @@ impl CheckedHistory {
         }
     }
 
+    /// Returns the number of violations of all kinds.
     pub fn violations(&self) -> u64 {
         self.anomalies.iter().map(|found| found.count).sum()
     }
 
+    /// Any anomaly makes the history violated. Without one, a limitation makes it undecided.
     pub const fn validity(&self) -> Validity {
         match (self.anomalies.is_empty(), self.limitation) {
             (false, _) => Validity::Violated,
@@ -163,6 +172,7 @@ impl CheckedHistory {
         }
     }
 
+    /// Returns what clients saw of each fault; empty if operations are missing in the file.
     pub fn faults(&self) -> &[FaultImpact] {
         self.availability.as_ref().map_or(&[], |availability| &availability.faults)
     }

@@ -86,7 +86,7 @@ pub fn ops<'a>(traces: impl Iterator<Item = &'a Trace>, step: Option<&StepRecord
     (ops.recorded > 0 || scheduled.is_some()).then_some(ops)
 }
 
-/// Counts `traces` by class.
+/// Counts `traces` by the reason for their outcome, such as `http-201` or `deadline`.
 pub fn classes<'a>(
     joined: &Joined,
     traces: impl Iterator<Item = &'a Trace>,

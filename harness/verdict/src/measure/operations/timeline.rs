@@ -98,8 +98,11 @@ pub struct OutcomeCounts {
 
 /// A step's sorted latencies, passed in so that they are sorted only once.
 pub(crate) struct Distributions {
+    /// From the scheduled start until the operation ended.
     pub response: Sorted,
+    /// From sending until the operation ended.
     pub service: Sorted,
+    /// From the scheduled start until a subscriber was notified; `None` if that was not expected.
     pub lag: Option<Sorted>,
 }
 

@@ -4,8 +4,10 @@
 /// The parts of a path `GROUP.KIND.STATISTIC.END`. `end` is `low` or `high`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct IntervalEnd<'a> {
+    /// The path of the latency, such as `write.response`.
     pub group: &'a str,
     pub kind: IntervalKind,
+    /// For example `p99` or `mean`.
     pub statistic: &'a str,
     pub end: &'a str,
 }

@@ -40,6 +40,7 @@ pub struct Between {
 
 /// Summarises the increase of the histogram `metric` of `of` within `span`, over the series that
 /// match `filter`. Returns `None` if the metric does not exist.
+/// `of` is the name of a process, such as `etcd`.
 pub fn observed(
     store: &SeriesStore,
     of: &str,

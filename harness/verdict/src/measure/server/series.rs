@@ -12,6 +12,7 @@ use kab_evidence::series::{Buckets, Sample, UP, WAIT};
 /// How far a reading may be from the start or end of a period: five scrape intervals.
 const MAX_DISTANCE_NANOS: u64 = 10_000_000_000;
 
+/// Prometheus labels: values by name.
 pub type Labels = BTreeMap<String, String>;
 
 /// All series of a cell, by process and metric name.

@@ -1,5 +1,7 @@
 //! First pass over the watch files: reads the watcher group and the distinct events. Receipts are
 //! streamed in a second pass, because they may not fit in memory.
+//!
+//! A receipt is a line that says which watchers received which events, and when.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -10,9 +12,11 @@ use kab_evidence::watch::{ObjectChange, WatchGroup, WatchLine};
 /// One file, without its receipts.
 pub(super) struct WatchFile {
     pub path: PathBuf,
+    /// The first line: who watched which collection.
     pub group: WatchGroup,
     /// Indexed by the event number that receipts refer to.
     pub events: Vec<ObjectChange>,
+    /// True if the last line is incomplete.
     pub truncated: bool,
 }
 

@@ -143,6 +143,7 @@ pub struct Violation {
 /// Accumulates the checks and violations of one guarantee.
 #[derive(Debug, Default)]
 pub(super) struct Tally {
+    /// How often the guarantee was tested. The caller increments it.
     pub checked: u64,
     broken: u64,
     first: Vec<Violation>,
@@ -159,6 +160,7 @@ impl Tally {
         }
     }
 
+    /// Decides whether `guarantee` held. Without checks or violations, it is not checkable.
     pub fn result(self, guarantee: Guarantee) -> GuaranteeResult {
         let standing = match (self.broken, self.checked) {
             (0, 0) => Standing::NotCheckable,

@@ -18,10 +18,13 @@ pub(super) type ChangeIndex = u32;
 /// One change of one object.
 #[derive(Debug)]
 pub(super) struct Change {
+    /// The object's resourceVersion after the change.
     pub rv: Revision,
     /// Empty if no stream delivered the change.
     uid: Box<str>,
+    /// The object's name; `None` if no stream delivered the change.
     pub name: Option<Box<str>>,
+    /// The operation that last wrote the object, if known.
     pub op: Option<OpId>,
     /// Scheduled start and step index of the write, if it is in the operation log.
     pub intended: Option<(Mono, u16)>,
@@ -54,6 +57,7 @@ impl<'a> LoggedWrites<'a> {
         Self { by_op, acknowledged: ok as u64 }
     }
 
+    /// Returns the writes that succeeded, in no particular order.
     pub fn acknowledged(&self) -> impl Iterator<Item = &'a Trace> + '_ {
         self.by_op.values().copied().filter(|trace| trace.outcome == Outcome::Ok)
     }

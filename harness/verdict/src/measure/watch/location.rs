@@ -10,7 +10,9 @@ use super::state::{After, Fault, Gap, WatcherState};
 /// The watcher and the line of its file at which a violation was detected.
 pub(super) struct Location<'a> {
     pub file: &'a WatchFile,
+    /// All known changes of the watched collection, in order.
     pub history: &'a History,
+    /// The watcher's progress through these changes.
     pub state: &'a WatcherState,
     pub line: u32,
 }
@@ -48,6 +50,7 @@ impl Location<'_> {
     }
 
     /// Describes a change that never arrived.
+    /// `index` is its position in the history, and `gap` says what arrived instead.
     pub fn missing(&self, index: ChangeIndex, gap: Gap) -> Violation {
         let instead = gap.instead;
         let what = match gap.guarantee {

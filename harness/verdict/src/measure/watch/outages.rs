@@ -83,6 +83,7 @@ impl Outages {
         self.connections.insert(watcher, Connection::Disconnected(index));
     }
 
+    /// Returns all outages, including those that never ended.
     pub fn finish(self) -> Vec<Outage> {
         self.all
     }

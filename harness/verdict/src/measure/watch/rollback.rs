@@ -45,7 +45,8 @@ pub(super) struct Objects<'a> {
 }
 
 impl<'a> Objects<'a> {
-    /// Traces keep no UIDs, so this reads the operation log again.
+    /// Collects the UIDs of writes, and of the events in `files`. Traces keep no UIDs, so this
+    /// reads the operation log again.
     pub fn read(folder: &CellFolder, files: &'a [WatchFile]) -> Result<Self, JsonlError> {
         let mut uids = HashMap::new();
         for file in oplog_files(folder)? {

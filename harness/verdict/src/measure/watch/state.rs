@@ -21,6 +21,7 @@ pub(super) struct Gap {
     /// The guarantee that the gap violates.
     pub guarantee: Guarantee,
     pub line: u32,
+    /// Which of the watcher's streams skipped the change, from 1.
     pub stream: u32,
     /// The revision that arrived instead.
     pub instead: Revision,
@@ -56,6 +57,7 @@ pub(super) struct Receipt {
     pub follows: bool,
     /// This is the first item on a stream that was requested from a revision.
     pub resumes: bool,
+    /// Set if the event violates a guarantee.
     pub fault: Option<Fault>,
 }
 
@@ -81,6 +83,7 @@ struct Stream {
 /// The progress of one watcher through the history of its collection.
 #[derive(Debug, Default)]
 pub(super) struct WatcherState {
+    /// The watcher's number in its file, from 0.
     pub watcher: Watcher,
     /// The first expected change, once the starting revision is known.
     start: Option<ChangeIndex>,
@@ -92,6 +95,7 @@ pub(super) struct WatcherState {
     stream: Stream,
     /// Number of watch requests.
     pub asked: u32,
+    /// Whether the server accepted at least one of these requests.
     pub opened: bool,
     /// Whether any stream delivered anything.
     pub has_received: bool,

@@ -53,6 +53,8 @@ impl Client {
 
 /// Appends as much of `body` as both windows allow, and returns that length. The frame with the
 /// last byte ends the stream.
+/// `stream` and `connection` are the windows, which it reduces. `frame` is the largest payload of a
+/// frame, and `id` the stream's id.
 pub(super) fn write_body(
     id: u32,
     body: &[u8],

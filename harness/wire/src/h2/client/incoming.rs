@@ -7,6 +7,8 @@ use super::{Client, MAX_BLOCK_BYTES, ProtocolError};
 use crate::message::{Aborted, Event};
 
 impl Client {
+    /// Handles one complete frame. Appends frames for the server to `out`, and passes response
+    /// events to `sink` with the caller's tag of the request. An error ends the connection.
     pub(super) fn on_frame(
         &mut self,
         head: Head,

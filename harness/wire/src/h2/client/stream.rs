@@ -5,12 +5,16 @@ use std::hash::Hasher;
 /// One request and its response.
 #[derive(Debug)]
 pub(super) struct Stream {
+    /// The caller's id of the request, which each response event carries.
     pub tag: u64,
+    /// Bytes that flow control still allows to send. New SETTINGS can make it negative.
     pub send_window: i64,
+    /// Bytes received since the last WINDOW_UPDATE for this stream.
     pub received_bytes: u32,
     /// The part of the request body that flow control has blocked, and how much of it was sent
     /// since.
     pub rest: Option<(Vec<u8>, usize)>,
+    /// Whether the final response headers have arrived.
     pub has_response: bool,
 }
 

@@ -4,11 +4,13 @@ use super::Row;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::quoted;
 
+/// Returns true if `text` is a number of 0 or more, with either decimal mark.
 pub(super) fn is_number(text: &str) -> bool {
     parse(text, '.').or_else(|| parse(text, ',')).is_some()
 }
 
 /// Parses `cell` of each row. Fails if the decimal mark is ambiguous or inconsistent.
+/// `separator` is that of the CSV file; `;` suggests a decimal comma.
 pub(super) fn column(
     rows: &[Row],
     cell: fn(&Row) -> &str,

@@ -22,10 +22,12 @@ const MONTH_FIRST: [&str; 2] = ["%m %d %Y", "%m %d %y"];
 const UNAMBIGUOUS: [&str; 6] =
     ["%Y %m %d", "%d %b %Y", "%d %B %Y", "%b %d %Y", "%B %d %Y", "%d %b %y"];
 
+/// Returns true if `text` is a date, with or without a time of day.
 pub(super) fn has_date(text: &str) -> bool {
     parse_date(text, DAY_FIRST).or_else(|| parse_date(text, MONTH_FIRST)).is_some()
 }
 
+/// Returns true if `text` is a time without a date, such as `23:58:00` or `11:58 PM`.
 pub(super) fn is_clock(text: &str) -> bool {
     clock(text, false).is_some()
 }

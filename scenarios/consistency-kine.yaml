@@ -12,7 +12,8 @@ spec:
     Eight clients read, list, write and delete the same custom resources through two API servers, on
     one kine. Two clients watch. Could a correct database have returned all these responses? kab
     records one history without faults. During a second one, it kills and pauses an API server, kine
-    and its database, in a random order.
+    and its database, in a random order. Wrong revisions have a known cause in kine's SQL code. The
+    causes of the violations with NATS are unknown, and the remedy does not address them.
   evidence:
     - says: kine translates a part of etcd's API to SQLite, PostgreSQL, NATS and other databases
       url: https://github.com/k3s-io/kine

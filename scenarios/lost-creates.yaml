@@ -32,7 +32,10 @@ spec:
       what: Use etcd instead of kine.
       cost: You have to run etcd and back it up. etcd has one process, so this test pauses all of it.
       managed: false
-      set: { cluster.datastore: etcd, steps.record.history.faults: [pauseLeader] }
+      set:
+        cluster.datastore: etcd
+        steps.record.history.faults: [pauseLeader]
+        steps.record.history.operations: 5000
       expect: refuted
 
   steps:

@@ -6,7 +6,7 @@ use std::io::{BufRead, BufReader};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, mpsc};
+use std::sync::{Mutex, MutexGuard, PoisonError, mpsc};
 
 use kab_evidence::event::{Event, EventKind};
 use kab_evidence::folder::RunFolder;
@@ -16,36 +16,19 @@ use rustix::process::{Pid, Signal, kill_process};
 
 /// A temporary folder for the runs of one test. Its path is on the command line of every process that kab starts
 /// there, which identifies leaked processes.
-pub struct Sandbox(tempfile::TempDir, #[allow(unused)] TestLock);
+pub struct Sandbox(tempfile::TempDir, Option<MutexGuard<'static, ()>>);
 
-/// Tests run in parallel, unless one inspects machine-wide state.
-#[allow(unused)]
-enum TestLock {
-    Shared(RwLockReadGuard<'static, ()>),
-    Containers(MutexGuard<'static, ()>, RwLockReadGuard<'static, ()>),
-    Alone(RwLockWriteGuard<'static, ()>),
-}
-
-static MACHINE: RwLock<()> = RwLock::new(());
 static CONTAINERS: Mutex<()> = Mutex::new(());
 
 impl Sandbox {
     pub fn new() -> Self {
-        let guard = MACHINE.read().unwrap_or_else(PoisonError::into_inner);
-        Self(tempfile::tempdir().unwrap(), TestLock::Shared(guard))
+        Self(tempfile::tempdir().unwrap(), None)
     }
 
-    /// For a test that compares the containers of the whole machine.
+    /// For a test that compares the containers of the whole machine. Such tests run one at a time.
     pub fn with_containers() -> Self {
-        let containers = CONTAINERS.lock().unwrap_or_else(PoisonError::into_inner);
-        let guard = MACHINE.read().unwrap_or_else(PoisonError::into_inner);
-        Self(tempfile::tempdir().unwrap(), TestLock::Containers(containers, guard))
-    }
-
-    /// For a test that compares ports of the whole machine, or that needs both cores.
-    pub fn alone() -> Self {
-        let guard = MACHINE.write().unwrap_or_else(PoisonError::into_inner);
-        Self(tempfile::tempdir().unwrap(), TestLock::Alone(guard))
+        let guard = CONTAINERS.lock().unwrap_or_else(PoisonError::into_inner);
+        Self(tempfile::tempdir().unwrap(), Some(guard))
     }
 
     pub fn path(&self) -> &Path {

@@ -255,6 +255,7 @@ fn each_planted_anomaly_is_found_and_named() {
     std::fs::write(&scenario_file, scenario.to_string()).unwrap();
     let mut kab = sandbox.kab(&[
         "run",
+        "--seed=1",
         "--provider",
         "existing",
         "--context",

@@ -120,9 +120,11 @@ fn nothing_may_change_an_installed_crd() {
         "Namespaced",
     );
     let note = "{ apiVersion: a.test/v1, kind: Note, metadata: { name: x, namespace: 'shop' } }";
+    let namespace = "{ apiVersion: v1, kind: Namespace, metadata: { name: shop } }";
     for (step, wrong, right) in [
         (format!("apply: {{ delete: true, manifests: [{CRD}] }}"), INSTALLED, ""),
         (format!("apply: {{ manifests: [{note}] }}"), "shop", "{namespace}"),
+        (format!("apply: {{ delete: true, manifests: [{namespace}] }}"), INSTALLED, ""),
         ("request: { as: admin, method: DELETE, path: /a }".to_owned(), "DELETE", "GET"),
     ] {
         assert_corrected(&scenario(INSTALLED, &step), "could change the installed", wrong, right);

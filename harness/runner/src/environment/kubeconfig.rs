@@ -60,11 +60,9 @@ fn resolve_cluster(cluster: &mut Cluster) -> Result<(), &'static str> {
 }
 
 fn resolve_user(user: &mut AuthInfo) -> Result<(), &'static str> {
-    if user
-        .auth_provider
-        .as_ref()
-        .is_some_and(|provider| provider.config.contains_key("refresh-token"))
-    {
+    if user.auth_provider.as_ref().is_some_and(|provider| {
+        provider.config.contains_key("refresh-token") && !provider.config.contains_key("id-token")
+    }) {
         return Err(
             "kab cannot use the `refresh-token` of an `auth-provider`; use an `exec` plugin, or a `token`",
         );
@@ -97,6 +95,8 @@ mod tests {
         let (server, user) = ("server: 'https://localhost/a'", "name: c, user: { token: t }");
         let insecure = format!("{server}, insecure-skip-tls-verify: true");
         assert_eq!(error(server, user) + &error(&insecure, user), "");
+        let oidc = "auth-provider: { name: oidc, config: { id-token: a, refresh-token: b } }";
+        assert_eq!(error(server, &format!("name: c, user: {{ {oidc} }}")), "");
         for (cluster, user, message) in [
             ("server: 'http://localhost'", user, "https://"),
             ("server: 'https://ann:secret@localhost'", user, "no user"),

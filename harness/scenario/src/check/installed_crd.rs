@@ -58,7 +58,7 @@ fn can_change(verb: &str, step: &Node, kind: Option<&str>) -> bool {
         "access" => true,
         "apply" => step.items_of("manifests").iter().any(|manifest| {
             let namespace = manifest.get("metadata").and_then(|named| named.text_at("namespace"));
-            manifest.text_at("kind") == Some(KIND)
+            matches!(manifest.text_at("kind"), Some(KIND | "Namespace"))
                 || manifest.text_at("kind") == kind
                     && namespace.is_some_and(|name| name != "{namespace}")
         }),

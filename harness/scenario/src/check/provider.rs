@@ -124,6 +124,12 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
             let help = "use `--provider local`, or remove `faults`";
             problems.push(Problem::new(place(), message).help(help).unsupported());
         }
+        if verb == "disturb" && provider == Provider::Existing {
+            let message = "the provider `existing` does not support `disturb`: it deletes all \
+                           objects that the operator creates";
+            let help = "use `--provider local` or `kind`";
+            problems.push(Problem::new(place(), message).help(help).unsupported());
+        }
         if verb == "fault" {
             problems.extend(unmanaged_process(node, provider));
         }
@@ -212,6 +218,8 @@ mod tests {
             errors("{ provider: existing, context: a }", search).contains("--allow-disruptive a")
         );
         assert_eq!(errors("{ provider: existing, context: a, consent: a }", search), "");
+        let deletes = |cluster| errors(cluster, "disturb: {}").contains("deletes all objects");
+        assert!(deletes("{ provider: existing, context: a, consent: a }") && !deletes("{}"));
         let copy = "copy: { of: /api/v1/nodes/a-0, count: 2000 }";
         assert!(errors("{ provider: existing, context: a }", copy).contains("more than 1000"));
         assert_eq!(errors("{ provider: existing, context: a, consent: a }", copy), "");

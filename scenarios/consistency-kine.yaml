@@ -13,7 +13,7 @@ spec:
     one kine. Two clients watch. Could a correct database have returned all these responses? kab
     records one history without faults. During a second one, it kills and pauses an API server, kine
     and its database, in a random order. Wrong revisions have a known cause in kine's SQL code. The
-    causes of the violations with NATS are unknown, and the remedy does not address them.
+    causes of other violations are unknown, and the remedy does not address them.
   evidence:
     - says: kine translates a part of etcd's API to SQLite, PostgreSQL, NATS and other databases
       url: https://github.com/k3s-io/kine
@@ -34,8 +34,8 @@ spec:
 
   remedies:
     - name: new-names
-      what: Never create an object under the name of a deleted one.
-      cost: A name cannot be a business key. Tested on SQLite only.
+      what: With SQLite, never create an object under the name of a deleted one. Other databases have no tested remedy.
+      cost: A name cannot be a business key.
       managed: true
       where: { database: sqlite }
       set: { steps.calm.history.reuseNames: false, steps.record.history.reuseNames: false }

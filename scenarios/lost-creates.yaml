@@ -29,7 +29,7 @@ spec:
 
   remedies:
     - name: etcd
-      what: Use etcd instead of kine.
+      what: Run the API server on etcd instead of kine.
       cost: You have to run etcd and back it up. etcd has one process, so this test pauses all of it.
       managed: false
       set:

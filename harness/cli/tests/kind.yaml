@@ -20,7 +20,7 @@ spec:
     - name: hurry
       fault: { node: { name: control-plane, becomes: healthy } }
     - name: write
-      load: { rate: 20/s, duration: 5s, workers: 2 }
+      load: { rate: 5/s, duration: 20s, workers: 2 }
     - name: heard
       wait: { until: delivered, atMost: 30s }
     - name: stored

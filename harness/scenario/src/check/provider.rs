@@ -218,8 +218,15 @@ mod tests {
             errors("{ provider: existing, context: a }", search).contains("--allow-disruptive a")
         );
         assert_eq!(errors("{ provider: existing, context: a, consent: a }", search), "");
-        let deletes = |cluster| errors(cluster, "disturb: {}").contains("deletes all objects");
-        assert!(deletes("{ provider: existing, context: a, consent: a }") && !deletes("{}"));
+        let deletes = |cluster| {
+            let steps = "systems: [bare], operator: {}, steps: [{ name: s, disturb: {} }]";
+            load_errors(scenario(&format!("{steps}, cluster: {cluster}")))
+                .contains("support `disturb`")
+        };
+        assert!(
+            deletes("{ provider: existing, context: a, consent: a }")
+                && !deletes("{ provider: kind }")
+        );
         let copy = "copy: { of: /api/v1/nodes/a-0, count: 2000 }";
         assert!(errors("{ provider: existing, context: a }", copy).contains("more than 1000"));
         assert_eq!(errors("{ provider: existing, context: a, consent: a }", copy), "");

@@ -228,7 +228,10 @@ mod podman_config {
         let folder = crate::host::xdg::default_cache()?;
         let file = folder.join("containers.conf");
         std::fs::create_dir_all(&folder).ok()?;
-        kab_evidence::folder::replace(&file, text().as_bytes()).ok()?;
+        // Several runs may write it at once, so each needs its own temporary file.
+        let written = tempfile::NamedTempFile::new_in(&folder).ok()?;
+        std::fs::write(&written, text()).ok()?;
+        written.persist(&file).ok()?;
         Some(file)
     }
 

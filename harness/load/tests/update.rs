@@ -181,7 +181,7 @@ async fn abandoned_before_write_is_a_failure() {
         }
     };
     tokio::select! {
-        _ = run_load(&spec, &oplog.writer, pending()) => unreachable!("nobody answers"),
+        _ = run_load(&spec, &oplog.writer, pending()) => unreachable!("no response"),
         () = read => {}
     }
     for record in oplog.finish() {

@@ -274,7 +274,7 @@ async fn consumer_fetches_only_its_in_flight_limit() {
     let _relay = fixture.relay("relay").await;
     fixture.await_marked().await;
     for _ in 0..config.in_flight {
-        tokio::time::timeout(TIMEOUT, requests.recv()).await.expect("it tells nobody").unwrap();
+        tokio::time::timeout(TIMEOUT, requests.recv()).await.expect("no request arrived").unwrap();
     }
     let stream = fixture.db.broker().await.get_stream("TODO").await.unwrap();
     let consumer = stream.get_consumer::<pull::Config>(&config.durable()).await.unwrap();

@@ -66,7 +66,7 @@ async fn subscriber() -> (String, mpsc::UnboundedReceiver<Option<OpId>>) {
 
 async fn next_op(received: &mut mpsc::UnboundedReceiver<Option<OpId>>) -> Option<OpId> {
     let next_op = tokio::time::timeout(TIMEOUT, received.recv()).await;
-    next_op.expect("nobody was told").unwrap()
+    next_op.expect("no notification arrived").unwrap()
 }
 
 async fn assert_conforms<S: Store>(store: &S, tag: &str) {

@@ -208,26 +208,28 @@ fn grid(claim: &Claim, all: &[CellVerdict<'_>]) -> Option<Grid> {
     let all_axes: Vec<Axes> = all.iter().map(axes_of).collect();
     let over = longest(all_axes.iter());
     let has_several_systems = all.iter().any(|entry| entry.verdict.system != all[0].verdict.system);
+    // A cell without axes has only the name of its system, so each cell becomes a row.
+    let is_list = over.is_none() && all_axes.iter().any(Axes::is_empty);
     let path = main_measurement(claim, all[0].verdict);
     let mut placed: Vec<(f64, String, String, (Status, String))> = Vec::new();
     for (entry, values) in all.iter().zip(&all_axes) {
-        let (row, others) = match &over {
-            Some(over) => (values.get(over).map(plain).unwrap_or_default(), axes(values, over)),
-            None => (axes(values, ""), String::new()),
-        };
-        let system = labels::system(&entry.verdict.system);
-        let column = match (has_several_systems, others.is_empty()) {
-            (true, true) => system.to_owned(),
-            (true, false) => format!("{system}, {others}"),
-            (false, _) => others,
+        let system = &entry.verdict.system;
+        let (row, column) = match &over {
+            _ if is_list => (name(entry), String::new()),
+            None => (axes(values, ""), labels::system(system).to_owned()),
+            Some(over) => {
+                let others = axes(values, over);
+                let column = match has_several_systems || others.is_empty() {
+                    true => labels::system_with_axes(system, values, over),
+                    false => others,
+                };
+                (values.get(over).map_or_else(|| "–".to_owned(), plain), column)
+            }
         };
         let number =
             path.as_deref().zip(entry.cell).and_then(|(path, cell)| Number::at(path, cell.1));
         let at = over.as_ref().and_then(|over| amount(values.get(over)?)).unwrap_or_default();
         let number = number.map(|number| number.text).unwrap_or_default();
-        // Without axes, each system is a row.
-        let (row, column) =
-            if over.is_none() && row.is_empty() { (column, row) } else { (row, column) };
         placed.push((at, row, column, (entry.status, number)));
     }
     placed.sort_by(|a, b| a.0.total_cmp(&b.0));

@@ -36,7 +36,7 @@ fn an_operator_that_does_not_work_ends_the_run_with_its_log() {
 #[test]
 fn the_folder_of_a_project_is_enough() {
     let sandbox = Sandbox::new();
-    let project = sandbox.path().join("shop");
+    let project = sandbox.path().join("my shop");
     let file = |name: &str, text: &str| {
         let path = project.join(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -60,7 +60,11 @@ fn the_folder_of_a_project_is_enough() {
         "apiVersion: v1\nkind: ServiceAccount\nmetadata: { name: manager, namespace: shop }\n";
     file("config/default/account.yaml", account);
     let (code, message) = run(&sandbox);
-    assert!(code == Some(0) && message.contains("shop/bin/manager"), "{message}");
+    assert!(code == Some(0) && message.contains("my shop/bin/manager"), "{message}");
+    let unbuilt =
+        sandbox.output(&["run", "suite:operator", "--operator", project.to_str().unwrap()]);
+    assert_exit(&unbuilt, 2);
+    assert!(String::from_utf8_lossy(&unbuilt.stderr).contains("bin/manager does not exist"));
 }
 
 #[test]
@@ -92,7 +96,11 @@ fn a_condition_that_holds_without_the_operator_ends_the_run() {
         .unwrap();
     let scenario = sandbox.path().join("idle.yaml");
     let (file, scenario) = (file.to_str().unwrap(), scenario.to_str().unwrap());
-    assert_exit(&sandbox.output(&["init", file, "--operator", "sleep 600", "--out", scenario]), 0);
+    let open = sandbox.output(&["init", file, "--operator", "sh -c 'sleep", "--out", scenario]);
+    assert_exit(&open, 2);
+    let idle = "sh -c 'exec sleep 600'";
+    assert_exit(&sandbox.output(&["init", file, "--operator", idle, "--out", scenario]), 0);
+    assert!(std::fs::read_to_string(scenario).unwrap().contains(r#"["sh","-c","exec sleep 600"]"#));
     let ended = sandbox.run(&[scenario], &[]).wait();
     assert!(ended.stderr.contains("any operator would pass"), "{}", ended.stderr);
     assert!(sandbox.record().verdicts.iter().all(|one| one.verdict == Verdict::Inconclusive));

@@ -324,7 +324,7 @@ fn a_drafted_scenario_can_test_an_operator() {
     let account = "apiVersion: v1\nkind: ServiceAccount\nmetadata: { name: manager }\n";
     fs::write(folder.path().join("rbac/account.yaml"), account).unwrap();
     let tested = OperatorOptions {
-        command: vec!["bin/manager".into(), "--leader-elect=false".into()],
+        command: ["env", "WATCH_NAMESPACE=a", "POOL_SIZE=1", "bin/manager"].map(Into::into).into(),
         manifests: vec!["rbac".into()],
         ready: Some("object.status.phase == \"Ready\"".into()),
     };

@@ -68,7 +68,11 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
 /// which its relative paths resolve.
 pub fn scenario_for_project(folder: &Path) -> anyhow::Result<(String, PathBuf)> {
     if !folder.join(PROJECT).exists() {
-        anyhow::bail!("{} has no {PROJECT} file of Kubebuilder; name a scenario", folder.display());
+        anyhow::bail!(
+            "{} has no {PROJECT} file of Kubebuilder; write a scenario with `kab init CRD --operator \
+             COMMAND`, and name it instead",
+            folder.display()
+        );
     }
     let args = Init { file: folder.to_owned(), ..Init::default() };
     let (samples, args) = (samples(&args)?, resolve_folder(&args)?);
@@ -107,8 +111,13 @@ fn draft_scenario(
     file: &Path,
     samples: &[Value],
 ) -> anyhow::Result<Draft> {
-    let operator = args.operator.as_ref().map(|command| OperatorOptions {
-        command: command.split_whitespace().map(str::to_owned).collect(),
+    let words = |command: &String| {
+        shlex::split(command).filter(|words| !words.is_empty()).with_context(|| {
+            format!("`--operator {command}` is empty or has an open quote; write it as in a shell")
+        })
+    };
+    let operator = args.operator.as_ref().map(words).transpose()?.map(|command| OperatorOptions {
+        command,
         manifests: args.manifests.iter().map(|path| relative(path, file)).collect(),
         ready: args.ready.clone(),
     });
@@ -178,7 +187,8 @@ fn resolve_folder(args: &Init) -> anyhow::Result<Init> {
         _ => anyhow::bail!("several files have CRDs; name one of them: {}", names.join(", ")),
     };
     if is_project && args.operator.is_none() {
-        args.operator = Some(format!("{} {{args}}", folder.join(MANAGER).display()));
+        let manager = folder.join(MANAGER).display().to_string();
+        args.operator = Some(format!("{} {{args}}", shlex::try_quote(&manager)?));
         let all = folder.join(DEFAULT_OVERLAY);
         args.manifests.extend(if all.is_dir() { vec![all] } else { vec![crds, folder.join(RBAC)] });
     }

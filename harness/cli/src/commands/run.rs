@@ -17,7 +17,7 @@ use crate::exit::{Exit, Failure, OrExit};
 pub fn run(args: &Run) -> Result<Exit, Failure> {
     let mut args = args.clone();
     if let Some(file) = &args.operator {
-        args.set.splice(0..0, operator_overrides(file).or_exit(Exit::Usage)?);
+        args.set.splice(0..0, operator_overrides(file, args.dry_run).or_exit(Exit::Usage)?);
     }
     args.set.extend(args.cluster.sets()?);
     args.set.extend(args.servers.sets());
@@ -45,7 +45,7 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
 }
 
 /// Returns the `--set` arguments that copy the operator and its CRD from the scenario or project `file`.
-fn operator_overrides(file: &str) -> anyhow::Result<[String; 2]> {
+fn operator_overrides(file: &str, dry_run: bool) -> anyhow::Result<[String; 2]> {
     let loaded = match Path::new(file).is_dir() {
         true => {
             let (text, path) = super::init::scenario_for_project(Path::new(file))?;
@@ -60,6 +60,14 @@ fn operator_overrides(file: &str) -> anyhow::Result<[String; 2]> {
     let (Some(entity), Some(operator)) = (&spec.entity, &spec.operator) else {
         anyhow::bail!("{file} has no `operator`; write one with `kab init CRD --operator COMMAND`");
     };
+    // Otherwise each scenario of a suite would start a cluster to find that out.
+    let program = operator.command.first().filter(|path| path.contains('/') && !path.contains('{'));
+    if let Some(missing) = program.filter(|path| !dry_run && !Path::new(path).exists()) {
+        anyhow::bail!(
+            "the operator's binary {missing} does not exist; build it, or name another command with \
+             `kab init --operator COMMAND`"
+        );
+    }
     let operator =
         kab_scenario::model::Operator { source: Some(file.to_owned()), ..operator.clone() };
     Ok([format!("entity={}", json!(entity)), format!("operator={}", json!(operator))])

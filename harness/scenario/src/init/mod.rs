@@ -102,17 +102,6 @@ pub fn draft(
     let size = max_text.map_or(DEFAULT_SIZE, |max| max.min(DEFAULT_SIZE));
     let mut choice = if several { format!("\n    name: {}", outline.kind) } else { String::new() };
     choice.extend(entity.version.iter().map(|version| format!("\n    version: {version}")));
-    let steps = match operator {
-        None => WITHOUT_OPERATOR.to_owned(),
-        Some(OperatorOptions { command, manifests, ready }) => WITH_OPERATOR
-            .replace("COMMAND", &json!(command).to_string())
-            .replace("MANIFESTS", &json!(manifests).to_string())
-            .replace(
-                "READY",
-                &Value::from(ready.clone().unwrap_or_else(|| entity.default_reconciled()))
-                    .to_string(),
-            ),
-    };
     let (summary, question) = match operator {
         None => (
             "Does the cluster store every KIND and deliver every change?",
@@ -124,17 +113,33 @@ pub fn draft(
              it recover after a crash?",
         ),
     };
-    let text = [SCENARIO, &steps].concat();
-    let text = text
-        .replace("SUMMARY", summary)
-        .replace("QUESTION", question)
-        .replace("NAME", &name)
-        .replace("KIND", &outline.kind)
-        .replace("MANIFEST", &json!(manifest).to_string())
-        .replace("CHOICE", &choice)
-        .replace("SIZE", &format!("{size}B"))
-        .replace("    TEMPLATE\n", &templates);
+    let mut values = vec![
+        ("SUMMARY", summary.replace("KIND", &outline.kind)),
+        ("QUESTION", question.replace("KIND", &outline.kind)),
+        ("NAME", name.clone()),
+        ("KIND", outline.kind),
+        ("CRD_FILE", json!(manifest).to_string()),
+        ("CHOICE", choice),
+        ("SIZE", format!("{size}B")),
+        ("    TEMPLATE\n", templates),
+    ];
+    if let Some(OperatorOptions { command, manifests, ready }) = operator {
+        let ready = ready.clone().unwrap_or_else(|| entity.default_reconciled());
+        values.extend([
+            ("COMMAND", json!(command).to_string()),
+            ("MANIFESTS", json!(manifests).to_string()),
+            ("READY", json!(ready).to_string()),
+        ]);
+    }
+    let steps = if operator.is_some() { WITH_OPERATOR } else { WITHOUT_OPERATOR };
+    let text = filled(&[SCENARIO, steps].concat(), &values);
     Ok(Draft { name, text, unknown, broken_rules, from_sample: sample.is_some(), has_spec })
+}
+
+/// Replaces each placeholder in `text`, but none in the values: `WATCH_NAMESPACE` contains `NAME`.
+fn filled(text: &str, values: &[(&str, String)]) -> String {
+    let Some(((placeholder, value), others)) = values.split_first() else { return text.to_owned() };
+    text.split(placeholder).map(|part| filled(part, others)).collect::<Vec<_>>().join(value)
 }
 
 /// Returns a sample of the entity's stored version, or else of another, which the entity then uses.
@@ -199,7 +204,7 @@ spec:
   question: QUESTION
   systems: [bare] # an API server with your CRD
   entity:
-    manifest: MANIFESTCHOICE
+    manifest: CRD_FILECHOICE
     # The object to write. kab replaces {text}, {name}, {number} and {time}.
     template:
     TEMPLATE

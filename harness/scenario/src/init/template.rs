@@ -76,11 +76,40 @@ pub fn patch(schema: &Value, template: &Value) -> Option<Value> {
     if fields.values().any(|value| value == "{text}") {
         return None;
     }
-    fields.iter().find_map(|(name, value)| {
-        let next = json!(value.as_i64()?.checked_add(1)?);
-        let is_allowed = !has_rule(schema, name) && fits(&schema["properties"][name], &next);
-        is_allowed.then(|| json!({ "spec": { name: next } }))
+    let (name, value) = increased_field(schema, fields)?;
+    Some(json!({ "spec": { name: value } }))
+}
+
+/// Returns one of `fields` with a higher number in it. A number at the top is the likeliest to
+/// matter, such as `replicas`.
+fn increased_field<'a>(
+    schema: &Value,
+    fields: &'a Map<String, Value>,
+) -> Option<(&'a String, Value)> {
+    let (numbers, others): (Vec<_>, Vec<_>) = fields.iter().partition(|(_, value)| value.is_i64());
+    numbers.into_iter().chain(others).find_map(|(name, value)| {
+        // Most other rules about a list or an object concern its shape.
+        let can_forbid = |rule: &str| value.is_i64() || rule.contains("oldSelf");
+        if rules_about(schema, name).any(can_forbid) {
+            return None;
+        }
+        Some((name, increased(&schema["properties"][name], value)?))
     })
+}
+
+fn increased(schema: &Value, value: &Value) -> Option<Value> {
+    let mut changed = value.clone();
+    match value {
+        Value::Object(fields) => {
+            let (name, field) = increased_field(schema, fields)?;
+            changed[name] = field;
+        }
+        Value::Array(items) => changed[0] = increased(&schema["items"], items.first()?)?,
+        _ => {
+            return Some(json!(value.as_i64()?.checked_add(1)?)).filter(|next| fits(schema, next));
+        }
+    }
+    Some(changed)
 }
 
 /// Returns `object` without the fields that kab or the operator write.
@@ -103,11 +132,12 @@ fn escape(value: &mut Value) {
     }
 }
 
-/// Whether a validation rule can forbid a change of the field `name` of `spec`.
-fn has_rule(spec: &Value, name: &str) -> bool {
+/// Returns the validation rules that can forbid a change of the field `name` of an object.
+fn rules_about<'a>(object: &'a Value, name: &'a str) -> impl Iterator<Item = &'a str> {
     // A rule without a dot is about all fields, such as `self == oldSelf`.
-    rules_of(spec).any(|(rule, _)| !rule.contains('.') || words(rule).any(|word| word == name))
-        || rules_of(&spec["properties"][name]).next().is_some()
+    let outer = rules_of(object)
+        .filter(move |(rule, _)| !rule.contains('.') || words(rule).any(|word| word == name));
+    outer.chain(rules_of(&object["properties"][name])).map(|(rule, _)| rule)
 }
 
 /// Fills the optional fields of a small `spec`, because its operator probably needs them.
@@ -139,7 +169,7 @@ fn text_field(schema: &Value, template: &mut Value) -> Option<u64> {
     };
     let found = TEXT_FIELDS
         .iter()
-        .filter(|name| !has_rule(&schema["properties"]["spec"], name))
+        .filter(|name| rules_about(&schema["properties"]["spec"], name).next().is_none())
         .find_map(|name| Some((*name, fields?.get(*name).filter(|s| free(s))?)));
     if let Some((name, schema)) = found
         && let Some(Value::Object(spec)) = template.get_mut("spec")
@@ -239,6 +269,22 @@ mod tests {
             assert_eq!((&found.object["spec"], found.broken_rules.len()), (&spec, 0), "{rule}");
         }
         assert_eq!(with("self.a != self.a").broken_rules, ["self.a != self.a"]);
+    }
+
+    #[test]
+    fn a_patch_changes_a_nested_number_unless_it_is_immutable() {
+        let groups = |quota: u8| json!([{ "name": "cpu", "quota": quota }, { "quota": 1 }]);
+        let with = |rule: &str, spec: Value| {
+            let groups = json!({ "x-kubernetes-validations": [{ "rule": rule }] });
+            let schema =
+                json!({ "properties": { "spec": { "properties": { "groups": groups } } } });
+            patch(&schema, &json!({ "spec": spec })).map(|patch| patch["spec"].clone())
+        };
+        let nested = json!({ "groups": groups(9) });
+        assert_eq!(with("size(self) < 5", nested.clone()), Some(json!({ "groups": groups(10) })));
+        assert_eq!(with("self == oldSelf", nested), None);
+        let both = json!({ "groups": groups(9), "replicas": 1 });
+        assert_eq!(with("true", both), Some(json!({ "replicas": 2 })));
     }
 
     #[test]

@@ -24,13 +24,13 @@ spec:
       load:
         rate: 10/s
         duration: 10s
-        mix: { create: 1, update: 1 }
+        mix: { create: 1, patch: 1 }
         keys: { of: fill }
         payload: { size: 64B }
     - name: settle
       wait: { until: delivered, atMost: 2m }
     - name: remove
-      load: { rate: 10/s, duration: 1s, mix: { delete: 1 }, keys: { of: fill } }
+      load: { rate: 10/s, duration: 1s, mix: { delete: 1 }, keys: { of: fill, pick: sequential } }
     - name: removed
       wait: { until: elapsed, atMost: 3s }
     - name: requests
@@ -41,7 +41,7 @@ spec:
       statement: The operator has all permissions that it uses.
       otherwise: The operator lacks permissions that it uses.
       problem: refuted
-      needs: [requests.requests > 0]
+      needs: [requests.requests > 0, requests.unrestricted == false]
       confirmed: requests.denied == 0
       refuted: requests.denied > 0
 
@@ -49,7 +49,7 @@ spec:
       statement: The operator uses all permissions that its roles name.
       otherwise: The operator did not use some permissions that its roles name.
       problem: refuted
-      needs: [requests.writes > 0]
+      needs: [requests.writes > 0, requests.unrestricted == false]
       confirmed: requests.unusedPermissions == 0
       refuted: requests.unusedPermissions > 0
       threshold: >-

@@ -7,8 +7,8 @@ metadata:
   summary: Does your operator catch up after a crash, without writing everything again?
 spec:
   question: >-
-    The operator crashes, and objects are created in the meantime. Does it reconcile them after its
-    restart? Does it write again what it had written before?
+    The operator crashes, and objects are created before and after its restart. Does it reconcile
+    them? Does it write again what it had written before?
   headline: { what: "requests of the operator after its restart", value: after.requests }
   tier: quick
   systems: [bare]
@@ -30,8 +30,14 @@ spec:
       load: { rate: 10/s, duration: 2s, payload: { size: 64B } }
     - name: back
       fault: { restart: operator }
+    # An operator with a webhook gets no other work: the API server rejects the objects of `missed`.
+    - name: later
+      seed: { count: 5, payload: { size: 64B } }
     - name: recover
       wait: { until: delivered, atMost: 2m }
+    # controller-runtime handles new objects first, and the earlier ones after them.
+    - name: rest
+      wait: { until: elapsed, atMost: 10s }
     - name: after
       audit: { since: back }
 
@@ -45,21 +51,21 @@ spec:
       refuted: missed.ops.ok == 0
 
     - id: missed-objects-are-reconciled
-      statement: After a crash, the operator reconciles the objects that were created in the meantime.
-      otherwise: After a crash, the operator never reconciles some objects that were created in the meantime.
+      statement: After a crash, the operator reconciles all objects that were created since.
+      otherwise: After a crash, the operator never reconciles some objects that were created since.
       problem: refuted
-      needs: [missed.delivery.expected >= 19]
-      confirmed: missed.delivery.lost == 0
-      refuted: missed.delivery.lost > 0
+      needs: [missed.ops.sent >= 19, later.delivery.expected == 5]
+      confirmed: recover.missing == 0
+      refuted: recover.missing > 0
 
     - id: work-is-not-repeated
       statement: After a crash, the operator writes only for the new objects.
       otherwise: After a crash, the operator writes again for objects that it had reconciled before.
       problem: refuted
-      needs: [before.writes >= 200, missed.delivery.expected >= 19]
+      needs: [before.writes >= 200, later.ops.ok == 5]
       # Writes per new object, against writes per object before.
-      confirmed: after.writes * 200 <= 2 * missed.delivery.expected * before.writes
-      refuted: after.writes * 200 > 2 * missed.delivery.expected * before.writes
+      confirmed: after.writes * 200 <= 2 * (missed.ops.ok + later.ops.ok) * before.writes
+      refuted: after.writes * 200 > 2 * (missed.ops.ok + later.ops.ok) * before.writes
       threshold: Twice as many writes for each new object as for each earlier one.
 
     - id: objects-are-reconciled-before-the-crash

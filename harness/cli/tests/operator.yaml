@@ -34,6 +34,6 @@ spec:
       refuted: idle.writes > 0
     - id: permissions-are-enough
       statement: The operator has all permissions that it uses.
-      needs: [requests.requests > 0]
+      needs: [requests.requests > 0, requests.unrestricted == false]
       confirmed: requests.denied == 0
       refuted: requests.denied > 0

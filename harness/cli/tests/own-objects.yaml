@@ -30,6 +30,11 @@ spec:
       subscribe: { when: has(object.status.phase) }
     - name: done
       subscribe: { when: object.status.phase == "Ready" && object.status.turn == 1 }
+    # The seed must wait for the new webhook.
+    - name: crash
+      fault: { kill: operator }
+    - name: back
+      fault: { restart: operator }
     - name: fill
       seed: { count: 10, payload: { size: 16B } }
     - name: ready

@@ -78,6 +78,9 @@ pub struct AuditResults {
     pub throttled: u64,
     /// Requests rejected for a missing permission.
     pub denied: u64,
+    /// Whether kab gave the operator all permissions, because its manifests grant none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unrestricted: Option<bool>,
     /// How many permissions the account has but did not use; `None` if its roles name no
     /// permissions other than wildcards.
     pub unused_permissions: Option<usize>,

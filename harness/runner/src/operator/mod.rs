@@ -107,9 +107,12 @@ pub async fn start(
     let other_kinds = kinds(&all).filter(|other| *other != kind).map(str::to_owned).collect();
     let Manifests { before: mut objects, after, left_out } = Manifests::of(all, &group, &webhooks);
     if !left_out.is_empty() {
-        recorder.status(&format!("operator: without {}, which need nodes", left_out.join(", ")));
+        let left_out = left_out.join(", ");
+        recorder
+            .status(&format!("operator: left out, for lack of nodes or of their CRDs: {left_out}"));
     }
-    if !objects.iter().any(|object| binds(object, &account, &default_namespace)) {
+    let is_unrestricted = !objects.iter().any(|object| binds(object, &account, &default_namespace));
+    if is_unrestricted {
         recorder.status(&format!(
             "operator: the manifests grant no permissions to {}/{}, so it has all",
             account.namespace, account.name
@@ -145,6 +148,7 @@ pub async fn start(
         timeout: operator.timeout(),
         started: Mono::now(),
         roles,
+        is_unrestricted,
         other_kinds,
         process,
         restarts: spec.tolerated_exits.contains(&ProcessKind::Operator),

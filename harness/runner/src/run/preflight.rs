@@ -27,11 +27,24 @@ pub async fn check(
     if system.entity.is_none() {
         return Ok(());
     }
-    let checked = check_objects(spec, system, workload).await;
+    let checked = check_objects(spec, system, workload, recorder).await;
     let Some(operator) = &spec.operator else { return checked };
-    if let Err(TestObjectError::NotReconciled { .. } | TestObjectError::Exited) = checked {
-        let process = locked(&system.operator).as_ref().map(|operator| operator.child.clone());
-        recorder.status(&diagnose(operator, process.as_ref(), cluster).await);
+    let process = locked(&system.operator).as_ref().map(|operator| operator.child.clone());
+    match (&checked, process.as_ref()) {
+        (Err(TestObjectError::NotReconciled { .. }), process) => {
+            recorder.status(&diagnose(operator, process, cluster).await);
+        }
+        // The report of the exit has the end of the log.
+        (Err(TestObjectError::Exited), Some(process))
+            if expects_a_pod(&log_tail(process.log(), TAIL_LINES)) =>
+        {
+            recorder.warn(
+                "the operator looks for the credentials of a pod; pass it kab's kubeconfig in \
+                 `operator.command`, for example with `--kubeconfig={kubeconfig}`"
+                    .to_owned(),
+            );
+        }
+        _ => {}
     }
     if let Some(step) = unobserved_updates(spec) {
         recorder.warn(format!(
@@ -46,6 +59,7 @@ async fn check_objects(
     spec: &Spec,
     system: &System,
     workload: &Workload,
+    recorder: &CellRecorder<'_>,
 ) -> Result<(), TestObjectError> {
     let written = spec.steps.iter().filter(|step| step.is_for(kab_scenario::model::System::Bare));
     let mut first = None;
@@ -59,7 +73,10 @@ async fn check_objects(
     object.delete().await?;
     created?;
     // A finalizer that stays is a finding for the steps.
-    object.await_deleted(operator.timeout()).await.map(drop)
+    if !object.await_deleted(operator.timeout()).await? {
+        recorder.warn(TestObjectError::NotDeleted.to_string());
+    }
+    Ok(())
 }
 
 /// Returns a step whose updates a claim evaluates by a condition that reads only the status.
@@ -78,6 +95,12 @@ fn unobserved_updates(spec: &Spec) -> Option<&str> {
         (updates && is_claimed && load.traffic.resource == Resource::Entity)
             .then_some(step.name.as_str())
     })
+}
+
+/// Whether `log` has the message with which a Go or Python client fails outside a pod.
+fn expects_a_pod(log: &[String]) -> bool {
+    let messages = ["KUBERNETES_SERVICE_HOST", "Service host/port is not set"];
+    log.iter().any(|line| messages.iter().any(|message| line.contains(message)))
 }
 
 /// Returns the end of the operator's log, or the state of its pods.
@@ -114,6 +137,13 @@ fn payload(verb: &Verb) -> Option<&Payload> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_missing_pod_is_recognized_in_the_log() {
+        let go = "KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be defined";
+        assert!(expects_a_pod(&["starting".to_owned(), go.to_owned()]));
+        assert!(!expects_a_pod(&["address already in use".to_owned()]));
+    }
 
     #[test]
     fn claims_about_updates_need_a_condition_that_sees_them() {

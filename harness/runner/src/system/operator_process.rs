@@ -49,6 +49,8 @@ pub struct OperatorProcess {
     pub started: Mono,
     /// The Roles and ClusterRoles that its manifests bind to its account.
     pub roles: Vec<Value>,
+    /// Whether it has all permissions, because its manifests grant none.
+    pub is_unrestricted: bool,
     /// The kinds of its CRDs, except the entity's.
     pub other_kinds: Vec<String>,
     /// The command for restarts.

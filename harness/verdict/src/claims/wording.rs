@@ -6,6 +6,9 @@ use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::watch::{EventCounts, Watch, WatchedGroup};
 use crate::values::value::{grouped, pluralised};
 
+/// A longer condition would hide the numbers of its sentence. The report shows it with its step.
+const MAX_CONDITION_BYTES: usize = 80;
+
 /// Describes the measurement at `path` as part of a sentence. Returns `None` if it has no value or
 /// no wording.
 pub(crate) fn phrase(cell: &CellMeasurements, path: &str) -> Option<String> {
@@ -102,15 +105,19 @@ fn delivery(step: &StepMeasurements, name: &str) -> Option<String> {
     );
     let first = listed(&measured.first_lost);
     if let Some(condition) = &measured.condition {
+        let condition = match condition.len() > MAX_CONDITION_BYTES {
+            true => "the awaited condition".to_owned(),
+            false => format!("`{condition}`"),
+        };
         return (name == "delivery.lost").then(|| match measured.lost {
             0 => {
                 format!(
-                    "`{condition}` was true after each of {}",
+                    "{condition} was true after each of {}",
                     pluralised(measured.expected, "write")
                 )
             }
             lost => format!(
-                "{} not followed by `{condition}`{first}",
+                "{} not followed by {condition}{first}",
                 count_of(lost, measured.expected, "write")
             ),
         });

@@ -62,6 +62,11 @@ pub async fn run(
     if !found.used.is_empty() {
         write_role(name, &role, tested.as_ref(), recorder)?;
     }
+    if tested.is_some() && operator.is_some_and(|operator| operator.is_unrestricted) {
+        let text = "the operator has all permissions, so none can be denied or unused; add its \
+                    roles to `operator.manifests`";
+        recorder.warn(text.to_owned());
+    }
     let unused = role.unused();
     if let Some(names) = unused.as_ref().filter(|_| tested.is_some()).and_then(describe) {
         recorder.warn(format!("permissions that the operator did not use in this run: {names}"));
@@ -83,6 +88,7 @@ pub async fn run(
         conflicts: found.conflicts,
         throttled: found.throttled,
         denied: found.denied,
+        unrestricted: operator.map(|operator| operator.is_unrestricted),
         unused_permissions: unused.as_ref().map(BTreeSet::len),
         unused: unused.map(|unused| describe(&unused).unwrap_or_default()),
         role_works: tested.as_ref().map(|tested| tested.failure.is_none()),

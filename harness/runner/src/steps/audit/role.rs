@@ -11,6 +11,9 @@ pub type Permission = (String, String, String);
 /// Verbs that the API server checks as a part of other requests.
 const INDIRECT_VERBS: [&str; 6] = ["bind", "escalate", "impersonate", "use", "approve", "sign"];
 
+/// With these, a metrics server checks its clients. kab does not request the metrics.
+const REVIEWS: [&str; 2] = ["tokenreviews", "subjectaccessreviews"];
+
 /// Why a permission is in the role.
 #[derive(Debug, Clone, Copy)]
 enum Reason {
@@ -43,6 +46,8 @@ impl SmallestRole {
                 }
             } else if resource.ends_with("/finalizers") && verb == "update" {
                 role.keep(permission, "for owner references");
+            } else if REVIEWS.contains(&resource.as_str()) && verb == "create" {
+                role.keep(permission, "for protected metrics");
             } else if INDIRECT_VERBS.contains(&verb) {
                 role.keep(permission, "for checks that the audit log does not show");
             }
@@ -177,6 +182,7 @@ mod tests {
             role("pods", &["get", "list", "watch", "create"]),
             role("pods/finalizers", &["update"]),
             role("leases", &["update", "delete"]),
+            role("tokenreviews", &["create"]),
             role("*", &["*"]),
         ]);
         smallest.add(&[(of("pods", "watch"), 2)].into(), &[of("pods", "create")].into());

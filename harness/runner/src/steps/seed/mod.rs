@@ -13,9 +13,11 @@ pub use bulk::BulkError;
 
 use super::StepError;
 use super::target::{other_resource, seed_work, seeded_via, via_name};
+use super::test_object::TestObject;
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
 use crate::stop::Stop;
+use crate::sync::locked;
 use crate::system::System;
 use crate::workload::Workload;
 
@@ -31,6 +33,14 @@ pub async fn run(
     recorder: &CellRecorder<'_>,
     stop: &Stop,
 ) -> Result<SeedResults, StepError> {
+    if step.resource.is_entity() && locked(&system.operator).is_some() {
+        // After a restart, the operator's webhooks need time. The seed reports a lasting failure.
+        let object = TestObject::new("kab-seed", name, &step.payload, system, workload).await?;
+        tokio::select! {
+            () = stop.wait() => {}
+            _ = object.await_accepted() => {}
+        }
+    }
     let spec = SeedSpec {
         work: seed_work(name, step, DEADLINE, system, workload).await?,
         count: if step.bulk { 1 } else { step.count },

@@ -63,6 +63,7 @@ const RESULTS: Kind = Group(&[
     ("throttled", Int),
     ("denied", Int),
     // Permissions that the account has but did not use, excluding wildcards.
+    ("unrestricted", Bool),
     ("unusedPermissions", Int),
     ("unused", Text),
     // Only with `testRole`.

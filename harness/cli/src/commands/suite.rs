@@ -9,6 +9,7 @@ use kab_evidence::folder::RunFolder;
 use kab_evidence::record::RunState;
 use kab_evidence::suite::{SUITE_VERSION, SuiteEntry, SuiteFolder, SuiteRecord};
 use kab_report::matrix::{RenderedMatrix, render_matrix};
+use kab_report::output::terminal;
 use kab_scenario::cost::Cost;
 use kab_scenario::describe::counted;
 
@@ -119,6 +120,7 @@ fn record_exit(name: &str, outcome: Result<Exit, Failure>, exits: &mut Vec<Exit>
 fn finish(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Result<Exit, Failure> {
     let RenderedMatrix { matrix, html } =
         render_matrix(folder, record).or_exit(Exit::Environment)?;
+    anstream::eprint!("\n{}", terminal::problems(&matrix));
     let answer = matrix.answer();
     for sentence in [answer.verdict, answer.reason] {
         if !sentence.is_empty() {

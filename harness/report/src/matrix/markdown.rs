@@ -160,6 +160,7 @@ fn line(out: &mut String, matrix: &Matrix, row: &Row) -> std::fmt::Result {
     if let Some(what) = number.map(|number| &number.what) {
         write!(out, "<br>{}", escape(what))?;
     }
+    row.bugs.iter().try_for_each(|bug| write!(out, "<br>Bug: {}", escape(bug)))?;
     write!(out, "<br>[**{0}**]({0}/report.md) |", row.name)?;
     for system in &matrix.systems {
         match row.cell(system) {

@@ -16,6 +16,7 @@ use crate::display::labels::{self, Status};
 use crate::display::numbers::byte_size;
 use crate::display::prose::Prose;
 use crate::finding::{Finding, caveats};
+use crate::page::OperatorBugs;
 
 /// The fields of `report.json` that a row needs.
 #[derive(Debug, Deserialize)]
@@ -79,6 +80,9 @@ pub struct Row {
     pub is_falsifiable: bool,
     /// A message for each unexpected verdict.
     pub surprises: Vec<String>,
+    /// The title of each bug that the run found in an operator.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub bugs: Vec<String>,
     /// The conditions that are specific to this run.
     pub conditions: String,
     /// Peak memory of kab itself.
@@ -161,6 +165,7 @@ impl Row {
             })
             .collect();
         row.surprises = surprises.iter().map(|(_, message)| message.clone()).collect();
+        row.bugs = OperatorBugs::of(record).bugs.into_iter().map(|bug| bug.title).collect();
         row.conditions = run_conditions(&record.conditions, record);
         let cores = caveats::shared_cores_warning(record)
             .map(|warning| format!(". {}", warning.trim_end_matches('.')));

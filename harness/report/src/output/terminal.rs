@@ -9,6 +9,7 @@ use crate::display::labels::Status;
 use crate::display::prose::Fragment;
 use crate::display::table::Table;
 use crate::finding::Finding;
+use crate::matrix::{self, Matrix};
 use crate::page::{Card, HistorySection, Page};
 
 /// Renders the finding, followed by the result of each claim and each history.
@@ -28,6 +29,18 @@ pub fn verdicts(page: &Page) -> String {
         lines.push(format!("\n{}\n  {}", HistorySection::REPEAT, sanitize(&page.command)));
     }
     lines.join("\n") + "\n"
+}
+
+/// Lists the problems that a suite found, the worst first, with the bugs of an operator.
+pub fn problems(matrix: &Matrix) -> String {
+    let mut lines = Vec::new();
+    let has_problem = |row: &&matrix::Row| row.status().0.tone == Tone::Bad || !row.bugs.is_empty();
+    for row in matrix.findings().into_iter().filter(has_problem) {
+        let finding = sanitize(&format!("{}: {}", row.name, row.heading()));
+        lines.push(coloured(row.status().0, &finding) + "\n");
+        lines.extend(row.bugs.iter().map(|bug| format!("    {}\n", sanitize(bug))));
+    }
+    lines.concat()
 }
 
 fn operator_bugs(page: &Page, lines: &mut Vec<String>) {

@@ -24,7 +24,7 @@ pub struct Bug {
 }
 
 impl OperatorBugs {
-    pub(super) fn of(record: &RunRecord) -> Self {
+    pub(crate) fn of(record: &RunRecord) -> Self {
         let steps =
             record.cells.iter().flat_map(|cell| cell.steps.iter().map(move |step| (cell, step)));
         let steps: Vec<_> = steps

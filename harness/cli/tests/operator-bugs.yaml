@@ -24,12 +24,18 @@ spec:
       disturb: { quiet: 250ms, startWithin: 1h, only: [kill-1] }
     - name: stale
       disturb: { quiet: 500ms, startWithin: 1h, only: [stale-2] }
+    - name: once
+      disturb: { quiet: 250ms, retriesWithin: 2s, startWithin: 1h, only: [kill-1, lost-3] }
+    - name: replace
+      disturb: { quiet: 300ms, startWithin: 1h, only: [conflict-4] }
+    - name: requests
+      audit: {}
     # Last, because the garbage collector needs up to 30 s to notice the CRD.
     - name: owner
       disturb: { quiet: 300ms, startWithin: 1h, only: [skip-delete] }
   claims:
     - id: correct-variants-pass
       statement: The correct variants pass all their cases.
-      needs: [good.cases == 4, owner.cases == 1]
-      confirmed: good.failed + owner.failed == 0
+      needs: [good.cases == 4, owner.cases == 1, requests.unrestricted]
+      confirmed: good.failed + owner.failed + replace.cases + replace.leftOut == 0
       refuted: good.failed + owner.failed > 0

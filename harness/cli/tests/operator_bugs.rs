@@ -1,19 +1,21 @@
 //! Tests the step `disturb` against correct and faulty variants of kab's small operator.
 
+use kab_evidence::folder::RunFolder;
 use kab_evidence::record::Verdict;
 use kab_evidence::results::DisturbResults;
 
 use crate::common::Sandbox;
 
-const SCENARIO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/operator-bugs.yaml");
+const SUITE: &str = concat!("suite:", env!("CARGO_MANIFEST_DIR"), "/tests/operator-suite.yaml");
 
 #[test]
 fn planted_bugs_are_named_and_correct_operators_pass() {
     let sandbox = Sandbox::new();
-    let ended = sandbox.run(&[SCENARIO], &[]).wait();
-    let record = sandbox.completed_record(&ended);
+    let ended = sandbox.run(&[SUITE], &[]).wait();
+    let record =
+        RunFolder::open(&sandbox.out().join("operator-bugs")).unwrap().read_record().unwrap();
     let found = record.cells[0].steps.iter().flat_map(|step| {
-        let bugs = step.results_of::<DisturbResults>().unwrap().bugs;
+        let bugs = step.results_of::<DisturbResults>().unwrap_or_default().bugs;
         bugs.into_iter().map(|bug| format!("{}: {}", step.name, bug.title))
     });
     let expected = [
@@ -24,11 +26,23 @@ fn planted_bugs_are_named_and_correct_operators_pass() {
         "noupdate: Without a fault: the update is ignored: it does not change ConfigMap.data.text",
         "crash: Killed after write 1 (patch Coupon): 0 ConfigMaps instead of 1",
         "stale: Stale cache after write 2 (create ConfigMap): 2 ConfigMaps instead of 1",
+        "once: Killed after write 1 (patch Coupon): status.phase of the Coupon is missing",
     ];
     assert_eq!(found.collect::<Vec<_>>(), expected, "{}", ended.stderr);
     assert_eq!(record.verdicts[0].verdict, Verdict::Confirmed, "{}", ended.stderr);
     assert!(ended.stderr.contains("the limit `maxCases`: kill-3."), "{}", ended.stderr);
-    for output in [ended.stderr, sandbox.read("report.md"), sandbox.read("report.html")] {
+    assert!(ended.stderr.contains("conflict-4 does not apply"), "{}", ended.stderr);
+
+    // Only `once` needs the long wait for retries, which comes after its other case.
+    let repeated: Vec<_> = ended.stderr.split(" again, with 2 s for retries").collect();
+    assert!(repeated.len() == 2 && repeated[0].contains("case 2 of 2, lost-3"), "{repeated:?}");
+
+    let summary = ended.stderr.rsplit_once("report.html").unwrap().1.to_owned();
+    for front in [summary, sandbox.read("matrix.md"), sandbox.read("index.html")] {
+        assert!(front.contains("the delete leaves 1 ConfigMap behind"), "{front}");
+    }
+    let report = |format: &str| sandbox.read(&format!("operator-bugs/report.{format}"));
+    for output in [ended.stderr, report("md"), report("html")] {
         for text in ["0 ConfigMaps instead of 1", "steps.crash.disturb.only=[kill-1]"] {
             assert!(output.contains(text), "{text} is not in {output}");
         }

@@ -19,7 +19,7 @@ pub struct DisturbResults {
     pub failed: usize,
     /// Cases that ran without a result.
     pub undecided: usize,
-    /// Cases that did not run, or whose fault did not occur.
+    /// Cases that did not run, were not repeated after a wrong state, or whose write did not occur.
     pub left_out: usize,
     pub bugs: Vec<OperatorBug>,
     /// Sentences about what was not tested or not compared.

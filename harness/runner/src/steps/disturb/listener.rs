@@ -58,6 +58,13 @@ impl Drop for Listener {
     }
 }
 
+/// Reads the operator's token from its kubeconfig.
+pub fn token(kubeconfig: &Path) -> Result<String, BoxError> {
+    let config: Value = serde_json::from_slice(&fs::read(kubeconfig)?)?;
+    let token = config["users"][0]["user"]["token"].as_str();
+    Ok(token.ok_or("the kubeconfig has no token")?.to_owned())
+}
+
 async fn serve(socket: TcpListener, tls: TlsAcceptor, proxy: Arc<Proxy>) {
     let mut connections = JoinSet::new();
     while let Ok((stream, _)) = socket.accept().await {

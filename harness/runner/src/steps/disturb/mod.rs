@@ -6,8 +6,8 @@
 //! ```
 //!
 //! [`baseline`] records undisturbed lives, [`case`] derives the faults from their writes, and
-//! [`trial`] runs each. A correct operator reaches the same states with and without a fault, so the
-//! step needs no knowledge of what the operator does.
+//! [`queue`] runs a [`trial`] of each. A correct operator reaches the same states with and without a
+//! fault, so the step needs no knowledge of what the operator does.
 
 mod baseline;
 mod bodies;
@@ -20,11 +20,11 @@ mod life;
 mod listener;
 mod process;
 mod proxy;
+mod queue;
 mod state;
 mod traffic;
 mod trial;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -37,14 +37,14 @@ use kab_scenario::model::Disturb;
 
 use self::baseline::Baseline;
 use self::bodies::Bodies;
-use self::case::{Case, Fault, Phase, Write};
+use self::case::{Case, Phase, Write};
 use self::compare::{Ignored, count};
 pub use self::error::DisturbError;
 use self::life::{Lives, Waits};
 use self::listener::Listener;
 use self::process::ProxiedOperator;
 use self::proxy::Proxy;
-use self::trial::Outcome;
+use self::queue::Limits;
 use super::StepError;
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
@@ -68,7 +68,9 @@ pub async fn run(
         direct.zip(system.entity.as_ref()).ok_or(DisturbError::NoProcess)?;
     child.stop(Duration::ZERO).await;
     let admin = connect(cluster.admin()?).await?;
-    let proxy = Arc::new(Proxy::new(connect_anonymously(&kubeconfig).await?, admin.clone()));
+    let token = listener::token(&kubeconfig).map_err(DisturbError::Proxy)?;
+    let upstream = connect_anonymously(&kubeconfig).await?;
+    let proxy = Arc::new(Proxy::new(upstream, &token, admin.clone()));
     let listener =
         Listener::start(Arc::clone(&proxy), &kubeconfig).await.map_err(DisturbError::Proxy)?;
     let resource = format!("{}.{}", entity.plural, entity.group);
@@ -95,7 +97,7 @@ async fn test(
     lives: &mut Lives<'_>,
     recorder: &CellRecorder<'_>,
 ) -> Result<DisturbResults, DisturbError> {
-    let until = Mono::now().plus(step.start_within.duration());
+    let started = Mono::now();
     let baseline = baseline::record(lives, &Ignored(step.ignore.iter().cloned().collect())).await?;
     print_writes(&baseline.writes, recorder);
     baseline.bugs.iter().for_each(|bug| recorder.notice(&format!("bug: {}", bug.title)));
@@ -109,49 +111,9 @@ async fn test(
         ..DisturbResults::default()
     };
     let cases = selected_cases(step, &baseline, lives)?;
-    let mut left_out: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    let mut started = 0;
-    for (case, number) in cases.iter().zip(1..) {
-        let Case { name, title, .. } = case;
-        let mut leave_out = |why| left_out.entry(why).or_default().push(name);
-        if !is_comparable(&case.fault, &baseline) {
-            leave_out("until the bug without a fault is fixed");
-        } else if started >= step.max_cases {
-            leave_out("because of the limit `maxCases`");
-        } else if Mono::now() > until {
-            leave_out("because of the time limit `startWithin`");
-        } else {
-            started += 1;
-            recorder.notice(&format!("case {number} of {}, {name}: {title}", cases.len()));
-            match trial::run(lives, &baseline, case).await? {
-                Outcome::Passed => results.cases += 1,
-                Outcome::PassedOnRepetition => {
-                    results.cases += 1;
-                    results.gaps.push(format!(
-                        "Case {name} passed only when kab repeated it with a longer wait: the \
-                         operator recovers slowly, or not every time."
-                    ));
-                }
-                Outcome::Failed(bug) => {
-                    recorder.notice(&format!("bug: {}", bug.title));
-                    results.cases += 1;
-                    results.failed += 1;
-                    results.bugs.push(bug);
-                }
-                Outcome::NotInjected => {
-                    leave_out("because the write or its conflict did not occur");
-                }
-                Outcome::Undecided(why) => {
-                    results.undecided += 1;
-                    results.gaps.push(format!("Case {name} has no result: {why}."));
-                }
-            }
-        }
-    }
-    for (why, names) in left_out {
-        results.left_out += names.len();
-        results.gaps.push(format!("Left out {why}: {}.", names.join(", ")));
-    }
+    let until = started.plus(step.time_limit(results.writes));
+    let limits = Limits { max_cases: step.max_cases, until };
+    queue::run(&cases, &limits, lives, &baseline, &mut results, recorder).await?;
     if lives.operator.exits > 0 {
         let times = count(lives.operator.exits, "time");
         recorder.warn(format!("the operator exited {times} on its own, and kab started it again"));
@@ -187,14 +149,6 @@ fn selected_cases(
     }
     cases.retain(|case| step.only.is_empty() || step.only.contains(&case.name));
     Ok(cases)
-}
-
-/// Whether the baseline has a correct state after the fault.
-fn is_comparable(fault: &Fault, baseline: &Baseline) -> bool {
-    baseline.states.keys().any(|phase| match fault {
-        Fault::At(write, _) => *phase == write.phase,
-        Fault::Skip(skipped) => phase > skipped,
-    })
 }
 
 fn baseline_gaps(baseline: &Baseline, step: &Disturb, updated: bool) -> Vec<String> {

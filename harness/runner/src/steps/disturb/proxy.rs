@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::{Bytes, BytesMut};
 use futures::stream;
-use http::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_TYPE, HOST, TRANSFER_ENCODING};
+use http::header::{ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, CONTENT_TYPE, HOST, TRANSFER_ENCODING};
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
 use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt, Full, StreamBody};
@@ -21,7 +21,7 @@ use tokio::sync::watch;
 use super::call::Call;
 use super::case::WriteFault;
 use super::state::CONFLICT_ANNOTATION;
-use super::traffic::Traffic;
+use super::traffic::{Injection, Traffic};
 use crate::sync::locked;
 
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
@@ -31,6 +31,8 @@ pub struct Proxy {
     /// Has no credentials of its own.
     upstream: Client,
     admin: Client,
+    /// The `Authorization` header of the operator.
+    authorization: String,
     traffic: Mutex<Traffic>,
     gate: watch::Sender<Gate>,
 }
@@ -44,9 +46,11 @@ struct Gate {
 }
 
 impl Proxy {
-    /// `upstream` forwards the operator's requests. `admin` changes objects to cause conflicts.
-    pub fn new(upstream: Client, admin: Client) -> Self {
-        Self { upstream, admin, traffic: Mutex::default(), gate: watch::Sender::default() }
+    /// `upstream` forwards the requests of the operator, which has `token`. `admin` changes objects
+    /// to cause conflicts.
+    pub fn new(upstream: Client, token: &str, admin: Client) -> Self {
+        let (traffic, gate) = Default::default();
+        Self { upstream, admin, authorization: format!("Bearer {token}"), traffic, gate }
     }
 
     /// Locks the record of the operator's requests and of the pending fault.
@@ -127,7 +131,10 @@ impl Proxy {
     ) -> Result<Response<ProxyBody>, BoxError> {
         let has_version = memchr::memmem::find(request.body(), b"resourceVersion").is_some();
         let is_conditional = call.name.is_some() && (call.verb == "update" || has_version);
-        let before = self.traffic().life.fault_at(call);
+        // Any local user can connect, and the API server has not yet checked this request.
+        let is_operator =
+            request.headers().get(AUTHORIZATION).is_some_and(|sent| *sent == self.authorization);
+        let before = self.traffic().life.fault_at(call).filter(|_| is_operator);
         match (before, call.object_path()) {
             (Some(WriteFault::Conflict), Some(path)) if is_conditional => self.touch(&path).await?,
             (Some(WriteFault::StaleCache), _) => self.hold_events(&call.resource),
@@ -143,12 +150,12 @@ impl Proxy {
             traffic.record(call, is_conditional, head.status, &String::from_utf8_lossy(&body));
         match (before, after) {
             (_, Some(WriteFault::Kill)) if is_applied => {
-                traffic.life.is_injected = true;
+                traffic.life.injection = Injection::Done;
                 traffic.operator.iter().for_each(|operator| operator.kill());
                 return Err("the operator was killed".into());
             }
             (_, Some(WriteFault::LostResponse)) if is_applied => {
-                traffic.life.is_injected = true;
+                traffic.life.injection = Injection::Done;
                 let status = failure(504, "Timeout", "kab dropped the response to this request");
                 let response = Response::builder().status(StatusCode::GATEWAY_TIMEOUT);
                 let response = response.header(CONTENT_TYPE, "application/json");
@@ -156,9 +163,12 @@ impl Proxy {
             }
             // A failed `test` of a JSON patch returns 422.
             (Some(WriteFault::Conflict), _) if matches!(head.status.as_u16(), 409 | 422) => {
-                traffic.life.is_injected = true;
+                traffic.life.injection = Injection::Done;
             }
-            (Some(WriteFault::StaleCache), _) => traffic.life.is_injected = true,
+            (Some(WriteFault::Conflict), _) if is_applied => {
+                traffic.life.injection = Injection::Overwritten;
+            }
+            (Some(WriteFault::StaleCache), _) => traffic.life.injection = Injection::Done,
             _ => {}
         }
         Ok(Response::from_parts(head, whole(body)))
@@ -218,4 +228,41 @@ fn failure(code: u16, reason: &str, message: &str) -> Value {
 
 fn whole(body: Bytes) -> ProxyBody {
     Full::new(body).map_err(BoxError::from).boxed_unsync()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::convert::Infallible;
+
+    use super::super::case::{Phase, WriteId};
+    use super::*;
+
+    /// Returns a client whose server responds with `status`, and counts its requests in `count`.
+    fn client(status: StatusCode, count: Arc<Mutex<usize>>) -> Client {
+        let respond = move |_: Request<Body>| {
+            *locked(&count) += 1;
+            let response = Response::builder().status(status).body(Body::empty()).unwrap();
+            std::future::ready(Ok::<_, Infallible>(response))
+        };
+        Client::new(tower::service_fn(respond), "default")
+    }
+
+    #[tokio::test]
+    async fn only_the_operator_can_trigger_a_conflict() {
+        let patches = Arc::default();
+        let admin = client(StatusCode::OK, Arc::clone(&patches));
+        let proxy = Proxy::new(client(StatusCode::CONFLICT, Arc::default()), "own", admin);
+        let (resource, phase) = ("configmaps".to_owned(), Phase::Create);
+        let write = WriteId { phase, verb: "update", resource, subresource: None, repeats: 0 };
+        proxy.traffic().life.fault = Some((write, WriteFault::Conflict));
+        for (token, expected) in [("other", (0, Injection::Pending)), ("own", (2, Injection::Done))]
+        {
+            let request = Request::put("/api/v1/namespaces/a/configmaps/b");
+            let request = request.header(AUTHORIZATION, format!("Bearer {token}"));
+            let request = request.body(Bytes::new()).unwrap();
+            let call = Call::parse(request.method(), request.uri()).unwrap();
+            proxy.write(&call, request).await.unwrap();
+            assert_eq!((*locked(&patches), proxy.traffic().life.injection), expected, "{token}");
+        }
+    }
 }

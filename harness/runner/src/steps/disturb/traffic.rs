@@ -44,8 +44,18 @@ pub struct LifeTraffic {
     pub versions: BTreeSet<String>,
     /// The write at which to inject a fault, and that fault.
     pub fault: Option<(WriteId, WriteFault)>,
-    /// True once the fault of this life has taken effect.
-    pub is_injected: bool,
+    pub injection: Injection,
+}
+
+/// Whether the fault of a life has taken effect.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Injection {
+    #[default]
+    Pending,
+    Done,
+    /// The write succeeded after the conflicting change, so it has no resourceVersion. The request
+    /// does not show that if it is in Protobuf.
+    Overwritten,
 }
 
 impl LifeTraffic {
@@ -65,7 +75,7 @@ impl LifeTraffic {
 
     /// Returns the fault that is waiting for this write.
     pub fn fault_at(&self, call: &Call) -> Option<WriteFault> {
-        let (id, fault) = self.fault.as_ref().filter(|_| !self.is_injected)?;
+        let (id, fault) = self.fault.as_ref().filter(|_| self.injection == Injection::Pending)?;
         (*id == self.next_id(call)).then_some(*fault)
     }
 

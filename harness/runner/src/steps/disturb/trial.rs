@@ -16,13 +16,21 @@ use super::compare::{Difference, differences};
 use super::error::DisturbError;
 use super::life::Lives;
 use super::state::State;
+use super::traffic::Injection;
+
+/// The third life repeats the second, if the first ended too early to show the same.
+const MAX_LIVES: usize = 3;
 
 pub enum Outcome {
     Passed,
-    /// Only the repetition, with its longer wait, passed.
-    PassedOnRepetition,
+    /// Only the repetition, with its longer wait, passed. With the difference before it.
+    PassedOnRepetition(String),
     Failed(OperatorBug),
-    /// The operator did not send the write, or the API server saw no conflict.
+    /// The first life was wrong, and its repetition must wait for retries. Run the trial again.
+    Postponed,
+    /// The API server accepted the write after the conflicting change.
+    CannotConflict,
+    /// The operator did not send the write.
     NotInjected,
     /// With the reason.
     Undecided(String),
@@ -35,59 +43,85 @@ struct WrongState {
     idle: Duration,
 }
 
-pub async fn run(
-    lives: &mut Lives<'_>,
-    baseline: &Baseline,
-    case: &Case,
-) -> Result<Outcome, DisturbError> {
-    match decide(lives, baseline, case).await {
-        Err(error @ (DisturbError::Unsettled { .. } | DisturbError::Rejected { .. })) => {
-            Ok(Outcome::Undecided(error.to_string()))
+pub struct Trial<'a> {
+    pub case: &'a Case,
+    /// The number of lives so far.
+    lives: usize,
+    suspicion: Option<WrongState>,
+}
+
+impl<'a> Trial<'a> {
+    pub const fn new(case: &'a Case) -> Self {
+        Self { case, lives: 0, suspicion: None }
+    }
+
+    /// Returns the first difference of the wrong state that is yet to be repeated.
+    pub fn suspicion(&self) -> Option<&str> {
+        Some(&self.suspicion.as_ref()?.differences.first()?.text)
+    }
+
+    pub async fn run(
+        &mut self,
+        lives: &mut Lives<'_>,
+        baseline: &Baseline,
+    ) -> Result<Outcome, DisturbError> {
+        match self.decide(lives, baseline).await {
+            Err(error @ (DisturbError::Unsettled { .. } | DisturbError::Rejected { .. })) => {
+                Ok(Outcome::Undecided(error.to_string()))
+            }
+            outcome => outcome,
         }
-        outcome => outcome,
+    }
+
+    async fn decide(
+        &mut self,
+        lives: &mut Lives<'_>,
+        baseline: &Baseline,
+    ) -> Result<Outcome, DisturbError> {
+        let Case { name, title, fault } = self.case;
+        while self.lives < MAX_LIVES {
+            let is_repetition = self.lives > 0;
+            self.lives += 1;
+            let wrong = live(lives, baseline, fault, is_repetition).await?;
+            let injection = lives.proxy().traffic().life.injection;
+            let wrong = match (wrong, injection, self.suspicion()) {
+                (None, Injection::Pending, None) => return Ok(Outcome::NotInjected),
+                (None, Injection::Overwritten, None) => return Ok(Outcome::CannotConflict),
+                (None, Injection::Done, None) => return Ok(Outcome::Passed),
+                (None, Injection::Pending, Some(_)) => continue,
+                (None, _, Some(seen)) => return Ok(Outcome::PassedOnRepetition(seen.to_owned())),
+                (Some(wrong), Injection::Pending, _) if is_repetition => {
+                    let text = &wrong.differences[0].text;
+                    return Ok(Outcome::Undecided(format!("{text}, even before the fault")));
+                }
+                (Some(_), Injection::Pending, _) => continue,
+                (Some(wrong), ..) => wrong,
+            };
+            let before = self.suspicion.take().filter(|before| before.phase == wrong.phase);
+            let before = before.map(|before| before.differences).unwrap_or_default();
+            let is_repeated =
+                |one: &&Difference| before.iter().any(|other| other.place == one.place);
+            let texts: Vec<_> =
+                wrong.differences.iter().filter(is_repeated).map(|one| one.text.clone()).collect();
+            if !texts.is_empty() {
+                let WrongState { phase, state, idle, .. } = &wrong;
+                let found = bug((name, title), &texts, *phase, *idle, state, &lives.name());
+                return Ok(Outcome::Failed(found));
+            }
+            let is_slow = !is_repetition && is_unfinished(&wrong.state, &wrong.differences);
+            self.suspicion = Some(wrong);
+            if is_slow {
+                return Ok(Outcome::Postponed);
+            }
+        }
+        Ok(Outcome::Undecided("each repetition had another result".to_owned()))
     }
 }
 
-async fn decide(
-    lives: &mut Lives<'_>,
-    baseline: &Baseline,
-    case: &Case,
-) -> Result<Outcome, DisturbError> {
-    let mut suspicion: Option<WrongState> = None;
-    // The third life repeats the second, if the first ended too early to show the same.
-    for attempt in 0..3 {
-        let wrong = live(lives, baseline, &case.fault, attempt > 0).await?;
-        let is_injected = lives.proxy().traffic().life.is_injected;
-        let wrong = match (wrong, is_injected) {
-            (None, false) if suspicion.is_none() => return Ok(Outcome::NotInjected),
-            (None, true) if suspicion.is_none() => return Ok(Outcome::Passed),
-            (None, true) => return Ok(Outcome::PassedOnRepetition),
-            (Some(wrong), false) if attempt > 0 => {
-                let text = &wrong.differences[0].text;
-                return Ok(Outcome::Undecided(format!("{text}, even before the fault")));
-            }
-            (_, false) => continue,
-            (Some(wrong), true) => wrong,
-        };
-        let before = suspicion.filter(|before| before.phase == wrong.phase);
-        let before = before.map(|before| before.differences).unwrap_or_default();
-        let is_repeated = |one: &&Difference| before.iter().any(|other| other.place == one.place);
-        let texts: Vec<_> =
-            wrong.differences.iter().filter(is_repeated).map(|one| one.text.clone()).collect();
-        if !texts.is_empty() {
-            let (case, name) = ((case.name.as_str(), case.title.as_str()), lives.name());
-            return Ok(Outcome::Failed(bug(
-                case,
-                &texts,
-                wrong.phase,
-                wrong.idle,
-                &wrong.state,
-                &name,
-            )));
-        }
-        suspicion = Some(wrong);
-    }
-    Ok(Outcome::Undecided("each repetition had another result".to_owned()))
+/// Whether the object itself is not as expected, so that the operator may still retry.
+fn is_unfinished(state: &State, differences: &[Difference]) -> bool {
+    let kind = state.parent.as_ref().map(|parent| parent.kind.as_str());
+    differences.iter().any(|one| one.place.split('.').next() == kind)
 }
 
 /// Runs a life until its first wrong state.
@@ -113,14 +147,12 @@ async fn live(
         let proxy = std::sync::Arc::clone(&lives.operator.proxy);
         let wait = |state: &State, is_disturbed: bool| {
             let different = compare(state);
-            let kind = state.parent.as_ref().map(|parent| parent.kind.as_str());
-            let is_unfinished = different.iter().any(|one| one.place.split('.').next() == kind);
             match different.is_empty() {
                 _ if proxy.held_resource().is_some() => waits.reaction,
                 true if is_disturbed => waits.reaction,
                 true => waits.expected,
                 false if !is_repetition => waits.quiet,
-                false if is_unfinished => waits.retry,
+                false if is_unfinished(state, &different) => waits.retry,
                 false => waits.confirmation,
             }
         };
@@ -133,7 +165,7 @@ async fn live(
                 continue;
             }
             if skips {
-                proxy.traffic().life.is_injected = true;
+                proxy.traffic().life.injection = Injection::Done;
                 proxy.traffic().listed.remove(&resource);
                 proxy.expire_watches();
             }

@@ -27,8 +27,10 @@ pub struct Disturb {
     pub only: Vec<String>,
     /// Maximum number of cases.
     pub max_cases: u32,
-    /// No case starts after this time.
-    pub start_within: Span,
+    /// No case starts after this time [default: 20 s for each write of the operator, from 200 s to
+    /// 15 min].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub start_within: Option<Span>,
     /// The operator has finished when it is idle and no object changes for this time.
     pub quiet: Span,
     /// The longest pause of the operator before it retries. kab waits this long before it reports
@@ -46,7 +48,7 @@ impl Default for Disturb {
         Self {
             only: Vec::new(),
             max_cases: 100,
-            start_within: Duration::from_secs(200).into(),
+            start_within: None,
             quiet: Duration::from_secs(4).into(),
             // kopf retries a failed handler after 60 s.
             retries_within: Duration::from_secs(65).into(),
@@ -59,6 +61,13 @@ impl Default for Disturb {
 impl Disturb {
     /// The name of the life without a fault.
     pub const UNDISTURBED: &str = "undisturbed";
+
+    /// Returns the time after which no case starts, for an operator with this many `writes`.
+    pub fn time_limit(&self, writes: usize) -> Duration {
+        // A write has up to four cases, which take about 3 s each.
+        let default = Duration::from_secs((writes as u64).saturating_mul(20).clamp(200, 900));
+        self.start_within.map_or(default, Span::duration)
+    }
 }
 
 fn is_case(name: &str) -> bool {
@@ -102,12 +111,11 @@ impl Action for Disturb {
     }
 
     fn cost(&self) -> Cost {
-        let (all, quiet) = (self.start_within.duration(), self.quiet.duration());
         // The undisturbed lives, or one case with its repetition.
-        let lives = quiet.saturating_mul(8);
-        let expected = if self.only.is_empty() { lives.max(all / 2) } else { lives };
+        let lives = self.quiet.duration().saturating_mul(8);
+        let expected = if self.only.is_empty() { lives.max(self.time_limit(0) / 2) } else { lives };
         let last_case = lives.saturating_add(self.retries_within.duration());
-        Cost::between(expected, all.saturating_add(last_case))
+        Cost::between(expected, self.time_limit(usize::MAX).saturating_add(last_case))
     }
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {

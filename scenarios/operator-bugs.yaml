@@ -25,8 +25,10 @@ spec:
       statement: The operator cleans up after a delete, and reaches the same state after each tested fault.
       otherwise: The operator leaves objects in a wrong state.
       problem: refuted
-      # A case that did not run may hide a bug.
-      needs: [life.writes > 0, life.undisturbedBugs + life.failed > 0 || life.leftOut == 0]
-      confirmed: life.undisturbedBugs == 0 && life.cases > 0 && life.failed == 0 && life.undecided == 0
+      needs: [life.writes > 0]
+      # What kab did not run or compare may hide a bug.
+      confirmed: >-
+        life.cases > 0 && life.undisturbedBugs + life.failed == 0 &&
+        life.undecided + life.leftOut + life.varyingKinds == 0
       refuted: life.undisturbedBugs > 0 || life.failed > 0
       expect: { bare: confirmed }

@@ -28,6 +28,8 @@ spec:
       disturb: { quiet: 250ms, retriesWithin: 2s, startWithin: 1h, only: [kill-1, lost-3] }
     - name: replace
       disturb: { quiet: 300ms, startWithin: 1h, only: [conflict-4] }
+    - name: erratic
+      disturb: { quiet: 250ms, only: [undisturbed] }
     - name: requests
       audit: {}
     # Last, because the garbage collector needs up to 30 s to notice the CRD.
@@ -39,3 +41,7 @@ spec:
       needs: [good.cases == 4, owner.cases == 1, requests.unrestricted]
       confirmed: good.failed + owner.failed + replace.cases + replace.leftOut == 0
       refuted: good.failed + owner.failed > 0
+    - id: varying-kinds-are-counted
+      statement: Only the erratic variant has a varying number of children.
+      confirmed: erratic.varyingKinds == 1 && good.varyingKinds == 0
+      refuted: erratic.varyingKinds != 1 || good.varyingKinds > 0

@@ -29,7 +29,8 @@ fn planted_bugs_are_named_and_correct_operators_pass() {
         "once: Killed after write 1 (patch Coupon): status.phase of the Coupon is missing",
     ];
     assert_eq!(found.collect::<Vec<_>>(), expected, "{}", ended.stderr);
-    assert_eq!(record.verdicts[0].verdict, Verdict::Confirmed, "{}", ended.stderr);
+    let verdicts: Vec<_> = record.verdicts.iter().map(|one| one.verdict).collect();
+    assert_eq!(verdicts, [Verdict::Confirmed; 2], "{}", ended.stderr);
     assert!(ended.stderr.contains("the limit `maxCases`: kill-3."), "{}", ended.stderr);
     assert!(ended.stderr.contains("conflict-4 does not apply"), "{}", ended.stderr);
 

@@ -13,6 +13,8 @@ pub struct DisturbResults {
     pub updated: bool,
     /// Bugs that show without a fault.
     pub undisturbed_bugs: usize,
+    /// Kinds whose number of objects differs between undisturbed lives. They are not compared.
+    pub varying_kinds: usize,
     /// Cases that passed or failed.
     pub cases: usize,
     /// Cases that ended in a wrong state.

@@ -72,8 +72,10 @@ async fn check_objects(
     let created = object.create(operator.condition(), operator.timeout()).await;
     object.delete().await?;
     created?;
-    // A finalizer that stays is a finding for the steps.
-    if !object.await_deleted(operator.timeout()).await? {
+    // A finalizer that stays is a finding for the steps. `disturb` waits for it anyway, and is not
+    // affected by this object.
+    let is_disturbed = spec.steps.first().is_some_and(|step| matches!(step.verb, Verb::Disturb(_)));
+    if !is_disturbed && !object.await_deleted(operator.timeout()).await? {
         recorder.warn(TestObjectError::NotDeleted.to_string());
     }
     Ok(())

@@ -101,15 +101,14 @@ async fn test(
     let baseline = baseline::record(lives, &Ignored(step.ignore.iter().cloned().collect())).await?;
     print_writes(&baseline.writes, recorder);
     baseline.bugs.iter().for_each(|bug| recorder.notice(&format!("bug: {}", bug.title)));
-    let updated = lives.bodies.patch.is_some();
     let mut results = DisturbResults {
         writes: baseline.writes.len(),
-        updated,
+        updated: lives.bodies.patch.is_some(),
         undisturbed_bugs: baseline.bugs.len(),
         bugs: baseline.bugs.clone(),
-        gaps: baseline_gaps(&baseline, step, updated),
         ..DisturbResults::default()
     };
+    note_gaps(lives.step, step, &baseline, &mut results);
     let cases = selected_cases(step, &baseline, lives)?;
     let until = started.plus(step.time_limit(results.writes));
     let limits = Limits { max_cases: step.max_cases, until };
@@ -151,9 +150,10 @@ fn selected_cases(
     Ok(cases)
 }
 
-fn baseline_gaps(baseline: &Baseline, step: &Disturb, updated: bool) -> Vec<String> {
-    let mut gaps = Vec::new();
-    if !updated {
+/// Adds to `results` what the baseline cannot show.
+fn note_gaps(name: &str, step: &Disturb, baseline: &Baseline, results: &mut DisturbResults) {
+    let gaps = &mut results.gaps;
+    if !results.updated {
         let why = match &baseline.rejected_update {
             Some(message) => format!("the API server rejected the update ({message})"),
             None => "the template has only fixed values".to_owned(),
@@ -163,9 +163,16 @@ fn baseline_gaps(baseline: &Baseline, step: &Disturb, updated: bool) -> Vec<Stri
         ));
     }
     let varying = baseline.ignored.0.iter().filter(|place| !step.ignore.contains(place));
-    let varying = varying.cloned().collect::<Vec<_>>().join(", ");
-    if !varying.is_empty() {
-        gaps.push(format!("Not compared, because they also vary without a fault: {varying}."));
+    let (fields, kinds): (Vec<_>, Vec<_>) = varying.cloned().partition(|place| place.contains('.'));
+    if !fields.is_empty() {
+        let fields = fields.join(", ");
+        gaps.push(format!("Not compared, because they also vary without a fault: {fields}."));
     }
-    gaps
+    results.varying_kinds = kinds.len();
+    gaps.extend(kinds.iter().map(|kind| {
+        format!(
+            "The number of {kind} objects varies without a fault, so kab cannot find duplicates. If \
+             that is intended, add `--set 'steps.{name}.disturb.ignore=[{kind}]'`."
+        )
+    }));
 }

@@ -84,6 +84,7 @@ const RESULTS: Kind = Group(&[
     ("writes", Int),
     ("updated", Bool),
     ("undisturbedBugs", Int),
+    ("varyingKinds", Int),
     ("cases", Int),
     ("failed", Int),
     ("undecided", Int),

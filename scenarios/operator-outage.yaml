@@ -35,14 +35,6 @@ spec:
       wait: { until: delivered, atMost: 3m }
 
   claims:
-    - id: objects-can-be-created-at-once
-      statement: After an outage of the API server, objects can be created at once.
-      otherwise: After an outage, the API server rejects new objects for some time, because the operator's webhook does not respond.
-      problem: refuted
-      needs: [write.ops.sent >= 290]
-      confirmed: write.ops.ok == write.ops.sent
-      refuted: write.ops.ok < write.ops.sent
-
     - id: work-continues-after-an-outage
       statement: After an outage of the API server, the operator reconciles earlier and new objects.
       otherwise: After an outage of the API server, the operator never reconciles some objects.
@@ -50,3 +42,11 @@ spec:
       needs: [fill.delivery.expected == 100, write.delivery.expected >= 40]
       confirmed: fill.delivery.lost == 0 && write.delivery.lost == 0
       refuted: fill.delivery.lost > 0 || write.delivery.lost > 0
+
+    - id: objects-can-be-created-at-once
+      statement: After an outage of the API server, objects can be created at once.
+      otherwise: After an outage, the API server rejects new objects for some time, because the operator's webhook does not respond.
+      problem: refuted
+      needs: [write.ops.sent >= 290]
+      confirmed: write.ops.ok == write.ops.sent
+      refuted: write.ops.ok < write.ops.sent

@@ -42,14 +42,6 @@ spec:
       audit: { since: back }
 
   claims:
-    - id: objects-can-be-created-meanwhile
-      statement: While the operator is down, objects can be created.
-      otherwise: While the operator is down, the API server rejects new objects, because its webhook does not respond.
-      problem: refuted
-      needs: [missed.ops.sent >= 19]
-      confirmed: missed.ops.ok >= 19
-      refuted: missed.ops.ok == 0
-
     - id: missed-objects-are-reconciled
       statement: After a crash, the operator reconciles all objects that were created since.
       otherwise: After a crash, the operator never reconciles some objects that were created since.
@@ -58,15 +50,25 @@ spec:
       confirmed: recover.missing == 0
       refuted: recover.missing > 0
 
+    - id: objects-can-be-created-meanwhile
+      statement: While the operator is down, objects can be created.
+      otherwise: While the operator is down, the API server rejects new objects, because its webhook does not respond.
+      problem: refuted
+      needs: [missed.ops.sent >= 19]
+      confirmed: missed.ops.ok >= 19
+      refuted: missed.ops.ok == 0
+
     - id: work-is-not-repeated
       statement: After a crash, the operator writes only for the new objects.
       otherwise: After a crash, the operator writes again for objects that it had reconciled before.
       problem: refuted
       needs: [before.writes >= 200, later.ops.ok == 5]
       # Writes per new object, against writes per object before.
-      confirmed: after.writes * 200 <= 2 * (missed.ops.ok + later.ops.ok) * before.writes
-      refuted: after.writes * 200 > 2 * (missed.ops.ok + later.ops.ok) * before.writes
-      threshold: Twice as many writes for each new object as for each earlier one.
+      confirmed: (after.writes - 50) * 200 <= 2 * (missed.ops.ok + later.ops.ok) * before.writes
+      refuted: (after.writes - 50) * 200 > 2 * (missed.ops.ok + later.ops.ok) * before.writes
+      threshold: >-
+        Twice as many writes for each new object as for each earlier one, and 50 for the start, such
+        as for certificates.
 
     - id: objects-are-reconciled-before-the-crash
       control: true

@@ -45,14 +45,6 @@ spec:
       audit: {}
 
   claims:
-    - id: the-operator-keeps-running
-      statement: The operator keeps running with this many objects.
-      otherwise: The operator exits with this many objects. See the end of its log.
-      problem: refuted
-      needs: [fill.ops.ok > 0]
-      confirmed: died.operator == 0
-      refuted: died.operator > 0
-
     - id: new-objects-are-reconciled-in-time
       statement: The operator reconciles 99 % of the new objects within 5 s.
       otherwise: The operator takes more than 5 s for some of the new objects, or never reconciles them.
@@ -62,6 +54,14 @@ spec:
       # On a busy machine, a fast operator is slow, too.
       refuted: host.backgroundCores < 0.3 && (write.delivery.lost > 0 || write.delivery.lag.p99 > duration("5s"))
       threshold: 5 s is short enough for a person who waits for the result of `kubectl apply`.
+
+    - id: the-operator-keeps-running
+      statement: The operator keeps running with this many objects.
+      otherwise: The operator exits with this many objects. See the end of its log.
+      problem: refuted
+      needs: [fill.ops.ok > 0]
+      confirmed: died.operator == 0
+      refuted: died.operator > 0
 
     - id: existing-objects-are-reconciled
       statement: The operator reconciles all existing objects within 10 minutes.

@@ -51,6 +51,11 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
             "the CRD defines no field of `spec`: an API server would store objects without one"
         );
     }
+    if args.operator.is_some() && !draft.changes_spec {
+        anstream::eprintln!(
+            "kab found no field of `spec` to change; to test updates, write a change in `entity.patch`"
+        );
+    }
     for field in &draft.unknown {
         anstream::eprintln!("replace the value of `{field}`: the CRD has a pattern for it");
     }

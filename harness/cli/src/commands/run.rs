@@ -1,5 +1,7 @@
 //! `kab run`: loads a scenario, applies the options, and runs its plan. Suites are passed on to [`suite`].
 
+use std::env;
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use kab_evidence::clock::ClockAnchor;
@@ -17,7 +19,10 @@ use crate::exit::{Exit, Failure, OrExit};
 pub fn run(args: &Run) -> Result<Exit, Failure> {
     let mut args = args.clone();
     if let Some(file) = &args.operator {
-        args.set.splice(0..0, operator_overrides(file, args.dry_run).or_exit(Exit::Usage)?);
+        // `--set` can replace the command.
+        let runs_its_command =
+            !args.dry_run && !args.set.iter().any(|set| set.starts_with("operator"));
+        args.set.splice(0..0, operator_overrides(file, runs_its_command).or_exit(Exit::Usage)?);
     }
     args.set.extend(args.cluster.sets()?);
     args.set.extend(args.servers.sets());
@@ -45,7 +50,7 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
 }
 
 /// Returns the `--set` arguments that copy the operator and its CRD from the scenario or project `file`.
-fn operator_overrides(file: &str, dry_run: bool) -> anyhow::Result<[String; 2]> {
+fn operator_overrides(file: &str, runs_its_command: bool) -> anyhow::Result<[String; 2]> {
     let loaded = match Path::new(file).is_dir() {
         true => {
             let (text, path) = super::init::scenario_for_project(Path::new(file))?;
@@ -54,23 +59,44 @@ fn operator_overrides(file: &str, dry_run: bool) -> anyhow::Result<[String; 2]> 
         }
         false => kab_scenario::load(file, &[]),
     };
-    let loaded =
-        loaded.map_err(|problems| anyhow::anyhow!("{}", problems.render(problem_style())))?;
+    let loaded = loaded.map_err(|problems| {
+        let problems = problems.render(problem_style());
+        anyhow::anyhow!(
+            "`--operator` needs a project's folder, or a valid scenario from `kab init CRD --operator \
+             COMMAND`:\n{problems}"
+        )
+    })?;
     let spec = loaded.scenario.spec;
     let (Some(entity), Some(operator)) = (&spec.entity, &spec.operator) else {
         anyhow::bail!("{file} has no `operator`; write one with `kab init CRD --operator COMMAND`");
     };
     // Otherwise each scenario of a suite would start a cluster to find that out.
-    let program = operator.command.first().filter(|path| path.contains('/') && !path.contains('{'));
-    if let Some(missing) = program.filter(|path| !dry_run && !Path::new(path).exists()) {
-        anyhow::bail!(
-            "the operator's binary {missing} does not exist; build it, or name another command with \
-             `kab init --operator COMMAND`"
-        );
+    if runs_its_command && !operator.env.contains_key("PATH") {
+        operator.command.iter().take(1).try_for_each(|program| check_program(program))?;
     }
     let operator =
         kab_scenario::model::Operator { source: Some(file.to_owned()), ..operator.clone() };
     Ok([format!("entity={}", json!(entity)), format!("operator={}", json!(operator))])
+}
+
+/// Checks that the first word of `operator.command` can be executed.
+fn check_program(program: &str) -> anyhow::Result<()> {
+    let is_executable = |path: &Path| {
+        path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+    };
+    let folders = env::var_os("PATH").unwrap_or_default();
+    let is_on_path =
+        || env::split_paths(&folders).any(|folder| is_executable(&folder.join(program)));
+    let path = Path::new(program);
+    let problem = match program.contains('/') {
+        // A placeholder.
+        _ if program.contains('{') => return Ok(()),
+        true if !path.exists() => "does not exist; build it, or correct `operator.command`",
+        true if !is_executable(path) => "is not an executable file; use `chmod +x`",
+        false if !is_on_path() => "is not on PATH; write its path, and variables in `operator.env`",
+        _ => return Ok(()),
+    };
+    anyhow::bail!("the operator's binary {program} {problem}")
 }
 
 /// Loads and plans the scenario. If it is invalid, prints the errors and returns `None`.
@@ -84,4 +110,19 @@ fn load_and_plan(args: &Run) -> Result<Option<(Loaded, Plan)>, Failure> {
         kab_runner::check_cluster(&cell.spec.cluster).or_exit(Exit::Usage)?;
     }
     Ok(Some((loaded, plan)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_program_must_exist_and_be_executable() {
+        for program in ["sh", "/bin/sh", "{kab}"] {
+            check_program(program).unwrap();
+        }
+        for (program, why) in [("./no", "not exist"), ("./Cargo.toml", "chmod"), ("A=1", "PATH")] {
+            assert!(check_program(program).unwrap_err().to_string().contains(why), "{program}");
+        }
+    }
 }

@@ -35,6 +35,8 @@ pub struct Draft {
     pub broken_rules: Vec<String>,
     /// Whether the template is a copy of a sample.
     pub from_sample: bool,
+    /// Whether a patch changes `spec`, so that an operator has work to do.
+    pub changes_spec: bool,
     /// False if the CRD makes the API server prune all fields of `spec`.
     pub has_spec: bool,
 }
@@ -91,7 +93,9 @@ pub fn draft(
         None => template::generate(schema),
     };
     let mut templates = indented(&object);
-    if let Some(patch) = operator.and_then(|_| template::patch(schema, &object)) {
+    let patch = operator.and_then(|_| template::patch(schema, &object));
+    let changes_spec = patch.is_some() || template::has_changing_text(&object);
+    if let Some(patch) = patch {
         templates += &format!(
             "    patch: # a change that the operator must reconcile\n{}",
             indented(&patch)
@@ -133,7 +137,15 @@ pub fn draft(
     }
     let steps = if operator.is_some() { WITH_OPERATOR } else { WITHOUT_OPERATOR };
     let text = filled(&[SCENARIO, steps].concat(), &values);
-    Ok(Draft { name, text, unknown, broken_rules, from_sample: sample.is_some(), has_spec })
+    Ok(Draft {
+        name,
+        text,
+        unknown,
+        broken_rules,
+        from_sample: sample.is_some(),
+        changes_spec,
+        has_spec,
+    })
 }
 
 /// Replaces each placeholder in `text`, but none in the values: `WATCH_NAMESPACE` contains `NAME`.

@@ -73,11 +73,16 @@ pub fn from_sample(schema: &Value, sample: &Value) -> Template {
 /// write. Otherwise an update would give an operator nothing to do.
 pub fn patch(schema: &Value, template: &Value) -> Option<Value> {
     let (schema, fields) = (&schema["properties"]["spec"], template["spec"].as_object()?);
-    if fields.values().any(|value| value == "{text}") {
+    if has_changing_text(template) {
         return None;
     }
     let (name, value) = increased_field(schema, fields)?;
     Some(json!({ "spec": { name: value } }))
+}
+
+/// Whether a field of `spec` has another text in each write.
+pub fn has_changing_text(template: &Value) -> bool {
+    template["spec"].as_object().is_some_and(|spec| spec.values().any(|value| value == "{text}"))
 }
 
 /// Returns one of `fields` with a higher number in it. A number at the top is the likeliest to
@@ -304,6 +309,8 @@ mod tests {
         };
         assert_eq!(patch(json!({})), Some(json!({ "spec": { "size": 2 } })));
         assert_eq!(patch(json!({ "maximum": 1 })), None);
+        assert!(!has_changing_text(&found));
+        assert!(has_changing_text(&json!({ "spec": { "note": "{text}" } })));
         assert_eq!(
             patch(json!({ "x-kubernetes-validations": [{ "rule": "self == oldSelf" }] })),
             None

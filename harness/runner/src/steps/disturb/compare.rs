@@ -26,6 +26,11 @@ impl Ignored {
         let mut rests = self.0.iter().filter_map(|ignored| place.strip_prefix(ignored));
         rests.any(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
     }
+
+    /// Whether it covers any field of `object`.
+    pub fn applies_to(&self, object: &Object) -> bool {
+        object.fields.keys().any(|path| self.covers(&format!("{}.{path}", object.kind)))
+    }
 }
 
 /// Returns how `found` differs from `expected`: first numbers of objects, and metadata last.
@@ -136,6 +141,13 @@ mod tests {
         let later = |generations| job("life-2", generations, "2031-01-01T00:00:00Z", ["B", "A"]);
         assert!(texts(&later((3, 3)), &expected, &[]).is_empty());
         assert!(texts(&later((3, 2)), &expected, &[])[0].contains("is out of date"));
+    }
+
+    #[test]
+    fn a_misspelled_place_applies_to_no_object() {
+        let map = state("-", &[json!({ "kind": "Map", "data": { "key": 1 } })]);
+        let applies = |place: &str| Ignored([place.to_owned()].into()).applies_to(&map.children[0]);
+        assert_eq!(["Map", "Map.data", "map", "Map.dat"].map(applies), [true, true, false, false]);
     }
 
     #[test]

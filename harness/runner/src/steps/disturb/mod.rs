@@ -45,6 +45,7 @@ use self::listener::Listener;
 use self::process::ProxiedOperator;
 use self::proxy::Proxy;
 use self::queue::Limits;
+use self::state::State;
 use super::StepError;
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
@@ -110,6 +111,9 @@ async fn test(
     };
     note_gaps(lives.step, step, &baseline, &mut results);
     let cases = selected_cases(step, &baseline, lives)?;
+    if !step.only.is_empty() {
+        results.gaps.push(format!("kab ran only these cases: {}.", step.only.join(", ")));
+    }
     let until = started.plus(step.time_limit(results.writes));
     let limits = Limits { max_cases: step.max_cases, until };
     queue::run(&cases, &limits, lives, &baseline, &mut results, recorder).await?;
@@ -161,6 +165,16 @@ fn note_gaps(name: &str, step: &Disturb, baseline: &Baseline, results: &mut Dist
         gaps.push(format!(
             "Updates were not tested: {why}. Write a valid change in `entity.patch`."
         ));
+    }
+    for place in &step.ignore {
+        let ignored = Ignored([place.clone()].into());
+        let mut objects = baseline.states.values().flat_map(State::objects);
+        gaps.push(match objects.any(|object| ignored.applies_to(object)) {
+            true => format!("Not compared, because it is in `ignore`: {place}."),
+            false => {
+                format!("`ignore` has {place}, but the undisturbed life has no such kind or field.")
+            }
+        });
     }
     let varying = baseline.ignored.0.iter().filter(|place| !step.ignore.contains(place));
     let (fields, kinds): (Vec<_>, Vec<_>) = varying.cloned().partition(|place| place.contains('.'));

@@ -1,10 +1,10 @@
 //! `kab run`: loads a scenario, applies the options, and runs its plan. Suites are passed on to [`suite`].
 
 use std::env;
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use kab_evidence::clock::ClockAnchor;
+use kab_lab::assets::{is_executable, on_path};
 use kab_scenario::suite::PREFIX;
 use kab_scenario::{Loaded, Plan};
 use serde_json::json;
@@ -81,12 +81,7 @@ fn operator_overrides(file: &str, runs_its_command: bool) -> anyhow::Result<[Str
 
 /// Checks that the first word of `operator.command` can be executed.
 fn check_program(program: &str) -> anyhow::Result<()> {
-    let is_executable = |path: &Path| {
-        path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
-    };
-    let folders = env::var_os("PATH").unwrap_or_default();
-    let is_on_path =
-        || env::split_paths(&folders).any(|folder| is_executable(&folder.join(program)));
+    let is_on_path = || on_path(program, &env::var_os("PATH").unwrap_or_default()).is_some();
     let path = Path::new(program);
     let problem = match program.contains('/') {
         // A placeholder.

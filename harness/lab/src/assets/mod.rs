@@ -32,7 +32,7 @@ pub use min_version::Feature;
 pub use mirrors::Mirrors;
 pub use pins::{NATS_VERSION, RELEASES, Release};
 pub use postgres::POSTGRES_VERSION;
-pub use probe::Unusable;
+pub use probe::{Unusable, is_executable, on_path};
 pub use server_finder::{PostgresPrograms, ServerError, ServerFinder};
 pub use servers::ServerPrograms;
 

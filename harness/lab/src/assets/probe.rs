@@ -31,12 +31,13 @@ pub enum Unusable {
     Io(#[from] std::io::Error),
 }
 
-pub(crate) fn is_executable(file: &Path) -> bool {
+/// Whether `file` is a regular file with an execute permission.
+pub fn is_executable(file: &Path) -> bool {
     file.metadata().is_ok_and(|found| found.is_file() && found.permissions().mode() & 0o111 != 0)
 }
 
 /// Returns the first executable called `name` in `search_path`.
-pub(crate) fn on_path(name: &str, search_path: &OsStr) -> Option<PathBuf> {
+pub fn on_path(name: &str, search_path: &OsStr) -> Option<PathBuf> {
     std::env::split_paths(search_path)
         .map(|folder| folder.join(name))
         .find(|file| is_executable(file))

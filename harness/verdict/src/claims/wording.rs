@@ -6,7 +6,7 @@ use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::watch::{EventCounts, Watch, WatchedGroup};
 use crate::values::value::{grouped, pluralised};
 
-/// A longer condition would hide the numbers of its sentence. The report shows it with its step.
+/// A longer condition would hide the numbers of its sentence. `record.json` has all of it.
 const MAX_CONDITION_BYTES: usize = 80;
 
 /// Describes the measurement at `path` as part of a sentence. Returns `None` if it has no value or

@@ -4,25 +4,29 @@
 run-scenario NAME *ARGS:
     cargo kab run {{NAME}} {{ARGS}}
 
-# Everything that must pass.
+# Run the tests that need no server and no download.
+test-fast *ARGS:
+    cargo test-fast {{ARGS}}
+
+# Run those, and the tests with real servers.
 test *ARGS:
     cargo test --workspace {{ARGS}}
 
-# Formatting, lints, licences and sources of dependencies.
+# Check formatting, lints, and the licences and sources of dependencies.
 lint:
     cargo fmt --all --check
     cargo clippy --workspace --all-targets -- -D warnings
     cargo deny check bans licenses sources
 
-# The engine beside other load tools, on one server of the lab's.
+# Compare kab's load generator with other load tools on one server.
 bench *ARGS:
     cargo kab bench {{ARGS}}
 
-# Where time goes within kab.
+# Measure single functions of kab with criterion.
 microbench *ARGS:
     cargo bench --package kab-benches {{ARGS}}
 
-# Whether what the engine reports is true, and how far it goes here.
+# Check kab's measurements against known answers, and find its highest load rate.
 calibrate *ARGS:
     cargo kab calibrate {{ARGS}}
 

@@ -2,6 +2,9 @@
 //! even on a busy machine; `kab calibrate` checks the timing.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
+#[path = "../../cli/tests/common/undecided.rs"]
+mod undecided;
+
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::num::NonZeroU32;
@@ -79,12 +82,13 @@ async fn checks_fail_if_the_server_has_another_script() {
     assert_eq!(check::percentiles(&plan, &observed, lasts, 10).status, Status::Fail);
 }
 
-#[tokio::test]
-async fn an_open_loop_shows_a_stall_that_a_closed_one_hides() {
+#[test]
+fn an_open_loop_shows_a_stall_that_a_closed_one_hides() {
+    let runtime = tokio::runtime::Runtime::new().unwrap();
     let (at, lasts) = (Duration::from_millis(100), Duration::from_millis(250));
     let stalls = vec![Window { at: at.into(), lasts: lasts.into() }];
     let script = Script { stalls, ..Script::default() };
-    let (plan, open) = run(script.clone(), Transport::Http2).await;
+    let (plan, open) = runtime.block_on(run(script.clone(), Transport::Http2));
     assert_passed(&check::complete(&plan, &open));
     // Counts the operations whose response time includes the end of the stall.
     let delayed = |observed: &Observed| {
@@ -95,15 +99,13 @@ async fn an_open_loop_shows_a_stall_that_a_closed_one_hides() {
     assert!(delayed(&open) >= 100, "{}", delayed(&open));
 
     let load = Load::closed(NonZeroU32::MIN, Duration::from_millis(2), DURATION, Transport::Http2);
-    let mut in_closed_loop = 0;
-    // On a busy machine, the client can miss the whole stall.
-    for _ in 0..10 {
-        let (_, closed) = TrialContext::new(program()).unwrap().run(&script, &load).await.unwrap();
-        in_closed_loop = delayed(&closed);
-        if in_closed_loop > 0 {
-            break;
-        }
-    }
+    let closed_loop = || {
+        let trial = async { TrialContext::new(program()).unwrap().run(&script, &load).await };
+        delayed(&runtime.block_on(trial).unwrap().1)
+    };
+    let missed =
+        |delayed: &usize| (*delayed == 0).then(|| "the client missed the stall".to_owned());
+    let in_closed_loop = undecided::repeat_if_undecided(closed_loop, missed);
     assert_eq!(in_closed_loop, 1);
 }
 

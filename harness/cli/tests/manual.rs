@@ -53,7 +53,7 @@ fn run(sandbox: &Sandbox, scenario: &str, extra_args: &[&str]) {
     let out = sandbox.out();
     let args =
         [&["run", scenario, "--seed", "1", "--out", out.to_str().unwrap()], extra_args].concat();
-    let ended = sandbox.retry_if_late(|| {
+    let ended = sandbox.repeat_if_late(|| {
         let mut kab = sandbox.kab(&args);
         kab.current_dir(sandbox.path());
         KabProcess::start(kab).wait()

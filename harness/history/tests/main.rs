@@ -3,7 +3,9 @@
 // Clippy does not treat test helpers as test code.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-mod agreement;
 mod anomalies;
 mod generated;
 mod support;
+mod with_downloads {
+    mod agreement;
+}

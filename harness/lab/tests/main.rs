@@ -3,8 +3,10 @@
 // Clippy does not treat helper functions as test code.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
 
-mod local;
-mod owner;
 mod process;
-mod servers;
 mod support;
+mod with_servers {
+    mod local;
+    mod owner;
+    mod servers;
+}

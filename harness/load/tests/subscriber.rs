@@ -183,6 +183,9 @@ async fn timed_behaviour_expires_unless_replaced() {
     // The first behaviour's timer must not reset the second behaviour.
     subscriber.set_behaviour(refuse(500), moment).await;
     subscriber.set_behaviour(refuse(503), None).await;
-    tokio::time::sleep(Duration::from_millis(20)).await;
+    // Timers expire in order, so the first has expired when this later one has.
+    let later = Subscriber::start(4, LOCALHOST, dir.path()).await.unwrap();
+    later.set_behaviour(refuse(500), moment).await;
+    while notify(&later, "", "{}").await != 200 {}
     assert_eq!(notify(&subscriber, "", "{}").await, 503);
 }

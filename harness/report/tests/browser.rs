@@ -4,7 +4,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use kab_test_needs::Need;
+use kab_test_needs::needs;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -43,12 +43,12 @@ struct Layout {
     lost: Vec<String>,
 }
 
-pub(crate) fn chromium() -> Option<PathBuf> {
+pub(crate) fn chromium() -> PathBuf {
     let named = std::env::var_os("KAB_CHROMIUM").map(PathBuf::from);
     let path = std::env::var_os("PATH").unwrap_or_default();
     let names = ["chromium", "chromium-browser", "google-chrome"];
     let mut all = std::env::split_paths(&path).flat_map(|dir| names.map(|name| dir.join(name)));
-    Need::Chromium.check(named.or_else(|| all.find(|file| file.is_file())).ok_or("not found"))
+    named.or_else(|| all.find(|file| file.is_file())).expect("Chromium is not installed")
 }
 
 /// Returns the layout of `page` on a phone, and the console's messages.
@@ -93,9 +93,10 @@ pub(crate) fn run_probe<T: DeserializeOwned>(
     (result, console.map(str::to_owned).collect())
 }
 
+#[needs(chromium)]
 #[test]
 fn pages_fit_a_phone_and_load_no_external_resources() {
-    let Some(chromium) = chromium() else { return };
+    let chromium = chromium();
     let dir = tempfile::tempdir().unwrap();
     suite(dir.path());
     let past = copy_fixture("version-2/suite");
@@ -114,9 +115,10 @@ fn pages_fit_a_phone_and_load_no_external_resources() {
     }
 }
 
+#[needs(chromium)]
 #[test]
 fn the_probe_detects_a_broken_page() {
-    let Some(chromium) = chromium() else { return };
+    let chromium = chromium();
     let dir = tempfile::tempdir().unwrap();
     let page = dir.path().join("bad.html");
     let text = r##"<!DOCTYPE html><meta http-equiv="Content-Security-Policy" content="default-src 'none'">

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use kab_test_needs::needs;
 use kab_verdict::cost::{CostModel, Shape, Workload};
 use serde_json::{Value, from_value, json};
 
@@ -25,9 +26,10 @@ const CASES: [(&str, &str, &str); 14] = [
     ("writes=200&subscribers=100000", "No:", "cannot check so large a case"),
 ];
 
+#[needs(chromium)]
 #[test]
 fn every_input_changes_the_decision_and_the_url_keeps_it() {
-    let Some(chromium) = chromium() else { return };
+    let chromium = chromium();
     let sample = json!({"apiVersion": "a/v1", "metadata": {"name": "x", "labels": {"a": "b"}},
         "spec": {"secret": "ä & ö", "items": [{"count": 2}, {"count": null}]}});
     let probe = include_str!("your_case.html")

@@ -1,108 +1,125 @@
-//! Declares what a test needs from the machine, so that no test passes unnoticed by skipping.
+//! `#[needs(kind)]` declares what a test needs from the machine, so that a test that is left out shows as ignored,
+//! with its reason.
 //!
-//! If a need is not met, the test prints a `SKIPPED` line and returns. If `KAB_REQUIRE` lists that need, the test fails
-//! instead. Each CI job lists what it provides.
+//! Rust's test runner cannot ignore a test once it has started, so the attribute decides when the test is compiled.
 
 use std::env;
-use std::fmt::Display;
-use std::io::Write;
+
+use proc_macro::TokenStream;
 
 #[cfg(test)]
 mod tests;
 
-/// Defines [`Need`] from one row per need: variant, name in `KAB_REQUIRE`, and the text that follows "needs".
-macro_rules! needs {
-    ($($variant:ident, $name:literal, $description:literal;)*) => {
-        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-        pub enum Need {
-            $(#[doc = $description] $variant,)*
-        }
-
-        const NAMES: &[&str] = &[$($name),*];
-        const DESCRIPTIONS: &[&str] = &[$($description),*];
-    };
+struct Need {
+    /// The name in the attribute and in `KAB_REQUIRE`.
+    name: &'static str,
+    /// The text that follows "needs".
+    description: &'static str,
+    presence: Presence,
 }
 
-needs! {
-    Root, "root", "root, with the permission to mount";
-    Kind, "kind", "a container engine that runs as root";
-    ServerImages, "server-images", "images of PostgreSQL and NATS (`kind-config/servers-stand-in/build.sh`)";
-    K3sImage, "k3s-image", "an image of k3s (`kind-config/k3s-stand-in/build.sh`)";
-    NoNerdctl, "no-nerdctl", "a machine without a working `nerdctl`";
-    Go, "go", "`go` on `PATH`";
-    Kubectl, "kubectl", "`kubectl` on `PATH`";
-    Chromium, "chromium", "Chromium on `PATH` or in `KAB_CHROMIUM`";
-    DuckDb, "duckdb", "Python with pip, to install DuckDB";
-    Oldest, "oldest", "time to download or build the oldest supported Kubernetes";
-    Kine, "kine", "time to download or build kine";
-    BothSystems, "both-systems", "time to look for each known defect in a second system";
+/// When a test runs although `KAB_REQUIRE` does not list its need.
+enum Presence {
+    /// Never, because the test takes long or changes the machine.
+    OnRequest,
+    /// If one of these commands is on `PATH`.
+    With(&'static [&'static str]),
+    /// Unless this command is on `PATH`.
+    Without(&'static str),
+}
+
+const fn need(name: &'static str, description: &'static str, presence: Presence) -> Need {
+    Need { name, description, presence }
+}
+
+const NEEDS: &[Need] = {
+    use Presence::{OnRequest, With, Without};
+    &[
+        need("go", "`go` on `PATH`", With(&["go"])),
+        need("kubectl", "`kubectl` on `PATH`", With(&["kubectl"])),
+        need(
+            "chromium",
+            "Chromium on `PATH` or in `KAB_CHROMIUM`",
+            With(&["chromium", "chromium-browser", "google-chrome"]),
+        ),
+        need("duckdb", "Python with pip, to install DuckDB", With(&["pip3"])),
+        need("no-nerdctl", "a machine without a working `nerdctl`", Without("nerdctl")),
+        need("root", "root, with the permission to mount", OnRequest),
+        need("kind", "a container engine that runs as root", OnRequest),
+        need(
+            "server-images",
+            "images of PostgreSQL and NATS (`kind-config/servers-stand-in/build.sh`)",
+            OnRequest,
+        ),
+        need("k3s-image", "an image of k3s (`kind-config/k3s-stand-in/build.sh`)", OnRequest),
+        need("oldest", "time to download or build the oldest supported Kubernetes", OnRequest),
+        need("kine", "time to download or build kine", OnRequest),
+        need("both-systems", "time to look for each known defect in a second system", OnRequest),
+    ]
+};
+
+/// Ignores the test below it unless each need is present or required. Write it above `#[test]`, with the names of the
+/// needs as in `KAB_REQUIRE`: `#[needs(root, server-images)]`.
+#[proc_macro_attribute]
+pub fn needs(names: TokenStream, test: TokenStream) -> TokenStream {
+    let names = names.to_string().replace(' ', "");
+    let code = prefix(&names, &|name| env::var(name).ok())
+        .unwrap_or_else(|error| format!("compile_error!({error:?});"));
+    code.parse::<TokenStream>().into_iter().flatten().chain(test).collect()
+}
+
+type Environment<'a> = &'a dyn Fn(&str) -> Option<String>;
+
+/// Returns the code that precedes a test with the needs `names`.
+fn prefix(names: &str, environment: Environment<'_>) -> Result<String, String> {
+    let required = listed(&environment("KAB_REQUIRE").unwrap_or_default())?;
+    let needs = listed(names)?;
+    // `option_env!` makes cargo compile the test again when a variable changes.
+    let variables = needs.iter().map(|need| need.variable());
+    let variables = variables.chain(["KAB_REQUIRE", "KAB_CHROMIUM"].map(str::to_owned));
+    let mut code: String =
+        variables.map(|name| format!("const _: Option<&str> = option_env!({name:?});")).collect();
+    let runs = |need: &&Need| {
+        required.iter().any(|other| other.name == need.name)
+            || environment(&need.variable()).is_some_and(|value| value != "0")
+            || need.is_present(environment)
+    };
+    if let Some(Need { name, description, .. }) = needs.into_iter().find(|need| !runs(need)) {
+        let reason = format!("needs {description}; set KAB_REQUIRE={name} to run it");
+        code += &format!("#[ignore = {reason:?}]");
+    }
+    Ok(code)
+}
+
+fn listed(names: &str) -> Result<Vec<&'static Need>, String> {
+    let find = |name: &str| {
+        NEEDS.iter().find(|need| need.name == name).ok_or_else(|| {
+            let known: Vec<_> = NEEDS.iter().map(|need| need.name).collect();
+            format!("unknown need {name:?} in #[needs] or KAB_REQUIRE; use {known:?}")
+        })
+    };
+    names.split([',', ' ']).filter(|name| !name.is_empty()).map(find).collect()
 }
 
 impl Need {
-    /// Returns what the test has found, or reports the skip with the error as its cause.
-    #[must_use]
-    pub fn check<T>(self, found: Result<T, impl Display>) -> Option<T> {
-        let required = self.is_required();
-        found.map_err(|cause| self.skip(required, &format!(": {cause}"))).ok()
+    /// Returns the name of the variable that requires only this need.
+    fn variable(&self) -> String {
+        format!("KAB_REQUIRE_{}", self.name.to_uppercase().replace('-', "_"))
     }
 
-    /// Returns `met`, and reports the skip if it is false.
-    #[must_use]
-    pub fn is_met(self, met: bool) -> bool {
-        let required = self.is_required();
-        if !met {
-            self.skip(required, "");
+    fn is_present(&self, environment: Environment<'_>) -> bool {
+        let path = environment("PATH").unwrap_or_default();
+        let is_installed =
+            |command: &&str| env::split_paths(&path).any(|folder| folder.join(command).is_file());
+        match self.presence {
+            Presence::OnRequest => false,
+            Presence::With(_)
+                if self.name == "chromium" && environment("KAB_CHROMIUM").is_some() =>
+            {
+                true
+            }
+            Presence::With(commands) => commands.iter().any(is_installed),
+            Presence::Without(command) => !is_installed(&command),
         }
-        met
     }
-
-    /// For a need that is named after a command: looks for the command on `PATH`.
-    #[must_use]
-    pub fn is_installed(self) -> bool {
-        let path = env::var_os("PATH").unwrap_or_default();
-        self.is_met(env::split_paths(&path).any(|folder| folder.join(self.name()).is_file()))
-    }
-
-    /// For a slow test, which runs only if `KAB_REQUIRE` lists its need.
-    #[must_use]
-    pub fn is_requested(self) -> bool {
-        let required = self.is_required();
-        if !required {
-            self.skip(false, &format!("; set KAB_REQUIRE={} to run it", self.name()));
-        }
-        required
-    }
-
-    fn name(self) -> &'static str {
-        NAMES[self as usize]
-    }
-
-    /// Reads the list in `KAB_REQUIRE`, and the need's own variable `KAB_REQUIRE_<NAME>`.
-    fn is_required(self) -> bool {
-        let list = env::var("KAB_REQUIRE").unwrap_or_default();
-        let listed: Vec<_> = list.split([',', ' ']).filter(|name| !name.is_empty()).collect();
-        for name in &listed {
-            assert!(
-                NAMES.contains(name),
-                "KAB_REQUIRE has the unknown need {name:?}; use {NAMES:?}"
-            );
-        }
-        let own = format!("KAB_REQUIRE_{}", self.name().to_uppercase().replace('-', "_"));
-        listed.contains(&self.name()) || env::var_os(own).is_some_and(|value| value != "0")
-    }
-
-    fn skip(self, required: bool, detail: &str) {
-        let reason = format!("needs {}{detail}", DESCRIPTIONS[self as usize]);
-        assert!(!required, "`{}` is required, but missing: this test {reason}", self.name());
-        // The test runner names each thread after its test.
-        let thread = std::thread::current();
-        let line = format!("SKIPPED {}: {reason}\n", thread.name().unwrap_or("a test"));
-        // The test runner hides the `eprintln!` of a test that passes, but not a direct write.
-        let _ = std::io::stderr().write_all(line.as_bytes());
-    }
-}
-
-/// Reads the output of `docker info` or `podman info`. kab cannot reach the nodes of a rootless engine.
-pub fn engine_runs_as_root(info: &str) -> bool {
-    !info.lines().any(|line| ["rootless", "rootless: true"].contains(&line.trim()))
 }

@@ -1,19 +1,12 @@
-//! Runs tests in a second test runner, to see what its user sees.
+use super::{NEEDS, prefix};
 
-use std::process::Command;
-
-use super::{DESCRIPTIONS, NAMES, Need, engine_runs_as_root};
-
-/// Tells a test that it is in the second runner.
-const NESTED: &str = "NESTED_TEST";
-
-/// Runs the current test with only these variables. Returns whether it passed, and its output.
-fn run_again(variables: &[(&str, &str)]) -> (bool, String) {
-    let mut runner = Command::new(std::env::current_exe().unwrap());
-    runner.args(["--exact", std::thread::current().name().unwrap()]);
-    runner.env_clear().env(NESTED, "1").envs(variables.iter().copied());
-    let output = runner.output().unwrap();
-    (output.status.success(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+/// Returns the reason for which a test with the needs `names` is ignored, if only `variables` are set.
+fn ignored(names: &str, variables: &[(&str, &str)]) -> Option<String> {
+    let environment = |name: &str| {
+        variables.iter().find(|variable| variable.0 == name).map(|variable| variable.1.to_owned())
+    };
+    let code = prefix(names, &environment).unwrap();
+    code.split_once("#[ignore = ").map(|(_, reason)| reason.to_owned())
 }
 
 fn read(file: &str) -> String {
@@ -21,53 +14,47 @@ fn read(file: &str) -> String {
 }
 
 #[test]
-fn a_skip_is_shown_or_fails() {
-    if std::env::var_os(NESTED).is_some() {
-        assert!(Need::Root.is_met(true) && !Need::Go.is_installed());
-        assert_eq!(Need::Kind.check(Err::<(), _>("no socket")), None);
-        return;
-    }
-    let (passed, output) = run_again(&[("KAB_REQUIRE", "root")]);
-    let line = "SKIPPED tests::a_skip_is_shown_or_fails: needs a container engine that runs as root: no socket\n";
-    assert!(passed && output.contains(line), "{output}");
-    assert_eq!(output.matches("SKIPPED").count(), 2, "{output}");
-    for (variable, message) in [
-        (("KAB_REQUIRE", "root,go"), "`go` is required"),
-        (("KAB_REQUIRE_KIND", "1"), "`kind` is required"),
-        (("KAB_REQUIRE", "knid"), "unknown need \"knid\""),
-    ] {
-        let (passed, output) = run_again(&[variable]);
-        assert!(!passed && output.contains(message), "{output}");
-    }
+fn a_slow_test_runs_only_on_request() {
+    let reason = ignored("root,kind", &[("KAB_REQUIRE", "root")]).unwrap();
+    let expected = "needs a container engine that runs as root; set KAB_REQUIRE=kind to run it";
+    assert!(reason.contains(expected), "{reason}");
+    assert_eq!(ignored("root,kind", &[("KAB_REQUIRE", "kind,root")]), None);
+    assert_eq!(ignored("k3s-image", &[("KAB_REQUIRE_K3S_IMAGE", "1")]), None);
+    assert!(ignored("kind", &[("KAB_REQUIRE_KIND", "0")]).is_some());
 }
 
 #[test]
-fn a_slow_test_runs_only_on_request() {
-    if std::env::var_os(NESTED).is_some() {
-        assert!(!Need::Kine.is_requested(), "the slow part ran");
-        return;
+fn a_test_that_needs_a_command_runs_if_that_is_installed_or_required() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = [("PATH", folder.path().to_str().unwrap())];
+    assert!(ignored("go", &path).unwrap().contains("needs `go` on `PATH`"));
+    assert_eq!(ignored("go", &[("KAB_REQUIRE", "go")]), None);
+    assert_eq!(ignored("chromium", &[("KAB_CHROMIUM", "/opt/chrome")]), None);
+    assert_eq!(ignored("no-nerdctl", &path), None);
+    for command in ["go", "nerdctl"] {
+        std::fs::write(folder.path().join(command), "").unwrap();
     }
-    let (passed, output) = run_again(&[]);
-    assert!(passed && output.contains("set KAB_REQUIRE=kine"), "{output}");
-    assert!(run_again(&[("KAB_REQUIRE", "kine")]).1.contains("the slow part ran"));
+    assert_eq!(ignored("go", &path), None);
+    assert!(ignored("no-nerdctl", &path).is_some());
+}
+
+#[test]
+fn an_unknown_need_is_an_error() {
+    let required = |name: &str| (name == "KAB_REQUIRE").then(|| "knid".to_owned());
+    for error in [prefix("kind", &required), prefix("knid", &|_| None)] {
+        assert!(error.unwrap_err().contains("unknown need \"knid\""));
+    }
 }
 
 #[test]
 fn each_need_is_documented_and_required_by_a_ci_job() {
-    let jobs = read(".ci/run") + &read(".github/workflows/nightly.yaml");
-    let lists = jobs.split_whitespace().filter_map(|word| word.strip_prefix("KAB_REQUIRE"));
+    let script = read(".ci/run");
+    let lists = script.split_whitespace().filter_map(|word| word.strip_prefix("KAB_REQUIRE"));
     let required: Vec<_> = lists.flat_map(|list| list.split(['=', ','])).collect();
     let guide = read("CONTRIBUTING.md");
-    for (name, description) in NAMES.iter().zip(DESCRIPTIONS) {
-        assert!(required.contains(name), "no CI job has `{name}` in KAB_REQUIRE");
-        let row = format!("| `{name}` | {description} |");
+    for need in NEEDS {
+        assert!(required.contains(&need.name), "no CI job has `{}` in KAB_REQUIRE", need.name);
+        let row = format!("| `{}` | {} |", need.name, need.description);
         assert!(guide.contains(&row), "add to CONTRIBUTING.md: {row}");
     }
-}
-
-#[test]
-fn a_rootless_engine_is_recognised() {
-    assert!(engine_runs_as_root("  security:\n    rootless: false\n"));
-    assert!(!engine_runs_as_root("  security:\n    rootless: true\n"));
-    assert!(!engine_runs_as_root(" Security Options:\n  rootless\n"));
 }

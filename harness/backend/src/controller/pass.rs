@@ -275,4 +275,4 @@ fn reference(desired: &Desired, object: &DynamicObject) -> ObjectReference {
 }
 
 #[cfg(test)]
-mod tests;
+mod with_servers;

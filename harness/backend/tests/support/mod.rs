@@ -44,19 +44,25 @@ pub struct ControlPlane {
 }
 
 /// The shared control planes. The CRD is cluster-wide, so each form of it needs its own cluster.
-static PLANES: Mutex<BTreeMap<CrdFeatures, Weak<ControlPlane>>> = Mutex::const_new(BTreeMap::new());
+static PLANES: Mutex<BTreeMap<ClusterFeatures, Weak<ControlPlane>>> =
+    Mutex::const_new(BTreeMap::new());
 
-/// Whether the CRD has a schema, and whether it has a status subresource.
-type CrdFeatures = (bool, bool);
+/// Whether the CRD has a schema, whether it has a status subresource, and whether the outage of one
+/// instance's webhook blocks the writes of all.
+type ClusterFeatures = (bool, bool, bool);
 
-fn crd_features(defects: &Defects) -> CrdFeatures {
+fn cluster_features(defects: &Defects) -> ClusterFeatures {
     let status = [Defect::NoSchema, Defect::NoRetry, Defect::ForgetfulReplicas];
-    (!defects.has(Defect::NoSchema), !status.into_iter().all(|defect| defects.has(defect)))
+    (
+        !defects.has(Defect::NoSchema),
+        !status.into_iter().all(|defect| defects.has(defect)),
+        defects.has(Defect::SharedWebhook) && !defects.has(Defect::FailOpen),
+    )
 }
 
 async fn plane(system: &SystemConfig) -> Arc<ControlPlane> {
     let mut shared = PLANES.lock().await;
-    let key = crd_features(&system.defects);
+    let key = cluster_features(&system.defects);
     if let Some(plane) = shared.get(&key).and_then(Weak::upgrade) {
         return plane;
     }
@@ -81,11 +87,6 @@ async fn plane(system: &SystemConfig) -> Arc<ControlPlane> {
     KubernetesSystem::deploy(&first, &Supervisor::new().unwrap()).await.unwrap();
     shared.insert(key, Arc::downgrade(&plane));
     plane
-}
-
-/// Keeps the control plane for `system` running until the result is dropped.
-pub async fn keep_running(system: &SystemConfig) -> impl Sized + use<> {
-    plane(system).await
 }
 
 /// The system that a test deploys.

@@ -1,6 +1,8 @@
 //! Test helpers that run the kab binary, and check which processes, ports and files it leaves behind.
 #![allow(dead_code, clippy::unwrap_used, clippy::panic)]
 
+pub mod undecided;
+
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader};
 use std::net::TcpStream;
@@ -19,6 +21,13 @@ use rustix::process::{Pid, Signal, kill_process};
 pub struct Sandbox(tempfile::TempDir, Option<MutexGuard<'static, ()>>);
 
 static CONTAINERS: Mutex<()> = Mutex::new(());
+
+pub const SHORT_QUICKSTART: [&str; 4] = [
+    "steps.fill.seed.count=20",
+    "steps.write.load.duration=2s",
+    "steps.settle.wait.atMost=5s",
+    "steps.linger.wait.atMost=100ms",
+];
 
 impl Sandbox {
     pub fn new() -> Self {
@@ -66,6 +75,11 @@ impl Sandbox {
         self.run(&["quickstart"], sets)
     }
 
+    /// Starts the quickstart with a few seconds of load, which is too little for its claims.
+    pub fn short_quickstart(&self, sets: &[&str]) -> KabProcess {
+        self.quickstart(&[&SHORT_QUICKSTART, sets].concat())
+    }
+
     /// Reads a file in the run folder.
     pub fn read(&self, file: &str) -> String {
         std::fs::read_to_string(self.out().join(file)).unwrap()
@@ -83,17 +97,15 @@ impl Sandbox {
         RunFolder::open(&self.out()).unwrap().read_record().unwrap()
     }
 
-    /// Calls `run`, and retries up to twice if the load generator fell behind its schedule. On a busy machine, a send
-    /// delay of half a second makes every claim inconclusive.
-    pub fn retry_if_late(&self, run: impl Fn() -> KabOutput) -> KabOutput {
-        for _ in 0..2 {
-            let ended = run();
-            if !self.record().cells.iter().any(|cell| validity_problems(cell).any(is_send_delay)) {
-                return ended;
-            }
-            std::fs::remove_dir_all(self.out()).unwrap();
-        }
-        run()
+    /// Calls `run`, and repeats it if its only problem is that the load generator fell behind its schedule. On a busy
+    /// machine, a send delay of half a second makes every claim inconclusive.
+    pub fn repeat_if_late(&self, run: impl Fn() -> KabOutput) -> KabOutput {
+        let attempt = || {
+            // The folder exists only after an earlier attempt.
+            let _ = std::fs::remove_dir_all(self.out());
+            run()
+        };
+        undecided::repeat_if_undecided(attempt, |_| only_late(&self.record().cells))
     }
 
     pub fn events(&self) -> Vec<Event> {
@@ -181,7 +193,13 @@ pub fn validity_problems(cell: &CellRecord) -> impl Iterator<Item = &str> {
 
 /// Returns true if `problem` only reports that the load generator sent late.
 pub fn is_send_delay(problem: &str) -> bool {
-    problem.contains("did not keep the schedule")
+    problem.ends_with(kab_verdict::validity::LATE_LOAD)
+}
+
+/// Returns the first validity problem of `cells` if all of them are send delays.
+pub fn only_late(cells: &[CellRecord]) -> Option<String> {
+    let problems = || cells.iter().flat_map(validity_problems);
+    problems().next().filter(|_| problems().all(is_send_delay)).map(str::to_owned)
 }
 
 /// A running kab whose stderr can be awaited line by line.

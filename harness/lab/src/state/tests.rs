@@ -1,6 +1,6 @@
 //! Tests creating, locking, stopping and cleaning up lab folders.
 
-use kab_test_needs::Need;
+use kab_test_needs::needs;
 
 use super::*;
 use crate::disk::Disk;
@@ -126,14 +126,11 @@ fn down_of_a_leftover_removes_it() {
 }
 
 /// One lab refers to a container engine that is no longer installed.
+#[needs(no-nerdctl)]
 #[test]
 fn sweep_continues_after_failure_and_forget_removes_the_rest() {
     let (_state, labs) = labs();
     let paths = ["a", "b", "c"].map(|name| leftover(&labs, name));
-    let engine = crate::engine::Engine::of(crate::engine::EngineKind::Nerdctl);
-    if !Need::NoNerdctl.is_met(engine.run(["info"]).is_err()) {
-        return;
-    }
     fs::write(paths[1].join("containers"), "nerdctl kab-b\n").unwrap();
     let swept = labs.sweep().unwrap();
     let removed: Vec<_> = swept.iter().map(|(name, swept)| (&**name, swept.is_ok())).collect();
@@ -161,11 +158,12 @@ fn records_non_utf8_kubeconfig_path() {
     assert!(error.contains("KAB_STATE"), "{error}");
 }
 
+#[needs(root)]
 #[test]
 fn disk_fills_unfills_and_is_removed_with_lab() {
     let state = tempfile::tempdir().unwrap();
     let lab = Labs::at(state.path()).create(None).unwrap();
-    let Some(disk) = Need::Root.check(Disk::make(lab.path(), "etcd", 1 << 20)) else { return };
+    let disk = Disk::make(lab.path(), "etcd", 1 << 20).unwrap();
     let larger = Disk::make(lab.path(), "larger", 1 << 50).unwrap_err().to_string();
     assert!(larger.contains("half of the free memory"), "{larger}");
     assert_eq!(Disk::find(lab.path(), "etcd").as_ref(), Some(&disk));

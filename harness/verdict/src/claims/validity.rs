@@ -20,6 +20,9 @@ use crate::values::value::{Nanos, grouped, pluralised};
 /// Claims set stricter limits in `needs`; this one covers claims that set none.
 const MAX_SEND_DELAY: Nanos = Nanos(500_000_000);
 
+/// The end of the problem that a send delay above the limit causes. Tests recognise it by this.
+pub const LATE_LOAD: &str = "so it did not keep the schedule.";
+
 /// Adds `reasons` to `validity` without duplicates, because a run can be evaluated again.
 pub fn add_problems(validity: &mut Validity, reasons: impl IntoIterator<Item = String>) {
     for reason in reasons {
@@ -258,9 +261,8 @@ fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<
     let late = measured.lateness.p99.or(measured.lateness.max).unwrap_or_default();
     if step.verb == "load" && late > MAX_SEND_DELAY {
         problems.push(format!(
-            "The load generator of step {name} had a send delay of {late} (limit {}), so it did \
-             not keep the schedule.",
-            MAX_SEND_DELAY
+            "The load generator of step {name} had a send delay of {late} (limit {MAX_SEND_DELAY}), \
+             {LATE_LOAD}"
         ));
     }
     problems

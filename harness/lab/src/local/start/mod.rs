@@ -223,4 +223,4 @@ fn failed(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> LabErr
 }
 
 #[cfg(test)]
-mod tests;
+mod with_servers;

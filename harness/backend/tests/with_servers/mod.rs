@@ -1,0 +1,17 @@
+//! The tests that start real servers.
+
+mod conventional {
+    mod delivery;
+    mod postgres;
+    mod system;
+}
+mod kubernetes {
+    mod conformance;
+    mod delivery;
+    mod hardened;
+    mod kubectl;
+    mod naive;
+    mod rules;
+}
+mod operator;
+mod preconditions;

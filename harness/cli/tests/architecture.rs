@@ -1,0 +1,105 @@
+//! Tests that ARCHITECTURE.md is true: the crates obey its column "must not depend on", and its paths exist.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::Value;
+
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+const PAGE: &str = include_str!("../../../ARCHITECTURE.md");
+
+struct Crate {
+    folder: String,
+    /// Without those of its tests.
+    dependencies: Vec<String>,
+}
+
+/// Returns the crates of the workspace by name.
+fn crates() -> BTreeMap<String, Crate> {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(["metadata", "--no-deps", "--format-version=1"]).current_dir(ROOT);
+    let metadata: Value = serde_json::from_slice(&cargo.output().unwrap().stdout).unwrap();
+    let text = |value: &Value| value.as_str().unwrap().to_owned();
+    let read = |package: &Value| {
+        let manifest = text(&package["manifest_path"]);
+        let folder = Path::new(&manifest).parent().unwrap();
+        let folder = folder.strip_prefix(text(&metadata["workspace_root"])).unwrap();
+        let all = package["dependencies"].as_array().unwrap().iter();
+        let dependencies = all.filter(|dependency| dependency["kind"] != "dev");
+        let dependencies = dependencies.map(|dependency| text(&dependency["name"])).collect();
+        (text(&package["name"]), Crate { folder: folder.display().to_string(), dependencies })
+    };
+    metadata["packages"].as_array().unwrap().iter().map(read).collect()
+}
+
+/// Returns what `name` depends on, directly or through other crates of the workspace.
+fn dependencies<'a>(crates: &'a BTreeMap<String, Crate>, name: &str) -> BTreeSet<&'a str> {
+    let direct = crates.get(name).into_iter().flat_map(|found| &found.dependencies);
+    direct
+        .flat_map(|other| dependencies(crates, other).into_iter().chain([other.as_str()]))
+        .collect()
+}
+
+fn quoted(text: &str) -> impl Iterator<Item = &str> {
+    text.split('`').skip(1).step_by(2)
+}
+
+/// Returns each way in which the crates contradict the table of folders in `page`.
+fn violations(page: &str) -> Vec<String> {
+    let crates = crates();
+    let rows: Vec<Vec<&str>> = page
+        .lines()
+        .filter(|line| line.starts_with("| `"))
+        .map(|line| line.split('|').collect())
+        .collect();
+    let mut violations = Vec::new();
+    for (name, Crate { folder, .. }) in &crates {
+        let is_own =
+            |row: &&Vec<&str>| quoted(row[1]).any(|path| path.trim_end_matches('/') == folder);
+        let Some(row) = rows.iter().find(is_own) else {
+            violations.push(format!("{folder} has no row"));
+            continue;
+        };
+        let used = dependencies(&crates, name);
+        for rule in quoted(row[3]) {
+            let matches = |other: &str| {
+                rule.strip_suffix('*').map_or(other == rule, |start| other.starts_with(start))
+            };
+            if !crates.values().flat_map(|other| &other.dependencies).any(|other| matches(other)) {
+                violations.push(format!("{folder} names the unknown crate {rule}"));
+            }
+            let forbidden = used.iter().filter(|other| matches(other));
+            violations.extend(forbidden.map(|other| format!("{folder} depends on {other}")));
+        }
+    }
+    violations
+}
+
+#[test]
+fn no_crate_has_a_forbidden_dependency() {
+    assert_eq!(violations(PAGE), Vec::<String>::new());
+}
+
+#[test]
+fn an_indirect_dependency_a_misspelt_crate_and_a_missing_row_are_found() {
+    let rule = "| `harness/report` | | `kab-stats`, `tokyo` |\n";
+    let page = format!("{rule}{}", PAGE.replace("| `harness/wire` |", "| `harness/other` |"));
+    let expected = [
+        "harness/report depends on kab-stats",
+        "harness/report names the unknown crate tokyo",
+        "harness/wire has no row",
+    ];
+    assert_eq!(violations(&page), expected);
+}
+
+#[test]
+fn each_path_exists() {
+    let is_path = |text: &&str| text.starts_with("harness/") || text.starts_with("docs/");
+    // A word in capitals, such as VERB, stands for a name.
+    let is_literal = |path: &&str| !path.contains(|c: char| c.is_ascii_uppercase() || c == '*');
+    let paths: Vec<_> = quoted(PAGE).filter(is_path).filter(is_literal).collect();
+    let missing: Vec<_> =
+        paths.iter().filter(|path| !Path::new(ROOT).join(path).exists()).collect();
+    assert!(paths.len() > 40 && missing.is_empty(), "{missing:?}");
+}

@@ -1,0 +1,31 @@
+//! The tests that start real servers.
+
+mod access;
+mod conventional;
+mod datastores;
+mod durability;
+mod encodings;
+mod engine_user;
+mod existing;
+mod faults;
+mod full_disk;
+mod k3s;
+mod kind;
+mod kubeconfig;
+mod must_find;
+mod oldest;
+mod operator;
+mod operator_bugs;
+mod planted_anomalies;
+mod proxies;
+mod quickstart;
+mod random_faults;
+mod server_containers;
+mod server_metrics;
+mod suite;
+mod systems;
+mod threshold;
+mod tracing;
+mod up_down;
+mod workers;
+mod workload;

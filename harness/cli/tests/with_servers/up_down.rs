@@ -1,0 +1,93 @@
+//! Tests `kab up` and `kab down`: the kubeconfig works, and stopping a cluster removes it completely.
+
+use kab_evidence::event::EventKind;
+use kab_test_needs::needs;
+use rustix::process::Signal;
+
+use crate::common::{Sandbox, assert_exit};
+
+fn up(sandbox: &Sandbox) -> String {
+    let out = sandbox.output(&["up"]);
+    assert_exit(&out, 0);
+    let path = String::from_utf8(out.stdout).unwrap().trim().to_owned();
+    assert!(std::path::Path::new(&path).is_file(), "{path}");
+    path
+}
+
+#[test]
+fn up_prints_a_kubeconfig_and_down_removes_everything() {
+    let sandbox = Sandbox::new();
+    let kubeconfig = up(&sandbox);
+    let ports = sandbox.ports();
+    assert!(ports.len() >= 2, "{ports:?}");
+    // A second cluster with the same name is rejected, and the first keeps running.
+    let twice = sandbox.output(&["up"]);
+    assert_exit(&twice, 4);
+
+    let down = sandbox.output(&["down"]);
+    assert_exit(&down, 0);
+    sandbox.assert_nothing_left(&ports);
+    assert!(!std::path::Path::new(&kubeconfig).exists());
+    let again = sandbox.output(&["down"]);
+    assert_eq!(again.status.code(), Some(4), "there is nothing to stop any more");
+}
+
+#[needs(kubectl)]
+#[test]
+fn kubectl_works_with_the_kubeconfig() {
+    let sandbox = Sandbox::new();
+    let args = ["--kubeconfig", &up(&sandbox), "get", "namespaces", "-o", "name"];
+    let kubectl = std::process::Command::new("kubectl").args(args).output();
+    assert_exit(&sandbox.output(&["down"]), 0);
+    let names = String::from_utf8(kubectl.unwrap().stdout).unwrap();
+    for name in ["namespace/default", "namespace/kube-system"] {
+        assert!(names.contains(name), "{names}");
+    }
+}
+
+#[test]
+fn killing_kab_hold_stops_the_control_plane() {
+    let sandbox = Sandbox::new();
+    up(&sandbox);
+    let ports = sandbox.ports();
+    let holder = procfs::process::all_processes()
+        .unwrap()
+        .filter_map(Result::ok)
+        .find(|p| {
+            let line = p.cmdline().unwrap_or_default();
+            line.iter().any(|a| a == "hold")
+                && p.environ().is_ok_and(|e| {
+                    e.get(std::ffi::OsStr::new("KAB_STATE"))
+                        .is_some_and(|s| std::path::Path::new(s).starts_with(sandbox.path()))
+                })
+        })
+        .unwrap();
+    crate::common::kill(u32::try_from(holder.pid()).unwrap(), Signal::KILL);
+    sandbox.assert_nothing_left(&ports);
+    assert_eq!(sandbox.output(&["clean"]).status.code(), Some(0));
+    assert_eq!(sandbox.lab_files(), Vec::<std::path::PathBuf>::new());
+}
+
+#[test]
+fn down_does_not_stop_the_cluster_of_a_run() {
+    let sandbox = Sandbox::new();
+    let mut kab = sandbox.short_quickstart(&[]);
+    kab.await_line("step write");
+    let lab = sandbox.lab_files().into_iter().find(|path| path.is_dir()).unwrap();
+    let name = lab.file_name().unwrap().to_str().unwrap();
+    let run = kab.child.id().to_string();
+    // Pause the run, so that its cluster still exists however long `kab down` takes.
+    kab.signal(Signal::STOP);
+    for args in [&["down"][..], &["down", "--name", name]] {
+        let down = sandbox.output(args);
+        let message = assert_exit(&down, 4);
+        let named = args.len() > 1;
+        assert_eq!(message.contains(name), named, "{message}");
+        assert_eq!(message.contains("kab run") && message.contains(&run), named, "{message}");
+    }
+    kab.signal(Signal::CONT);
+    let ended = kab.wait();
+    sandbox.completed_record(&ended);
+    let died = |event| matches!(event, EventKind::ChildDied { .. });
+    assert!(!sandbox.events().into_iter().any(|event| died(event.what)));
+}

@@ -8,7 +8,7 @@ spec:
   matrix:
     notes:
       path: steps.notes.apply.count
-      search: { from: 10, upTo: 100, claim: few-enough, what: notes }
+      search: { from: 30, upTo: 100, claim: few-enough, what: notes }
   steps:
     - name: notes
       apply: { manifests: [{ apiVersion: v1, kind: ConfigMap, metadata: { name: "note-{i}" } }] }

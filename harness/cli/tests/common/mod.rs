@@ -54,7 +54,8 @@ impl Sandbox {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kab"));
         command.args(args).env("KAB_STATE", self.path().join("state")).env("NO_COLOR", "1");
         command.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
-        command.stdin(Stdio::null());
+        // With less garbage collection, a control plane starts with less CPU time.
+        command.stdin(Stdio::null()).env("GOGC", "400");
         command
     }
 

@@ -5,19 +5,22 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use kab_backend::defect::Defect;
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::{RunState, Verdict};
+use kab_lab::local::LocalSpec;
 use kab_test_needs::needs;
+
+use super::existing::Cluster;
+use crate::common::Sandbox;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/must-find");
 
 /// The scenarios mostly wait, so they can run in parallel.
-const MAX_CONCURRENT: usize = 2;
+const MAX_CONCURRENT: usize = 3;
 
 /// Returns each scenario file with the defect that its header comment names.
 fn scenarios() -> Vec<(PathBuf, String)> {
@@ -40,19 +43,24 @@ fn every_defect_has_a_scenario() {
     assert_eq!(found, all);
 }
 
-/// Runs a scenario on `system`, with and without `defect`. The error lists the wrong verdicts.
-fn check_detection(file: &Path, defect: &str, system: &str) -> Result<(), String> {
-    let dir = tempfile::tempdir().unwrap();
-    let out = dir.path().join("run");
+/// Runs a scenario on `system`, with and without `defect`, in `cluster` or else on new control planes. The error lists
+/// the wrong verdicts.
+fn check_detection(
+    file: &Path,
+    defect: &str,
+    system: &str,
+    cluster: Option<&Cluster>,
+) -> Result<(), String> {
+    let sandbox = Sandbox::new();
+    let out = sandbox.out();
     let matrix = format!("matrix.defect={{path: defects.{defect}, values: [true, false]}}");
-    let output = Command::new(env!("CARGO_BIN_EXE_kab"))
-        .args(["run", file.to_str().unwrap(), "--seed", "1", "--out", out.to_str().unwrap()])
-        .args(["--system", system, "--set", &matrix])
-        .env("KAB_STATE", dir.path().join("state"))
-        .env("NO_COLOR", "1")
-        .stdin(Stdio::null())
-        .output()
-        .unwrap();
+    let mut kab = sandbox.kab(&["run", file.to_str().unwrap(), "--seed", "1"]);
+    kab.args(["--system", system, "--set", &matrix, "--out"]).arg(&out);
+    if let Some(cluster) = cluster {
+        kab.args(["--provider=existing", "--context=kab", "--allow-disruptive=kab"]);
+        kab.env("KUBECONFIG", cluster.local.kubeconfig());
+    }
+    let output = kab.output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     let record = RunFolder::open(&out).and_then(|folder| folder.read_record());
     let record = record.map_err(|error| format!("{error}\n{stderr}"))?;
@@ -75,26 +83,35 @@ fn check_detection(file: &Path, defect: &str, system: &str) -> Result<(), String
     if wrong.is_empty() { Ok(()) } else { Err(format!("{}\n{stderr}", wrong.join("\n"))) }
 }
 
+/// Starting 30 control planes would take most of the time, so the scenarios share a few.
 #[test]
 fn each_defect_is_found_in_the_hardened_system() {
-    assert_all_detected("hardened");
+    assert_all_detected("hardened", |sandbox| {
+        let mut spec = LocalSpec::default();
+        spec.etcd.fsync = false;
+        let cluster = Cluster::with(sandbox, &spec);
+        cluster.create_default_account();
+        Some(cluster)
+    });
 }
 
 #[needs(both-systems)]
 #[test]
 fn each_defect_is_found_in_the_naive_system() {
-    assert_all_detected("naive");
+    assert_all_detected("naive", |_| None);
 }
 
-fn assert_all_detected(system: &str) {
+fn assert_all_detected(system: &str, shared_cluster: fn(&Sandbox) -> Option<Cluster>) {
     let scenarios = scenarios();
     let (next, failures) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
     std::thread::scope(|scope| {
         for _ in 0..MAX_CONCURRENT {
             scope.spawn(|| {
+                let sandbox = Sandbox::new();
+                let cluster = shared_cluster(&sandbox);
                 while let Some((file, defect)) = scenarios.get(next.fetch_add(1, Ordering::Relaxed))
                 {
-                    if let Err(why) = check_detection(file, defect, system) {
+                    if let Err(why) = check_detection(file, defect, system, cluster.as_ref()) {
                         failures.lock().unwrap().push(format!("== {}: {why}", file.display()));
                     }
                 }

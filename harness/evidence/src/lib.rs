@@ -10,8 +10,10 @@
 //! | summarise (`summary/`) | [`record`], [`capacity`], [`calibration`], [`host`]; [`results`] of steps |
 //! | store (`storage/`) | [`folder`], [`suite`], [`jsonl`], [`lock`] |
 //! | read back | [`join`]: one trace per operation |
+//! | report a failure | [`error`]: an error with its causes, as text |
 
 pub mod clock;
+pub mod error;
 pub mod exposition;
 pub mod histogram;
 pub mod id;

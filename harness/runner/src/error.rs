@@ -3,7 +3,7 @@
 use kab_backend::deploy::DeployError;
 use kab_evidence::folder::FolderError;
 use kab_evidence::jsonl::JsonlError;
-use kab_lab::assets::{AssetError, ServerError};
+use kab_lab::assets::AssetError;
 use kab_lab::local::LabError;
 use kab_lab::process::ProcessError;
 use kab_lab::servers::ServersError;
@@ -23,8 +23,6 @@ pub enum RunError {
     Record(#[from] RecorderError),
     #[error(transparent)]
     Assets(#[from] AssetError),
-    #[error(transparent)]
-    Servers(#[from] ServerError),
     #[error(transparent)]
     Plan(#[from] PlanError),
     /// A cell could not be started or recorded.
@@ -99,8 +97,8 @@ pub enum ExistingClusterError {
     MayNotGrant { context: String, why: String },
     #[error(
         "the cluster of context {context:?} has {what} already, which a run would change and then \
-         remove; nothing was touched. If another run of kab has it, wait for its end; if one that was \
-         killed has left it, `kab clean` removes it where that ran"
+         remove; nothing was touched. If another run of kab has it, wait for its end; if an earlier \
+         run has left it, `kab clean` removes it where that ran"
     )]
     Taken { context: String, what: String },
     #[error(

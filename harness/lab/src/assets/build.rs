@@ -85,23 +85,58 @@ pub(super) fn control_plane_flags(release: Release) -> String {
 pub enum BuildError {
     #[error("Go is not on PATH")]
     NoGo,
-    #[error("{} cannot build it: {reason}", go.display())]
-    GoTooOld { go: PathBuf, reason: Unusable },
-    #[error("cannot write the sources to {}: {source}", folder.display())]
-    Sources { folder: PathBuf, source: io::Error },
+    #[error("{} cannot build it: {source}", go.display())]
+    GoTooOld { go: PathBuf, source: Unusable },
+    #[error("cannot write to {}: {source}", folder.display())]
+    Write { folder: PathBuf, source: io::Error },
     #[error(transparent)]
     Process(#[from] ProcessError),
     #[error("`go {command}` failed with {exit}:\n  {}", log_tail.join("\n  "))]
     Failed { command: String, exit: String, log_tail: Vec<String> },
+    #[error("the binary that Go built does not work: {0}")]
+    Unusable(#[from] Unusable),
 }
 
-impl BuildError {
-    /// The build succeeded, but its binary does not work.
-    pub(super) fn unusable(reason: Unusable) -> Self {
-        Self::Failed {
-            command: "build".into(),
-            exit: "a binary that does not work".into(),
-            log_tail: vec![reason.to_string()],
+/// One way to build a program.
+#[derive(Debug, Clone)]
+pub(super) struct Build {
+    source: Source,
+    /// The file name of the binary in the cache.
+    pub cache_name: String,
+    /// The subcommand, if the binary contains several programs.
+    pub leading_args: Vec<String>,
+}
+
+#[derive(Debug, Clone)]
+enum Source {
+    Embedded { module: GoModule, ldflags: String },
+    Published { package: &'static str, version: String },
+}
+
+impl Build {
+    pub(super) fn embedded(module: GoModule, ldflags: String) -> Self {
+        let source = Source::Embedded { module, ldflags };
+        Self { source, cache_name: module.cache_name(), leading_args: Vec::new() }
+    }
+
+    /// Builds the command `name` from a published `package`.
+    pub(super) fn published(name: &str, package: &'static str, version: &str) -> Self {
+        let source = Source::Published { package, version: version.to_owned() };
+        Self { source, cache_name: name.to_owned(), leading_args: Vec::new() }
+    }
+
+    /// Builds in the empty `folder`. Returns the binary and a description of its origin.
+    pub(super) fn run(
+        &self,
+        go: &Path,
+        folder: &Path,
+        progress: &dyn Progress,
+    ) -> Result<(PathBuf, String), BuildError> {
+        match &self.source {
+            Source::Embedded { module, ldflags } => build(*module, ldflags, go, folder, progress),
+            Source::Published { package, version } => {
+                build_published(package, version, go, folder, progress)
+            }
         }
     }
 }
@@ -113,15 +148,14 @@ impl GoModule {
     }
 
     /// Returns the cache key of the binary, which includes a hash of the sources and build tags.
-    pub(super) fn cache_name(&self) -> String {
+    fn cache_name(&self) -> String {
         let texts = self.files.iter().map(|(_, text)| *text).chain([self.tags]);
         let sources = texts.fold(Sha256::new(), Sha256::chain_update).finalize();
         format!("{}-{}", self.name, &hex(&sources)[..12])
     }
 }
 
-/// Builds `module` in the empty `folder`. Returns the binary and a description of its origin.
-pub(super) fn build(
+fn build(
     module: GoModule,
     ldflags: &str,
     go: &Path,
@@ -140,7 +174,7 @@ pub(super) fn build(
 
 /// Like [`build`], for a published command. `go install` would reject modules with `replace`
 /// directives, such as etcd's.
-pub(super) fn build_published(
+fn build_published(
     package: &str,
     version: &str,
     go: &Path,
@@ -170,12 +204,12 @@ impl Go<'_> {
     fn prepare(&self, files: &[(&str, &str)]) -> Result<String, BuildError> {
         for (name, text) in files {
             fs::write(self.folder.join(name), text)
-                .map_err(|source| BuildError::Sources { folder: self.folder.to_owned(), source })?;
+                .map_err(|source| BuildError::Write { folder: self.folder.to_owned(), source })?;
         }
         let version = self.run(&["env", "GOVERSION"])?.pop().unwrap_or_default();
         min_version::GO
             .check(&version)
-            .map_err(|reason| BuildError::GoTooOld { go: self.program.to_owned(), reason })?;
+            .map_err(|source| BuildError::GoTooOld { go: self.program.to_owned(), source })?;
         Ok(version)
     }
 

@@ -38,7 +38,7 @@ pub(super) struct Provenance {
 /// Exclusive write access to a cache folder, released on drop.
 #[derive(Debug)]
 pub(super) struct CacheWriter<'a> {
-    cache: &'a Cache,
+    pub cache: &'a Cache,
     _lock: File,
 }
 
@@ -51,6 +51,11 @@ impl Cache {
     pub(super) fn of(root: &Path, versions: &str) -> Self {
         let folder = root.join("assets/v1").join(format!("{versions}-linux-{ARCH}"));
         Self { folder, file_info: FileInfoCache::new(root) }
+    }
+
+    /// Keeps the digests and versions of binaries below another root.
+    pub(super) fn with_file_info_in(self, root: &Path) -> Self {
+        Self { file_info: FileInfoCache::new(root), ..self }
     }
 
     pub(super) fn folder(&self) -> &Path {

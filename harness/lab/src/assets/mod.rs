@@ -1,11 +1,12 @@
 //! Finds, downloads or builds the third-party binaries ("assets") that a lab runs.
 //!
 //! [`Finder`] resolves the control plane, [`ServerFinder`] resolves PostgreSQL and NATS, and
-//! [`GoProgram`] the others. All share one cache.
+//! [`GoProgram`] the others. Each describes its program to the one search in `search.rs`.
 
 mod build;
 mod cache;
 mod download;
+mod error;
 mod file_info;
 mod finder;
 mod go_program;
@@ -15,8 +16,8 @@ mod pins;
 mod postgres;
 mod probe;
 mod release_file;
+mod search;
 mod server_finder;
-mod servers;
 
 use std::fmt;
 use std::path::PathBuf;
@@ -26,15 +27,15 @@ use kab_evidence::record::AssetRecord;
 pub use crate::host::xdg::default_cache;
 pub use build::BuildError;
 pub use download::RetryPolicy;
-pub use finder::{AssetError, Finder};
+pub use error::AssetError;
+pub use finder::Finder;
 pub use go_program::GoProgram;
 pub use min_version::Feature;
 pub use mirrors::Mirrors;
 pub use pins::{NATS_VERSION, RELEASES, Release};
-pub use postgres::POSTGRES_VERSION;
+pub use postgres::{POSTGRES_VERSION, PostgresPrograms};
 pub use probe::{Unusable, is_executable, on_path};
-pub use server_finder::{PostgresPrograms, ServerError, ServerFinder};
-pub use servers::ServerPrograms;
+pub use server_finder::{ServerFinder, ServerPrograms};
 
 /// A binary that is neither installed nor cached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -20,7 +20,7 @@
 use super::Component::{self, Apiserver, ControllerManager, Etcd};
 use super::mirrors::Site;
 use super::probe::minor_version;
-use super::release_file::{Checksum, ReleaseFile};
+use super::release_file::{Checksum, Content, ReleaseFile};
 
 /// The nats-server version that kab is tested with.
 pub const NATS_VERSION: &str = "v2.15.2";
@@ -205,7 +205,7 @@ pub(super) fn pin(release: Release, component: Component, arch: &str) -> Option<
         Etcd => in_etcd_archive(name, version, arch, checksum),
         Apiserver | ControllerManager => {
             let path = format!("{version}/bin/linux/{arch}/{name}");
-            ReleaseFile { name, site: Site::KUBERNETES, path, checksum, member: None }
+            ReleaseFile { name, site: Site::KUBERNETES, path, checksum, content: Content::Binary }
         }
     })
 }
@@ -226,7 +226,7 @@ pub(super) fn nats(arch: &str) -> ReleaseFile {
         path: format!("{NATS_VERSION}/{folder}.tar.gz"),
         checksum: digest(NATS_DIGESTS, arch)
             .unwrap_or_else(|| Checksum::ListedIn(format!("{NATS_VERSION}/SHA256SUMS"))),
-        member: Some(format!("{folder}/nats-server")),
+        content: Content::Member(format!("{folder}/nats-server")),
     }
 }
 
@@ -234,13 +234,13 @@ pub(super) fn kind(arch: &str) -> ReleaseFile {
     let path = format!("{KIND_VERSION}/kind-linux-{arch}");
     let checksum = digest(KIND_DIGESTS, arch)
         .unwrap_or_else(|| Checksum::ListedIn(format!("{path}.sha256sum")));
-    ReleaseFile { name: "kind", site: Site::KIND, path, checksum, member: None }
+    ReleaseFile { name: "kind", site: Site::KIND, path, checksum, content: Content::Binary }
 }
 
 pub(super) fn kine(arch: &str) -> ReleaseFile {
     let path = format!("{KINE_VERSION}/kine-{arch}");
     let checksum = Checksum::ListedIn(format!("{KINE_VERSION}/sha256sum-{arch}.txt"));
-    ReleaseFile { name: "kine", site: Site::KINE, path, checksum, member: None }
+    ReleaseFile { name: "kine", site: Site::KINE, path, checksum, content: Content::Binary }
 }
 
 fn in_etcd_archive(
@@ -250,8 +250,9 @@ fn in_etcd_archive(
     checksum: Checksum,
 ) -> ReleaseFile {
     let folder = format!("etcd-{version}-linux-{arch}");
-    let (path, member) = (format!("{version}/{folder}.tar.gz"), Some(format!("{folder}/{name}")));
-    ReleaseFile { name, site: Site::ETCD, path, checksum, member }
+    let path = format!("{version}/{folder}.tar.gz");
+    let content = Content::Member(format!("{folder}/{name}"));
+    ReleaseFile { name, site: Site::ETCD, path, checksum, content }
 }
 
 fn component_digest(component: Component, version: &str, arch: &str) -> Option<Checksum> {

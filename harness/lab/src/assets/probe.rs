@@ -17,6 +17,14 @@ pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 pub enum Unusable {
     #[error(transparent)]
     Process(#[from] ProcessError),
+    #[error("it does not exist")]
+    NotFound,
+    #[error("it is not an executable file")]
+    NotExecutable,
+    #[error("its installation lacks {}", .0.display())]
+    Incomplete(PathBuf),
+    #[error("kab runs as root, so PostgreSQL must run as user {uid}, who has no access to it")]
+    NoAccess { uid: u32 },
     #[error("it did not print its version within {TIMEOUT:?}")]
     Timeout,
     #[error("printing its version failed with {exit}: {output}")]
@@ -27,7 +35,7 @@ pub enum Unusable {
     TooOld { version: String, minimum: String, limitation: &'static str },
     #[error("it is version {version}, not {wanted}")]
     WrongVersion { version: String, wanted: String },
-    #[error("cannot create a file for its output: {0}")]
+    #[error("cannot check it: {0}")]
     Io(#[from] std::io::Error),
 }
 

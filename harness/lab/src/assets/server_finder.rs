@@ -1,15 +1,14 @@
-//! The settings and errors shared by the searches for all binaries outside the control plane.
+//! The settings for finding the binaries outside the control plane.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::io;
 use std::path::PathBuf;
 
-use super::build::BuildError;
-use super::default_cache;
 use super::mirrors::Mirrors;
-use super::{Asset, AssetError};
+use super::postgres::{self, PostgresPrograms};
+use super::{Asset, AssetError, GoProgram, default_cache};
 use crate::process::Account;
+use crate::progress::Progress;
 
 /// Settings for finding the server binaries.
 #[derive(Debug, Clone)]
@@ -28,47 +27,17 @@ pub struct ServerFinder {
     pub account: Option<Account>,
 }
 
-/// The binaries of one PostgreSQL installation.
+/// The binaries of the conventional system.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PostgresPrograms {
-    pub postgres: Asset,
-    pub initdb: PathBuf,
-}
-
-/// An error from resolving a server binary.
-#[derive(Debug, thiserror::Error)]
-pub enum ServerError {
-    #[error(transparent)]
-    Cache(#[from] AssetError),
-    #[error("cannot use {} ({variable}): {reason}", path.display())]
-    Given { variable: &'static str, path: PathBuf, reason: String },
-    #[error(
-        "cannot find or download PostgreSQL 15 or later: {reason}.\nDo one of these:\n  - install \
-         PostgreSQL, so that `postgres` and `initdb` are on PATH;\n  - set KAB_POSTGRES_BIN to the \
-         folder that contains them;\n  - set KAB_POSTGRES_URL to a server that kab can use: \
-         postgres://user:password@host/db;\n  - with docker or podman, run it in a container: \
-         `--servers containers`."
-    )]
-    NoPostgres { reason: String },
-    #[error(
-        "cannot find, download, or build {name}.\n  download: {download}\n  build: {build}\nDo one \
-         of these:\n  - {}.",
-        remedies.join(";\n  - ")
-    )]
-    Unavailable {
-        name: &'static str,
-        download: String,
-        build: Box<BuildError>,
-        remedies: Vec<String>,
-    },
-    #[error(
-        "cannot use the cache {}: {source}; set KAB_CACHE to a folder with 200 MB free", cache.display())]
-    Unwritable { cache: PathBuf, source: io::Error },
+pub struct ServerPrograms {
+    /// `None` if the run uses an external PostgreSQL.
+    pub postgres: Option<PostgresPrograms>,
+    pub nats: Asset,
 }
 
 impl ServerFinder {
     /// Reads the settings from the environment. Fails if no cache folder is configured.
-    pub fn from_env() -> Result<Self, ServerError> {
+    pub fn from_env() -> Result<Self, AssetError> {
         let set = |name| std::env::var_os(name).filter(|value| !value.is_empty());
         Ok(Self {
             postgres_bin: set("KAB_POSTGRES_BIN").map(PathBuf::from),
@@ -80,6 +49,18 @@ impl ServerFinder {
             cache: default_cache().ok_or(AssetError::NoCache)?,
             mirrors: Mirrors::from_env(),
             account: Account::unprivileged(),
+        })
+    }
+
+    /// Resolves nats-server, and also PostgreSQL if `postgres` is true. Blocks the thread.
+    pub fn find(
+        &self,
+        postgres: bool,
+        progress: &dyn Progress,
+    ) -> Result<ServerPrograms, AssetError> {
+        Ok(ServerPrograms {
+            postgres: postgres.then(|| postgres::find(self, progress)).transpose()?,
+            nats: GoProgram::nats().find(self, progress)?,
         })
     }
 }

@@ -15,7 +15,7 @@ pub enum KindError {
     #[error(transparent)]
     Engine(#[from] EngineError),
     #[error(transparent)]
-    NoKind(Box<crate::assets::ServerError>),
+    NoKind(Box<crate::assets::AssetError>),
     #[error("`kind {command}` failed with {exit}:\n  {}{hint}", output.join("\n  "))]
     Failed {
         command: &'static str,
@@ -26,10 +26,10 @@ pub enum KindError {
         hint: String,
     },
     #[error(
-        "cannot connect to node {node} at {address}; this is not possible if the container engine \
-         is rootless. Use an engine that runs as root, or the provider `local`"
+        "cannot connect to node {node} at {address}: {source}. If the container engine \
+         is rootless, use an engine that runs as root, or the provider `local`"
     )]
-    Unreachable { node: String, address: String },
+    Unreachable { node: String, address: String, source: io::Error },
     #[error(transparent)]
     Container(#[from] ContainerError),
     #[error(

@@ -40,9 +40,10 @@ impl Kind {
         let node = &self.nodes[0];
         let connection = TcpStream::connect_timeout(&self.apiserver(), TIMEOUT);
         let address = connection.and_then(|connection| connection.local_addr());
-        address.map(|address| address.ip()).map_err(|_| KindError::Unreachable {
+        address.map(|address| address.ip()).map_err(|source| KindError::Unreachable {
             node: node.name.clone(),
             address: node.address.to_string(),
+            source,
         })
     }
 

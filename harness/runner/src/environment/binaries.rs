@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use kab_backend::defect::{Defect, Defects};
 use kab_lab::assets::{
-    Asset, Assets, Feature, Finder, GoProgram, Missing, Release, ServerError, ServerFinder,
+    Asset, AssetError, Assets, Feature, Finder, GoProgram, Missing, Release, ServerFinder,
     ServerPrograms,
 };
 use kab_lab::progress::{Progress, run_blocking};
@@ -148,11 +148,9 @@ impl Wanted {
         &self,
         finder: &ServerFinder,
         progress: &dyn Progress,
-    ) -> Result<Option<ServerPrograms>, ServerError> {
+    ) -> Result<Option<ServerPrograms>, AssetError> {
         match finder.find(kab_lab::servers::external_postgres_url().is_none(), progress) {
-            Err(error @ (ServerError::NoPostgres { .. } | ServerError::Unavailable { .. }))
-                if self.can_use_containers() =>
-            {
+            Err(error @ AssetError::Unavailable { .. }) if self.can_use_containers() => {
                 // Omit the installation advice after the first line.
                 let why = error.to_string().lines().next().unwrap_or_default().to_owned();
                 progress.status(&format!("{why} Both servers run in containers instead"));

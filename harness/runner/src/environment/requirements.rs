@@ -4,7 +4,7 @@
 
 use std::cell::OnceCell;
 
-use kab_lab::assets::{Finder, GoProgram, ServerError, ServerFinder};
+use kab_lab::assets::{AssetError, Finder, GoProgram, ServerFinder};
 use kab_lab::engine::Engine;
 use kab_scenario::Plan;
 use kab_scenario::model::{Fault, NodeState, Provider, Verb};
@@ -42,7 +42,7 @@ pub struct Machine {
 }
 
 impl Machine {
-    pub fn new(control_plane: Finder) -> Result<Self, ServerError> {
+    pub fn new(control_plane: Finder) -> Result<Self, AssetError> {
         Ok(Self {
             control_plane,
             others: ServerFinder::from_env()?,

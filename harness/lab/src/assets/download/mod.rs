@@ -1,5 +1,7 @@
 //! Downloads files over unreliable networks: retries, resumes, and verifies a SHA-256.
 
+mod proxy;
+
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
@@ -33,8 +35,11 @@ impl Default for RetryPolicy {
 /// An error from downloading or unpacking a file.
 #[derive(Debug, thiserror::Error)]
 pub enum DownloadError {
-    #[error("cannot download {url}: {reason}")]
-    Unreachable { url: String, reason: String },
+    #[error("cannot download {url}: {source}")]
+    Unreachable { url: String, source: ureq::Error },
+    /// The DNS lookup or the connection took too long.
+    #[error("cannot download {url}: no connection within {connect:?}")]
+    Timeout { url: String, connect: Duration },
     #[error(
         "cannot download {url}: the server returned {status}; if it is a mirror, check its base \
          address"
@@ -42,8 +47,8 @@ pub enum DownloadError {
     Status { url: String, status: StatusCode },
     #[error("cannot download {url}: no data for {stall:?} (after {done} bytes)")]
     Stalled { url: String, stall: Duration, done: u64 },
-    #[error("cannot download {url}: the connection ended after {done} bytes: {reason}")]
-    Disconnected { url: String, done: u64, reason: String },
+    #[error("cannot download {url}: the connection ended after {done} bytes: {source}")]
+    Disconnected { url: String, done: u64, source: io::Error },
     #[error("cannot use the download {url}: its SHA-256 is {found}, not the expected {expected}")]
     Digest { url: String, expected: String, found: String },
     #[error("cannot unpack {url}: it does not contain {member}")]
@@ -53,8 +58,12 @@ pub enum DownloadError {
 }
 
 impl DownloadError {
-    const fn is_transient(&self) -> bool {
+    /// Whether to try again after this error ended attempt number `attempt`.
+    const fn is_worth_a_retry(&self, attempt: u32, retry: RetryPolicy) -> bool {
         match self {
+            _ if attempt >= retry.attempts => false,
+            // A cold DNS cache is slow once. An offline machine should soon fall back to building.
+            Self::Timeout { .. } => attempt == 1,
             Self::Stalled { .. } | Self::Disconnected { .. } => true,
             Self::Status { status, .. } => status.as_u16() >= 500 || status.as_u16() == 429,
             _ => false,
@@ -80,14 +89,14 @@ pub(super) fn download(
     retry: RetryPolicy,
     progress: &dyn Progress,
 ) -> Result<(), DownloadError> {
-    let http = http(retry);
+    let http = http(target.url, retry);
     let mut resumed = length(target.partial) > 0;
     let mut attempts = 0;
     loop {
         attempts += 1;
         match fetch(&http, target, retry, progress) {
             Ok(()) => {}
-            Err(error) if error.is_transient() && attempts < retry.attempts => {
+            Err(error) if error.is_worth_a_retry(attempts, retry) => {
                 progress.status(&format!("{error}; retrying"));
                 resumed |= length(target.partial) > 0;
                 continue;
@@ -113,7 +122,7 @@ pub(super) fn download(
 
 /// Downloads a small text file, such as a list of checksums.
 pub(super) fn download_text(url: &str, retry: RetryPolicy) -> Result<String, DownloadError> {
-    let http = http(retry);
+    let http = http(url, retry);
     let attempt = || {
         let mut response = get(&http, url, 0, retry)?;
         let (url, status) = (url.to_owned(), response.status());
@@ -121,24 +130,25 @@ pub(super) fn download_text(url: &str, retry: RetryPolicy) -> Result<String, Dow
             return Err(DownloadError::Status { url, status });
         }
         let text = response.body_mut().read_to_string();
-        text.map_err(|error| DownloadError::Unreachable { url, reason: error.to_string() })
+        text.map_err(|source| DownloadError::Unreachable { url, source })
     };
-    for _ in 1..retry.attempts {
+    for number in 1..retry.attempts {
         match attempt() {
-            Err(error) if error.is_transient() => {}
+            Err(error) if error.is_worth_a_retry(number, retry) => {}
             result => return result,
         }
     }
     attempt()
 }
 
-fn http(retry: RetryPolicy) -> ureq::Agent {
+fn http(url: &str, retry: RetryPolicy) -> ureq::Agent {
     let tls = TlsConfig::builder()
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
         .root_certs(RootCerts::PlatformVerifier)
         .build();
     ureq::Agent::config_builder()
         .tls_config(tls)
+        .proxy(proxy::select(url, |name| std::env::var(name).ok()))
         .http_status_as_error(false)
         .timeout_resolve(Some(retry.connect))
         .timeout_connect(Some(retry.connect))
@@ -165,10 +175,13 @@ fn get(
         ureq::Error::Timeout(ureq::Timeout::RecvResponse | ureq::Timeout::PerRead) => {
             DownloadError::Stalled { url, stall: retry.stall, done: offset }
         }
-        ureq::Error::Io(e) if e.kind() == io::ErrorKind::UnexpectedEof => {
-            DownloadError::Disconnected { url, done: offset, reason: e.to_string() }
+        ureq::Error::Timeout(ureq::Timeout::Resolve | ureq::Timeout::Connect) => {
+            DownloadError::Timeout { url, connect: retry.connect }
         }
-        other => DownloadError::Unreachable { url, reason: other.to_string() },
+        ureq::Error::Io(source) if source.kind() == io::ErrorKind::UnexpectedEof => {
+            DownloadError::Disconnected { url, done: offset, source }
+        }
+        source => DownloadError::Unreachable { url, source },
     })
 }
 
@@ -215,13 +228,7 @@ fn fetch(
             Err(e) if is_timeout(&e) => {
                 return Err(DownloadError::Stalled { url: url(), stall: retry.stall, done });
             }
-            Err(e) => {
-                return Err(DownloadError::Disconnected {
-                    url: url(),
-                    done,
-                    reason: e.to_string(),
-                });
-            }
+            Err(source) => return Err(DownloadError::Disconnected { url: url(), done, source }),
         }
     }
 }

@@ -242,6 +242,18 @@ fn unreachable_server_fails_immediately() {
 }
 
 #[test]
+fn retries_a_connect_timeout_once() {
+    // The kernel accepts the connections, but the TLS handshake gets no response.
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let retry = RetryPolicy { connect: Duration::from_millis(500), ..LONG_TIMEOUT };
+    let download = Download { retry, ..Download::new() };
+    let url = format!("https://{}/x", listener.local_addr().unwrap());
+    let error = download.run(&url, &digest()).unwrap_err();
+    assert!(matches!(error, DownloadError::Timeout { .. }), "{error}");
+    assert_eq!(download.progress.messages(), [format!("{error}; retrying")]);
+}
+
+#[test]
 fn progress_increases_to_total() {
     struct Last(mpsc::Sender<(u64, Option<u64>)>);
     impl Progress for Last {

@@ -11,8 +11,9 @@ use std::time::Duration;
 use sha2::{Digest, Sha256};
 
 use super::*;
+use crate::assets::Asset;
 use crate::assets::mirrors::Site;
-use crate::assets::release_file::Checksum;
+use crate::assets::release_file::{Checksum, Content, ReleaseFile};
 use crate::digest::hex;
 use crate::progress::{Collected, Silent};
 
@@ -53,8 +54,12 @@ impl Fixture {
         file
     }
 
-    fn search<'a>(&'a self, pin: Option<ReleaseFile>, progress: &'a dyn Progress) -> Search<'a> {
-        Search { pin, ..self.finder.search(Component::Etcd, progress) }
+    fn search<'a>(
+        &'a self,
+        release: Option<ReleaseFile>,
+        progress: &'a dyn Progress,
+    ) -> Search<'a, Wanted<'a>> {
+        Search { release, ..self.finder.search(Component::Etcd, progress) }
     }
 
     fn find(&self, progress: &dyn Progress) -> Result<Asset, AssetError> {
@@ -82,6 +87,19 @@ fn given_paths_come_first_then_kubebuilder_then_path() {
     let given = fixture.script("given/etcd", ETCD);
     fixture.finder.given = vec![given.parent().unwrap().to_owned()];
     assert_eq!(fixture.find(&Silent).unwrap().program, given);
+}
+
+#[test]
+fn a_shim_of_a_version_manager_keeps_its_name_and_is_asked_each_time() {
+    let fixture = Fixture::new();
+    let manager = fixture.script("manager", r#"[ "${0##*/}" = etcd ] && . "$0.version""#);
+    let shim = fixture.root.path().join("path/etcd");
+    std::os::unix::fs::symlink(manager, &shim).unwrap();
+    for version in ["3.6.8", "3.5.1"] {
+        fixture.script("path/etcd.version", &format!("echo 'etcd Version: {version}'"));
+        let found = fixture.find(&Silent).unwrap();
+        assert_eq!((found.program, found.version), (shim.clone(), format!("v{version}")));
+    }
 }
 
 #[test]
@@ -241,7 +259,7 @@ fn a_failed_build_shows_the_end_of_its_log_and_leaves_nothing() {
 
 fn etcd_file(sha256: String) -> ReleaseFile {
     let (path, checksum) = ("v9/etcd".into(), Checksum::Pinned(sha256));
-    ReleaseFile { name: "etcd", site: Site::ETCD, path, checksum, member: None }
+    ReleaseFile { name: "etcd", site: Site::ETCD, path, checksum, content: Content::Binary }
 }
 
 /// Serves `file`, delaying each response until `begin` receives a message. Returns the base URL and

@@ -1,14 +1,21 @@
 //! Describes the Go programs outside the control plane: nats-server, kine, kind and etcdutl.
 
-mod search;
 #[cfg(test)]
 mod tests;
 
-use super::build::GoModule;
+use std::path::Path;
+
+use super::build::{Build, GoModule};
+use super::cache::Cache;
+use super::download::RetryPolicy;
 use super::min_version::{self, MinVersion};
 use super::pins::{self, KIND_VERSION, KINE_VERSION, NATS_VERSION};
+use super::probe::{Unusable, version_with};
 use super::release_file::ReleaseFile;
+use super::search::{Binary, Program, Search};
+use super::{Asset, AssetError, Missing, ServerFinder};
 use crate::host::ARCH;
+use crate::progress::{Progress, Silent};
 
 /// How to find, check, download and build one program.
 #[derive(Debug)]
@@ -16,7 +23,9 @@ pub struct GoProgram {
     /// The version to download or build.
     version: String,
     file: ReleaseFile,
-    source: Source,
+    build: Build,
+    /// The name of its folder in the cache, without the version.
+    folder: &'static str,
     /// The argument that makes it print its version.
     version_arg: &'static str,
     /// The text before the version number in that output.
@@ -27,12 +36,6 @@ pub struct GoProgram {
     variable: Option<&'static str>,
     /// How to run without the program, for the error message.
     alternatives: &'static [&'static str],
-}
-
-#[derive(Debug)]
-enum Source {
-    Embedded { module: GoModule, ldflags: String },
-    Published { package: &'static str },
 }
 
 const BROKER: GoModule = GoModule {
@@ -67,7 +70,8 @@ impl GoProgram {
         Self {
             version: NATS_VERSION.into(),
             file: pins::nats(ARCH),
-            source: Source::Embedded { module: BROKER, ldflags: "-s -w".into() },
+            build: Build::embedded(BROKER, "-s -w".into()),
+            folder: BROKER.name,
             version_arg: "--version",
             version_prefix: "nats-server: ",
             minimum: Some(min_version::NATS),
@@ -85,7 +89,8 @@ impl GoProgram {
         Self {
             version: KINE_VERSION.into(),
             file: pins::kine(ARCH),
-            source: Source::Embedded { module: DATASTORE, ldflags },
+            build: Build::embedded(DATASTORE, ldflags),
+            folder: DATASTORE.name,
             version_arg: "--version",
             version_prefix: "kine version ",
             minimum: Some(min_version::KINE),
@@ -99,7 +104,8 @@ impl GoProgram {
         Self {
             version: KIND_VERSION.into(),
             file: pins::kind(ARCH),
-            source: Source::Published { package: "sigs.k8s.io/kind" },
+            build: Build::published("kind", "sigs.k8s.io/kind", KIND_VERSION),
+            folder: "kind",
             version_arg: "--version",
             version_prefix: "kind version ",
             minimum: Some(min_version::KIND),
@@ -113,12 +119,77 @@ impl GoProgram {
         Self {
             version: version.into(),
             file: pins::etcdutl(version, ARCH),
-            source: Source::Published { package: "go.etcd.io/etcd/etcdutl/v3" },
+            build: Build::published("etcdutl", "go.etcd.io/etcd/etcdutl/v3", version),
+            folder: "etcdutl",
             version_arg: "version",
             version_prefix: "etcdutl version: ",
             minimum: None,
             variable: None,
             alternatives: &[],
+        }
+    }
+
+    /// Finds, downloads or builds the binary. Blocks, for minutes if it has to build.
+    pub fn find(
+        &self,
+        finder: &ServerFinder,
+        progress: &dyn Progress,
+    ) -> Result<Asset, AssetError> {
+        self.search(finder, progress).run()
+    }
+
+    /// Returns `None` unless [`Self::find`] would have to download or build the binary.
+    pub fn missing(&self, finder: &ServerFinder) -> Option<Missing> {
+        self.search(finder, &Silent).missing()
+    }
+
+    fn search<'a>(
+        &'a self,
+        finder: &'a ServerFinder,
+        progress: &'a dyn Progress,
+    ) -> Search<'a, &'a Self> {
+        let Self { version, file, folder, .. } = self;
+        let mut remedies = vec![format!("install {} {version}, so that it is on PATH", file.name)];
+        remedies.extend(self.variable.map(|variable| format!("set {variable} to the binary")));
+        remedies.extend(self.alternatives.iter().map(ToString::to_string));
+        let given = |variable| Some((variable, finder.given.get(variable)?.clone().into()));
+        Search {
+            program: self,
+            given: self.variable.and_then(given),
+            kubebuilder_assets: None,
+            search_path: &finder.search_path,
+            cache: Cache::of(&finder.cache, &format!("{folder}-{version}")),
+            release: Some(file.clone()),
+            mirrors: &finder.mirrors,
+            retry: RetryPolicy::default(),
+            builds: vec![self.build.clone()],
+            remedies,
+            progress,
+        }
+    }
+}
+
+impl Program for &GoProgram {
+    fn name(&self) -> &'static str {
+        self.file.name
+    }
+
+    fn version(&self, binary: &Binary) -> Result<String, Unusable> {
+        version_with(self.file.name, &binary.file, &[self.version_arg], |line| {
+            let version = line.strip_prefix(self.version_prefix)?.split_whitespace().next()?;
+            let number = version.trim_start_matches('v');
+            number.starts_with(|c: char| c.is_ascii_digit()).then(|| format!("v{number}"))
+        })
+    }
+
+    fn check(&self, _: &Path, version: &str) -> Result<(), Unusable> {
+        match self.minimum {
+            Some(minimum) => minimum.check(version),
+            None if version == self.version => Ok(()),
+            None => Err(Unusable::WrongVersion {
+                version: version.to_owned(),
+                wanted: self.version.clone(),
+            }),
         }
     }
 }

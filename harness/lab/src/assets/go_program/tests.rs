@@ -9,7 +9,7 @@ use std::thread;
 use super::*;
 use crate::assets::mirrors::Mirrors;
 use crate::assets::probe::make_executable;
-use crate::assets::release_file::Checksum;
+use crate::assets::release_file::{Checksum, Content};
 use crate::assets::{Missing, ServerFinder};
 use crate::digest::hash;
 use crate::progress::{Collected, Silent};
@@ -58,7 +58,7 @@ impl Fixture {
     /// Puts a working release of `program` on the mirror, and returns its digest.
     fn publish(&self, program: &GoProgram) -> String {
         let mut content = script(program, &program.version).into_bytes();
-        if let Some(member) = &program.file.member {
+        if let Content::Member(member) = &program.file.content {
             let mut tar = tar::Builder::new(flate2::write::GzEncoder::new(vec![], <_>::default()));
             let mut header = tar::Header::new_gnu();
             header.set_size(content.len() as u64);

@@ -6,8 +6,11 @@
 //! zero, only large ratios within one run are meaningful.
 //!
 //! [`compare`] starts the [`server`]s, builds a command for each [`task`] and [`tool`], and
-//! [`measure`]s it. kab's own command is the [`worker`]. [`table`] renders the results.
+//! [`measure`]s it. The [`worker`] is the command for kab's own client and for hyper's. [`table`]
+//! renders the results, and [`change`] compares them with earlier ones.
 
+pub mod change;
+mod hyper_client;
 pub mod measure;
 pub mod server;
 pub mod table;
@@ -90,7 +93,7 @@ pub async fn compare(
     let existing =
         kab_load::Todos::new("bench", 0, 1).map(|todos| todos.code(0)).unwrap_or_default();
     if let Some(command) =
-        tool::Tool::Kab.command(comparison.own.clone(), warm_up, &cluster.endpoint, &round)
+        tool::Tool::Kab.command(comparison.own.clone(), warm_up, &cluster.endpoint, &round)?
     {
         let run = measure::run(&command, &cluster.endpoint, &round, &supervisor).await?;
         if let Some(exit) = run.failed {
@@ -116,7 +119,7 @@ pub async fn compare(
                 let (row, tool, program) = &mut rows[index];
                 let name = format!("run-{seed}");
                 let round = Round { dir: dir(&name)?, seed, existing: existing.clone() };
-                let Some(command) = tool.command(program.clone(), task, endpoint, &round) else {
+                let Some(command) = tool.command(program.clone(), task, endpoint, &round)? else {
                     continue;
                 };
                 progress.status(&format!("{}: {}", task.title(), tool.name()));

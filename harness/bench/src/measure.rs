@@ -6,14 +6,14 @@ use std::time::Duration;
 use kab_evidence::clock::Mono;
 use kab_lab::process::{ChildSpec, ProcessError, Supervisor};
 use procfs::{CurrentSI, KernelStats};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::server::Endpoint;
 use crate::task::TIMEOUT;
 use crate::tool::{Command, Round};
 
 /// The result of one run of a tool.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Measurement {
     /// From start to end of the process.
@@ -25,7 +25,7 @@ pub struct Measurement {
     pub other_cpu_seconds: f64,
     /// Increase in the server's object count.
     pub created: u64,
-    /// Operations that the tool reported, if it runs for a fixed time (wrk).
+    /// The operations that wrk or kab's worker reported as done.
     pub done: Option<u64>,
     /// The last lines that the tool printed.
     #[serde(rename = "said")]
@@ -65,7 +65,10 @@ pub async fn run(
         server_cpu_seconds: server,
         other_cpu_seconds: other.max(0.0),
         created: endpoint.entities().await.unwrap_or(0).saturating_sub(entities),
-        done: ended.log_tail.iter().find_map(|line| wrk_requests(line)),
+        done: ended
+            .log_tail
+            .iter()
+            .find_map(|line| wrk_requests(line).or_else(|| worker_requests(line))),
         failed: (!ended.success()).then(|| ended.to_string()),
         output: ended.log_tail,
     })
@@ -102,6 +105,11 @@ fn seconds(ticks: u64) -> f64 {
 fn wrk_requests(line: &str) -> Option<u64> {
     let (count, rest) = line.trim().split_once(' ')?;
     rest.starts_with("requests in ").then(|| count.parse().ok()).flatten()
+}
+
+/// Parses the report of kab's worker, and returns its successful requests.
+fn worker_requests(line: &str) -> Option<u64> {
+    serde_json::from_str::<serde_json::Value>(line).ok()?.get("ok")?.as_u64()
 }
 
 #[cfg(test)]

@@ -42,6 +42,8 @@ pub enum SetupError {
     Deploy(#[from] DeployError),
     #[error(transparent)]
     Client(#[from] kab_backend::client::ClientError),
+    #[error(transparent)]
+    Kubeconfig(#[from] Box<kube::config::KubeconfigError>),
     #[error("the kubeconfig {} has no token", .0.display())]
     NoToken(PathBuf),
     #[error("cannot write {}: {source}", path.display())]
@@ -165,8 +167,8 @@ impl Cluster {
 
 fn token(kubeconfig: &Path) -> Result<String, SetupError> {
     use secrecy::ExposeSecret;
-    let read = Kubeconfig::read_from(kubeconfig).ok();
-    let user = read.and_then(|config| config.auth_infos.into_iter().next()?.auth_info);
+    let config = Kubeconfig::read_from(kubeconfig).map_err(Box::new)?;
+    let user = config.auth_infos.into_iter().next().and_then(|user| user.auth_info);
     let token = user.and_then(|user| user.token.map(|token| token.expose_secret().to_owned()));
     token.ok_or_else(|| SetupError::NoToken(kubeconfig.to_owned()))
 }

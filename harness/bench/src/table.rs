@@ -2,14 +2,14 @@
 
 use std::fmt::Write;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::measure::Measurement;
 use crate::task::Task;
 use crate::tool::Tool;
 
 /// All runs of one tool at one task.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Row {
     pub tool: String,
@@ -17,46 +17,74 @@ pub struct Row {
     pub runs: Vec<Measurement>,
     /// Number of operations in the task.
     pub operations: u64,
-    #[serde(skip)]
-    kind: Tool,
-    #[serde(skip)]
+    /// Whether the server counted the completed operations, because they created objects.
+    #[serde(default)]
     server_counts: bool,
 }
 
-/// Median, lowest and highest.
-struct Range(f64, f64, f64);
+/// The values of one metric in all rounds.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Range {
+    pub median: f64,
+    pub low: f64,
+    pub high: f64,
+}
+
+impl Range {
+    /// Returns `None` if no value is finite.
+    pub(crate) fn of(values: impl Iterator<Item = f64>) -> Option<Self> {
+        let mut values: Vec<f64> = values.filter(|value| value.is_finite()).collect();
+        values.sort_by(f64::total_cmp);
+        let median = *values.get(values.len() / 2)?;
+        Some(Self { median, low: *values.first()?, high: *values.last()? })
+    }
+
+    /// Formats a table cell.
+    pub(crate) fn show(range: Option<Self>, digits: usize) -> String {
+        range.map_or("-".to_owned(), |Self { median, low, high }| {
+            format!("{median:.digits$} [{low:.digits$}..{high:.digits$}]")
+        })
+    }
+}
 
 impl Row {
     /// Creates a row without runs.
     pub fn new(tool: Tool, task: Task) -> Self {
         let (name, title) = (tool.name().to_owned(), task.title());
         let (operations, server_counts) = (task.operations(), task.creates());
-        Self { tool: name, task: title, runs: Vec::new(), operations, kind: tool, server_counts }
+        Self { tool: name, task: title, runs: Vec::new(), operations, server_counts }
     }
 
-    fn range(&self, metric: impl Fn(&Measurement) -> f64) -> Option<Range> {
-        let mut values: Vec<f64> = self.runs.iter().map(metric).filter(|x| x.is_finite()).collect();
-        values.sort_by(f64::total_cmp);
-        Some(Range(values.get(values.len() / 2).copied()?, *values.first()?, *values.last()?))
+    pub(crate) fn is_kab(&self) -> bool {
+        [Tool::Kab, Tool::KabHttp1].iter().any(|kab| kab.name() == self.tool)
     }
 
-    /// Returns the completed operations of a run, preferably as the server counted them.
-    fn done(&self, run: &Measurement) -> f64 {
+    pub(crate) fn protocol(&self) -> Option<&str> {
+        self.tool.split_once('(')?.1.strip_suffix(')')
+    }
+
+    fn range(&self, metric: impl Fn(&Measurement) -> Option<f64>) -> Option<Range> {
+        Range::of(self.runs.iter().filter_map(metric))
+    }
+
+    /// Returns the completed operations of a run, preferably as the server counted them. `None` if
+    /// the tool failed.
+    fn done(&self, run: &Measurement) -> Option<f64> {
         let done =
             if self.server_counts { run.created } else { run.done.unwrap_or(self.operations) };
         // The counts are far below 2^53.
         #[allow(clippy::cast_precision_loss)]
         let done = done as f64;
-        done
+        (run.failed.is_none() && done > 0.0).then_some(done)
     }
 
-    fn rate(&self, run: &Measurement) -> f64 {
-        self.done(run) / run.wall_seconds
+    fn rate(&self, run: &Measurement) -> Option<f64> {
+        Some(self.done(run)? / run.wall_seconds)
     }
 
     /// Returns the tool's CPU time per operation, in microseconds.
-    fn cost(&self, run: &Measurement) -> f64 {
-        run.tool_cpu_seconds / self.done(run) * 1e6
+    pub(crate) fn cost(&self, run: &Measurement) -> Option<f64> {
+        Some(run.tool_cpu_seconds / self.done(run)? * 1e6)
     }
 }
 
@@ -64,8 +92,8 @@ impl Row {
 pub fn render(rows: &[Row]) -> String {
     let mut text = String::new();
     let Some(first) = rows.first() else { return text };
-    let kab = rows.iter().filter(|row| matches!(row.kind, Tool::Kab | Tool::KabHttp1));
-    let costs = kab.filter_map(|row| row.range(|run| row.cost(run))).map(|range| range.0);
+    let kab = rows.iter().filter(|row| row.is_kab());
+    let costs = kab.filter_map(|row| row.range(|run| row.cost(run))).map(|range| range.median);
     let best = costs.fold(f64::INFINITY, f64::min);
     let _ = writeln!(text, "\n### {}\n", first.task);
     let _ = writeln!(
@@ -74,14 +102,11 @@ pub fn render(rows: &[Row]) -> String {
     );
     let _ = writeln!(text, "|---|---|---|---|---|---|---|---|");
     for row in rows {
-        let show = |range: Option<Range>, digits: usize| {
-            range.map_or("-".to_owned(), |Range(mid, low, high)| {
-                format!("{mid:.digits$} [{low:.digits$}..{high:.digits$}]")
-            })
-        };
+        let show = Range::show;
         let cost = row.range(|run| row.cost(run));
-        let ratio = cost.as_ref().map_or("-".to_owned(), |cost| format!("{:.2}", cost.0 / best));
-        let failed = row.runs.iter().filter(|run| run.failed.is_some()).count();
+        let ratio =
+            cost.as_ref().map_or("-".to_owned(), |cost| format!("{:.2}", cost.median / best));
+        let failed = row.runs.iter().filter(|run| row.done(run).is_none()).count();
         let _ = writeln!(
             text,
             "| {} | {} | {} | {} | {ratio} | {} | {} | {failed} |",
@@ -89,8 +114,8 @@ pub fn render(rows: &[Row]) -> String {
             row.runs.len(),
             show(row.range(|run| row.rate(run)), 0),
             show(cost, 0),
-            show(row.range(|run| run.server_cpu_seconds), 1),
-            show(row.range(|run| run.other_cpu_seconds), 1),
+            show(row.range(|run| Some(run.server_cpu_seconds)), 1),
+            show(row.range(|run| Some(run.other_cpu_seconds)), 1),
         );
     }
     text

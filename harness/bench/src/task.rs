@@ -26,6 +26,11 @@ pub const MESSAGE_BYTES: usize = 1024;
 /// A tool is killed if it runs longer than this.
 pub const TIMEOUT: Duration = Duration::from_secs(300);
 
+/// Returns a token for the null server, which needs none. It gives requests their real size.
+pub(crate) fn dummy_token() -> String {
+    "t".repeat(900)
+}
+
 impl Task {
     /// Returns the heading of the result table.
     pub fn title(self) -> String {

@@ -3,8 +3,8 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use crate::server::Endpoint;
-use crate::task::Task;
+use crate::server::{Endpoint, SetupError};
+use crate::task::{Task, dummy_token};
 use crate::worker::WorkerConfig;
 
 /// A tool in the comparison.
@@ -14,6 +14,10 @@ pub enum Tool {
     Kab,
     /// kab, over HTTP/1.1 on 32 connections.
     KabHttp1,
+    /// hyper's client, with the connections of [`Self::Kab`]. It has no open loop.
+    Hyper,
+    /// hyper's client, with the connections of [`Self::KabHttp1`].
+    HyperHttp1,
     /// nghttp2's load generator, over HTTP/2 on four connections.
     H2load,
     /// oha, over HTTP/1.1 on 32 connections.
@@ -25,8 +29,16 @@ pub enum Tool {
 }
 
 /// All tools, in the order of the first round.
-pub const ALL: [Tool; 6] =
-    [Tool::Kab, Tool::H2load, Tool::KabHttp1, Tool::Oha, Tool::Wrk, Tool::ClientGo];
+pub const ALL: [Tool; 8] = [
+    Tool::Kab,
+    Tool::Hyper,
+    Tool::H2load,
+    Tool::KabHttp1,
+    Tool::HyperHttp1,
+    Tool::Oha,
+    Tool::Wrk,
+    Tool::ClientGo,
+];
 
 /// The command line and environment of one run.
 #[derive(Debug, Clone)]
@@ -37,11 +49,13 @@ pub struct Command {
 }
 
 impl Tool {
-    /// Returns the label for the result table.
+    /// Returns the label in tables and JSON files: the tool, and its protocol in parentheses.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Kab => "kab (h2)",
             Self::KabHttp1 => "kab (http/1.1)",
+            Self::Hyper => "hyper (h2)",
+            Self::HyperHttp1 => "hyper (http/1.1)",
             Self::H2load => "h2load (h2)",
             Self::Oha => "oha (http/1.1)",
             Self::Wrk => "wrk (http/1.1)",
@@ -49,10 +63,10 @@ impl Tool {
         }
     }
 
-    /// Returns the name of the binary; `None` for kab itself.
+    /// Returns the name of the binary; `None` if it is a part of kab.
     const fn program(self) -> Option<&'static str> {
         match self {
-            Self::Kab | Self::KabHttp1 => None,
+            Self::Kab | Self::KabHttp1 | Self::Hyper | Self::HyperHttp1 => None,
             Self::H2load => Some("h2load"),
             Self::Oha => Some("oha"),
             Self::Wrk => Some("wrk"),
@@ -60,41 +74,47 @@ impl Tool {
         }
     }
 
-    /// Searches `folders` for the tool's binary. For kab itself, returns `kab`.
+    /// Searches `folders` for the tool's binary. For a part of kab, returns `kab`.
     pub fn find(self, folders: &[PathBuf], kab: &Path) -> Option<PathBuf> {
         let Some(name) = self.program() else { return Some(kab.to_owned()) };
         folders.iter().map(|folder| folder.join(name)).find(|path| path.is_file())
     }
 
     /// Builds the command that runs `task`, or returns `None` if the tool does not support it. For
-    /// kab, also writes the worker's configuration file.
+    /// kab's worker, also writes its configuration file.
     pub fn command(
         self,
         program: PathBuf,
         task: Task,
         endpoint: &Endpoint,
         round: &Round,
-    ) -> Option<Command> {
-        let authorization = match &endpoint.token {
-            Some(token) => format!("Authorization: Bearer {token}"),
-            // A dummy of the length of a real token, so that requests keep their size.
-            None => format!("Authorization: Bearer {}", "t".repeat(900)),
-        };
+    ) -> Result<Option<Command>, SetupError> {
+        let token = endpoint.token.clone().unwrap_or_else(dummy_token);
+        let authorization = format!("Authorization: Bearer {token}");
         let os_args = |parts: &[&str]| parts.iter().map(OsString::from).collect::<Vec<_>>();
         let command = |args| Some(Command { program: program.clone(), args, env: Vec::new() });
-        match (self, task) {
-            (Self::Kab | Self::KabHttp1, _) => {
-                let http2 = self == Self::Kab;
+        let client_go = |args| {
+            let env = vec![("KUBECONFIG", endpoint.kubeconfig()?.into())];
+            Some(Command { program: program.clone(), args, env })
+        };
+        Ok(match (self, task) {
+            (Self::Hyper | Self::HyperHttp1, Task::Rate { .. }) => None,
+            (Self::Kab | Self::KabHttp1 | Self::Hyper | Self::HyperHttp1, _) => {
+                let http2 = matches!(self, Self::Kab | Self::Hyper);
                 let config = WorkerConfig {
                     target: endpoint.target.clone(),
                     task,
                     http2,
+                    hyper: matches!(self, Self::Hyper | Self::HyperHttp1),
                     connections: if http2 { 4 } else { 32 },
                     seed: if task.creates() { round.seed } else { 0 },
                     oplog: round.dir.join("ops.jsonl"),
                 };
                 let file = round.dir.join("task.json");
-                std::fs::write(&file, serde_json::to_vec(&config).ok()?).ok()?;
+                serde_json::to_vec(&config)
+                    .map_err(std::io::Error::from)
+                    .and_then(|json| std::fs::write(&file, json))
+                    .map_err(|source| SetupError::File { path: file.clone(), source })?;
                 command(vec!["bench-worker".into(), "--config".into(), file.into()])
             }
             (Self::H2load, Task::Create { count, in_flight }) => {
@@ -157,17 +177,15 @@ impl Tool {
             (Self::ClientGo, Task::Create { count, in_flight }) => {
                 let (n, c) = (count.to_string(), in_flight.to_string());
                 let args = os_args(&["create", "-n", &n, "-c", &c]);
-                let env = vec![("KUBECONFIG", endpoint.kubeconfig()?.into())];
-                Some(Command { program, args, env })
+                client_go(args)
             }
             (Self::ClientGo, Task::Rate { per_second, seconds }) => {
                 let (rate, dur) = (per_second.to_string(), format!("{seconds}s"));
                 let args = os_args(&["create", "-rate", &rate, "-dur", &dur]);
-                let env = vec![("KUBECONFIG", endpoint.kubeconfig()?.into())];
-                Some(Command { program, args, env })
+                client_go(args)
             }
             _ => None,
-        }
+        })
     }
 }
 

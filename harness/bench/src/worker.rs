@@ -1,5 +1,5 @@
-//! `kab bench-worker`: runs one task with kab's load generator, including its operation log. It is
-//! a separate process, so that it can be measured like the other tools.
+//! `kab bench-worker`: runs one task with kab's load generator, including its operation log, or
+//! with hyper's client. It is a separate process, so that it can be measured like the other tools.
 //!
 //! The null server is kab's own test server, which stores nothing.
 
@@ -13,7 +13,9 @@ use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_backend::peer::{PeerError, peer};
 use kab_calibrate::engine::tls_peer;
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::{JsonlError, JsonlWriter};
+use kab_evidence::oplog::OpKind;
 use kab_load::dialect::CustomResource;
 use kab_load::draw::Draws;
 use kab_load::workload::Existing;
@@ -24,7 +26,8 @@ use kab_load::{
 use kab_wire::{Peer, Protocol};
 use serde::{Deserialize, Serialize};
 
-use crate::task::{MESSAGE_BYTES, Task};
+use crate::hyper_client::{ClosedLoop, HyperError};
+use crate::task::{MESSAGE_BYTES, Task, dummy_token};
 
 /// Configuration file of the worker.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -34,6 +37,9 @@ pub struct WorkerConfig {
     pub task: Task,
     /// False for HTTP/1.1.
     pub http2: bool,
+    /// True to send with hyper's client instead of kab's load generator.
+    #[serde(default)]
+    pub hyper: bool,
     pub connections: u32,
     /// Determines the names of the objects to create or read.
     pub seed: u64,
@@ -57,18 +63,25 @@ pub enum Target {
     },
 }
 
-impl Target {
-    async fn peer(&self, protocol: Protocol) -> Result<Peer, WorkerError> {
-        match self {
-            Self::Cluster { kubeconfig, .. } => Ok(peer(kubeconfig, protocol).await?),
-            Self::Null { address, ca, .. } => tls_peer(*address, protocol, ca).map_err(invalid),
+impl WorkerConfig {
+    async fn peer(&self) -> Result<Peer, WorkerError> {
+        let protocol = if self.http2 { Protocol::Http2 } else { Protocol::Http1 };
+        match &self.target {
+            Target::Cluster { kubeconfig, .. } => Ok(peer(kubeconfig, protocol).await?),
+            Target::Null { address, ca, .. } => {
+                let peer = tls_peer(*address, protocol, ca).map_err(|error| invalid(&*error))?;
+                Ok(peer.with_header("authorization", &format!("Bearer {}", dummy_token())))
+            }
         }
     }
 
-    fn namespace(&self) -> &str {
-        match self {
-            Self::Cluster { namespace, .. } | Self::Null { namespace, .. } => namespace,
-        }
+    fn dialect(&self) -> CustomResource {
+        let (Target::Cluster { namespace, .. } | Target::Null { namespace, .. }) = &self.target;
+        CustomResource::namespaced(&format!("{GROUP}/{VERSION}"), KIND, namespace, PLURAL)
+    }
+
+    fn todos(&self) -> Result<Todos, WorkerError> {
+        Todos::new("bench", self.seed, MESSAGE_BYTES).map_err(invalid)
     }
 }
 
@@ -99,6 +112,8 @@ pub enum WorkerError {
     Load(#[from] LoadError),
     #[error(transparent)]
     OpLog(#[from] JsonlError),
+    #[error("hyper's client failed: {0}")]
+    Hyper(#[from] HyperError),
     /// The task or its target is invalid.
     #[error("the task failed: {0}")]
     Task(String),
@@ -106,10 +121,7 @@ pub enum WorkerError {
 
 /// Runs the task of `config`. Failed requests are counted in the report, and are not an error.
 pub async fn work(config: &WorkerConfig) -> Result<WorkerReport, WorkerError> {
-    let protocol = if config.http2 { Protocol::Http2 } else { Protocol::Http1 };
-    let todos = Todos::new("bench", config.seed, MESSAGE_BYTES).map_err(invalid)?;
-    let api_version = format!("{GROUP}/{VERSION}");
-    let dialect = CustomResource::namespaced(&api_version, KIND, config.target.namespace(), PLURAL);
+    let todos = config.todos()?;
     let (arrivals, mix) = arrivals(config.task)?;
     let spec = LoadSpec {
         work: Work {
@@ -119,8 +131,8 @@ pub async fn work(config: &WorkerConfig) -> Result<WorkerReport, WorkerError> {
             existing: Some(todos),
             deadlines: Deadlines::all(Duration::from_secs(30)),
             identities: Identities::ONE,
-            peers: vec![config.target.peer(protocol).await?],
-            dialect: Arc::new(dialect),
+            peers: vec![config.peer().await?],
+            dialect: Arc::new(config.dialect()),
             nonce: config.seed,
             first_sequence: 0,
         },
@@ -141,8 +153,24 @@ pub async fn work(config: &WorkerConfig) -> Result<WorkerReport, WorkerError> {
     Ok(report(&summary, elapsed))
 }
 
-fn invalid(error: impl std::fmt::Display) -> WorkerError {
-    WorkerError::Task(error.to_string())
+/// Like [`work`], with hyper's client. Returns the number of successful requests. The caller's
+/// runtime must have one thread.
+pub async fn work_with_hyper(config: &WorkerConfig) -> Result<u64, WorkerError> {
+    let (kind, count, in_flight) = match config.task {
+        Task::Create { count, in_flight } => (OpKind::Create, count, in_flight),
+        Task::Get { count, in_flight } | Task::NullGet { count, in_flight } => {
+            (OpKind::Get, count, in_flight)
+        }
+        Task::Rate { .. } => return Err(WorkerError::Task("hyper has no open loop".to_owned())),
+    };
+    let (peer, dialect, todos) = (config.peer().await?, config.dialect(), config.todos()?);
+    let (nonce, connections) = (config.seed, config.connections);
+    let load = ClosedLoop { peer, dialect, todos, kind, nonce, count, in_flight, connections };
+    Ok(load.run().await?)
+}
+
+fn invalid(error: impl std::error::Error) -> WorkerError {
+    WorkerError::Task(with_causes(&error))
 }
 
 fn arrivals(task: Task) -> Result<(Arrivals, Mix), WorkerError> {

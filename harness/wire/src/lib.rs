@@ -1,9 +1,9 @@
 //! A single-threaded HTTP client for measurements, without an async runtime.
 //!
 //! The load generator and the raw watchers need exact send and receive times, and a very low cost
-//! per request. They must also know whether the server can have seen a failed request. hyper's
-//! client uses several times as much CPU per request (see `benches/`), which would distort the
-//! measurements.
+//! per request. They must also know whether the server can have seen a failed request. CPU time
+//! that the client uses is lost to the servers on the same machine, so `kab bench --only null`
+//! compares it with that of hyper's client, for the same requests.
 //!
 //! | module | purpose |
 //! |---|---|

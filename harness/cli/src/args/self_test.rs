@@ -25,9 +25,11 @@ pub struct Calibrate {
 /// Arguments of `kab bench`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "kab searches --tools and then PATH for h2load, oha, wrk and cgbench (a client-go program), \
-                  and skips missing tools.\n\nExamples:\n  kab bench\n  \
-                  kab bench --only create --rounds 5 --json"
+    after_help = "hyper's client is built in. kab searches --tools and then PATH for h2load, oha, wrk and \
+                  cgbench (a client-go program), and skips missing tools.\n\nExit codes with --against: 0 no \
+                  ratio is worse, 1 a ratio is worse, 3 a ratio could not be compared.\n\nExamples:\n  \
+                  kab bench\n  kab bench --only create --rounds 5 --json\n  \
+                  kab bench --out new.json --against old.json"
 )]
 pub struct Bench {
     /// Run only these tasks [default: all]
@@ -42,6 +44,12 @@ pub struct Bench {
     /// Print all results as JSON instead of a table.
     #[arg(long)]
     pub json: bool,
+    /// Also write all results to this JSON file.
+    #[arg(long, value_name = "FILE")]
+    pub out: Option<PathBuf>,
+    /// Compare kab's CPU time, as a ratio to each other tool, with this earlier JSON file.
+    #[arg(long, value_name = "FILE")]
+    pub against: Option<PathBuf>,
     /// Selects the binaries of the control plane.
     #[command(flatten)]
     pub assets: AssetArgs,

@@ -3,9 +3,11 @@
 use std::path::Path;
 
 use anyhow::Context;
-use kab_bench::table::render;
-use kab_bench::worker::{WorkerConfig, work};
+use kab_bench::change::{self, MIN_ROUNDS, Trend};
+use kab_bench::table::{Row, render};
+use kab_bench::worker::{WorkerConfig, work, work_with_hyper};
 use kab_bench::{Comparison, compare};
+use kab_evidence::folder::replace;
 use kab_lab::state::Labs;
 
 use super::assets::finder;
@@ -17,19 +19,60 @@ use crate::signals;
 
 /// `kab bench-worker`: runs one task in a separate process, as the other tools do, and prints JSON.
 pub fn worker(config: &Path) -> Result<Exit, Failure> {
-    let read = || -> anyhow::Result<WorkerConfig> {
-        let text =
-            std::fs::read(config).with_context(|| format!("reading {}", config.display()))?;
-        serde_json::from_slice(&text).with_context(|| format!("reading {}", config.display()))
+    let config: WorkerConfig =
+        read_json(config, "a task of `kab bench`", |json| serde_json::from_slice(json))?;
+    let report = if config.hyper {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        let ok = runtime.or_exit(Exit::Environment)?.block_on(work_with_hyper(&config));
+        serde_json::json!({ "ok": ok.or_exit(Exit::Environment)? })
+    } else {
+        serde_json::json!(block_on(async { work(&config).await.or_exit(Exit::Environment) })?)
     };
-    let config = read().or_exit(Exit::Usage)?;
-    let report = block_on(async { work(&config).await.or_exit(Exit::Environment) })?;
-    print(&serde_json::to_string(&report).or_exit(Exit::Environment)?)?;
+    print(&report.to_string())?;
     Ok(Exit::AsExpected)
+}
+
+/// Reads a JSON file. `what` names the expected content in an error.
+fn read_json<T>(
+    file: &Path,
+    what: &str,
+    parse: fn(&[u8]) -> serde_json::Result<T>,
+) -> Result<T, Failure> {
+    let name = file.display();
+    let text = std::fs::read(file).with_context(|| format!("cannot read {name}"));
+    let parsed = parse(&text.or_exit(Exit::Usage)?);
+    parsed.with_context(|| format!("{name} is not {what}")).or_exit(Exit::Usage)
+}
+
+/// Rejects arguments that would otherwise fail only after all tasks have run.
+fn check(args: &Bench) -> Result<(), Failure> {
+    if args.against.is_some()
+        && usize::try_from(args.rounds).is_ok_and(|rounds| rounds < MIN_ROUNDS)
+    {
+        return Err(Failure::usage(format!(
+            "--against needs at least {MIN_ROUNDS} rounds to tell a change from noise; raise --rounds"
+        )));
+    }
+    let Some(out) = &args.out else { return Ok(()) };
+    let folder = out.parent().filter(|folder| !folder.as_os_str().is_empty());
+    if out.is_dir() || folder.is_some_and(|folder| !folder.is_dir()) {
+        let out = out.display();
+        return Err(Failure::usage(format!(
+            "cannot write {out}; name a file in an existing folder"
+        )));
+    }
+    Ok(())
 }
 
 /// Runs the selected tasks with each installed tool, and prints one table per task.
 pub fn run(args: &Bench) -> Result<Exit, Failure> {
+    check(args)?;
+    let read = |file| {
+        read_json::<Vec<Vec<Row>>>(file, "a result of `kab bench --out`", |json| {
+            serde_json::from_slice(json)
+        })
+    };
+    let earlier = args.against.as_deref().map(read).transpose()?;
     let progress = StderrProgress::new();
     let assets = finder(&args.assets)?.find(false, &progress).or_exit(Exit::Environment)?;
     let labs = Labs::from_env().or_exit(Exit::Environment)?;
@@ -52,12 +95,28 @@ pub fn run(args: &Bench) -> Result<Exit, Failure> {
         }
     })?;
     let Some(tables) = tables else { return Ok(Exit::Interrupted) };
+    let json = serde_json::to_string_pretty(&tables).or_exit(Exit::Environment)?;
     if args.json {
-        print(&serde_json::to_string_pretty(&tables).or_exit(Exit::Environment)?)?;
+        print(&json)?;
     } else {
-        for rows in &tables {
-            print(&render(rows))?;
-        }
+        tables.iter().try_for_each(|rows| print(&render(rows)))?;
     }
-    Ok(Exit::AsExpected)
+    if let Some(out) = &args.out {
+        replace(out, json.as_bytes()).or_exit(Exit::Environment)?;
+    }
+    let Some(earlier) = earlier else { return Ok(Exit::AsExpected) };
+    let changes = change::changes(&earlier, &tables);
+    if args.json {
+        anstream::eprintln!("{}", change::render(&changes));
+    } else {
+        print(&change::render(&changes))?;
+    }
+    let has = |trend| changes.iter().any(|change| change.trend() == trend);
+    Ok(if has(Trend::Worse) {
+        Exit::Unexpected
+    } else if has(Trend::NotCompared) || changes.is_empty() {
+        Exit::Inconclusive
+    } else {
+        Exit::AsExpected
+    })
 }

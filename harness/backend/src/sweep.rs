@@ -3,7 +3,6 @@
 //! Objects are found by label, so this also cleans up after a run that was killed.
 
 use std::fmt::Debug;
-use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
 use k8s_openapi::ClusterResourceScope;
@@ -25,11 +24,8 @@ use crate::deploy::stuck_deletion;
 use crate::deploy::{DeployError, LAB_LABEL, POLL_INTERVAL, delete, poll_until};
 use crate::pods::OPERATOR_NAMESPACE;
 
-/// Generous, because a namespace is deleted only after all its objects.
-const DELETE_TIMEOUT: Duration = Duration::from_secs(900);
-
 /// Deletes all objects of kab and its operator, and waits until they are removed.
-/// Returns them as `Kind name`.
+/// Returns them as `Kind name`. A deletion can be stuck forever, so the caller must limit the time.
 #[boxed(?Send)]
 pub async fn sweep(client: &Client) -> Result<Vec<String>, DeployError> {
     let mut deleted = Vec::new();
@@ -137,19 +133,13 @@ where
         delete(&api, &name).await?;
         deleted.push(format!("{} {name}", K::kind(&())));
     }
-    let removal = async {
-        while let Some(name) = list().await?.first() {
-            // Retrying the first is enough, because CRDs that are not stuck disappear anyway.
-            if K::kind(&()) == CustomResourceDefinition::kind(&()) {
-                let retried = stuck_deletion::retry(client, name).await;
-                retried.map_err(DeployError::api(format!("deleting {name}")))?;
-            }
-            tokio::time::sleep(POLL_INTERVAL * 10).await;
+    while let Some(name) = list().await?.first() {
+        // Retrying the first is enough, because CRDs that are not stuck disappear anyway.
+        if K::kind(&()) == CustomResourceDefinition::kind(&()) {
+            let retried = stuck_deletion::retry(client, name).await;
+            retried.map_err(DeployError::api(format!("deleting {name}")))?;
         }
-        Ok(())
-    };
-    let removal = tokio::time::timeout(DELETE_TIMEOUT, removal).await;
-    removal.unwrap_or_else(|_| {
-        Err(DeployError::Timeout { what: format!("each {} of kab is deleted", K::kind(&())) })
-    })
+        tokio::time::sleep(POLL_INTERVAL * 10).await;
+    }
+    Ok(())
 }

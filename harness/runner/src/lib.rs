@@ -37,6 +37,7 @@ mod workload;
 pub use environment::check_cluster;
 pub use environment::cleanup::{CleanupError, clean_up};
 pub use environment::kind::spec as kind_spec;
+pub use environment::leftovers::{PendingCleanup, given_servers, server_of};
 pub use environment::requirements::{Machine, Requirement};
 pub use error::{CellError, RunError};
 pub use load::workers::{WorkerError, run_pod_worker, run_worker};

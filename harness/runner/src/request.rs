@@ -10,6 +10,8 @@ use kab_lab::assets::Finder;
 use kab_lab::state::Labs;
 use kab_scenario::{Loaded, Plan};
 
+use crate::environment::leftovers::PendingCleanup;
+
 /// A scenario to run, and where its binaries, clusters and results are.
 #[derive(Debug)]
 pub struct Request {
@@ -27,6 +29,8 @@ pub struct Request {
     pub labs: Labs,
     /// The name of a kept cluster to use instead of a new one.
     pub lab: Option<String>,
+    /// The caller must run this after it has shown the results, however the run ends.
+    pub cleanup: PendingCleanup,
     /// When the user started the command. The startup time counts from here.
     pub asked: ClockAnchor,
     /// The latest calibration of this build of kab on this machine, for the reports.

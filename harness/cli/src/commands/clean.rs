@@ -2,11 +2,13 @@
 //!
 //! A lab is a test cluster that kab starts, with its folder.
 
-use std::fmt::Display;
+use std::error::Error;
 use std::path::Path;
 
+use kab_evidence::error::with_causes;
 use kab_lab::progress::Progress;
 use kab_lab::state::{Labs, StateError, Swept};
+use kab_runner::{Request, given_servers, server_of};
 
 use super::{block_on, print};
 use crate::args::Clean;
@@ -18,7 +20,8 @@ pub fn run(args: &Clean) -> Result<Exit, Failure> {
     for name in &args.forget {
         print_removed(&labs.forget(name).or_exit(Exit::Usage)?)?;
     }
-    let Cleanup { removed, failures } = block_on(remove_leftovers(&labs, &StderrProgress::new()))?;
+    let Cleanup { removed, failures } =
+        block_on(remove_leftovers(&labs, |_, _| true, &StderrProgress::new()))?;
     removed.iter().try_for_each(print_removed)?;
     if !failures.is_empty() {
         return Err(anyhow::anyhow!("{}", failures.join("\n"))).or_exit(Exit::Environment);
@@ -44,30 +47,41 @@ struct Cleanup {
 
 /// Removes the test clusters that no running kab owns. Objects in existing clusters go first, because the
 /// kubeconfig to reach them is in a folder that is removed afterwards.
-async fn remove_leftovers(labs: &Labs, progress: &dyn Progress) -> Result<Cleanup, Failure> {
+///
+/// `may_contact` decides for the name and kubeconfig of each leftover whether kab connects to its cluster.
+async fn remove_leftovers(
+    labs: &Labs,
+    may_contact: impl Fn(&str, &Path) -> bool,
+    progress: &dyn Progress,
+) -> Result<Cleanup, Failure> {
     kab_backend::client::install_tls_provider();
     let (mut removed, mut failures) = (Vec::new(), Vec::new());
-    let forget = |name: &str, why: &dyn Display| {
+    let forget = |name: &str, why: &dyn Error| {
+        let why = with_causes(why);
         format!(
-            "cannot remove what {name} left behind: {why}\n  If that no longer exists, run: kab clean \
+            "cannot remove what {name} left behind: {why}\n  Run `kab clean` again when the \
+             cause is removed. If the cluster or container engine no longer exists, run: kab clean \
              --forget {name}"
         )
     };
     for lab in labs.list().or_exit(Exit::Environment)? {
         let Some(kubeconfig) = lab.external_cluster() else { continue };
+        if kubeconfig.exists() && !may_contact(&lab.name, &kubeconfig) {
+            continue;
+        }
         // If a cluster of `kab up` was deleted, its objects were deleted with it.
         let restored =
             if kubeconfig.exists() { restore_cluster(&kubeconfig, progress).await } else { Ok(()) };
         match restored {
             Ok(()) => lab.clear_external_cluster(),
-            Err(error) => failures.push(forget(&lab.name, &error)),
+            Err(error) => failures.push(forget(&lab.name, &*error)),
         }
     }
     for (name, swept) in labs.sweep().or_exit(Exit::Environment)? {
         match swept {
             Ok(swept) => removed.push(swept),
             Err(error @ StateError::Containers { .. }) => failures.push(forget(&name, &error)),
-            Err(error) => failures.push(format!("cannot remove {name}: {error}")),
+            Err(error) => failures.push(format!("cannot remove {name}: {}", with_causes(&error))),
         }
     }
     Ok(Cleanup { removed, failures })
@@ -82,19 +96,42 @@ async fn restore_cluster(kubeconfig: &Path, progress: &dyn Progress) -> anyhow::
 }
 
 /// Cleans up before a run. Failures are only warnings, because the run does not depend on it.
-pub async fn clean_before_run(labs: &Labs, progress: &dyn Progress) {
-    match remove_leftovers(labs, progress).await {
+///
+/// A run contacts only the clusters that it was given, so it merely mentions leftovers in others.
+pub async fn clean_before_run(request: &Request, progress: &dyn Progress) {
+    let given = given_servers(request);
+    let may_contact = |name: &str, kubeconfig: &Path| {
+        let server = server_of(kubeconfig);
+        let is_given = server.as_ref().is_some_and(|server| given.contains(server));
+        if !is_given {
+            let server = server.unwrap_or_else(|| kubeconfig.display().to_string());
+            progress.notice(&format!(
+                "note: an earlier run ({name}) left objects in the cluster at {server}; `kab clean` removes them"
+            ));
+        }
+        is_given
+    };
+    match remove_leftovers(&request.labs, may_contact, progress).await {
         Ok(Cleanup { removed, failures }) => {
             for lab in removed {
                 let lab = lab.path.display();
-                progress.status(&format!("removed {lab} of a kab that was killed"));
+                progress.status(&format!("removed {lab}, which an earlier run left behind"));
             }
             failures.iter().for_each(|why| progress.status(&format!("warning: {why}")));
         }
         Err(Failure { error, .. }) => {
-            progress.status(&format!(
-                "warning: cannot remove everything of a kab that was killed: {error}"
-            ));
+            let error = with_causes(&*error);
+            progress
+                .status(&format!("warning: cannot remove what earlier runs left behind: {error}"));
         }
     }
+}
+
+/// Deletes the objects of the run's last cell from a cluster that outlives the run. This can take minutes, so it
+/// comes after the results.
+pub fn clean_after_run(request: &Request) -> Result<(), Failure> {
+    if request.cleanup.is_pending() {
+        block_on(async { Ok(request.cleanup.run(&StderrProgress::new()).await) })?;
+    }
+    Ok(())
 }

@@ -12,7 +12,7 @@ use kab_backend::deploy::{DeployError, write_json};
 use kab_backend::entity::CRD_NAME;
 use kab_backend::sweep::is_owned_by_kab;
 use kab_evidence::folder::CellFolder;
-use kab_evidence::record::Conditions;
+use kab_evidence::record::{Conditions, UNTESTED_VERSIONS};
 use kab_lab::local::host;
 use kab_lab::state::LabDir;
 use kab_scenario::model::{Entity, Spec};
@@ -62,7 +62,13 @@ pub async fn existing(
     let cells = cx.request.plan.cells.iter();
     let here = cells.filter(|cell| cell.spec.cluster.context == spec.cluster.context);
     permissions::check(&client, context, here, controllers, progress).await?;
-    check_unused(&client, context, spec).await?;
+    let installed = check_unused(&client, context, spec).await?;
+    let used = installed.zip(spec.entity.as_ref());
+    if let Some(versions) = used.and_then(|(crd, entity)| untested_versions(&crd, entity)) {
+        cx.recorder.update_cell(|cell| {
+            cell.settings.insert(UNTESTED_VERSIONS.to_owned(), versions);
+        })?;
+    }
     if !controllers {
         progress
             .status(&format!("warning: {NO_CONTROLLERS}; kab deletes its own namespace itself"));
@@ -102,8 +108,12 @@ fn is_forbidden(error: &DeployError) -> bool {
 }
 
 /// Fails if a namespace or CRD exists that the run would create and later delete. It belongs to the
-/// user or to another run.
-async fn check_unused(client: &Client, context: &str, spec: &Spec) -> Result<(), CellError> {
+/// user or to another run. Returns the installed CRD that the run uses, if any.
+async fn check_unused(
+    client: &Client,
+    context: &str,
+    spec: &Spec,
+) -> Result<Option<CustomResourceDefinition>, CellError> {
     let namespaces: Api<Namespace> = Api::all(client.clone());
     let definitions: Api<CustomResourceDefinition> = Api::all(client.clone());
     let looking = || DeployError::api("looking for what is there already");
@@ -116,20 +126,20 @@ async fn check_unused(client: &Client, context: &str, spec: &Spec) -> Result<(),
     if definitions.get_metadata_opt(CRD_NAME).await.map_err(looking())?.is_some() {
         return Err(taken(format!("CustomResourceDefinition {CRD_NAME}")));
     }
-    let Some(entity) = &spec.entity else { return Ok(()) };
+    let Some(entity) = &spec.entity else { return Ok(None) };
     let name = entity.manifest["metadata"]["name"].as_str().unwrap_or_default().to_owned();
     let installed = definitions.get_opt(&name).await.map_err(looking())?;
-    let why = match (installed, spec.cluster.use_installed_crd.is_some()) {
+    let why = match (&installed, spec.cluster.use_installed_crd.is_some()) {
         // The cleanup would delete it.
         (Some(crd), _) if is_owned_by_kab(&serde_json::json!(crd)) => {
             return Err(taken(format!("CustomResourceDefinition {name}")));
         }
         (Some(_), false) => return Err(ExistingClusterError::CrdInstalled(name).into()),
-        (Some(crd), true) => mismatch(&crd, entity),
+        (Some(crd), true) => mismatch(crd, entity),
         (None, true) => Some("the cluster does not have it; omit `--use-installed-crd`"),
         (None, false) => None,
     };
-    why.map_or(Ok(()), |why| Err(ExistingClusterError::CrdUnusable { name, why }.into()))
+    why.map_or(Ok(installed), |why| Err(ExistingClusterError::CrdUnusable { name, why }.into()))
 }
 
 /// Explains why `installed` cannot store `entity`. A dry run before the first step tests its schema.
@@ -141,6 +151,14 @@ fn mismatch(installed: &CustomResourceDefinition, entity: &Entity) -> Option<&'s
         "it has another scope or other versions than `entity.manifest`; replace that file with the \
          output of `kubectl get crd NAME -o yaml`",
     )
+}
+
+/// Lists the versions that `installed` serves besides that of `entity`, if there are any.
+fn untested_versions(installed: &CustomResourceDefinition, entity: &Entity) -> Option<String> {
+    let (crd, tested) = (&installed.spec, entity.outline().version);
+    let others = crd.versions.iter().filter(|version| version.served && version.name != tested);
+    let others: Vec<_> = others.map(|version| format!("{}/{}", crd.group, version.name)).collect();
+    (!others.is_empty()).then(|| others.join(", "))
 }
 
 /// Returns this machine's address on the route to the nodes, or else to the API server. Behind NAT

@@ -8,15 +8,14 @@ use k8s_openapi::api::core::v1::{Namespace, ServiceAccount};
 use kab_backend::client::{ClientError, config, connect};
 use kab_backend::controller::MANAGED_SELECTOR;
 use kab_backend::deploy::{DeployError, LAB_LABEL};
-use kab_backend::root_cause;
 use kab_backend::sweep::sweep;
+use kab_evidence::error::with_causes;
 use kab_lab::progress::Progress;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, PostParams};
 use kube::{Client, ResourceExt};
 
+use super::blockers::await_blocked;
 use crate::api::discovery::discover;
-
-const CLEANUP_TIMEOUT: Duration = Duration::from_secs(1800);
 
 /// Time limit for the check that the API server is reachable.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -34,6 +33,8 @@ const MAX_LISTED: usize = 20;
 pub enum CleanupError {
     #[error("the cluster at {server} does not respond: {why}")]
     Unreachable { server: String, why: String },
+    #[error("the deletion has not finished after {} s:\n  - {}", waited.as_secs(), blockers.join("\n  - "))]
+    Blocked { waited: Duration, blockers: Vec<String> },
     #[error(transparent)]
     Client(#[from] ClientError),
     #[error(transparent)]
@@ -48,24 +49,26 @@ pub async fn clean_up(kubeconfig: &Path, progress: &dyn Progress) -> Result<(), 
     let response = tokio::time::timeout(RESPONSE_TIMEOUT, client.apiserver_version()).await;
     let why = match response {
         Ok(Err(kube::Error::Api(_)) | Ok(_)) => None,
-        Ok(Err(error)) => Some(root_cause(&error)),
+        Ok(Err(error)) => Some(with_causes(&error)),
         Err(_) => Some(format!("no response within {} s", RESPONSE_TIMEOUT.as_secs())),
     };
     if let Some(why) = why {
         let server = config(kubeconfig).await?.cluster_url.to_string();
         return Err(CleanupError::Unreachable { server, why });
     }
-    let lacks_controllers = lacks_controllers(&client).await?;
-    let swept = async {
-        tokio::select! {
-            swept = sweep(&client) => swept,
-            failed = finalize(&client), if lacks_controllers => Err(failed),
-        }
+    let lacks_controllers =
+        tokio::time::timeout(RESPONSE_TIMEOUT * 3, lacks_controllers(&client)).await;
+    // If the API server is too slow to tell, `await_blocked` reports that.
+    let lacks_controllers = lacks_controllers.unwrap_or(Ok(false))?;
+    let gone = tokio::select! {
+        swept = sweep(&client) => swept?,
+        failed = finalize(&client), if lacks_controllers => return Err(failed.into()),
+        blocked = await_blocked(&client, !lacks_controllers, progress) => return Err(blocked),
     };
-    // An unresponsive API server would block forever.
-    let swept = tokio::time::timeout(CLEANUP_TIMEOUT, swept).await;
-    let what = || "all objects of kab are deleted from the cluster".to_owned();
-    let gone = swept.unwrap_or_else(|_| Err(DeployError::Timeout { what: what() }))?;
+    if gone.is_empty() {
+        progress.status("the cluster has no objects of kab");
+        return Ok(());
+    }
     let more = gone.len().saturating_sub(MAX_LISTED);
     let more = if more > 0 { format!(" and {more} more") } else { String::new() };
     let listed = gone.iter().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", ");
@@ -102,7 +105,7 @@ async fn lacks_controllers(client: &Client) -> Result<bool, DeployError> {
 }
 
 /// Lists the namespaces of kab and its operator.
-async fn namespaces(client: &Client) -> Result<Vec<Namespace>, DeployError> {
+pub(super) async fn namespaces(client: &Client) -> Result<Vec<Namespace>, DeployError> {
     let all: Api<Namespace> = Api::all(client.clone());
     let mut found = Vec::new();
     for ours in [LAB_LABEL, MANAGED_SELECTOR] {

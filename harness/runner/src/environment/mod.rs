@@ -4,9 +4,11 @@
 
 mod api_only;
 pub mod binaries;
+mod blockers;
 pub mod cleanup;
 pub mod kind;
 mod kubeconfig;
+pub mod leftovers;
 mod permissions;
 pub mod requirements;
 

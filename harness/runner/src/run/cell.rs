@@ -13,6 +13,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use kab_backend::defect::Defects;
 use kab_backend::system::differences;
+use kab_evidence::error::with_causes;
 use kab_evidence::event::EventKind;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::record::{CellRecord, RunState, TracingRecord};
@@ -24,7 +25,6 @@ use serde::Serialize;
 use super::preflight;
 use crate::cluster::Cluster;
 use crate::cluster::{connection, exits, restart};
-use crate::environment::cleanup::clean_up;
 use crate::environment::{self, CellContext};
 use crate::error::CellError;
 use crate::metrics::Metrics;
@@ -36,9 +36,14 @@ use crate::system::System;
 use crate::system::operator_process;
 use crate::workload::Workload;
 
-/// Runs one cell. However it ends, none of its processes remain.
+/// Runs one cell. However it ends, none of its processes remain. Its objects in a cluster that
+/// outlives the run are left to [`crate::Request::cleanup`].
 pub async fn run(cx: &CellContext<'_>, planned: &plan::Cell) -> Result<RunState, CellError> {
     let CellContext { recorder, progress, .. } = *cx;
+    // The cell before this one may have used the same cluster.
+    if let Some(text) = cx.request.cleanup.run(progress).await {
+        recorder.event(EventKind::Warning { text });
+    }
     let variant = planned.system;
     let defects = Defects::switched(variant, &planned.spec.defects);
     recorder.update(|record| {
@@ -64,7 +69,7 @@ pub async fn run(cx: &CellContext<'_>, planned: &plan::Cell) -> Result<RunState,
         // Removed on drop, after the processes that use it have stopped.
         let dir = cx.request.labs.create(None)?;
         let state = lifecycle(cx, planned, &supervisor, &dir).boxed_local().await;
-        restore_external_cluster(cx, &dir).await;
+        cx.request.cleanup.defer(dir);
         state
     };
     let state = tokio::select! {
@@ -113,11 +118,11 @@ async fn lifecycle(
         if let Some(tested) = &spec.operator {
             let started =
                 operator::start(tested, spec, &cluster, &system, &recorder, &work_dir).await;
-            certificates =
-                started.map_err(|error| format!("cannot start the operator: {error}"))?;
+            certificates = started
+                .map_err(|error| format!("cannot start the operator: {}", with_causes(&error)))?;
         }
         let checked = preflight::check(spec, &cluster, &system, &workload, &recorder).await;
-        checked.map_err(|error| error.to_string())
+        checked.map_err(|error| with_causes(&error))
     };
     let prepared = stop.interrupt(prepare.boxed_local()).await;
 
@@ -148,7 +153,7 @@ async fn lifecycle(
     // All load generators have ended, so this is the last reference.
     let oplog = Arc::into_inner(recorder.oplog).map_or(Ok(0), JsonlWriter::finish);
     let errors = [oplog.as_ref().err(), series.as_ref().err()];
-    lost.extend(errors.into_iter().flatten().map(ToString::to_string));
+    lost.extend(errors.into_iter().flatten().map(|error| with_causes(error)));
     let evidence = recorder.folder.inventory();
 
     // 6. Stop the cluster, and complete the record.
@@ -179,33 +184,16 @@ async fn collect_spans(
 ) -> Option<TracingRecord> {
     if let Some(kind) = cluster.kind() {
         lost.extend(
-            kind.collect(&recorder.folder.spans_dir()).err().map(|error| error.to_string()),
+            kind.collect(&recorder.folder.spans_dir()).err().map(|error| with_causes(&error)),
         );
     }
     let (record, written) = receiver?.finish(cluster.local()?, nonce).await;
-    lost.extend(written.err().map(|error| error.to_string()));
+    lost.extend(written.err().map(|error| with_causes(&error)));
     if !record.complete {
         let text = "the API server's last spans did not arrive, so the trace coverage is too low";
         recorder.event(EventKind::Warning { text: text.into() });
     }
     Some(record)
-}
-
-/// Removes kab's objects from a cluster that outlives the run. A failure is only a warning, because
-/// the measurements remain valid.
-async fn restore_external_cluster(cx: &CellContext<'_>, dir: &LabDir) {
-    let Some(kubeconfig) = dir.external_cluster() else { return };
-    match clean_up(&kubeconfig, cx.progress).await {
-        Ok(()) => dir.clear_external_cluster(),
-        Err(error) => {
-            let text = format!(
-                "kab could not remove all its objects from the cluster: {error}; run `kab clean` \
-                 to remove the rest"
-            );
-            cx.progress.status(&format!("warning: {text}"));
-            cx.recorder.event(EventKind::Warning { text });
-        }
-    }
 }
 
 /// The state after a supervision loop has ended, which should never happen.

@@ -28,6 +28,9 @@ pub use resumption::{Resumption, SetAside};
 /// per cell.
 pub const SCHEMA_VERSION: SchemaVersion = SchemaVersion(2);
 
+/// The key in a cell's `settings` for the served versions of an installed CRD that it did not use.
+pub const UNTESTED_VERSIONS: &str = "untested versions of the installed CRD";
+
 /// A version of the run record's format.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,

@@ -8,11 +8,11 @@ use kab_evidence::folder::{FolderError, RunFolder};
 use kab_evidence::record::RunState;
 use kab_lab::state::Labs;
 use kab_report::Rendered;
-use kab_runner::{Reopened, Request, RunError};
+use kab_runner::{PendingCleanup, Reopened, Request, RunError};
 use kab_scenario::{Loaded, Plan};
 
 use super::assets::finder;
-use super::clean::clean_before_run;
+use super::clean::{clean_after_run, clean_before_run};
 use super::{block_on, print};
 use crate::args::{AssetArgs, Resume};
 use crate::exit::{Exit, Failure, OrExit};
@@ -52,6 +52,7 @@ fn request(
 ) -> Result<Request, Failure> {
     Ok(Request {
         lab: None,
+        cleanup: PendingCleanup::default(),
         out,
         program: std::env::current_exe().or_exit(Exit::Environment)?,
         finder: finder(assets)?,
@@ -77,13 +78,15 @@ fn execute(request: &Request, reopened: Option<Reopened>) -> Result<Exit, Failur
     let outcome = block_on(async {
         let stop = signals::listen().or_exit(Exit::Environment)?;
         let progress = StderrProgress::new();
-        clean_before_run(&request.labs, &progress).await;
+        clean_before_run(request, &progress).await;
         Ok(match reopened {
             Some(reopened) => kab_runner::resume(request, reopened, &stop, &progress).await,
             None => kab_runner::run(request, &stop, &progress).await,
         })
     })?;
-    finish(request, outcome)
+    let exit = finish(request, outcome);
+    clean_after_run(request)?;
+    exit
 }
 
 /// Writes the report and prints the run folder, even if the run failed or was interrupted.

@@ -1,7 +1,7 @@
 //! Notes that reports show before the numbers, regardless of the claims: broken watch guarantees,
 //! closed loops, and waits for a connection.
 
-use kab_evidence::record::RunRecord;
+use kab_evidence::record::{RunRecord, UNTESTED_VERSIONS};
 use kab_evidence::results::LoadResults;
 
 use crate::measure::measurements::CellMeasurements;
@@ -11,6 +11,14 @@ use crate::values::value::grouped;
 /// Returns the notes for all cells. `cells` are in the order of `record.cells`.
 pub(crate) fn caveats(record: &RunRecord, cells: &[CellMeasurements]) -> Vec<String> {
     let mut caveats = Vec::new();
+    if let Some(versions) =
+        record.cells.iter().find_map(|cell| cell.settings.get(UNTESTED_VERSIONS))
+    {
+        caveats.push(format!(
+            "This run did not test these versions of the installed CRD: {versions}. It does not show \
+             whether clients can read or write them."
+        ));
+    }
     for (cell, measured) in record.cells.iter().zip(cells) {
         if let Some(rollback) = measured.watch.as_ref().and_then(|watch| watch.rollback.as_ref()) {
             caveats.push(format!(

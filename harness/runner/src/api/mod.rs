@@ -11,9 +11,9 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use http::{HeaderName, HeaderValue, Request, Uri};
 use http_body_util::BodyExt;
-use kab_backend::root_cause;
 use kab_evidence::attempt::{Class, Selected};
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::exposition::{self, Line};
 use kube::Client;
 use kube::client::Body;
@@ -139,7 +139,7 @@ async fn read(
     };
     Ok(match result {
         Err(_) => no_response(Class::Indeterminate, format!("no response within {deadline:?}")),
-        Ok(Err(error)) => no_response(class_of(&*error), root_cause(&*error)),
+        Ok(Err(error)) => no_response(class_of(&*error), with_causes(&*error)),
         Ok(Ok((status, body, size))) => HttpResponse {
             sent,
             done,

@@ -162,7 +162,12 @@ fn resolve_folder(args: &Init) -> anyhow::Result<Init> {
     }
     let crds = if is_project { folder.join(CRDS) } else { folder.clone() };
     let mut files: Vec<PathBuf> = std::fs::read_dir(&crds)
-        .with_context(|| format!("cannot read {}; run `make manifests` first", crds.display()))?
+        .map_err(|error| {
+            let is_missing = error.kind() == std::io::ErrorKind::NotFound;
+            let advice = if is_missing { "; run `make manifests` first" } else { "" };
+            let message = format!("cannot read {}: {error}{advice}", crds.display());
+            anyhow::Error::new(error).context(message)
+        })?
         .filter_map(|entry| Some(entry.ok()?.path()))
         .filter(|file| {
             let text = kab_scenario::read_manifests(file).unwrap_or_default();

@@ -5,9 +5,11 @@
 
 mod architecture;
 mod bad_input;
+mod blocked_cleanup;
 #[path = "../../scenario/tests/support/blocks.rs"]
 #[allow(dead_code)]
 mod blocks;
+mod causes;
 mod common;
 mod compare;
 mod export;

@@ -183,7 +183,8 @@ async fn subscriber_outage_crashes_the_informer() {
     let ended = instance.deployed.processes.child("informer-0").unwrap().ended().await;
     assert_eq!(ended.status, Some(1));
     let log = ended.log_tail.join("\n");
-    assert!(log.contains("did not respond (Connection refused"), "{log}");
+    let cause = "client error (Connect): tcp connect error: Connection refused";
+    assert!(log.contains(&format!("did not respond ({cause}")), "{log}");
     assert!(!log.contains("panicked"), "{log}");
     let [Span::Informer { posted: Some(_), status: None, .. }] = &instance.spans("informer-0")[..]
     else {

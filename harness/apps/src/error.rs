@@ -31,7 +31,7 @@ pub enum AppError {
     #[error(transparent)]
     Broker(#[from] BrokerError),
     #[error("cannot use the database: {0}; check that it is running, and its user and password")]
-    Database(tokio_postgres::Error),
+    Database(#[source] tokio_postgres::Error),
     #[error(transparent)]
     Store(#[from] PostgresError),
     #[error("cannot transfer money by {to}: {reason}")]

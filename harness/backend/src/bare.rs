@@ -17,7 +17,7 @@ use crate::defect::Defects;
 use crate::deploy::access::{FULL_ACCESS, Rule, grant, grant_cluster_admin};
 use crate::deploy::{
     DeployError, DeploySpec, MANAGER, all_metadata, apply, apply_namespace, await_established,
-    poll_until, stored_entity,
+    retry_until_ok, stored_entity,
 };
 
 /// Read-only access for watchers.
@@ -134,7 +134,7 @@ async fn await_served(
     let namespace = entity.namespaced.then_some(spec.namespace.as_str());
     let entities = entities(client, namespace, &resource);
     let one = ListParams::default().limit(1);
-    poll_until(format!("{name} is served"), async || entities.list(&one).await.is_ok()).await?;
+    retry_until_ok(format!("{name} is served"), async || entities.list(&one).await).await?;
     Ok(resource)
 }
 

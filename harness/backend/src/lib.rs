@@ -33,5 +33,4 @@ pub mod standin;
 pub mod sweep;
 pub mod system;
 
-pub use kab_apps::outbound::root_cause;
 pub use kab_apps::{client, defect, entity, rules, store};

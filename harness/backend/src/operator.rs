@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kab_evidence::error::with_causes;
 use kab_lab::process::{Child, Supervisor};
 use kab_scenario::model::Admission;
 use kube::api::{Api, Patch, PatchParams};
@@ -23,7 +24,7 @@ use crate::controller::{
 };
 pub use crate::deploy::FIRST;
 use crate::deploy::process::start;
-use crate::deploy::{DeployError, DeploySpec, MANAGER, TIMEOUT, apply, apply_namespace};
+use crate::deploy::{DeployError, DeploySpec, MANAGER, apply, apply_namespace};
 use crate::kubernetes::admission::await_webhook_active;
 use crate::standin::{Container, StandIn};
 
@@ -100,17 +101,11 @@ pub async fn deploy_with(
 pub async fn install(client: &Client) -> Result<(), DeployError> {
     let definitions: Api<CustomResourceDefinition> = Api::all(client.clone());
     apply(&definitions, MANAGER, DEFINITION, &definition()).await?;
-    let established =
-        wait::await_condition(definitions, DEFINITION, wait::conditions::is_crd_established());
-    let what = || format!("{DEFINITION} is served");
-    match tokio::time::timeout(TIMEOUT, established).await {
-        Ok(Ok(_)) => {}
-        _ => return Err(DeployError::Timeout { what: what() }),
-    }
+    crate::deploy::await_established(client, DEFINITION).await?;
     // The API server serves a CRD shortly after it is established.
     let instances: Api<K8sAsBackend> = Api::all(client.clone());
-    let served = async || instances.list(&Default::default()).await.is_ok();
-    crate::deploy::poll_until(what(), served).await
+    let served = async || instances.list(&Default::default()).await;
+    crate::deploy::retry_until_ok(format!("{DEFINITION} is served"), served).await
 }
 
 /// Starts an operator as a process called `operator`.
@@ -168,7 +163,7 @@ pub(crate) async fn await_ready(
     let why = match instances.get_opt(name).await {
         Ok(Some(backend)) => describe_conditions(&backend, problems()),
         Ok(None) => "this instance does not exist".to_owned(),
-        Err(error) => format!("its conditions cannot be read: {error}"),
+        Err(error) => format!("its conditions cannot be read: {}", with_causes(&error)),
     };
     Err(DeployError::NotReady {
         instance: format!("{namespace}/{name}"),

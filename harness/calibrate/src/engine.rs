@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_load::draw::Draws;
@@ -90,7 +91,7 @@ pub(crate) async fn drive(
     start: Mono,
     folder: &CellFolder,
 ) -> Result<LoadSummary, CalibrateError> {
-    let failed = |error: &dyn Error| CalibrateError::Load(error.to_string());
+    let failed = |error: &dyn Error| CalibrateError::Load(with_causes(error));
     let oplog = Arc::new(JsonlWriter::append_to(&folder.ops_path())?);
     let spec = LoadSpec {
         work: Work {

@@ -4,6 +4,7 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use kab_evidence::calibration::Finding;
+use kab_evidence::error::with_causes;
 use kab_lab::progress::Progress;
 use kab_load::Schedule;
 use kab_load::draw::Draws;
@@ -54,7 +55,7 @@ impl Trial {
         transport: Transport,
     ) -> Result<Self, CalibrateError> {
         let schedule = Schedule::constant(rate, lasts)
-            .map_err(|error| CalibrateError::Load(error.to_string()))?;
+            .map_err(|error| CalibrateError::Load(with_causes(&error)))?;
         let description = format!(
             "{}/s for {} s over {}; {description}",
             format_rate(rate),
@@ -186,7 +187,7 @@ impl Suite {
     async fn queue(self, context: &TrialContext) -> Result<Finding, CalibrateError> {
         let (rate, service, lasts) = (250.0, secs(0.002), self.trial_duration(secs(30.0)));
         let schedule = Schedule::poisson(rate, lasts, Draws::new(SEED, "queue"))
-            .map_err(|error| CalibrateError::Load(error.to_string()))?;
+            .map_err(|error| CalibrateError::Load(with_causes(&error)))?;
         let offsets: Vec<Duration> = schedule.offsets().map(|due| due.offset).collect();
         let script = Script {
             service: Service { time: Some(service.into()), steps: None, servers: Some(1) },

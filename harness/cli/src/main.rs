@@ -13,6 +13,7 @@ mod signals;
 use std::process::ExitCode;
 
 use clap::Parser;
+use kab_evidence::error::with_causes;
 
 use args::{Cli, Command};
 use exit::{Exit, Failure};
@@ -25,7 +26,7 @@ fn main() -> ExitCode {
     match dispatch(cli.command) {
         Ok(exit) => exit.into(),
         Err(Failure { exit, error }) => {
-            anstream::eprintln!("kab: {error}");
+            anstream::eprintln!("kab: {}", with_causes(&*error));
             exit.into()
         }
     }

@@ -23,9 +23,9 @@ pub enum LoadError {
         "cannot start the load generator: {0}; check the limits of threads and open files (ulimit \
          -u, ulimit -n)"
     )]
-    Start(io::Error),
+    Start(#[source] io::Error),
     #[error("cannot read the load's connections: {0}")]
-    Wait(io::Error),
+    Wait(#[source] io::Error),
     #[error("internal error: the load generator exited without a result; please report it")]
     ThreadExited,
 }

@@ -20,9 +20,9 @@ pub enum WatchError {
     #[error("cannot connect to the API server with the kubeconfig: {0}")]
     Config(String),
     #[error("cannot start watchers: {0}; check the limit of open files (`ulimit -n`)")]
-    Start(io::Error),
+    Start(#[source] io::Error),
     #[error("cannot read the watchers' sockets: {0}")]
-    Wait(io::Error),
+    Wait(#[source] io::Error),
     #[error(transparent)]
     Evidence(#[from] JsonlError),
     #[error("internal error: the watchers' thread exited without a result; please report it")]

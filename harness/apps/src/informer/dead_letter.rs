@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use k8s_openapi::api::core::v1::Event;
 use kab_evidence::clock;
+use kab_evidence::error::with_causes;
 use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -13,7 +14,6 @@ use super::notify::Notifier;
 use super::recorder::undelivered;
 use super::reflector::ReceivedChange;
 use crate::entity::{API_VERSION, KIND, Todo};
-use crate::outbound::root_cause;
 use crate::store::ChangeKind;
 
 const MAX_CAUSE_CHARS: usize = 1024;
@@ -120,7 +120,7 @@ impl DeadLetters {
             Ok(_) => true,
             Err(e) => {
                 let name = todo.name();
-                tracing::error!(name, cause = root_cause(&e), "cannot write the status");
+                tracing::error!(name, cause = with_causes(&e), "cannot write the status");
                 false
             }
         }

@@ -11,6 +11,7 @@ use k8s_openapi::api::coordination::v1::{Lease, LeaseSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{MicroTime, ObjectMeta};
 use k8s_openapi::jiff::Timestamp;
 use kab_evidence::clock::{self, Mono};
+use kab_evidence::error::with_causes;
 use kube::Client;
 use kube::api::{Api, PostParams};
 use tokio::sync::watch;
@@ -19,7 +20,6 @@ use super::InformerConfig;
 use super::progress::Progress;
 use crate::defect::Defect;
 use crate::entity::INSTANCE_LABEL;
-use crate::outbound::root_cause;
 
 /// The Lease expires if it is not renewed for this long.
 const LEASE_DURATION: Duration = Duration::from_secs(3);
@@ -90,7 +90,7 @@ impl Candidate {
             match self.try_once().await {
                 Ok(Some(leader)) => return leader,
                 Ok(None) => {}
-                Err(e) => tracing::warn!(cause = root_cause(&e), "cannot acquire the Lease"),
+                Err(e) => tracing::warn!(cause = with_causes(&e), "cannot acquire the Lease"),
             }
             tokio::time::sleep(RETRY_PERIOD).await;
         }
@@ -166,7 +166,7 @@ impl Leader {
             match tokio::time::timeout(left, self.write(&identity, delivered)).await {
                 Ok(Ok(true)) => {}
                 Ok(Ok(false)) | Err(_) => return,
-                Ok(Err(e)) => tracing::warn!(cause = root_cause(&e), "cannot renew the Lease"),
+                Ok(Err(e)) => tracing::warn!(cause = with_causes(&e), "cannot renew the Lease"),
             }
             // Check the Lease itself, because the write may have failed or conflicted.
             if delivered.is_some() && self.delivered() >= delivered && !*saved.borrow() {
@@ -180,7 +180,7 @@ impl Leader {
     pub(super) async fn release(mut self, delivered: Option<u64>) {
         match tokio::time::timeout(RETRY_PERIOD, self.write("", delivered)).await {
             Ok(Ok(_)) => {}
-            Ok(Err(e)) => tracing::warn!(cause = root_cause(&e), "cannot release the Lease"),
+            Ok(Err(e)) => tracing::warn!(cause = with_causes(&e), "cannot release the Lease"),
             Err(_) => tracing::warn!("timed out releasing the Lease"),
         }
     }

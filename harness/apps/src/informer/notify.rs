@@ -6,6 +6,7 @@ use std::time::Duration;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::id::{RESOURCE_VERSION, TRACEPARENT};
 use kab_evidence::span::Span;
 use kube::Client;
@@ -16,7 +17,7 @@ use super::InformerConfig;
 use super::reflector::ReceivedChange;
 use crate::defect::{Defect, Defects};
 use crate::entity::Todo;
-use crate::outbound::{HttpClient, IDEMPOTENCY_KEY, idempotency_key, root_cause};
+use crate::outbound::{HttpClient, IDEMPOTENCY_KEY, idempotency_key};
 use crate::spans::Spans;
 use crate::store::ChangeKind;
 use crate::{AppError, endpoint};
@@ -89,7 +90,7 @@ impl Notifier {
             Ok(todo) => Some(todo),
             Err(e) => {
                 let name = todo.name();
-                tracing::warn!(name, cause = root_cause(&e), "cannot read the Todo");
+                tracing::warn!(name, cause = with_causes(&e), "cannot read the Todo");
                 None
             }
         }
@@ -112,11 +113,11 @@ impl Notifier {
         let post = self.outbound.post(self.notify_url.clone(), self.headers(seen), body);
         let result = if self.defects().has(Defect::NoRetry) {
             // No timeout, like Go's default client.
-            post.await.map_err(|e| root_cause(&e))
+            post.await.map_err(|e| with_causes(&e))
         } else {
             let timeout = Duration::from_millis(self.config.delivery.timeout_ms);
             match tokio::time::timeout(timeout, post).await {
-                Ok(result) => result.map_err(|e| root_cause(&e)),
+                Ok(result) => result.map_err(|e| with_causes(&e)),
                 Err(_) => Err(format!("no response within {} ms", timeout.as_millis())),
             }
         };

@@ -4,19 +4,19 @@ use k8s_openapi::api::core::v1::{Event, EventSource, ObjectReference};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
 use kab_evidence::clock;
+use kab_evidence::error::with_causes;
 use kab_evidence::span::Change;
 use kube::api::{Api, PostParams};
 use tokio::sync::mpsc;
 
 use super::EVENT_SOURCE;
 use crate::entity::{API_VERSION, KIND, Todo};
-use crate::outbound::root_cause;
 
 /// Sends Events one by one in the background, like client-go's recorder. Rejected Events are lost.
 pub(super) async fn record_all(mut recorded: mpsc::UnboundedReceiver<Event>, events: Api<Event>) {
     while let Some(event) = recorded.recv().await {
         if let Err(e) = events.create(&PostParams::default(), &event).await {
-            tracing::warn!(cause = root_cause(&e), "cannot record the Event");
+            tracing::warn!(cause = with_causes(&e), "cannot record the Event");
         }
     }
 }

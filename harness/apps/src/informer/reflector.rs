@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use futures::{Stream, StreamExt, pin_mut};
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::watch::{StreamEnd, WatchKind};
 use kube::api::{Api, ListParams, VersionMatch, WatchEvent, WatchParams};
 use tokio::sync::{mpsc, oneshot};
@@ -17,7 +18,6 @@ use tokio::sync::{mpsc, oneshot};
 use super::cache::{Cache, Delta};
 use super::watch_recorder::WatchRecorder;
 use crate::entity::Todo;
-use crate::outbound::root_cause;
 use crate::store::ChangeKind;
 
 /// How long client-go's reflector waits before it tries again.
@@ -114,7 +114,7 @@ impl Reflector {
                 Ok(revision) => self.watch_from(revision).await,
                 Err(e) => {
                     self.log.list_failed(&e);
-                    tracing::warn!(cause = root_cause(&e), "the list failed");
+                    tracing::warn!(cause = with_causes(&e), "the list failed");
                 }
             }
             tokio::time::sleep(RETRY_DELAY).await;
@@ -132,7 +132,7 @@ impl Reflector {
                 Some(todos)
             }
             Err(e) => {
-                tracing::warn!(cause = root_cause(&e), position, "cannot list the history");
+                tracing::warn!(cause = with_causes(&e), position, "cannot list the history");
                 None
             }
         };
@@ -225,8 +225,8 @@ impl Reflector {
                 }
                 // The API server is unreachable, but may still have this revision when it returns.
                 Err(e) => {
-                    self.log.ended(StreamEnd::Unconnected, None, &root_cause(&e));
-                    tracing::warn!(cause = root_cause(&e), "no watch");
+                    self.log.ended(StreamEnd::Unconnected, None, &with_causes(&e));
+                    tracing::warn!(cause = with_causes(&e), "no watch");
                     tokio::time::sleep(RETRY_DELAY).await;
                     continue;
                 }
@@ -282,8 +282,8 @@ impl Reflector {
                     return WatchEnd::Lost;
                 }
                 Err(e) => {
-                    self.log.ended(StreamEnd::Lost, None, &root_cause(&e));
-                    tracing::warn!(cause = root_cause(&e), "the watch ended with an error");
+                    self.log.ended(StreamEnd::Lost, None, &with_causes(&e));
+                    tracing::warn!(cause = with_causes(&e), "the watch ended with an error");
                     broken = true;
                     break;
                 }
@@ -309,7 +309,7 @@ impl Reflector {
                 let deltas = self.cache.on_resync(revision, todos);
                 self.emit_missed(deltas, Mono::now());
             }
-            Err(e) => tracing::warn!(cause = root_cause(&e), "the list for the resync failed"),
+            Err(e) => tracing::warn!(cause = with_causes(&e), "the list for the resync failed"),
         }
     }
 

@@ -5,12 +5,12 @@ use std::path::Path;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::JsonlError;
 use kab_evidence::span::SPANS_DIR_ENV;
 use kab_evidence::watch::{StreamEnd, WatchClient, WatchGroup, WatchKind, WatchLine, WatchLog};
 
 use crate::entity::{GROUP, PLURAL, Todo, VERSION};
-use crate::outbound::root_cause;
 
 /// The watch log of one informer. Does nothing unless `KAB_SPANS_DIR` is set.
 pub(super) struct WatchRecorder(Option<WatchLog>);
@@ -62,7 +62,7 @@ impl WatchRecorder {
             kube::Error::Api(status) => Some(status.code),
             _ => None,
         };
-        let detail = root_cause(error);
+        let detail = with_causes(error);
         self.line(WatchLine::Unlisted { w: 0, at: Mono::now(), status, detail });
     }
 

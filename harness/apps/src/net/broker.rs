@@ -1,5 +1,6 @@
 //! Connects to NATS JetStream, and defines the streams and subjects that carry changes of Todos.
 
+use std::error::Error;
 use std::time::Duration;
 
 use async_nats::jetstream::consumer::{AckPolicy, DeliverPolicy, push};
@@ -31,16 +32,18 @@ pub struct BrokerConfig {
 
 /// NATS was unreachable or rejected a request.
 #[derive(Debug, thiserror::Error)]
-#[error("{action} failed: {reason}; check that nats-server is running with JetStream")]
+#[error("{action} failed: {source}; check that nats-server is running with JetStream")]
 pub struct BrokerError {
     pub action: String,
-    pub reason: String,
+    pub source: Box<dyn Error + Send + Sync>,
 }
 
 impl BrokerError {
     /// Returns a function for `map_err` that names the failed `action`.
-    pub(crate) fn of<E: std::fmt::Display>(action: &str) -> impl FnOnce(E) -> Self + use<'_, E> {
-        move |error| Self { action: action.to_owned(), reason: error.to_string() }
+    pub(crate) fn of<E: Into<Box<dyn Error + Send + Sync>>>(
+        action: &str,
+    ) -> impl FnOnce(E) -> Self + use<'_, E> {
+        move |error| Self { action: action.to_owned(), source: error.into() }
     }
 }
 

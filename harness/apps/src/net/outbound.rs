@@ -69,13 +69,3 @@ impl HttpClient {
         Ok((status, response.into_body().collect().await?.to_bytes()))
     }
 }
-
-/// Returns the innermost cause of an error: `Connection refused (os error 111)`
-/// says more than `client error (Connect)`.
-pub fn root_cause(error: &dyn std::error::Error) -> String {
-    let mut cause = error;
-    while let Some(source) = cause.source() {
-        cause = source;
-    }
-    cause.to_string()
-}

@@ -14,6 +14,7 @@ use futures::future::join_all;
 use futures::{FutureExt, StreamExt};
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::id::{OpId, RESOURCE_VERSION, TRACEPARENT};
 use kab_evidence::span::Span;
 use serde::{Deserialize, Serialize};
@@ -22,7 +23,7 @@ use super::announcement::Announcement;
 use crate::broker::{
     self, BrokerConfig, BrokerError, DEAD_LETTER_STREAM, STREAM, dead_subject, subjects,
 };
-use crate::outbound::{HttpClient, IDEMPOTENCY_KEY, idempotency_key, root_cause};
+use crate::outbound::{HttpClient, IDEMPOTENCY_KEY, idempotency_key};
 use crate::spans::Spans;
 use crate::{AppError, SHUTDOWN_TIMEOUT, Stop, announce, endpoint, terminated};
 
@@ -183,7 +184,7 @@ impl Consumer {
             };
             match next {
                 Some(Ok(message)) => self.deliver(message).await,
-                Some(Err(error)) => return Err(read_error(error.to_string())),
+                Some(Err(error)) => return Err(read_error(with_causes(&error))),
                 None => return Err(read_error("the stream ended".to_owned())),
             }
         }
@@ -209,7 +210,7 @@ impl Consumer {
         let post = self.outbound.post(self.notify_url.clone(), headers, message.payload.to_vec());
         let result = match tokio::time::timeout(RESPONSE_TIMEOUT, post).await {
             Ok(Ok((status, _))) => Ok(status),
-            Ok(Err(error)) => Err(root_cause(&error)),
+            Ok(Err(error)) => Err(with_causes(&error)),
             Err(_) => Err(format!("no response within {RESPONSE_TIMEOUT:?}")),
         };
         self.spans.record(Span::Informer {

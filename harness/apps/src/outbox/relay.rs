@@ -12,6 +12,7 @@ use async_nats::jetstream::Context;
 use async_nats::jetstream::message::PublishMessage;
 use futures::future::join_all;
 use jiff::Timestamp;
+use kab_evidence::error::with_causes;
 use kab_evidence::id::{OpId, RESOURCE_VERSION, TRACEPARENT};
 use serde::{Deserialize, Serialize};
 use tokio_postgres::{Config, Row};
@@ -19,7 +20,7 @@ use uuid::Uuid;
 
 use super::announcement::Announcement;
 use crate::broker::{self, BrokerConfig, BrokerError, subject};
-use crate::outbound::{idempotency_key, root_cause};
+use crate::outbound::idempotency_key;
 use crate::spans::Spans;
 use crate::store::postgres::{Listener, change_kind};
 use crate::{AppError, announce, terminated};
@@ -68,7 +69,7 @@ pub(crate) async fn run(config: RelayConfig, _: Arc<Spans>) -> Result<(), AppErr
                     Err(error) => RelayError::Database(error),
                 },
             };
-            tracing::warn!(cause = root_cause(&error), "the relay failed; retrying");
+            tracing::warn!(cause = with_causes(&error), "the relay failed; retrying");
             tokio::time::sleep(RETRY_DELAY).await;
         }
     };

@@ -2,8 +2,7 @@
 
 use bytes::{Bytes, BytesMut};
 use futures::{Stream, StreamExt};
-
-use crate::outbound::root_cause;
+use kab_evidence::error::with_causes;
 
 /// A line reader over a stream of chunks.
 pub(crate) struct Lines<B> {
@@ -35,7 +34,7 @@ where
             self.searched = self.buffer.len();
             match self.body.next().await {
                 Some(Ok(chunk)) => self.buffer.extend_from_slice(&chunk),
-                Some(Err(broken)) => return Some(Err(root_cause(&broken))),
+                Some(Err(broken)) => return Some(Err(with_causes(&broken))),
                 None => {
                     let rest = std::mem::take(&mut self.buffer).freeze();
                     self.searched = 0;

@@ -14,13 +14,14 @@ use axum_server::tls_rustls::{RustlsAcceptor, RustlsConfig};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::id::{OpId, TRACEPARENT};
 use kab_evidence::span::Span;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use crate::entity::op_of;
-use crate::outbound::{HttpClient, root_cause};
+use crate::outbound::HttpClient;
 use crate::spans::Spans;
 use crate::{
     AppError, SHUTDOWN_TIMEOUT, announce, any_loopback_port, endpoint, io_error, terminated,
@@ -226,7 +227,7 @@ impl Webhook {
             headers.insert(TRACEPARENT, traceparent);
         }
         let response = self.gateway.post(self.validate.clone(), headers, payload).await;
-        let (_, body) = response.map_err(|e| root_cause(&e))?;
+        let (_, body) = response.map_err(|e| with_causes(&e))?;
         Ok(serde_json::from_slice(&body).unwrap_or_default())
     }
 }

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::ObjectReference;
+use kab_evidence::error::with_causes;
 use kube::Resource;
 use kube::api::{DynamicObject, Patch, PatchParams};
 use serde_json::{Value, json};
@@ -79,11 +80,11 @@ impl From<Failure> for ApplyError {
     }
 }
 
-/// Returns the API server's message, or the root cause, without kube's wrapping text.
+/// Returns the API server's message, or else the error with its causes.
 pub(super) fn cause(error: &kube::Error) -> String {
     match error {
         kube::Error::Api(status) => format!("{} ({})", status.message, status.code),
-        other => crate::root_cause(other),
+        other => with_causes(other),
     }
 }
 

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use kab_evidence::error::with_causes;
 use kube::api::{Api, DynamicObject, Patch, PatchParams};
 use kube::runtime::controller::Action;
 use kube::runtime::finalizer::{self, Event, finalizer};
@@ -104,7 +105,7 @@ async fn apply_instance(
     let names = match Names::of(backend) {
         Ok(names) => names,
         Err(error) => {
-            let (object, cause) = (backend.name_any(), error.to_string());
+            let (object, cause) = (backend.name_any(), with_causes(&error));
             let failures = vec![Failure { action: "naming", object, cause }];
             write_status(context, backend, Observed { failures, ..Observed::default() }).await?;
             return Ok(Action::await_change());

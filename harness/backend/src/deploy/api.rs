@@ -94,7 +94,7 @@ pub async fn await_served(client: &Client, namespace: &str) -> Result<(), Deploy
     await_established(client, CRD_NAME).await?;
     let todos: Api<Todo> = Api::namespaced(client.clone(), namespace);
     let what = format!("{CRD_NAME} is served");
-    poll_until(what, async || todos.list(&Default::default()).await.is_ok()).await
+    retry_until_ok(what, async || todos.list(&Default::default()).await).await
 }
 
 /// Waits until the CRD `name` is established.
@@ -107,14 +107,28 @@ pub(crate) async fn await_established(client: &Client, name: &str) -> Result<(),
     );
     match tokio::time::timeout(TIMEOUT, established).await {
         Ok(Ok(_)) => Ok(()),
-        Ok(Err(e)) => Err(wait_failed(what(), e)),
+        Ok(Err(e)) => Err(DeployError::Wait { what: what(), source: Box::new(e) }),
         Err(_) => Err(DeployError::Timeout { what: what() }),
     }
 }
 
-fn wait_failed(what: String, error: wait::Error) -> DeployError {
-    tracing::warn!(%error, "waiting until {what}");
-    DeployError::Timeout { what }
+/// Like [`poll_until`], but waits until `attempt` succeeds. After a timeout, reports its last error.
+pub(crate) async fn retry_until_ok<T, E: std::error::Error + Send + Sync + 'static>(
+    what: String,
+    mut attempt: impl AsyncFnMut() -> Result<T, E>,
+) -> Result<(), DeployError> {
+    let mut last = None;
+    let polling = async {
+        while let Some(error) = attempt().await.err() {
+            last = Some(error);
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    };
+    let ended = tokio::time::timeout(TIMEOUT, polling).await;
+    ended.map_err(|_| match last {
+        Some(error) => DeployError::StillFailing { what, source: Box::new(error) },
+        None => DeployError::Timeout { what },
+    })
 }
 
 /// Polls `condition` until it is true, for at most [`TIMEOUT`]. `what` describes it in the error.

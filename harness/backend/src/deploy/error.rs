@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use kab_evidence::error::with_causes;
 use kab_lab::process::ProcessError;
 
 use super::TIMEOUT;
 use crate::client::ClientError;
-use crate::root_cause;
 
 /// A system could not be deployed, inspected or removed.
 #[derive(Debug, thiserror::Error)]
@@ -23,6 +23,11 @@ pub enum DeployError {
         TIMEOUT.as_secs()
     )]
     Timeout { what: String },
+    /// The check for the condition `what` still failed when the time was up.
+    #[error("timed out after {} s waiting until {what}: {source}", TIMEOUT.as_secs())]
+    StillFailing { what: String, source: Box<dyn std::error::Error + Send + Sync> },
+    #[error("waiting until {what} failed: {source}")]
+    Wait { what: String, source: Box<kube::runtime::wait::Error> },
     #[error(
         "the API server does not reach kab's webhook: {0}; allow this connection, or use \
          `--system hardenedPolicy`, which has no webhook"
@@ -73,11 +78,11 @@ pub enum DeployError {
     Spans(#[from] kab_evidence::jsonl::JsonlError),
 }
 
-/// Describes `error`. For a failed connection, kube's own text is only "client error (Connect)".
+/// Describes `error` without kube's debug dump of a response, and with the cause of a failed connection.
 fn describe(error: &kube::Error) -> String {
     match error {
-        kube::Error::Service(_) => root_cause(error),
-        _ => error.to_string(),
+        kube::Error::Api(status) => format!("{status} ({})", status.code),
+        _ => with_causes(error),
     }
 }
 
@@ -106,7 +111,7 @@ impl DatabaseError {
         move |source| {
             // The outer error does not include the server's message.
             let message =
-                source.as_db_error().map_or_else(|| source.to_string(), ToString::to_string);
+                source.as_db_error().map_or_else(|| with_causes(&source), ToString::to_string);
             Self::Sql { action, message, source }
         }
     }

@@ -22,7 +22,8 @@ pub(crate) mod stuck_deletion;
 
 pub use api::{LAB_LABEL, apply, await_served, labelled};
 pub(crate) use api::{
-    all_metadata, apply_namespace, await_established, delete, poll_until, stored_entity,
+    all_metadata, apply_namespace, await_established, delete, poll_until, retry_until_ok,
+    stored_entity,
 };
 pub use error::{DatabaseError, DeployError};
 pub use files::write_json;

@@ -19,7 +19,9 @@ use serde_json::json;
 
 use super::objects::policy::{self, PROBE_ANNOTATION, PROBE_MESSAGE};
 use super::objects::{cluster_name, webhook};
-use crate::deploy::{DeployError, DeploySpec, POLL_INTERVAL, TIMEOUT, apply, poll_until};
+use crate::deploy::{
+    DeployError, DeploySpec, POLL_INTERVAL, TIMEOUT, apply, poll_until, retry_until_ok,
+};
 use crate::entity::Todo;
 
 /// Registers the instance's webhook, in its own configuration or in the shared one.
@@ -166,8 +168,8 @@ pub(crate) async fn await_policy_active(
     })
     .await?;
     // This also waits for the quota's first status.
-    poll_until("a Todo that breaks no rule can be created".to_owned(), async || {
-        todos.create(&dry_run, &probe()).await.is_ok()
+    retry_until_ok("a Todo that breaks no rule can be created".to_owned(), async || {
+        todos.create(&dry_run, &probe()).await
     })
     .await
 }

@@ -1,6 +1,7 @@
 //! Reads pod status, and explains for error messages why pods are not ready.
 
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod, PodCondition};
+use kab_evidence::error::with_causes;
 use kube::api::{Api, ListParams, LogParams};
 use kube::{Client, ResourceExt};
 
@@ -8,7 +9,7 @@ use kube::{Client, ResourceExt};
 pub async fn describe_unready(client: &Client, namespace: &str) -> String {
     let pods: Api<Pod> = Api::namespaced(client.clone(), namespace);
     match pods.list(&ListParams::default()).await {
-        Err(error) => format!("cannot list the pods in {namespace}: {error}"),
+        Err(error) => format!("cannot list the pods in {namespace}: {}", with_causes(&error)),
         Ok(pods) if pods.items.is_empty() => format!("there are no pods in {namespace}"),
         Ok(pods) => {
             let mut unready = Vec::new();

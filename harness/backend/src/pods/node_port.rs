@@ -8,7 +8,7 @@ use kube::api::{Api, Patch, PatchParams};
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
-use crate::deploy::{DeployError, MANAGER, apply, poll_until};
+use crate::deploy::{DeployError, MANAGER, apply, retry_until_ok};
 
 const SERVICE_NAME: &str = "entry";
 
@@ -38,7 +38,7 @@ pub(super) async fn expose(
 /// Waits until kube-proxy has opened a new node port. Before that, the node rejects connections.
 pub(super) async fn await_open(address: SocketAddr) -> Result<(), DeployError> {
     let what = format!("the gateway's node port {address} accepts connections");
-    poll_until(what, async || TcpStream::connect(address).await.is_ok()).await
+    retry_until_ok(what, async || TcpStream::connect(address).await).await
 }
 
 /// Waits until `node` routes traffic to the pods that are ready now.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::future::{join_all, select_all};
 use k8s_openapi::api::apps::v1::Deployment;
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kube::ResourceExt;
 use kube::api::{Api, Patch, PatchParams};
 use serde_json::{Value, json};
@@ -138,7 +139,7 @@ impl Workload {
         let shared = Arc::clone(&self.shared);
         for pod in self.pods.iter_mut().filter(|pod| !pod.is_ready()) {
             if let Err(error) = pod.restart(&shared).await {
-                let trouble = format!("Deployment {}: {error}", self.name);
+                let trouble = format!("Deployment {}: {}", self.name, with_causes(&error));
                 tracing::warn!(trouble, "cannot restart a container");
                 locked(&shared.problems).insert(self.name.clone(), trouble);
             }
@@ -156,7 +157,7 @@ impl Workload {
         let wait = MIN_BACKOFF.saturating_mul(1 << self.failures.min(16)).min(MAX_BACKOFF);
         self.failures += 1;
         self.not_before = Mono::now().plus(wait);
-        let trouble = format!("Deployment {}: {error}", self.name);
+        let trouble = format!("Deployment {}: {}", self.name, with_causes(&error));
         tracing::warn!(trouble, "cannot start a pod");
         locked(&self.shared.problems).insert(self.name.clone(), trouble);
         self.not_before

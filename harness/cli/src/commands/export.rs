@@ -1,6 +1,6 @@
 //! `kab export`: writes the measurements of a run or suite as CSV files or Prometheus text.
 
-use kab_evidence::folder::RunFolder;
+use kab_evidence::folder::{FolderError, RunFolder};
 use kab_evidence::suite::SuiteFolder;
 use kab_report::export::{prometheus, tables};
 use kab_report::past;
@@ -43,8 +43,14 @@ fn runs(args: &Export) -> Result<Vec<(String, RunFolder)>, Failure> {
         return Ok(vec![(name, run)]);
     }
     let (folder, record) = SuiteFolder::open(&args.dir).or_exit(Exit::Usage)?;
-    let open = |name: String| Some((name.clone(), RunFolder::open(&folder.run(&name)).ok()?));
-    let runs: Vec<_> = record.runs.into_iter().filter_map(|entry| open(entry.name)).collect();
+    let mut runs = Vec::new();
+    for entry in record.runs {
+        match RunFolder::open(&folder.run(&entry.name)) {
+            // The suite has not started this run.
+            Err(FolderError::NotARun(_)) => {}
+            run => runs.push((entry.name, run.or_exit(Exit::Usage)?)),
+        }
+    }
     if runs.is_empty() {
         let dir = args.dir.display();
         return Err(Failure::usage(format!(

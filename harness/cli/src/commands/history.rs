@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use kab_evidence::error::with_causes;
 use kab_evidence::folder::replace;
 use kab_evidence::suite::{SuiteFolder, SuiteRecord};
 use kab_report::history::History;
@@ -24,7 +25,7 @@ pub fn run(args: &Args) -> Result<Exit, Failure> {
     for (folder, record) in suites.values() {
         match past::runs(folder, record) {
             Ok(runs) => history.add(folder.path().display().to_string(), record, &runs),
-            Err(error) => warn_skipped(folder.path(), &error.to_string()),
+            Err(error) => warn_skipped(folder.path(), &with_causes(&error)),
         }
     }
     if history.suites.is_empty() {
@@ -75,7 +76,7 @@ fn add(path: &Path, suites: &mut Suites) -> bool {
                 let key = (record.began.wall.as_nanosecond(), folder.path().to_owned());
                 suites.insert(key, (folder, record));
             }
-            Err(error) => warn_skipped(path, &error.to_string()),
+            Err(error) => warn_skipped(path, &with_causes(&error)),
         }
     }
     is_suite

@@ -48,7 +48,7 @@ pub fn run(args: &Publish) -> Result<Exit, Failure> {
     runs.iter().try_for_each(|run| publication.replace(run)).or_exit(Exit::Usage)?;
     current.iter().try_for_each(|suite| publication.revise(suite)).or_exit(Exit::Usage)?;
     match publication.write(&args.to) {
-        Err(error @ PublishError::Occupied(_)) => return Err(Failure::usage(error)),
+        Err(error @ PublishError::Occupied(_)) => return Err(error).or_exit(Exit::Usage),
         written => written.or_exit(Exit::Environment)?,
     };
     print(&args.to.display().to_string())?;

@@ -5,6 +5,7 @@
 use std::path::Path;
 
 use kab_evidence::clock::ClockAnchor;
+use kab_evidence::error::with_causes;
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::RunState;
 use kab_evidence::suite::{SUITE_VERSION, SuiteEntry, SuiteFolder, SuiteRecord};
@@ -109,7 +110,7 @@ fn skip(reason: &str) -> Exit {
 /// Adds a run's exit code to `exits`. Returns false if the suite must stop: a signal stops it, a failed run does not.
 fn record_exit(name: &str, outcome: Result<Exit, Failure>, exits: &mut Vec<Exit>) -> bool {
     let exit = outcome.unwrap_or_else(|Failure { exit, error }| {
-        anstream::eprintln!("{name} could not be run: {error:#}");
+        anstream::eprintln!("{name} could not be run: {}", with_causes(&*error));
         exit
     });
     exits.push(exit);

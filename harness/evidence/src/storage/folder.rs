@@ -23,7 +23,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::{self, Read, Write};
+use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 
 use crate::record::{RunRecord, SCHEMA_VERSION, SchemaVersion};
@@ -69,8 +69,16 @@ impl RunFolder {
 
     /// Opens an existing run folder.
     pub fn open(path: &Path) -> Result<Self, FolderError> {
-        match path.canonicalize() {
-            Ok(found) if found.join("record.json").is_file() => Ok(Self(found)),
+        let record = path.join("record.json");
+        match fs::metadata(&record).map_err(|error| (error.kind(), error)) {
+            Ok(file) if file.is_file() => {
+                Ok(Self(path.canonicalize().map_err(io_error("finding", path))?))
+            }
+            Err((kind, error))
+                if ![ErrorKind::NotFound, ErrorKind::NotADirectory].contains(&kind) =>
+            {
+                Err(io_error("reading", &record)(error))
+            }
             _ => Err(FolderError::NotARun(path.to_owned())),
         }
     }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
+use kab_evidence::error::with_causes;
 use serde::{Deserialize, Serialize};
 use testcontainers::core::error::WaitContainerError;
 use testcontainers::core::logs::WaitLogError;
@@ -119,7 +120,7 @@ impl Request {
             TestcontainersError::WaitContainer(WaitContainerError::StartupTimeout) => {
                 format!("timed out after {} s waiting for the server", READY_TIMEOUT.as_secs())
             }
-            error => error.to_string(),
+            error => with_causes(&error),
         })
     }
 }

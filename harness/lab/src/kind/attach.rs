@@ -102,7 +102,10 @@ impl Kind {
 fn lock(folder: &Path, name: &str) -> Result<File, KindError> {
     let path = folder.join(RUN_LOCK);
     let file = File::create(&path).map_err(KindError::io("locking", &path))?;
-    file.try_lock().map_err(|_| KindError::InUse(name.to_owned()))?;
+    file.try_lock().map_err(|error| match error {
+        fs::TryLockError::WouldBlock => KindError::InUse(name.to_owned()),
+        fs::TryLockError::Error(source) => KindError::io("locking", &path)(source),
+    })?;
     Ok(file)
 }
 

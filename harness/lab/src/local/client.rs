@@ -13,6 +13,7 @@ use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::id::TRACEPARENT;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
@@ -180,11 +181,11 @@ impl Client {
         }
         let exchange = async {
             let response =
-                self.http.request(request).await.map_err(|e| transport_error(error_chain(&e)))?;
+                self.http.request(request).await.map_err(|e| transport_error(with_causes(&e)))?;
             let (status, responded) = (response.status(), Mono::now());
             let mut body = response.into_body();
             while let Some(frame) = body.frame().await {
-                let frame = frame.map_err(|e| transport_error(error_chain(&e)))?;
+                let frame = frame.map_err(|e| transport_error(with_causes(&e)))?;
                 if let Some(chunk) = frame.data_ref() {
                     on_chunk(responded, chunk);
                 }
@@ -228,12 +229,4 @@ pub(super) fn tls(identity: &Identity) -> Result<ClientConfig, String> {
         .with_root_certificates(roots)
         .with_client_auth_cert(chain, key.map_err(|e| e.to_string())?)
         .map_err(|e| e.to_string())
-}
-
-/// Formats an error with its sources, which contain the useful details.
-pub(super) fn error_chain(error: &dyn std::error::Error) -> String {
-    std::iter::successors(Some(error), |&error| error.source())
-        .map(ToString::to_string)
-        .collect::<Vec<_>>()
-        .join(": ")
 }

@@ -54,7 +54,7 @@ pub enum LabError {
     #[error(transparent)]
     Disk(#[from] DiskError),
     #[error("cannot find free ports on loopback: {0}")]
-    Ports(io::Error),
+    Ports(#[source] io::Error),
     #[error(transparent)]
     Pki(#[from] PkiError),
     #[error(transparent)]

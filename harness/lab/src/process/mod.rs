@@ -58,7 +58,7 @@ pub enum ProcessError {
     #[error(
         "cannot start a thread for child processes: {0}; check the limit of threads (ulimit -u)"
     )]
-    Thread(io::Error),
+    Thread(#[source] io::Error),
 }
 
 /// Spawns children and reports their unexpected exits. Dropping it kills them.

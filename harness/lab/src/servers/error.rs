@@ -33,14 +33,14 @@ pub enum ServersError {
         "cannot use the URL of PostgreSQL (KAB_POSTGRES_URL): {0}; write it as \
          postgres://user:password@host:port/database"
     )]
-    Url(tokio_postgres::Error),
+    Url(#[source] tokio_postgres::Error),
     /// The monitoring endpoint `/varz` of nats-server could not be read.
     #[error("cannot read the settings of nats-server at {address}: {reason}")]
     Varz { address: String, reason: String },
     #[error("internal error: the PostgreSQL binaries were not resolved; please report it")]
     NoPostgres,
     #[error("cannot find a free port on loopback: {0}")]
-    Ports(io::Error),
+    Ports(#[source] io::Error),
     #[error(transparent)]
     Container(#[from] ContainerError),
     #[error(transparent)]
@@ -63,7 +63,7 @@ pub enum ServersError {
     #[error("cannot start replicas of a PostgreSQL that serves pods; use the provider `local`")]
     NoLoopback,
     #[error("cannot make the replicas of PostgreSQL synchronous: {0}")]
-    Replication(tokio_postgres::Error),
+    Replication(#[source] tokio_postgres::Error),
     #[error("{action} {} failed: {source}", path.display())]
     Io { action: &'static str, path: PathBuf, source: io::Error },
 }

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use http_body_util::{BodyExt, Empty};
 use hyper_util::client::legacy::Client;
 use hyper_util::rt::TokioExecutor;
+use kab_evidence::error::with_causes;
 use rustix::process::Signal;
 
 use super::ServersError;
@@ -269,8 +270,8 @@ async fn varz(monitor: SocketAddr) -> Result<serde_json::Value, ServersError> {
         let url =
             format!("http://{monitor}/varz").parse::<http::Uri>().map_err(|e| e.to_string())?;
         let client = Client::builder(TokioExecutor::new()).build_http::<Empty<Bytes>>();
-        let response = client.get(url).await.map_err(|e| e.to_string())?;
-        let body = response.into_body().collect().await.map_err(|e| e.to_string())?.to_bytes();
+        let response = client.get(url).await.map_err(|e| with_causes(&e))?;
+        let body = response.into_body().collect().await.map_err(|e| with_causes(&e))?.to_bytes();
         serde_json::from_slice(&body).map_err(|e| e.to_string())
     };
     read.await.map_err(|reason| ServersError::Varz { address: monitor.to_string(), reason })

@@ -11,7 +11,7 @@ use std::time::Duration;
 use http::Uri;
 use kab_backend::client::{ClientError, config, connect};
 use kab_backend::deploy::access::client_of;
-use kab_backend::root_cause;
+use kab_evidence::error::with_causes;
 use kab_route::Route;
 use kube::Client;
 use tokio::time::{sleep, timeout};
@@ -74,7 +74,7 @@ async fn probe(route: &Route, server: &Uri) -> Result<(), String> {
     let stream = match timeout(PROBE_TIMEOUT, route.dialer().oneshot(server.clone())).await {
         Ok(Ok(stream)) => stream.into_inner(),
         Ok(Err(error)) if route.proxy.is_none() && is_refused(&*error) => return Ok(()),
-        Ok(Err(error)) => return Err(root_cause(&*error)),
+        Ok(Err(error)) => return Err(with_causes(&*error)),
         Err(_) => return Err(format!("no connection within {} s", PROBE_TIMEOUT.as_secs())),
     };
     let tls = TlsConnector::from(Arc::new(route.tls.clone()));

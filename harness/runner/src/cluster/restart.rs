@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::select_all;
+use kab_evidence::error::with_causes;
 use kab_evidence::process::{APISERVER, kind_of};
 use kab_scenario::model::ProcessKind;
 
@@ -42,7 +43,11 @@ pub async fn keep_running(
                 cluster.track_processes();
                 recorder.notice(&format!("{} started again", child.name()));
             }
-            Err(error) => recorder.warn(format!("cannot start {} again: {error}", child.name())),
+            Err(error) => recorder.warn(format!(
+                "cannot start {} again: {}",
+                child.name(),
+                with_causes(&error)
+            )),
         }
     }
     pending::<()>().await;

@@ -61,7 +61,7 @@ pub enum OperatorError {
     )]
     Accounts(String),
     #[error("cannot write the files of its ConfigMaps: {0}")]
-    Files(std::io::Error),
+    Files(#[source] std::io::Error),
     #[error("its Deployment {name} is not available: {why}")]
     NotAvailable { name: String, why: String },
     #[error(transparent)]

@@ -11,6 +11,7 @@ use std::hash::{BuildHasher, RandomState};
 
 use async_recursion::async_recursion as boxed;
 use futures::FutureExt;
+use kab_evidence::error::with_causes;
 use kab_evidence::folder::{RunFolder, replace};
 use kab_evidence::lock::RunLock;
 use kab_evidence::record::{
@@ -71,7 +72,7 @@ async fn run_part(
     let ended = cells(request, part, recorder, stop, progress).await;
     let state = match &ended {
         Ok(state) => state.clone(),
-        Err(error) => RunState::Failed { reason: error.to_string() },
+        Err(error) => RunState::Failed { reason: with_causes(&error) },
     };
     let closed = recorder.end(state);
     // Report the earlier error first.

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::CheckResults;
 use kab_evidence::store::StoredEntity;
@@ -30,7 +31,7 @@ pub async fn run(
     // An unreadable database does not fail the step: the other evidence is still useful.
     let why = match stored {
         Ok(Ok(stored)) => return save(step, stored, recorder),
-        Ok(Err(error)) => error.to_string(),
+        Ok(Err(error)) => with_causes(&error),
         Err(_) => format!("no response within {} s", timeout.as_secs()),
     };
     recorder.warn(format!("cannot read the database: {why}"));

@@ -34,6 +34,7 @@ use std::time::Duration;
 
 use futures::TryFutureExt;
 use futures::future::{LocalBoxFuture, try_join_all};
+use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::{Health, JsonlError};
 use kab_evidence::record::RunState;
 use kab_evidence::results::StepResults;
@@ -89,7 +90,7 @@ impl<'a> Steps<'a> {
             }
             let parallel = group.iter().map(|step| async move {
                 let result = self.run_step(step, metrics).await;
-                result.map_err(|error| format!("step {}: {error}", step.name))
+                result.map_err(|error| format!("step {}: {}", step.name, with_causes(&error)))
             });
             if let Err(reason) = try_join_all(parallel).await {
                 self.recorder.warn(reason.clone());

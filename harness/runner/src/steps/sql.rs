@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::SqlResults;
 use kab_scenario::model::{Sql, SqlRole, fill_placeholders};
@@ -118,7 +119,8 @@ async fn execute(client: &Client, statement: &str) -> Line {
         Err(error) => {
             let details = error.as_db_error();
             line.state = details.map_or_else(String::new, |db| db.code().code().to_owned());
-            line.message = details.map_or_else(|| error.to_string(), |db| db.message().to_owned());
+            line.message =
+                details.map_or_else(|| with_causes(&error), |db| db.message().to_owned());
         }
         Ok(messages) => {
             line.ok = true;

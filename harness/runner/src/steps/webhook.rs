@@ -12,6 +12,7 @@ use kab_backend::app::hook::{HookConfig, Responds};
 use kab_backend::client::connect;
 use kab_backend::deploy::DeployError;
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::results::StepResults;
 use kab_lab::certificate::for_hosts;
 use kab_lab::process::ChildSpec;
@@ -71,7 +72,7 @@ pub async fn run(
         "metadata": { "name": format!("{}.kab.dev", name.to_lowercase()) },
         "webhooks": webhooks.collect::<Vec<Value>>(),
     }));
-    let registration = registration.map_err(|error| StepError::Condition(error.to_string()))?;
+    let registration = registration.map_err(|error| StepError::Condition(with_causes(&error)))?;
     let all: Api<ValidatingWebhookConfiguration> = Api::all(client.clone());
     let made = all.create(&PostParams::default(), &registration).await;
     made.map_err(StepError::api("registering the webhook"))?;

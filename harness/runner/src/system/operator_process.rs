@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_lab::process::{Child, ChildSpec, ProcessError};
 use serde_json::Value;
 
@@ -92,7 +93,9 @@ pub async fn keep_running(cluster: &Cluster<'_>, system: &System, recorder: &Cel
         };
         match started {
             Ok(()) => recorder.notice("operator started again"),
-            Err(error) => recorder.warn(format!("cannot start the operator again: {error}")),
+            Err(error) => {
+                recorder.warn(format!("cannot start the operator again: {}", with_causes(&error)))
+            }
         }
     }
     pending::<()>().await;

@@ -7,6 +7,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use futures::future::{join, join_all};
+use kab_evidence::error::with_causes;
 use kab_evidence::id::OpId;
 use kab_load::Subscriber;
 use kab_watch::Watchers;
@@ -54,7 +55,7 @@ impl Subscriptions {
     pub async fn stop_watchers(&mut self) -> Vec<String> {
         let mut errors = Vec::new();
         for (_, group) in self.watchers.get_mut().drain(..) {
-            errors.extend(group.stop().await.err().map(|error| error.to_string()));
+            errors.extend(group.stop().await.err().map(|error| with_causes(&error)));
         }
         errors
     }
@@ -66,7 +67,7 @@ impl Subscriptions {
         }
         let mut errors = Vec::new();
         for subscriber in self.subscribers.into_inner() {
-            errors.extend(subscriber.stop().await.err().map(|error| error.to_string()));
+            errors.extend(subscriber.stop().await.err().map(|error| with_causes(&error)));
         }
         errors
     }

@@ -14,6 +14,7 @@ use std::thread;
 use futures::FutureExt;
 use futures::future::join_all;
 use kab_evidence::clock::{Mono, thread_cpu};
+use kab_evidence::error::with_causes;
 use kab_evidence::watch::{Revision, StreamEnd, WatchClient, WatchLine, WatchLog, Watcher};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -93,7 +94,7 @@ impl Group {
             () = stopped => (StreamEnd::Ours, String::new()),
             ended = self.read(&watchers) => match ended {
                 Ok(()) => (StreamEnd::Closed, String::new()),
-                Err(error) => (StreamEnd::Lost, error.to_string()),
+                Err(error) => (StreamEnd::Lost, with_causes(&error)),
             },
         };
         let ended = |w, at| WatchLine::Ended { w, at, how, status: None, detail: detail.clone() };

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use hyper_rustls::HttpsConnector;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
+use kab_evidence::error::with_causes;
 use kab_evidence::watch::Watcher;
 use kab_route::{Dialer, Route};
 use kube::Client;
@@ -33,11 +34,11 @@ pub(super) struct Connector {
 
 impl Connector {
     pub fn new(config: &Config) -> Result<Self, WatchError> {
-        let route = Route::of(config).map_err(|e| WatchError::Config(e.to_string()))?;
+        let route = Route::of(config).map_err(|e| WatchError::Config(with_causes(&e)))?;
         let tls = route.https().enable_http2().wrap_connector(route.dialer());
         let connector = Self { config: config.clone(), tls, http: std::sync::Mutex::default() };
         // Report bad credentials now, before the thread starts.
-        connector.config.auth_layer().map_err(|e| WatchError::Config(e.to_string()))?;
+        connector.config.auth_layer().map_err(|e| WatchError::Config(with_causes(&e)))?;
         Ok(connector)
     }
 

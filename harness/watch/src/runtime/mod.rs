@@ -11,6 +11,7 @@ use std::thread;
 
 use futures::{StreamExt, pin_mut};
 use kab_evidence::clock::{Mono, thread_cpu};
+use kab_evidence::error::with_causes;
 use kab_evidence::id::{OP_ANNOTATION, OpId};
 use kab_evidence::watch::{StreamEnd, WatchClient, WatchKind, WatchLine, WatchLog, Watcher};
 use kube::Resource;
@@ -218,7 +219,7 @@ fn describe<K: Readable>(shared: &Shared, kind: WatchKind, object: &K) -> Option
 
 fn on_error(recorder: &Recorder, at: Mono, error: &watcher::Error) {
     use watcher::Error;
-    let detail = error.to_string();
+    let detail = with_causes(error);
     match error {
         Error::InitialListFailed(e) => recorder.list_failed(at, status_of(e), detail),
         // If there was a response, the layer has already recorded the end.

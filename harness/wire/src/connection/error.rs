@@ -10,13 +10,13 @@ use crate::{h1, h2};
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectionError {
     #[error("connecting: {0}")]
-    Connect(io::Error),
+    Connect(#[source] io::Error),
     #[error("the TLS handshake: {0}")]
-    Handshake(rustls::Error),
+    Handshake(#[source] rustls::Error),
     #[error("{0}")]
-    Io(io::Error),
+    Io(#[source] io::Error),
     #[error("TLS: {0}")]
-    Tls(rustls::Error),
+    Tls(#[source] rustls::Error),
     #[error("the server closed the connection")]
     Closed,
     #[error(transparent)]

@@ -10,6 +10,7 @@ use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::id::{OpId, TRACEPARENT};
 use serde::Serialize;
 use serde_json::json;
@@ -18,7 +19,7 @@ use crate::defect::{Defect, Defects};
 use crate::gateway::messages::{PageView, TodoView, WrittenView};
 use crate::gateway::precondition::revision;
 use crate::gateway::{CHANGES_PATH, TODO_PATH, TRANSACTIONS_PATH};
-use crate::outbound::{HttpClient, root_cause};
+use crate::outbound::HttpClient;
 use crate::store::url::escaped;
 use crate::store::{
     ChangeStream, Draft, Entity, Limitation, Page, Position, Query, Revision, Store, StoreError,
@@ -110,12 +111,12 @@ impl RemoteStore {
             false => StoreError::Indeterminate(reason),
         };
         let response = self.outbound.send(request).await.map_err(|e| {
-            let reason = root_cause(&e);
+            let reason = with_causes(&e);
             // Without a connection, nothing was sent.
             if e.is_connect() { StoreError::Unavailable(reason) } else { lost(reason) }
         })?;
         let (head, body) = response.into_parts();
-        let body = body.collect().await.map_err(|e| lost(root_cause(&e)))?.to_bytes();
+        let body = body.collect().await.map_err(|e| lost(with_causes(&e)))?.to_bytes();
         Ok((head.status, Reply { headers: head.headers, body }))
     }
 
@@ -267,14 +268,14 @@ impl RemoteStore {
     ) -> (Option<StatusCode>, Result<Incoming, StoreError>) {
         let response = match self.outbound.send(request).await {
             Ok(response) => response,
-            Err(e) => return (None, Err(StoreError::Unavailable(root_cause(&e)))),
+            Err(e) => return (None, Err(StoreError::Unavailable(with_causes(&e)))),
         };
         let (head, body) = response.into_parts();
         let result = match head.status.is_success() {
             true => Ok(body),
             false => Err(match body.collect().await {
                 Ok(body) => classify(head.status, &head.headers, &body.to_bytes()),
-                Err(e) => StoreError::Unavailable(root_cause(&e)),
+                Err(e) => StoreError::Unavailable(with_causes(&e)),
             }),
         };
         (Some(head.status), result)

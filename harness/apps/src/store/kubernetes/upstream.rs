@@ -9,12 +9,12 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
 use http_body_util::BodyExt;
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::id::{OpId, TRACEPARENT};
 use kube::Client;
 use kube::client::Body;
 
 use super::status::{Access, classify, inconclusive};
-use crate::outbound::root_cause;
 use crate::store::{StoreError, Timed};
 
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
@@ -64,7 +64,7 @@ impl Upstream {
         access: Access,
     ) -> Result<(StatusCode, HeaderMap, Bytes), StoreError> {
         let (head, body) = self.send(request, access).await?.into_parts();
-        let body = body.collect().await.map_err(|e| inconclusive(access, root_cause(&e)))?;
+        let body = body.collect().await.map_err(|e| inconclusive(access, with_causes(&e)))?;
         Ok((head.status, head.headers, body.to_bytes()))
     }
 
@@ -90,7 +90,7 @@ impl Upstream {
             request.headers_mut().insert(TRACEPARENT, value);
         }
         self.client.send(request).await.map_err(|e| {
-            let reason = root_cause(&e);
+            let reason = with_causes(&e);
             // Without a connection, nothing was sent.
             if is_connect_error(&e) {
                 StoreError::Unavailable(reason)
@@ -113,7 +113,7 @@ impl Upstream {
             }
             let status = Some(head.status);
             let body = body.collect().await;
-            let body = body.map_err(|e| (status, inconclusive(Access::Read, root_cause(&e))))?;
+            let body = body.map_err(|e| (status, inconclusive(Access::Read, with_causes(&e))))?;
             Err((status, classify(Access::Read, head.status, &head.headers, &body.to_bytes())))
         };
         let opened = tokio::time::timeout(self.timeout, opening).await.unwrap_or_else(|_| {

@@ -1,9 +1,8 @@
 //! Maps PostgreSQL errors to [`StoreError`]. The mapping decides whether a write certainly failed or
 //! has an unknown outcome.
 
-use std::error::Error as _;
-
 use deadpool_postgres::{PoolError, TimeoutType};
+use kab_evidence::error::with_causes;
 use tokio_postgres::error::{DbError, SqlState};
 
 use super::QueryError;
@@ -131,17 +130,6 @@ fn rule_message(constraint: &str) -> Option<String> {
         _ => return None,
     };
     Some(broken.to_string())
-}
-
-/// Formats an error with all its causes. The error alone says only `db error`.
-fn with_causes(error: &tokio_postgres::Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(source) = cause {
-        text = format!("{text}: {source}");
-        cause = source.source();
-    }
-    text
 }
 
 #[cfg(test)]

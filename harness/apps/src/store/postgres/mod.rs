@@ -44,7 +44,7 @@ pub enum PostgresError {
         "cannot use the URL of PostgreSQL: {0}; write it as \
          postgres://user:password@host:port/database"
     )]
-    Url(tokio_postgres::Error),
+    Url(#[source] tokio_postgres::Error),
     #[error("cannot create the connection pool: {0}")]
     Pool(#[from] deadpool_postgres::BuildError),
     #[error(

@@ -10,10 +10,11 @@ use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
+use kab_evidence::error::with_causes;
 use prost::Message;
 
 use crate::local::ClientError;
-use crate::local::client::{error_chain, tcp, tls};
+use crate::local::client::{tcp, tls};
 use crate::local::pki::Identity;
 
 /// The size of a gRPC frame header: a compression flag and the message length.
@@ -49,10 +50,10 @@ impl Grpc {
                 .header(header::CONTENT_TYPE, "application/grpc")
                 .header(header::TE, "trailers")
                 .body(Full::new(framed(message)))
-                .map_err(|error| error_chain(&error))?;
-            let response = self.http.request(request).await.map_err(|error| error_chain(&error))?;
+                .map_err(|error| with_causes(&error))?;
+            let response = self.http.request(request).await.map_err(|error| with_causes(&error))?;
             let head = response.headers().clone();
-            let body = response.into_body().collect().await.map_err(|error| error_chain(&error))?;
+            let body = response.into_body().collect().await.map_err(|error| with_causes(&error))?;
             // Error responses have no body, and carry their status in the headers.
             let metadata = body.trailers().unwrap_or(&head);
             let text = |name: &str| metadata.get(name).and_then(|value| value.to_str().ok());
@@ -63,7 +64,7 @@ impl Grpc {
             }
             let response = body.to_bytes();
             A::decode(response.get(PREFIX..).unwrap_or_default())
-                .map_err(|error| error_chain(&error))
+                .map_err(|error| with_causes(&error))
         };
         let timed_out = |_| Err(format!("no response within {timeout:?}"));
         let response = tokio::time::timeout(timeout, exchange).await.unwrap_or_else(timed_out);

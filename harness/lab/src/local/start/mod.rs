@@ -11,6 +11,7 @@ use async_recursion::async_recursion as boxed;
 use futures::FutureExt;
 use futures::future::select_all;
 use http::StatusCode;
+use kab_evidence::error::with_causes;
 
 use super::client::Client;
 use super::conditions::conditions;
@@ -192,7 +193,7 @@ pub(super) async fn wait_ready(
                 Ok((StatusCode::OK, _)) => return,
                 Ok((status, body)) => last = failed_checks(status, &body),
                 // Refused connections are normal until it listens.
-                Err(error) => last = error.to_string(),
+                Err(error) => last = with_causes(&error),
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }

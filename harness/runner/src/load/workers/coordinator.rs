@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use futures::stream::{BoxStream, SelectAll, StreamExt};
 use kab_evidence::clock::{Mono, origin};
+use kab_evidence::error::with_causes;
 use kab_load::workers::{CoordinatorMessage, Merged, Next, WorkerMessage, WorkerPool, read, write};
 use serde::Serialize;
 use tokio::io::{AsyncWrite, AsyncWriteExt};
@@ -77,7 +78,7 @@ pub async fn coordinate<J: Serialize>(
         };
         let next = match line.as_deref().map(read::<WorkerMessage>) {
             Some(Ok(message)) => pool.on_message(worker, message),
-            Some(Err(error)) => pool.lose(worker, error.to_string()),
+            Some(Err(error)) => pool.lose(worker, with_causes(&error)),
             None => pool.lose(worker, "it exited before it reported"),
         };
         note_losses(&pool, &mut lost_at);

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kab_evidence::clock::origin;
+use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::{JsonlError, JsonlWriter};
 use kab_load::workers::{CoordinatorMessage, ProtocolError, Report, WorkerMessage, read, write};
 use kab_load::{LoadError, run_load};
@@ -49,7 +50,7 @@ pub async fn run_worker(
     let done = run_job(&mut input, &mut output).await;
     let last = match &done {
         Ok(report) => WorkerMessage::Done { report: Box::new(report.clone()) },
-        Err(error) => WorkerMessage::Failed { reason: error.to_string() },
+        Err(error) => WorkerMessage::Failed { reason: with_causes(&error) },
     };
     let sent = send(&mut output, &last).await;
     // An error of the load matters more than a failure to report it.

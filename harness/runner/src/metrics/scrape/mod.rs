@@ -14,6 +14,7 @@ use std::thread;
 use std::time::Duration;
 
 use kab_evidence::clock::{Mono, thread_cpu};
+use kab_evidence::error::with_causes;
 use kab_evidence::exposition::Lines;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::series::{Sample, UP, WAIT};
@@ -180,7 +181,7 @@ impl Target {
             })
             .await;
         let problem = match status {
-            Err(error) => Some(error.to_string()),
+            Err(error) => Some(with_causes(&*error)),
             Ok(status) if !status.is_success() => Some(format!("it returned {status}")),
             Ok(_) if !lines.whole() => Some("its response was incomplete".to_owned()),
             Ok(_) if page.is_empty() => Some("its response has none of the metrics".to_owned()),

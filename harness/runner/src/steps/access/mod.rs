@@ -19,6 +19,7 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
+use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::AccessResults;
 use kab_scenario::model::{Access, Permission, Subject, fill_placeholders};
@@ -192,7 +193,8 @@ async fn plant(
         markers.extend(planted);
         if let Some(error) = refused {
             recorder.warn(format!(
-                "{name}: cannot write a marker value to an object of your own kind: {error}"
+                "{name}: cannot write a marker value to an object of your own kind: {}",
+                with_causes(&error)
             ));
         }
     }

@@ -13,6 +13,7 @@ use std::time::Duration;
 use kab_backend::client::connect;
 use kab_backend::deploy::access::write_kubeconfig;
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_scenario::model::RoleTest;
 use kube::Client;
 use serde_json::{Value, json};
@@ -85,7 +86,7 @@ impl Tester<'_> {
             outcome.failure = match (describe(&outcome.lacks), life) {
                 (_, Err(TestObjectError::Step(error))) => return Err(error),
                 (Some(lacks), _) => Some(format!("the API server denied {lacks}")),
-                (None, Err(error)) => Some(error.to_string()),
+                (None, Err(error)) => Some(with_causes(&error)),
                 _ if found.used.is_empty() => {
                     Some("the operator did not use the new kubeconfig".to_owned())
                 }

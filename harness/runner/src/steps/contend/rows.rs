@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_scenario::model::{Contend, Strategy};
 use tokio::task::JoinHandle;
 use tokio_postgres::error::SqlState;
@@ -73,7 +74,7 @@ impl Rows {
         let (read, row) = self.timed(client.query_one(text, &[&name])).await;
         let found = row.and_then(|row| {
             let cells = || Ok((row.try_get::<_, i64>(0)?, row.try_get::<_, i64>(1)?));
-            cells().map_err(|e: Error| (Class::Invalid, e.to_string()))
+            cells().map_err(|e: Error| (Class::Invalid, with_causes(&e)))
         });
         let (n, version) = match found {
             Ok(found) => found,
@@ -148,7 +149,7 @@ fn class_of(error: &Error) -> Class {
 
 fn error_message(error: &Error) -> String {
     // The outer error says only "db error".
-    error.as_db_error().map_or_else(|| error.to_string(), ToString::to_string)
+    error.as_db_error().map_or_else(|| with_causes(&error), ToString::to_string)
 }
 
 fn failed(action: &'static str) -> impl FnOnce(Error) -> StepError {

@@ -7,6 +7,7 @@
 
 use std::time::Duration;
 
+use kab_evidence::error::with_causes;
 use kab_evidence::results::OperatorBug;
 
 use super::baseline::Baseline;
@@ -67,7 +68,7 @@ impl<'a> Trial<'a> {
     ) -> Result<Outcome, DisturbError> {
         match self.decide(lives, baseline).await {
             Err(error @ (DisturbError::Unsettled { .. } | DisturbError::Rejected { .. })) => {
-                Ok(Outcome::Undecided(error.to_string()))
+                Ok(Outcome::Undecided(with_causes(&error)))
             }
             outcome => outcome,
         }

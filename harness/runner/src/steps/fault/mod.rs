@@ -11,6 +11,7 @@ mod process;
 use std::sync::Mutex;
 
 use kab_evidence::clock::Mono;
+use kab_evidence::error::with_causes;
 use kab_evidence::event::EventKind;
 use kab_evidence::results::FaultResults;
 use kab_scenario::model::Fault;
@@ -44,7 +45,7 @@ impl<'a> Injector<'a> {
     pub async fn revert_all(&self) {
         self.resume_paused();
         if let Err(error) = self.revert(|_| true).await {
-            self.recorder.warn(format!("cannot revert a fault on a node: {error}"));
+            self.recorder.warn(format!("cannot revert a fault on a node: {}", with_causes(&error)));
         }
     }
 

@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kab_backend::client::connect;
 use kab_backend::sweep::cordon;
 use kab_backend::system::Deployed;
+use kab_evidence::error::with_causes;
 use kab_lab::container::Action;
 use kab_lab::kind::{Kind, KindError};
 use kab_lab::local::{LinkState, Local};
@@ -133,7 +134,8 @@ impl Injector<'_> {
             if let Some(process) = ProcessId::of(process)
                 && let Err(error) = self.cluster.signal(process, Action::Resume)
             {
-                self.recorder.warn(format!("cannot resume a paused process: {error}"));
+                self.recorder
+                    .warn(format!("cannot resume a paused process: {}", with_causes(&error)));
             }
         }
     }

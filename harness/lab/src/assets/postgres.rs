@@ -189,7 +189,7 @@ mod tests {
     fn a_folder_without_initdb_is_refused() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join(NAME);
-        std::fs::write(&file, "#!/bin/sh\necho postgres (PostgreSQL) 18.6\n").unwrap();
+        std::fs::write(&file, "#!/bin/sh\necho 'postgres (PostgreSQL) 18.6'\n").unwrap();
         super::super::probe::make_executable(&file).unwrap();
         let finder = finder(dir.path(), Some(dir.path().into()));
         let reason = find(&finder, &Silent).unwrap_err().to_string();

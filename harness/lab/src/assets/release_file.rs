@@ -152,7 +152,54 @@ fn listed_sha256(list: &str, file: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use std::io::{BufRead, Cursor, Write};
+    use std::net::TcpListener;
+
     use super::*;
+    use crate::digest::hash;
+    use crate::progress::Silent;
+
+    /// Returns a jar whose `.txz` archive has the file `bin/postgres`.
+    fn jar() -> Vec<u8> {
+        let (mut tar, mut header) = (tar::Builder::new(vec![]), tar::Header::new_gnu());
+        header.set_size(6);
+        header.set_mode(0o755);
+        tar.append_data(&mut header, "bin/postgres", &b"server"[..]).unwrap();
+        let mut jar = zip::ZipWriter::new(Cursor::new(vec![]));
+        jar.start_file("postgres.txz", zip::write::SimpleFileOptions::default()).unwrap();
+        lzma_rs::xz_compress(&mut tar.into_inner().unwrap().as_slice(), &mut jar).unwrap();
+        jar.finish().unwrap().into_inner()
+    }
+
+    #[test]
+    fn an_installation_is_downloaded_once_into_the_cache() {
+        let (jar, listener) = (jar(), TcpListener::bind("127.0.0.1:0").unwrap());
+        let base = format!("http://{}", listener.local_addr().unwrap());
+        let file = ReleaseFile {
+            name: "postgres",
+            site: Site::POSTGRES,
+            path: "1/postgres.jar".into(),
+            checksum: Checksum::Pinned(hash(jar.as_slice()).unwrap()),
+            content: Content::Installation,
+        };
+        // Serves one request only.
+        std::thread::spawn(move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            BufReader::new(&stream).lines().find(|line| line.as_ref().unwrap().is_empty());
+            write!(stream, "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n", jar.len()).unwrap();
+            stream.write_all(&jar).unwrap();
+        });
+        let root = tempfile::tempdir().unwrap();
+        let cache = Cache::of(root.path(), "postgres-1");
+        assert_eq!(file.cached(&cache, &Silent), None);
+        let (mirrors, retry) = (Mirrors::only(Site::POSTGRES, &base), RetryPolicy::default());
+        let writer = cache.lock_for_writing(&Silent).unwrap();
+        let install = || file.install(&mirrors, retry, &writer, |_| Ok(String::new()), &Silent);
+        let binary = cache.folder().join("home/bin/postgres");
+        assert_eq!([install().unwrap().0, install().unwrap().0], [binary.as_path(); 2]);
+        assert_eq!(fs::read(&binary).unwrap(), b"server");
+        assert_eq!(file.cached(&cache, &Silent).unwrap().0, binary);
+    }
 
     #[test]
     fn takes_only_a_digest_of_the_exact_file() {

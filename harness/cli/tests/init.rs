@@ -1,0 +1,102 @@
+//! Tests what `kab init` finds in folders and samples, and what it says about them. No test here
+//! starts a server.
+
+use std::fs;
+
+use kab_test_needs::Need;
+
+use crate::common::Sandbox;
+
+const CRD: &str = include_str!("coupons.crd.yaml");
+const COUPON: &str = "apiVersion: shop.example.com/v1\nkind: Coupon\n";
+
+struct Outcome {
+    code: Option<i32>,
+    stderr: String,
+    /// The scenario, or an empty text if kab wrote none.
+    scenario: String,
+}
+
+/// Runs `kab init ARGS` in a folder with `files`. If that works, the scenario must be valid.
+fn init(files: &[(&str, &str)], args: &[&str]) -> Outcome {
+    let sandbox = Sandbox::new();
+    for (name, text) in files {
+        let path = sandbox.path().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+    let mut command = sandbox.kab(&[&["init"], args].concat());
+    let output = command.current_dir(sandbox.path()).output().unwrap();
+    let file = sandbox.path().join("coupons.yaml");
+    if output.status.success() {
+        kab_scenario::load(file.to_str().unwrap(), &[]).unwrap();
+    }
+    Outcome {
+        code: output.status.code(),
+        stderr: String::from_utf8(output.stderr).unwrap(),
+        scenario: fs::read_to_string(file).unwrap_or_default(),
+    }
+}
+
+#[test]
+fn a_kustomize_folder_is_built() {
+    if !Need::Kubectl.is_installed() {
+        return;
+    }
+    let with = |kustomization| {
+        init(&[("crds/bases/a.yaml", CRD), ("crds/kustomization.yaml", kustomization)], &["crds"])
+    };
+    let Outcome { code, stderr, scenario } = with("resources: [bases/a.yaml]");
+    assert!(code == Some(0) && scenario.contains("manifest: \"crds\""), "{stderr}{scenario}");
+    let Outcome { code, stderr, .. } = with("resources: [bases/missing.yaml]");
+    assert!(code == Some(2) && stderr.contains("kustomize failed"), "{stderr}");
+}
+
+#[test]
+fn kab_says_what_it_copies_from_a_sample() {
+    let crd = CRD.replace("uses:", "password: { type: string }, uses:");
+    let with = |fields: &str| {
+        let sample = format!("{COUPON}{fields}");
+        init(
+            &[("crd.yaml", crd.as_str()), ("own/a.yaml", sample.as_str())],
+            &["crd.yaml", "--sample", "own"],
+        )
+    };
+    let notes = ["`spec.password` looks like a credential", "finalizers (a.io/clean-up)"];
+    let Outcome { code, stderr, .. } =
+        with("metadata: { name: sale, finalizers: [a.io/clean-up] }\nspec: { password: abc }");
+    assert!(code == Some(0) && stderr.contains("a copy of `sale` in own/a.yaml"), "{stderr}");
+    assert!(notes.iter().all(|note| stderr.contains(note)), "{stderr}");
+    let Outcome { code, stderr, .. } = with("spec: { uses: 1 }");
+    assert!(code == Some(0) && !stderr.contains("credential") && !stderr.contains("finalizers"));
+    for (fields, cause) in [
+        ("spec: { uses: many }", "`spec.uses`: \"many\" is not of type \"integer\""),
+        ("spec: { usse: 1 }", "does not define `spec.usse`"),
+        ("spec:\n  uses: {{ .Values.uses }}", "helm template"),
+    ] {
+        let Outcome { code, stderr, scenario } = with(fields);
+        assert!(code == Some(2) && stderr.contains(cause) && scenario.is_empty(), "{stderr}");
+    }
+}
+
+#[test]
+fn the_operator_of_a_project_is_the_binary_that_it_builds() {
+    let account = "{ apiVersion: v1, kind: ServiceAccount, metadata: { name: manager } }";
+    let outdated = format!("{COUPON}spec: {{ uses: many }}");
+    let with = |makefile| {
+        let files = [
+            ("PROJECT", ""),
+            ("Makefile", makefile),
+            ("config/crd/bases/a.yaml", CRD),
+            ("config/rbac/a.yaml", account),
+            ("config/samples/a.yaml", outdated.as_str()),
+        ];
+        init(&files, &["."])
+    };
+    let Outcome { stderr, scenario, .. } = with("build: vet\n\tgo build -o out/shop ./cmd\n");
+    assert!(scenario.contains("./out/shop"), "{stderr}{scenario}");
+    assert!(stderr.contains("makes the template from the schema instead"), "{stderr}");
+    let Outcome { code, stderr, scenario } = with("run:\n\thelm-operator run\n");
+    assert!(code == Some(0) && !scenario.contains("operator:"), "{stderr}{scenario}");
+    assert!(stderr.contains("tests only the CRD") && stderr.contains("--operator COMMAND"));
+}

@@ -55,6 +55,7 @@ fn the_folder_of_a_project_is_enough() {
         return;
     }
     file("PROJECT", "");
+    file("Makefile", "build:\n\tgo build -o bin/manager cmd/main.go\n");
     file("config/default/kustomization.yaml", "namePrefix: shop-\nresources: [account.yaml]\n");
     let account =
         "apiVersion: v1\nkind: ServiceAccount\nmetadata: { name: manager, namespace: shop }\n";
@@ -119,6 +120,7 @@ fn init_selects_a_crd_of_a_project_and_copies_its_sample() {
         "resources: [{ kind: Cart, api: {} }, { kind: Coupon, api: {}, controller: true }]",
     );
     file("config/crd/bases/coupons.yaml", CRD);
+    file("bin/manager", "");
     file("config/crd/bases/carts.yaml", &CRD.replace("oupon", "art"));
     file(
         "config/samples/one.yaml",

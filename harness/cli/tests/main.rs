@@ -13,6 +13,7 @@ mod causes;
 mod common;
 mod compare;
 mod export;
+mod init;
 mod language;
 mod links;
 mod manual;

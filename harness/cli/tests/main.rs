@@ -5,7 +5,6 @@
 
 mod architecture;
 mod bad_input;
-mod blocked_cleanup;
 #[path = "../../scenario/tests/support/blocks.rs"]
 #[allow(dead_code)]
 mod blocks;

@@ -1,6 +1,7 @@
 //! The tests that start real servers.
 
 mod access;
+mod blocked_cleanup;
 mod conventional;
 mod datastores;
 mod durability;

@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use kab_test_needs::Need;
+use kab_test_needs::needs;
 
 use crate::common::Sandbox;
 
@@ -38,11 +38,9 @@ fn init(files: &[(&str, &str)], args: &[&str]) -> Outcome {
     }
 }
 
+#[needs(kubectl)]
 #[test]
 fn a_kustomize_folder_is_built() {
-    if !Need::Kubectl.is_installed() {
-        return;
-    }
     let with = |kustomization| {
         init(&[("crds/bases/a.yaml", CRD), ("crds/kustomization.yaml", kustomization)], &["crds"])
     };

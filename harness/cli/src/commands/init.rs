@@ -222,7 +222,7 @@ fn resolve_folder(args: &Init) -> anyhow::Result<Init> {
     let mut files: Vec<PathBuf> = std::fs::read_dir(&crds)
         .map_err(|why| match why.kind() {
             ErrorKind::NotFound => {
-                anyhow::anyhow!("{} does not exist; run `make manifests` first", crds.display())
+                anyhow::anyhow!("cannot read {}: {why}; run `make manifests` first", crds.display())
             }
             _ => anyhow::anyhow!("cannot read {}: {why}", crds.display()),
         })?

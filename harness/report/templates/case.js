@@ -33,11 +33,11 @@
     const number = (name) => Number(fields[name].value), bytes = Math.round(number('size') * 1000);
     const [, maps, managedKeys, managedBytes] = (fields.structure.value.match(/^(\d+)-(\d+)-(\d+)$/) ?? []).map(Number);
     const assumed = Math.ceil(bytes / BYTES_PER_FIELD);
-    fields.fields.placeholder = assumed ? `assumed: ${assumed}` : '';
+    fields.fields.placeholder = assumed ? `assumed: 1 to ${assumed}` : '';
     return {
       needs: new FormData(form).getAll('need'), managed: fields.managed.checked, shared: fields.shared.checked,
       objects: number('objects'), growth: number('growth'), writes: number('writes'), subscribers: number('subscribers'),
-      bytes, fields: number('fields') || assumed, quota: number('quota') * GIB,
+      bytes, fields: number('fields') || assumed, fieldsAssumed: !number('fields'), quota: number('quota') * GIB,
       structure: maps === undefined ? undefined : { maps, managedKeys, managedBytes },
     };
   };

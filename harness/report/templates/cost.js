@@ -35,6 +35,15 @@ function shapeOf(object) {
   return { bytes: size(json) + 5 * escaped, fields, structure };
 }
 
+// The cheapest and the most expensive usual nesting of an object of which only size and fields are known.
+function extremes(bytes, fields) {
+  const MIN_NAMED_MAP_BYTES = 12;
+  return [0, Math.min(fields, bytes / MIN_NAMED_MAP_BYTES)].map((namedMaps) => {
+    const managedKeys = 2 + 2 * namedMaps;
+    return { bytes, fields, structure: { maps: 4 + 2 * namedMaps, managedKeys, managedBytes: managedKeys * 18 } };
+  });
+}
+
 function predict(model, workload) {
   const PAGE = 4096, PAGE_HEADER = 16, PAGE_FILL = 0.9, MIN_ENTRIES = 2, ENTRY_OVERHEAD = 110;
   const ETCD_SECONDS = 600, CACHE_SECONDS = 75, MIN_CACHED = 100, MAX_CACHED = 102400;

@@ -96,6 +96,64 @@ fn the_class_follows_from_the_verdicts() {
     assert_eq!(class(&note, &[0, 0]), None);
 }
 
+fn trade_off() -> String {
+    RETRY.replace("managed: false", "tradeOff: Too slow., managed: provider")
+}
+
+/// Returns the row of the finding in the published README.
+fn published_row(text: &str, lost: &[u64]) -> String {
+    let dir = tempfile::tempdir().unwrap();
+    suite(&[(text, lost)], &dir.path().join("suite"));
+    publish(&dir.path().join("suite"), &dir.path().join("pages")).unwrap();
+    let readme = read(&dir.path().join("pages/README.md"));
+    readme.lines().find(|line| line.starts_with("| [**")).unwrap().to_owned()
+}
+
+#[test]
+fn a_trade_off_makes_nothing_avoidable_and_gets_no_tick() {
+    let class = |text: &str, lost: &[u64]| matrix(&[(text, lost)]).findings()[0].class();
+    let text = scenario(&trade_off());
+    assert_eq!(class(&text, &[8, 0, 0]), Some(Class::TradeOff));
+    assert_eq!(class(&text, &[8, 8, 2]), Some(Class::TradeOff));
+    assert_eq!(class(&text, &[8, 0, 8]), Some(Class::Inherent), "it failed");
+    let with_reason = |remedy: &str| scenario(&format!("{remedy}\n  {NO_REMEDY}"));
+    assert_eq!(class(&with_reason(&trade_off()), &[8, 0, 0]), Some(Class::Inherent));
+    assert_eq!(class(&with_reason(RETRY), &[8, 0, 0]), Some(Class::Avoidable));
+
+    let row = published_row(&text, &[8, 0, 0]);
+    let cell = "⇄ **0 of 200**<br>Send again. Trade-off: Too slow. On a managed cluster: the provider's job.";
+    assert!(row.contains("| trade-off |") && row.contains(cell), "{row}");
+    let row =
+        published_row(&scenario(&RETRY.replace("managed: false", "managed: true")), &[8, 0, 0]);
+    assert!(row.contains("| ✓ **0 of 200**<br>Send again. |"), "{row}");
+}
+
+#[test]
+fn postgresql_gets_no_cross_for_a_remedy_that_only_kubernetes_got() {
+    let row = published_row(&scenario(RETRY), &[8, 1, 0]);
+    assert!(row.ends_with("| • **1 of 200**<br>same problem; remedy not tested |"), "{row}");
+    // The remedy failed, so both systems are without one.
+    let row = published_row(&scenario(RETRY), &[8, 2, 7]);
+    assert!(row.ends_with("| ✗ **2 of 200** |") && !row.contains("7 of 200"), "{row}");
+    assert!(row.contains("| shared | ✗ **8 of 200**<br>4.0 times as high |"), "{row}");
+    assert!(!published_row(&scenario(RETRY), &[8, 7, 7]).contains("times as high"));
+}
+
+#[test]
+fn both_results_of_postgresql_are_shown() {
+    let text = scenario(RETRY)
+        + "    - { id: many, statement: Many are., problem: confirmed, systems: [conventional], \
+           baselineVariant: with an outbox, shows: { what: writes, value: write.ops.ok + 0 }, \
+           confirmed: write.delivery.lost > 5, refuted: write.delivery.lost <= 5 }";
+    let row = published_row(&text, &[8, 1, 0]);
+    assert!(row.ends_with("| ✗ **1 of 200**<br>✓ **200** with an outbox |"), "{row}");
+    let class = |lost: &[u64]| matrix(&[(&text, lost)]).findings()[0].class();
+    assert_eq!([class(&[8, 1, 8]), class(&[8, 6, 8])], [Class::Inherent, Class::Shared].map(Some));
+    let dir = tempfile::tempdir().unwrap();
+    let report = read(&run(&text, &[8, 1, 0], dir.path()).markdown);
+    assert!(report.contains("| PostgreSQL and NATS, with an outbox | **✓ 200** |"), "{report}");
+}
+
 #[test]
 fn every_format_shows_three_numbers_the_cost_and_the_deciding_values() {
     let dir = tempfile::tempdir().unwrap();
@@ -105,7 +163,8 @@ fn every_format_shows_three_numbers_the_cost_and_the_deciding_values() {
             "avoidable",
             "✗ 8 of 200",
             "✓ 0 of 200",
-            "✗ 1 of 200",
+            "• 1 of 200",
+            "kab tested no remedy for it here",
             "Cost: Duplicates.",
             "Writes: 200 of 200 with it",
             "On a managed cluster: not available.",
@@ -176,4 +235,7 @@ fn published_pages_are_drawn_again_replaced_and_revised_without_evidence() {
     assert!(matches!(revise("40/s", "50/s"), Err(PublishError::Outdated(_))));
     let page = revise("< 50", "< 5").unwrap();
     assert!(page.contains("Not decided") && page.contains("revised after this run"), "{page}");
+    assert!(page.contains("added, changed or removed: lost."), "{page}");
+    let page = revise("Changes are lost.", "Some changes are lost.").unwrap();
+    assert!(page.contains("the rules of its claims are unchanged"), "{page}");
 }

@@ -185,7 +185,7 @@ fn a_comparison_of_databases_says_what_becomes_of_each_problem() {
     let runs = [("etcd", 25_000), ("nats", 25_000), ("sqlite", 0)].map(with);
     kab_report::render(&systems::save(&runs, &dir.path().join("late"))).unwrap();
     let rendered = render_matrix(&folder, &record).unwrap();
-    let answer = "All problems disappear with SQLite. Of 1 found with etcd, these stay: 1 with NATS, 0 with SQLite.";
+    let answer = "All problems disappear with kine on SQLite. Of 1 found with etcd, these stay: 1 with kine on NATS, 0 with kine on SQLite.";
     assert_eq!(rendered.matrix.answer().verdict, answer);
     let page = read(&rendered.html);
     for expected in [

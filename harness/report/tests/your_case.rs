@@ -8,14 +8,14 @@ use serde_json::{Value, from_value, json};
 use crate::browser::{FRONT_PAGE, chromium, run_probe};
 
 /// Each case has URL parameters that change a small workload, the expected verdict, and a part of the reason.
-const CASES: [(&str, &str, &str); 14] = [
+const CASES: [(&str, &str, &str); 19] = [
     ("", "Yes, with these remedies.", "never"),
     ("objects=", "Not known yet.", "Enter the number of objects"),
     ("need=transactions", "No:", "half done"),
     ("need=erasure", "Yes,", "PostgreSQL fails at this, too"),
-    ("need=every-event&writes=0.1", "Yes,", "daily compaction"),
-    ("need=every-event&writes=0.1&managed=on", "No:", "does not allow the remedy"),
-    ("need=every-event&writes=50", "No:", "two days of writes"),
+    ("need=every-event&writes=0.1", "No:", "API server restart"),
+    ("need=every-event&writes=0.1&managed=on", "No:", "API server restart"),
+    ("need=unique", "Yes,", "each remedy alone"),
     ("objects=10&writes=0&size=2000&fields=1", "No:", "Records above 1.5 MiB"),
     ("growth=100000", "No:", " days"),
     ("objects=30000&size=100&fields=1", "Yes,", "Raise etcd's quota"),
@@ -23,6 +23,12 @@ const CASES: [(&str, &str, &str); 14] = [
     ("objects=10000&size=100&fields=1&shared=on", "Yes,", "a cluster of its own"),
     ("objects=800000&size=2", "Not known yet.", "Extrapolated: objects"),
     ("writes=200&subscribers=100000", "No:", "cannot check so large a case"),
+    // Typed numbers give a range. The same numbers decide once a sample has given their structure.
+    ("objects=100000&size=4&fields=200", "Not known yet.", "Paste a sample object"),
+    ("objects=100000&size=4&fields=200&structure=6-5-74", "Yes,", "That fits into"),
+    ("objects=1000&size=4&fields=200", "Yes,", " MiB to "),
+    ("writes=300&size=0.3&fields=2&structure=6-4-61", "Not known yet.", "Measure your load"),
+    ("objects=20000&size=100&fields=1&quota=8", "Yes,", "a compaction can stall"),
 ];
 
 #[test]
@@ -44,6 +50,8 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     assert_eq!(text("fromUrl"), text("typed"));
     assert!(text("sampleUrl").contains("structure=") && !text("sampleUrl").contains("secret"));
     assert!(text("badSample").starts_with("Cannot read the sample"));
+    assert!(text("onManaged").contains("does not allow the remedy"));
+    assert!(!text("typed").contains("a compaction can stall"));
     assert!(text("badNumber").starts_with("Writes per second:"));
 
     for (index, (input, verdict, reason)) in CASES.into_iter().enumerate() {
@@ -58,6 +66,8 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
 
     // The cost model in JavaScript must agree with the one in Rust.
     assert_eq!(from_value::<Shape>(seen["shape"].clone()).unwrap(), Shape::of(&sample));
+    let extremes: [Shape; 2] = from_value(seen["extremes"].clone()).unwrap();
+    assert_eq!(extremes, Shape::extremes(1200.0, 500.0));
     let model: CostModel = from_value(seen["model"].clone()).unwrap();
     for (index, workload) in
         from_value::<[Workload; 2]>(seen["workloads"].clone()).unwrap().iter().enumerate()

@@ -73,6 +73,17 @@ fn a_step_that_the_provider_cannot_run_leaves_out_only_its_remedy() {
 }
 
 #[test]
+fn managed_has_three_values() {
+    use kab_scenario::model::Managed::{Available, NotAvailable, Provider};
+    for (written, managed) in [("true", Available), ("provider", Provider), ("false", NotAvailable)]
+    {
+        let plan = plan(&[&format!("remedies.harden.managed={written}")]).unwrap();
+        assert_eq!(plan.scenario.spec.remedies[0].managed, managed);
+        assert_eq!(serde_json::to_string(&managed).unwrap().trim_matches('"'), written);
+    }
+}
+
+#[test]
 fn mistakes_are_named_before_anything_starts() {
     for (set, message) in [
         ("steps.pause.arms=[wiat]", "no remedy is named `wiat`"),
@@ -80,6 +91,8 @@ fn mistakes_are_named_before_anything_starts() {
         ("remedies.harden.name=problem", "cannot be named"),
         ("remedies.harden.system=conventional", "must run on Kubernetes"),
         ("remedies.harden={name: none, what: x, cost: x, managed: true}", "changes nothing"),
+        ("remedies.wait.managed=providers", "provider"),
+        ("claims.fail.baselineVariant=with an index", "names a result of PostgreSQL and NATS"),
         ("remedies.wait.reducesBy=0.5", "needs a number"),
         ("remedies.wait.where.rate=3/s", "does not have this value"),
         ("remedies.wait.set={steps.wirte.load.rate: 1/s}", "has no `wirte`"),

@@ -100,22 +100,27 @@ fn held_out(costs: &ObjectCosts) -> Table {
             "Objects",
             "etcd, from a sample",
             "Heap, from a sample",
-            "etcd, from size and fields",
-            "Heap, from size and fields",
+            "etcd, range from size and fields",
+            "Heap, range from size and fields",
         ],
     );
     let marked = |predicted: f64, measured: f64, target: f64| {
         let sign = if (predicted / measured - 1.0).abs() <= target { '✓' } else { '✗' };
         format!("{sign} {}", error(predicted, measured))
     };
+    let range = |low: f64, high: f64, measured: f64| {
+        format!("{} to {}", error(low, measured), error(high, measured))
+    };
     for sample in costs.samples.iter().filter(|sample| sample.held_out) {
         for (objects, measured) in sample.counts.into_iter().zip([sample.some, sample.many]) {
             let mut cells = vec![count(objects)];
-            for shape in [sample.shape, Shape::assumed(sample.shape.bytes, sample.shape.fields)] {
-                let predicted = costs.per_object(&shape);
-                cells.push(marked(predicted.etcd, measured.etcd, TARGET.etcd));
-                cells.push(marked(predicted.heap, measured.heap, TARGET.heap));
-            }
+            let predicted = costs.per_object(&sample.shape);
+            cells.push(marked(predicted.etcd, measured.etcd, TARGET.etcd));
+            cells.push(marked(predicted.heap, measured.heap, TARGET.heap));
+            let extremes = Shape::extremes(sample.shape.bytes, sample.shape.fields);
+            let [low, high] = extremes.map(|shape| costs.per_object(&shape));
+            cells.push(range(low.etcd, high.etcd, measured.etcd));
+            cells.push(range(low.heap, high.heap, measured.heap));
             table.row(&sample.name, cells);
         }
     }

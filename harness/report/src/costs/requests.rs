@@ -2,20 +2,21 @@
 //!
 //! A held-out shape was not used to fit the model, so it tests the fit.
 
-use kab_verdict::Nanos;
 use kab_verdict::cost::{RequestCosts, UnitCost};
-use kab_verdict::value::significant;
 
-use super::{role_in_fit, shape_label, size, with_error};
+use super::{count, role_in_fit, shape_label, size, with_error};
+use crate::display::numbers::rough_time as time;
 use crate::display::table::Table;
 
 /// Appends the fitted costs per unit to `table`.
 pub(super) fn units(costs: &RequestCosts, machine: &str, table: &mut Table) {
+    let rate = costs.samples.iter().map(|sample| sample.writes).fold(0.0, f64::max);
+    let write = format!("CPU time per write, at {} updates/s", count(rate));
     let rows = [
         ("Live heap per watcher", formula(costs.watcher, size)),
         ("Machine for CPU times of API server and etcd", machine.to_owned()),
-        ("CPU cores used when idle", significant(costs.idle_cores)),
-        ("CPU time per write", formula(costs.write, time)),
+        ("CPU cores used when idle", format!("{:.3}", costs.idle_cores)),
+        (write.as_str(), formula(costs.write, time)),
         ("CPU time per event and watcher", formula(costs.event, time)),
         ("CPU time per listed object", formula(costs.listed, time)),
     ];
@@ -52,8 +53,4 @@ fn formula(cost: UnitCost, text: fn(f64) -> String) -> String {
     let terms = [(cost.base, ""), (cost.byte * 1024.0, " per KiB"), (cost.field, " per field")];
     let terms = terms.into_iter().filter(|(cost, _)| *cost > 0.0);
     terms.map(|(cost, unit)| text(cost) + unit).collect::<Vec<_>>().join(" + ")
-}
-
-fn time(seconds: f64) -> String {
-    Nanos::from_seconds(seconds).to_string()
 }

@@ -107,9 +107,13 @@ pub const fn class(class: Class) -> (&'static str, &'static str) {
         Class::RemedyNotTested => {
             ("remedy not tested", "this run does not show whether a remedy works")
         }
+        Class::TradeOff => (
+            "trade-off",
+            "each remedy that worked gives up the requirement, or is not fit for production",
+        ),
         Class::Avoidable => ("avoidable", "a measured remedy removes the problem, or reduces it"),
         Class::Shared => ("shared", "PostgreSQL and NATS have the problem, too"),
-        Class::ByDesign => ("by design", "documented behaviour without a measured harm"),
+        Class::ByDesign => ("by design", "documented behaviour"),
     }
 }
 

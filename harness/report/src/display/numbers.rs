@@ -2,6 +2,7 @@
 
 use kab_verdict::Nanos;
 use kab_verdict::distribution::Summary;
+use kab_verdict::number::{Number, Unit};
 use kab_verdict::value::{bytes, grouped, significant};
 
 /// How an absent value is written.
@@ -43,6 +44,25 @@ pub fn amount(number: f64) -> String {
     }
 }
 
+/// Formats a time with two significant digits, because one run cannot tell more: `7.7 ms`, `460 µs`.
+pub fn rough_time(seconds: f64) -> String {
+    let rounded: f64 = format!("{seconds:.1e}").parse().unwrap_or(seconds);
+    let units = [(1.0, "s"), (1e-3, "ms"), (1e-6, "µs"), (1e-9, "ns")];
+    let Some((size, unit)) = units.into_iter().find(|(size, _)| rounded.abs() >= *size) else {
+        return "0 s".to_owned();
+    };
+    let decimals = usize::from((rounded / size).abs() < 9.95);
+    format!("{:.decimals$} {unit}", rounded / size)
+}
+
+/// Returns the text of `number` for a summary, where times have two significant digits.
+pub fn rough(number: &Number) -> String {
+    match (number.unit, number.value) {
+        (Unit::Seconds, Some(seconds)) => rough_time(seconds),
+        _ => number.text.clone(),
+    }
+}
+
 /// Lists the counts that are not zero, with their labels: `90 acknowledged, 1 failed`.
 pub fn nonzero_counts(counts: &[(u64, &str)]) -> String {
     let counts = counts.iter().filter(|(count, _)| *count > 0);
@@ -51,6 +71,16 @@ pub fn nonzero_counts(counts: &[(u64, &str)]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn rough_times_have_two_significant_digits_and_counts_stay_exact() {
+        assert_eq!(
+            [0.000_464, 0.007_704, 0.098, 0.009_96, 0.996, 35.8, 1e-8, 0.0].map(rough_time),
+            ["460 µs", "7.7 ms", "98 ms", "10 ms", "1.0 s", "36 s", "10 ns", "0 s"]
+        );
+        let count = Number { text: "443".to_owned(), value: Some(443.0), ..Number::default() };
+        assert_eq!(rough(&count), "443");
+    }
 
     #[test]
     fn amounts_are_grouped_and_small_ones_keep_their_fraction() {

@@ -12,6 +12,15 @@ use crate::display::prose::{Prose, prose};
 
 const NOT_RUN: Status = Status { tone: Tone::Neutral, sign: "–", words: "not run" };
 
+const TRADE_OFF: Status = Status { tone: Tone::Neutral, sign: "⇄", words: "trade-off" };
+
+/// Replaces the baseline's ✗ beside a remedy that worked on Kubernetes, because the baseline got none.
+pub(crate) const NO_REMEDY_TESTED: Status =
+    Status { tone: Tone::Neutral, sign: "•", words: "same problem; remedy not tested" };
+
+/// From this ratio on, a shared problem says how much larger it is on Kubernetes.
+const NOTABLE_RATIO: f64 = 2.0;
+
 /// The result of one arm.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ArmRow {
@@ -47,21 +56,47 @@ pub(crate) fn rows(experiment: &Experiment) -> Vec<ArmRow> {
     let names_arms = !experiment.remedies.is_empty()
         || experiment.no_remedy.is_some()
         || experiment.no_baseline.is_some();
-    if !names_arms && experiment.class != Some(Class::Shared) {
+    if !names_arms
+        && experiment.baseline_variants.is_empty()
+        && experiment.class != Some(Class::Shared)
+    {
         return Vec::new();
     }
     let mut rows = vec![problem(experiment)];
     rows.extend(experiment.remedies.iter().map(remedy));
-    if experiment.no_remedy.is_some()
-        && !experiment.remedies.iter().any(|remedy| remedy.effect.helps())
-    {
-        let row = ArmRow::new("Remedy within Kubernetes", None, experiment.no_remedy.as_slice());
+    if experiment.no_remedy.is_some() && !experiment.remedies.iter().any(RemedyArm::avoids) {
+        let name = match any_remedy_helps(experiment) {
+            true => "Remedy without a trade-off",
+            false => "Remedy within Kubernetes",
+        };
+        let row = ArmRow::new(name, None, experiment.no_remedy.as_slice());
         rows.push(ArmRow { status: Status { words: "none", ..NOT_RUN }, ..row });
     }
     if experiment.baseline.is_some() || experiment.no_baseline.is_some() {
         rows.push(baseline(experiment));
     }
+    rows.extend(experiment.baseline_variants.iter().map(|variant| {
+        let name = format!("{}, {}", labels::system("conventional"), variant.name);
+        let status = variant_status(experiment, &variant.result);
+        ArmRow { status, ..ArmRow::new(&name, Some(&variant.result), &[]) }
+    }));
     rows
+}
+
+fn baseline_lacks_remedy(experiment: &Experiment) -> bool {
+    experiment.baseline_fails() && any_remedy_helps(experiment)
+}
+
+/// Returns the status of `arm`, which is a variant of the baseline.
+pub(crate) fn variant_status(experiment: &Experiment, arm: &Arm) -> Status {
+    match arm.tone == Tone::Bad && baseline_lacks_remedy(experiment) {
+        true => NO_REMEDY_TESTED,
+        false => Status::of_verdict(arm.tone, arm.verdict),
+    }
+}
+
+fn any_remedy_helps(experiment: &Experiment) -> bool {
+    experiment.remedies.iter().any(|remedy| remedy.effect.helps())
 }
 
 /// Returns the row of the setup without a remedy.
@@ -73,7 +108,34 @@ pub(crate) fn problem(experiment: &Experiment) -> ArmRow {
 pub(crate) fn baseline(experiment: &Experiment) -> ArmRow {
     let reason =
         if experiment.baseline.is_none() { experiment.no_baseline.as_slice() } else { &[] };
-    ArmRow::new(labels::system("conventional"), experiment.baseline.as_ref(), reason)
+    let mut row = ArmRow::new(labels::system("conventional"), experiment.baseline.as_ref(), reason);
+    if baseline_lacks_remedy(experiment) {
+        row.status = NO_REMEDY_TESTED;
+        row.notes.push(prose("The same problem occurred. kab tested no remedy for it here."));
+    }
+    let ratio = shared_ratio(experiment);
+    row.notes
+        .extend(ratio.map(|ratio| {
+            prose(&format!("On Kubernetes, the number is {ratio:.1} times as high."))
+        }));
+    row
+}
+
+/// Returns by which factor a shared problem is larger on Kubernetes. Each system's verdict compares it only with
+/// itself, so the class hides this.
+pub(crate) fn shared_ratio(experiment: &Experiment) -> Option<f64> {
+    let value = |arm: &Arm| arm.number.as_ref()?.value.filter(|value| *value > 0.0);
+    let ratio = value(&experiment.problem)? / value(experiment.baseline.as_ref()?)?;
+    (experiment.class == Some(Class::Shared) && ratio >= NOTABLE_RATIO).then_some(ratio)
+}
+
+/// Returns the sentence that says who can apply `remedy` on a managed cluster.
+pub(crate) const fn on_managed_cluster(remedy: &RemedyArm) -> &'static str {
+    match (remedy.managed, remedy.by_provider) {
+        (true, _) => "On a managed cluster: available.",
+        (false, true) => "On a managed cluster: the provider's job.",
+        (false, false) => "On a managed cluster: not available.",
+    }
 }
 
 /// Returns the row of a remedy, with notes on its effect, cost and availability.
@@ -83,6 +145,7 @@ pub(crate) fn remedy(remedy: &RemedyArm) -> ArmRow {
     notes.extend(
         reduction.map(|share| format!("The problem stays, but is {} smaller.", percent(share))),
     );
+    notes.extend(remedy.trade_off.as_ref().map(|why| format!("Trade-off: {why}")));
     notes.push(format!("Cost: {}", remedy.cost));
     notes.extend(remedy.overhead.as_ref().map(|cost| {
         format!(
@@ -92,13 +155,12 @@ pub(crate) fn remedy(remedy: &RemedyArm) -> ArmRow {
             cost.without.text
         )
     }));
-    notes.push(format!(
-        "On a managed cluster: {}.",
-        if remedy.managed { "available" } else { "not available" }
-    ));
+    notes.push(on_managed_cluster(remedy).to_owned());
     let mut row =
         ArmRow::new(&format!("With remedy {}", remedy.name), remedy.result.as_ref(), &notes);
-    if reduction.is_some() {
+    if remedy.effect.helps() && !remedy.avoids() {
+        row.status = TRADE_OFF;
+    } else if reduction.is_some() {
         row.status = Status { sign: "↓", words: "reduced", ..row.status };
     }
     row

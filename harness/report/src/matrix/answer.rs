@@ -3,9 +3,12 @@
 
 use kab_verdict::tone::Tone;
 
-use super::{Matrix, Row};
+use super::{ComparedAxis, Matrix, Row};
 use crate::display::labels::Status;
 use crate::needs::{self, Answer};
+
+const KINE_KEEPS_SEMANTICS: &str = "kine replaces only the store below the API server. It does not change the \
+    semantics of the API, so problems such as conflicts and missing transactions stay with any database.";
 
 impl Matrix {
     pub(super) fn question(&self) -> String {
@@ -25,13 +28,16 @@ impl Matrix {
     pub fn answer(&self) -> Answer {
         match self.comparisons().next() {
             Some(compared) => {
-                let reason = match self.rows().filter(|row| row.gap().is_some()).count() {
-                    0 => String::new(),
-                    undecided => {
-                        format!("Scenarios not completed: {undecided} of {}.", self.rows().count())
-                    }
-                };
-                Answer { verdict: compared.answer(), reason }
+                let mut reasons = Vec::new();
+                if compared.compared == ComparedAxis::Datastore {
+                    reasons.push(KINE_KEEPS_SEMANTICS.to_owned());
+                }
+                let (undecided, all) =
+                    (self.rows().filter(|row| row.gap().is_some()).count(), self.rows().count());
+                if undecided > 0 {
+                    reasons.push(format!("Scenarios not completed: {undecided} of {all}."));
+                }
+                Answer { verdict: compared.answer(), reason: reasons.join(" ") }
             }
             None if !self.needs.is_empty() => needs::answer(&self.needs),
             None => count_problems(&self.rows().collect::<Vec<_>>()),

@@ -125,7 +125,7 @@ fn comparison(out: &mut String, compared: &VersionComparison) -> std::fmt::Resul
     let versions: String = compared
         .versions
         .iter()
-        .map(|version| format!(" {} |", escape(compared.name(version))))
+        .map(|version| format!(" {} |", escape(&compared.name(version))))
         .collect();
     writeln!(out, "| problem | system |{versions}")?;
     writeln!(out, "|---|---|{}", "---|".repeat(compared.versions.len()))?;

@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use crate::changes::cell_label;
 use crate::display::labels::Status;
+use crate::display::numbers::rough;
 
 /// One row: the result of a claim or measurement with each version or database.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -95,7 +96,7 @@ fn outcome(run: &RunResults, claim: &Claim, cell: &str) -> Option<Outcome> {
     // The headline number belongs to the first claim. Other claims have no number that is known to match their text.
     let first = run.claims.iter().find(|claim| !claim.control);
     let number = first.filter(|one| one.id == claim.id).and_then(|_| run.headline_of(measured));
-    let text = number.map(|number| number.text).unwrap_or_default();
+    let text = number.as_ref().map(rough).unwrap_or_default();
     let tone = Tone::of(claim, verdict.verdict);
     // A neutral verdict has no symbol, so spell it out.
     let text = match tone {
@@ -123,7 +124,7 @@ pub(super) fn costs(by_version: &[Vec<RunResults>]) -> Vec<OutcomeRow> {
         let found = by_version.iter().map(|runs| {
             let measured = runs[index].cells.iter().find(|measured| measured.cell == *cell);
             let number = measured.and_then(|values| Number::at(&format!("{step}.{path}"), values));
-            let text = number.map(|number| number.text).unwrap_or_default();
+            let text = number.as_ref().map(rough).unwrap_or_default();
             Outcome { tone: Tone::Neutral, text }
         });
         let (run, system) = (by_version[0][index].name.clone(), cell_label(system, cell));

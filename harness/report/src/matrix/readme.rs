@@ -3,12 +3,17 @@
 
 use std::fmt::Write as _;
 
+use kab_verdict::axes::axes;
 use kab_verdict::cost::CostModel;
+use kab_verdict::experiment::{BaselineVariant, Effect, Experiment};
+use kab_verdict::number::Number;
 use kab_verdict::tone::Tone;
 
 use super::markdown::overview;
 use super::{Matrix, Row};
+use crate::display::labels::Status;
 use crate::display::markdown::{escape, escape_prose, render, table};
+use crate::display::numbers::rough;
 use crate::display::prose::prose;
 use crate::finding::arms::{self, ArmRow};
 use crate::{costs, plot};
@@ -20,17 +25,21 @@ pub(super) const MEMORY_CHART: &str = "memory.svg";
 
 const TABLE_HEAD: &str = "| Finding | Class | Kubernetes | With the best remedy tested | PostgreSQL and NATS |\n|---|---|---|---|---|\n";
 
+const LEGEND: &str = "✗ is a problem and ✓ is none. ↓ marks a remedy that reduces the problem, and ⇄ one that works \
+    only as a trade-off. Each remedy was tested alone, and some exclude each other.";
+
 pub(super) fn readme(matrix: &Matrix) -> String {
     render(|out| write(out, matrix))
 }
 
 fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     writeln!(out, "{README_HEADING}{}\n", escape(&matrix.suite))?;
+    writeln!(out, "{}\n", escape(&matrix.summary))?;
     overview(out, matrix)?;
     if let Some(model) = &matrix.costs {
         writeln!(out, "## What it costs\n\n![API server memory per object]({MEMORY_CHART})")?;
         costs::tables(model).iter().take(3).try_for_each(|costs| table(out, costs))?;
-        writeln!(out)?;
+        writeln!(out, "\n{}\n", costs::LIMITS)?;
     }
     let (problems, others): (Vec<_>, Vec<_>) =
         matrix.findings().into_iter().partition(|row| row.tone == Tone::Bad);
@@ -39,6 +48,7 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     if !problems.is_empty() && !is_comparison {
         let rows: String = problems.iter().copied().map(finding).collect();
         writeln!(out, "## Problems, the worst first\n\n{TABLE_HEAD}{rows}")?;
+        writeln!(out, "{LEGEND}\n")?;
         for (name, meaning, count) in matrix.classes() {
             writeln!(out, "- *{name}* ({count}): {meaning}")?;
         }
@@ -96,26 +106,10 @@ pub(super) fn memory_chart(model: &CostModel) -> String {
 
 /// Formats one row of the table of problems.
 fn finding(row: &Row) -> String {
-    let result = |arm: ArmRow| match arm.number {
-        Some(number) => format!("{} **{}**", arm.status.sign, escape(&number.text)),
-        None => format!("{} {}", arm.status.sign, arm.status.words),
-    };
     let number = row.finding.as_ref().and_then(|found| found.number.as_ref());
     let [problem, remedy, baseline] = match &row.experiment {
         Some(experiment) => {
-            let best = experiment.remedies.iter().rev().max_by_key(|remedy| remedy.effect);
-            let remedy = best.map_or_else(
-                || "–".to_owned(),
-                |remedy| {
-                    let limit = if remedy.managed { "" } else { " Not on a managed cluster." };
-                    format!(
-                        "{}<br>{}{limit}",
-                        result(arms::remedy(remedy)),
-                        escape_prose(&prose(&remedy.what))
-                    )
-                },
-            );
-            [result(arms::problem(experiment)), remedy, result(arms::baseline(experiment))]
+            [problem_cell(experiment), remedy_cell(experiment), baseline_cell(experiment)]
         }
         None => [number.map_or("problem", |number| &number.text), "–", "–"].map(escape),
     };
@@ -126,4 +120,52 @@ fn finding(row: &Row) -> String {
         number.map(|number| format!("<br>{}", escape(&number.what))).unwrap_or_default(),
         row.class_words().map_or("–", |(name, _)| name),
     )
+}
+
+fn result(status: Status, number: Option<&Number>) -> String {
+    match number {
+        Some(number) => format!("{} **{}**", status.sign, escape(&rough(number))),
+        None => format!("{} {}", status.sign, status.words),
+    }
+}
+
+fn problem_cell(experiment: &Experiment) -> String {
+    let ArmRow { status, number, .. } = arms::problem(experiment);
+    let mut cell = result(status, number.as_ref());
+    if !experiment.problem.axes.is_empty() {
+        cell += &format!("<br>{}", escape(&axes(&experiment.problem.axes, "")));
+    }
+    cell.extend(
+        arms::shared_ratio(experiment).map(|ratio| format!("<br>{ratio:.1} times as high")),
+    );
+    cell
+}
+
+fn remedy_cell(experiment: &Experiment) -> String {
+    let remedies = experiment.remedies.iter().rev();
+    let Some(best) = remedies.max_by_key(|remedy| (remedy.avoids(), remedy.effect)) else {
+        return "–".to_owned();
+    };
+    let ArmRow { status, number, .. } = arms::remedy(best);
+    // The lower number of a remedy that failed would read as a partial success.
+    let number = number.filter(|_| best.effect != Effect::Fails);
+    let mut text = best.what.clone();
+    text.extend(best.trade_off.as_ref().map(|why| format!(" Trade-off: {why}")));
+    if !best.managed {
+        text = format!("{text} {}", arms::on_managed_cluster(best));
+    }
+    format!("{}<br>{}", result(status, number.as_ref()), escape_prose(&prose(&text)))
+}
+
+fn baseline_cell(experiment: &Experiment) -> String {
+    let ArmRow { status, number, .. } = arms::baseline(experiment);
+    let mut cell = result(status, number.as_ref());
+    if status == arms::NO_REMEDY_TESTED && number.is_some() {
+        cell += &format!("<br>{}", status.words);
+    }
+    for BaselineVariant { name, result: arm } in &experiment.baseline_variants {
+        let status = arms::variant_status(experiment, arm);
+        cell += &format!("<br>{} {}", result(status, arm.number.as_ref()), escape(name));
+    }
+    cell
 }

@@ -126,11 +126,12 @@ impl VersionComparison {
         Some(Self { compared, versions, changes, others, unchanged, problems, costs })
     }
 
-    /// Returns the display name, such as `PostgreSQL` for `postgres`.
-    pub fn name<'v>(&self, version: &'v str) -> &'v str {
-        match Datastore::from_name(version) {
-            Some(store) if self.compared == ComparedAxis::Datastore => store.title(),
-            _ => version,
+    /// Returns the display name, such as `kine on PostgreSQL` for `postgres`. Without "kine", readers take a fault
+    /// of kine for one of the database.
+    pub fn name(&self, version: &str) -> String {
+        match Datastore::from_name(version).filter(|_| self.compared == ComparedAxis::Datastore) {
+            Some(Datastore::Etcd) | None => version.to_owned(),
+            Some(store) => format!("kine on {}", store.title()),
         }
     }
 

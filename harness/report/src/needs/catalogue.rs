@@ -76,6 +76,20 @@ pub(super) struct Need {
     pub no: String,
     pub remedy: Option<Remedy>,
     pub baseline: Option<Baseline>,
+    #[serde(default)]
+    pub notes: Vec<Note>,
+}
+
+/// A limit that another claim or scenario found. If its test passes, `says` follows the sentence of the need.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Note {
+    /// The scenario with the test [default: that of the need].
+    pub run: Option<String>,
+    pub test: Test,
+    pub says: String,
+    /// A condition that replaces "Yes", unless the test shows that the limit does not exist.
+    pub with: Option<String>,
 }
 
 /// Which applications have a need.
@@ -120,6 +134,16 @@ pub(super) struct Baseline {
     pub test: Test,
     pub yes: String,
     pub no: String,
+    /// Their own remedy, if the run has one.
+    pub remedy: Option<BaselineRemedy>,
+}
+
+/// The test on PostgreSQL and NATS with a remedy, and the sentence if it passes.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct BaselineRemedy {
+    pub test: Test,
+    pub says: String,
 }
 
 /// A fixed paragraph below the table, independent of any run.

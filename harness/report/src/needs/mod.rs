@@ -13,7 +13,9 @@ use kab_verdict::results::RunResults;
 use serde::Serialize;
 
 pub use catalogue::{Answer, Concerns};
-use catalogue::{Background, CATALOGUE, Need, Test};
+use catalogue::{Background, CATALOGUE, Need, Note, Test};
+
+use crate::display::numbers::rough;
 
 /// Whether a system meets a need, the worst first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -83,9 +85,7 @@ impl NeedResult {
 
 /// Evaluates every need, the worst first; empty if `runs` decide none.
 pub(crate) fn evaluate(runs: &[&RunResults]) -> Vec<NeedResult> {
-    let result =
-        |need: &'static Need| need.result(runs.iter().copied().find(|run| need.is_tested_by(run)));
-    let mut results: Vec<_> = CATALOGUE.needs.iter().map(result).collect();
+    let mut results: Vec<_> = CATALOGUE.needs.iter().map(|need| need.result(runs)).collect();
     if results.iter().all(|result| result.support == Support::NotTested) {
         results.clear();
     }
@@ -143,24 +143,39 @@ pub(crate) fn background() -> &'static [Background] {
     &CATALOGUE.background
 }
 
-impl Need {
-    /// The sentences name the scenario's own settings, so they are not true of a run with other steps or claims.
-    fn is_tested_by(&self, run: &RunResults) -> bool {
+/// Finds the complete run of the scenario `name`. The sentences name the scenario's own settings, so they are not
+/// true of a run with other steps or claims.
+fn unchanged_run<'r>(name: &str, runs: &[&'r RunResults]) -> Option<&'r RunResults> {
+    runs.iter().copied().find(|run| {
         let scenario = &run.record.scenario;
-        run.name == self.run
-            && scenario.name == self.run
+        run.name == name
+            && scenario.name == name
             && run.record.state == RunState::Complete
             && !scenario.set.iter().any(|set| set.contains("steps.") || set.contains("claims."))
-    }
+    })
+}
 
-    fn result(&'static self, run: Option<&RunResults>) -> NeedResult {
-        let (support, label, sentence) = run.and_then(|run| self.on_kubernetes(run)).unwrap_or((
-            Support::NotTested,
-            "Not tested",
-            String::new(),
-        ));
+impl Need {
+    fn result(&'static self, runs: &[&RunResults]) -> NeedResult {
+        let run = unchanged_run(&self.run, runs);
+        let (mut support, mut label, mut sentence) = run
+            .and_then(|run| self.on_kubernetes(run))
+            .unwrap_or((Support::NotTested, "Not tested", String::new()));
+        let is_decided = support != Support::NotTested;
+        for note in self.notes.iter().filter(|_| is_decided) {
+            let run = unchanged_run(note.run.as_ref().unwrap_or(&self.run), runs);
+            sentence.extend(run.and_then(|run| note.sentence(run)).map(|says| format!(" {says}")));
+            let is_ruled_out = run.and_then(|run| note.test.is_met(run)) == Some(false);
+            if let Some(with) = &note.with
+                && support == Support::Yes
+                && !is_ruled_out
+            {
+                (support, label) = (Support::WithRemedy, with.as_str());
+            }
+        }
+        let has_remedy = support == Support::WithRemedy && self.remedy.is_some();
         let (baseline, baseline_text) = run
-            .and_then(|run| self.on_baseline(run))
+            .and_then(|run| self.on_baseline(run, has_remedy))
             .unwrap_or((Support::NotTested, "not tested".to_owned()));
         let remedy = self.remedy.as_ref().filter(|_| support == Support::WithRemedy);
         NeedResult {
@@ -197,33 +212,56 @@ impl Need {
         })
     }
 
-    fn on_baseline(&self, run: &RunResults) -> Option<(Support, String)> {
+    /// If Kubernetes meets the need only with a remedy, PostgreSQL cannot fail it without one.
+    fn on_baseline(&self, run: &RunResults, has_remedy: bool) -> Option<(Support, String)> {
         let baseline = self.baseline.as_ref()?;
-        Some(match baseline.test.is_met(run)? {
-            true => (Support::Yes, self.fill(&baseline.yes, run)?),
-            false => (Support::No, self.fill(&baseline.no, run)?),
+        if baseline.test.is_met(run)? {
+            return Some((Support::Yes, self.fill(&baseline.yes, run)?));
+        }
+        let failed = self.fill(&baseline.no, run)?;
+        let remedy = baseline.remedy.as_ref();
+        Some(match remedy.and_then(|remedy| Some((remedy, remedy.test.is_met(run)?))) {
+            Some((remedy, true)) => (Support::WithRemedy, self.fill(&remedy.says, run)?),
+            None if has_remedy => (Support::NotTested, format!("{failed}; remedy not tested")),
+            _ => (Support::No, failed),
         })
     }
 
-    /// Replaces the placeholders `{arm}` and `{arm:path}` with measurements. Returns `None` if one is missing.
     fn fill(&self, sentence: &str, run: &RunResults) -> Option<String> {
-        let mut pieces = sentence.split('{');
-        let mut filled = pieces.next()?.to_owned();
-        for piece in pieces {
-            let (name, rest) = piece.split_once('}')?;
-            let (arm, path) =
-                name.split_once(':').map_or((name, None), |(arm, path)| (arm, Some(path)));
-            let test = match arm {
-                "plain" => &self.plain,
-                "remedy" => &self.remedy.as_ref()?.test,
-                "baseline" => &self.baseline.as_ref()?.test,
-                _ => return None,
-            };
-            filled += &test.number(path, run)?.text;
-            filled += rest;
-        }
-        Some(filled)
+        fill(sentence, run, |arm| match arm {
+            "plain" => Some(&self.plain),
+            "remedy" => Some(&self.remedy.as_ref()?.test),
+            "baseline" => Some(&self.baseline.as_ref()?.test),
+            _ => None,
+        })
     }
+}
+
+impl Note {
+    /// Returns the sentence, if `run` found the limit.
+    fn sentence(&self, run: &RunResults) -> Option<String> {
+        let says = self.test.is_met(run)?.then_some(&self.says)?;
+        fill(says, run, |arm| (arm == "note").then_some(&self.test))
+    }
+}
+
+/// Replaces the placeholders `{arm}` and `{arm:path}` with measurements in the cell of the arm's test. Returns `None`
+/// if one is missing.
+fn fill<'t>(
+    sentence: &str,
+    run: &RunResults,
+    test_of: impl Fn(&str) -> Option<&'t Test>,
+) -> Option<String> {
+    let mut pieces = sentence.split('{');
+    let mut filled = pieces.next()?.to_owned();
+    for piece in pieces {
+        let (name, rest) = piece.split_once('}')?;
+        let (arm, path) =
+            name.split_once(':').map_or((name, None), |(arm, path)| (arm, Some(path)));
+        filled += &rough(&test_of(arm)?.number(path, run)?);
+        filled += rest;
+    }
+    Some(filled)
 }
 
 impl Test {

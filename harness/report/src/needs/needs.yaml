@@ -2,6 +2,7 @@
 #
 # `plain`, `remedy` and `baseline` each name a matrix cell of `run`, and the verdicts with which it meets the need.
 # {plain} is the headline number of that cell, and {plain:PATH} any other measurement.
+# A note adds what another claim or run found: it appears if its test passes, and {note:PATH} is from its cell.
 # `harm` is our judgement of what happens if the need is not met. Equal rows keep the order of this file.
 
 answers:
@@ -37,7 +38,9 @@ needs:
     run: etcd-quota-brownout
     plain: { cell: hardened, metIf: { business-data-stop-the-cluster: refuted } }
     yes: The cluster kept working when the application wrote more than etcd's quota.
-    no: etcd holds 2 GiB by default and advises 8 at most. Once full (32 MiB here), it rejected {plain} of the cluster's own writes.
+    no: >-
+      etcd's quota is 2 GiB by default, and providers set their own. Once full (32 MiB here), etcd rejected {plain} of
+      the cluster's own writes.
 
   - id: transactions
     need: Changing two objects together
@@ -59,7 +62,7 @@ needs:
     run: no-index-no-join
     plain: { cell: hardened, metIf: { no-ranges: refuted } }
     yes: A selector accepted a range of dates. Sorting and joins were not tested.
-    no: The API rejected a date range. Filtering by an exact value works, as a scan ({plain} for 50,000 objects).
+    no: The API rejected a date range. Filtering by an exact value works, as a scan ({plain} for 50,000 objects). An informer's index was not tested.
     baseline:
       test: { cell: conventional, metIf: { ranges-in-sql: confirmed, finding-grows-with-the-others: refuted } }
       yes: "{baseline} with an index"
@@ -72,7 +75,7 @@ needs:
     run: object-size-ceiling
     plain: { cell: hardened, metIf: { etcd-refuses-first: refuted } }
     yes: etcd stored a record above 1.5 MiB.
-    no: By default, etcd rejected records above {plain:create.accepted.body}. Keep files elsewhere, and store a link.
+    no: By default, etcd rejected records above {plain:create.accepted.body / 1048576} MiB. Keep files elsewhere, and store a link.
 
   - id: erasure
     need: Erasing deleted data from disk at once
@@ -102,14 +105,20 @@ needs:
     no: Even with limits, {remedy} Lease renewals (node heartbeats) failed.
     remedy:
       test: { cell: hardened-with_remedy=count-and-size-limits, metIf: { business-data-stop-the-cluster: refuted } }
-      with: With a ResourceQuota and size limits, if updates are rare
+      with: With a ResourceQuota and size limits, against creates only
       says: >-
-        Too many objects blocked {plain} Lease renewals (node heartbeats); with limits, {remedy}. Frequent updates
-        still filled etcd: count their old versions.
+        Too many objects blocked {plain} Lease renewals (node heartbeats); with limits, {remedy}. Updates still
+        filled etcd, so also keep (objects + 600 × writes/s) × size in etcd below half of its quota.
+    notes:
+      - run: quota-write-cost
+        test: { cell: bare, metIf: { creates-conflict: confirmed } }
+        says: >-
+          With two API servers, a ResourceQuota made {note:first.outcomes.conflict + second.outcomes.conflict} of
+          {note:first.attempts + second.attempts} concurrent creates fail with 409.
 
   - id: mass-delete
-    need: Protection from deleting everything
-    short: protection from deleting everything
+    need: Protection from deleting the CRD
+    short: protection from deleting the CRD
     concerns: all
     harm: critical
     run: cascade-delete
@@ -119,7 +128,9 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=protect-the-crd, metIf: { all-objects-are-deleted: refuted } }
       with: With an admission policy that protects the CRD
-      says: Deleting the CRD deleted {plain} of {plain:before.count} objects; with the policy, {remedy}.
+      says: >-
+        Deleting the CRD deleted {plain} of {plain:before.count} objects; with the policy, {remedy}. The policy does not
+        cover deleting the namespace or the collection, which kab did not test.
     baseline:
       test: { cell: conventional, metIf: { all-rows-are-deleted: refuted } }
       yes: "{baseline} rows lost"
@@ -131,13 +142,12 @@ needs:
     harm: major
     run: watch-is-not-a-log
     plain: { cell: hardened, metIf: { changes-are-never-heard-of: refuted } }
-    yes: After a long outage, a subscriber had missed {plain} changes.
-    no: After a long outage, a subscriber had missed {plain} changes; with a longer history, {remedy}.
-    remedy:
-      test: { cell: hardened-with_remedy=keep-history, metIf: { changes-are-never-heard-of: refuted } }
-      with: With daily compaction and no watch cache
-      managed: false
-      says: After a long outage, a subscriber missed {plain} changes; with the remedy, {remedy}. etcd must then hold old versions for two days, not ten minutes.
+    yes: After an API server restart, a subscriber that was offline had missed {plain} changes.
+    no: After an API server restart, a subscriber that was offline for seconds had missed {plain} changes.
+    notes:
+      - run: watch-resume
+        test: { cell: hardened, metIf: { an-edit-ends-it: confirmed, other-writes-end-it: confirmed } }
+        says: A CRD change, or as little as 75 s offline, can also lose changes.
     baseline:
       test: { cell: conventional, metIf: { changes-are-never-heard-of: refuted } }
       yes: "{baseline}"
@@ -150,10 +160,10 @@ needs:
     run: uniqueness-race
     plain: { cell: hardened, metIf: { duplicates-get-in: refuted } }
     yes: With a webhook's check, {plain} concurrent creates stored a duplicate.
-    no: Even with the value as the name, {remedy} concurrent creates stored a duplicate.
+    no: Even with a hash of the value as the name, {remedy} concurrent creates stored a duplicate.
     remedy:
       test: { cell: hardened-with_remedy=name-as-key, metIf: { duplicates-get-in: refuted } }
-      with: With the value as the object's name
+      with: With a hash of the value as the name, if all writers derive it
       says: With a webhook, {plain} racing creates stored a duplicate; with the name, {remedy}. This covers one fixed field, within a namespace.
     baseline:
       test: { cell: conventional, metIf: { duplicates-get-in: refuted } }
@@ -175,9 +185,12 @@ needs:
         Plain patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} increments. With the version,
         none was lost, but 16 writers without backoff had {remedy} conflicts.
     baseline:
-      test: { cell: conventional, metIf: { adding-conflicts: refuted, who-looks-loses-nothing: confirmed } }
-      yes: "{baseline:increment.with.w16.conflictRate} conflicts with an atomic increment"
-      no: atomic increments failed
+      test: { cell: conventional, metIf: { a-database-conflicts-as-well: refuted } }
+      yes: "{baseline} conflicts with a version column"
+      no: "{baseline} conflicts with a version column"
+      remedy:
+        test: { cell: conventional, metIf: { adding-conflicts: refuted, who-looks-loses-nothing: confirmed } }
+        says: "{baseline:increment.with.w16.conflictRate} conflicts with an atomic increment, {baseline} with a version column"
 
   - id: tenant-data
     need: Access control between tenants
@@ -188,13 +201,20 @@ needs:
     yes: The accounts had {plain:own.leaks} unintended permissions.
     no: Even narrow roles gave {remedy:own.leaks} unintended permissions.
     remedy:
-      test: { cell: hardened, metIf: { more-than-was-meant: refuted } }
+      test:
+        cell: hardened
+        metIf: { more-than-was-meant: refuted, nothing-is-reported-where-nothing-is-wrong: confirmed }
       with: With a namespace and a narrow role each
-      says: An admin role gave {plain:own.leaks} unintended permissions; narrow roles gave {remedy:own.leaks}.
+      says: >-
+        Two tenants had {remedy:clean.leaks} leaks in {remedy:clean.requests} requests. The namespace is the boundary:
+        RBAC has no rules per row, such as “only the owner may read”.
     baseline:
-      test: { cell: conventional, metIf: { another-tenant-is-a-word-away: refuted } }
-      yes: with a role each and row security
-      no: a role read another tenant's rows
+      test: { cell: conventional, metIf: { the-owner-reads-everything: refuted } }
+      yes: even with the owner's role
+      no: the owner's role read another tenant's rows
+      remedy:
+        test: { cell: conventional, metIf: { another-tenant-is-a-word-away: refuted } }
+        says: with a role each and row security; the owner's role read another tenant's rows
 
   - id: schema-changes
     need: Schema changes without data loss
@@ -237,12 +257,12 @@ needs:
     harm: major
     run: admission-outage
     plain: { cell: hardened, metIf: { writes-fail-or-skip-validation: refuted } }
-    yes: While the webhook was down, {plain} writes got the wrong result.
-    no: Even with CEL rules, {remedy} writes got the wrong result.
+    yes: While the webhook was down, {plain} valid writes failed.
+    no: Even with CEL rules, valid writes failed or invalid ones were stored.
     remedy:
       test: { cell: hardenedPolicy, metIf: { writes-fail-or-skip-validation: refuted } }
       with: With CEL rules instead of a webhook
-      says: While the only webhook replica was down, {plain} writes got the wrong result; with CEL, {remedy}.
+      says: With its only webhook replica down, {plain} valid writes failed. CEL needs no such process.
 
   - id: tenant-load
     need: Protection from a busy tenant
@@ -260,7 +280,7 @@ needs:
         {remedy:crowded.response.p99}.
     baseline:
       test: { cell: conventional, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
-      yes: "{baseline:crowded.response.p99}"
+      yes: "{baseline:crowded.response.p99} (p99), without a remedy"
       no: "{baseline:crowded.response.p99}"
 
   - id: durability
@@ -270,7 +290,9 @@ needs:
     harm: critical
     run: crash-durability
     plain: { cell: hardened, metIf: { acknowledged-writes-are-lost: refuted } }
-    yes: "{plain} acknowledged writes were lost. Power loss was not tested."
+    yes: >-
+      {plain} acknowledged writes were lost in one crash of etcd and one of the API server. Only the last writes before
+      a crash are at risk, so this is a small sample. Power loss was not tested.
     no: "{plain} acknowledged writes were lost."
     baseline:
       test: { cell: conventional, metIf: { acknowledged-writes-are-lost: refuted } }
@@ -285,22 +307,32 @@ needs:
     run: consistency
     plain: { cell: hardened, metIf: { history-is-violated: refuted } }
     yes: >-
-      On etcd, {plain} violations in {plain:record.ops.checked} responses under {plain:record.faults.effective} faults.
-      The test avoids a known race between finalizers and deletes.
+      On etcd, {plain} violations in {plain:record.ops.checked} responses under {plain:record.faults.effective} faults,
+      each injected once for 3 s. During faults, writes can stall for seconds. kine, the default of k3s, failed this
+      test in kab's published suite:consistency.
     no: "Violations in {plain:record.ops.checked} responses under {plain:record.faults.effective} faults: {plain}."
     baseline:
       test: { cell: conventional, metIf: { history-is-violated: refuted } }
       yes: "{baseline} on one server"
       no: "{baseline} on one server"
+    notes:
+      # The history has one writer for each object with finalizers, so it cannot find this race.
+      - run: finalizer-race
+        test: { cell: bare, metIf: { the-finalizer-is-ignored: confirmed } }
+        with: On etcd, with one writer for each object that has finalizers
+        says: With several writers, a DELETE can ignore a finalizer that is being added.
+      - run: finalizer-race
+        test: { cell: bare-with_remedy=finalizer-at-creation, metIf: { the-finalizer-is-ignored: refuted } }
+        says: In a separate test, setting the finalizer at creation prevented that.
 
   - id: write-rate
-    need: 100 writes per second
-    short: 100 writes per second
+    need: 100 creates per second, for 6 s
+    short: 100 creates per second
     concerns: numbers
     harm: major
     run: write-throughput
     plain: { cell: hardened, metIf: { no-hundred-writes-a-second: refuted } }
-    yes: The limit on this machine was {plain} (creates for 6 s, p99 below 1 s).
+    yes: The limit on this machine was {plain}, with p99 below 1 s. The test has one etcd member, one API server, no updates and no compaction.
     no: At 100 creates/s, writes failed or p99 was above 1 s.
     baseline:
       test: { cell: conventional, metIf: { no-hundred-writes-a-second: refuted } }
@@ -314,27 +346,55 @@ needs:
     harm: minor
     run: watch-fan-out
     plain: { cell: naive-rate=50_s-watchers=500, metIf: { subscribers-hear-late: refuted } }
-    yes: 99 % of the events arrived within {plain:watch.lag.p99}.
+    yes: The median delivery latency was {plain:watch.lag.p50}, and 99 % of the events arrived within 1 s.
     no: More than 1 % of the events did not arrive within 1 s.
     baseline:
       test: { cell: conventional-rate=50_s-watchers=500, metIf: { subscribers-hear-late: refuted } }
-      yes: "{baseline:watch.lag.p99}, with smaller messages and no TLS"
+      yes: "median {baseline:watch.lag.p50}, with smaller messages and no TLS"
       no: more than 1 s
+    notes:
+      - test: { cell: naive-rate=50_s-watchers=3000, metIf: { subscribers-hear-late: confirmed } }
+        says: With 3,000 subscribers, the API server fell behind.
+      - test: { cell: conventional-rate=50_s-watchers=3000, metIf: { subscribers-hear-late: refuted } }
+        says: NATS kept up with 3,000.
 
 caption: >-
-  Within each answer, the worst harm comes first. Faults and races were provoked: the counts show what can happen, not
-  how often. Where PostgreSQL fails, no remedy was tested.
+  kab provoked the faults and races, so the counts show what can happen, not how often. Each remedy was tested alone,
+  and some exclude each other: no run combines them.
 
 background:
   - title: What you get for free
     text: >-
-      A REST API with schema validation, authentication, RBAC, watches, `kubectl` and GitOps tools, and no further
-      server to run.
+      A REST API with schema validation, authentication, RBAC, watches, `kubectl` and GitOps tools. Clients that have
+      credentials for the cluster need no further server.
   - title: What Kubernetes advises
     text: “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.”
     url: https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/
   - title: Between yes and no
     text: >-
-      A separate control plane that you run yourself protects other workloads and allows all remedies (the protection was not measured).
-      An aggregated API server with its own database avoids etcd's limits (not measured). A read model in SQL, or a
-      client's cache, adds queries (not measured).
+      A separate control plane that you run yourself keeps the application away from other workloads, and lets you set
+      server flags. An aggregated API server with its own database avoids etcd's limits. A read model in SQL, or a
+      client's cache, adds queries. kab measured none of these.
+  - title: How large etcd can be
+    text: >-
+      etcd advises 8 GiB at most, but it can be slow long before. In kab's published `suite:thresholds`, one compaction
+      stalled requests for seconds with 2 GB of objects. That depends on the disk.
+  - title: The data die with the cluster (not tested)
+    text: >-
+      All objects are in the cluster's etcd, so deleting or replacing the cluster deletes them. A snapshot restores the
+      whole cluster to the time of that snapshot, and needs access to etcd, which a managed cluster does not give you.
+    url: https://kubernetes.io/docs/tasks/administer-cluster/configure-upgrade-etcd/#backing-up-an-etcd-cluster
+  - title: One schema for all tenants and stages (not tested)
+    text: >-
+      A CRD belongs to no namespace, so all tenants and stages in a cluster share its schema and migrate together.
+      Deleting a namespace deletes all objects in it.
+    url: https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#create-a-customresourcedefinition
+  - title: No foreign keys (not tested)
+    text: >-
+      A field can name an object that does not exist. The API server does not check that even for an owner reference.
+    url: https://github.com/kubernetes-client/java/issues/679
+  - title: No accounts for end users (not tested)
+    text: >-
+      Kubernetes stores no user accounts. End users need credentials that the cluster accepts, or a gateway. kab's own
+      test application runs a gateway, a webhook and an informer.
+    url: https://kubernetes.io/docs/reference/access-authn-authz/authentication/#users-in-kubernetes

@@ -9,7 +9,8 @@ use crate::publish::RunData;
 
 static PUBLISHED: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports/published");
-    let names: BTreeSet<_> = CATALOGUE.needs.iter().map(|need| &need.run).collect();
+    let notes = CATALOGUE.needs.iter().flat_map(|need| &need.notes).flat_map(|note| &note.run);
+    let names: BTreeSet<_> = CATALOGUE.needs.iter().map(|need| &need.run).chain(notes).collect();
     let read = |name: &String| {
         let RunData { scenario, report, .. } = RunData::read(&folder.join(name)).unwrap().unwrap();
         RunResults::with_scenario(
@@ -22,18 +23,38 @@ static PUBLISHED: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
     names.into_iter().map(read).collect()
 });
 
-fn set_verdicts(runs: &mut [RunResults], need: &Need, test: &Test, met: Option<bool>) {
-    let verdicts = &mut runs.iter_mut().find(|run| run.name == need.run).unwrap().record.verdicts;
+fn set_verdicts(runs: &mut [RunResults], name: &str, test: &Test, met: Option<bool>) {
+    let verdicts = &mut runs.iter_mut().find(|run| run.name == name).unwrap().record.verdicts;
     for (claim, expected) in &test.met_if {
         let found =
             verdicts.iter_mut().find(|found| found.cell == test.cell && found.claim == *claim);
-        assert!(found.is_some(), "{} has no claim {claim} in {}", need.run, test.cell);
+        assert!(found.is_some(), "{name} has no claim {claim} in {}", test.cell);
         found.unwrap().verdict = match met {
             None => Verdict::Inconclusive,
             Some(met) if met == (*expected == Verdict::Confirmed) => Verdict::Confirmed,
             Some(_) => Verdict::Refuted,
         };
     }
+}
+
+/// Returns the published runs, changed so that no note applies.
+fn without_notes() -> Vec<RunResults> {
+    let mut runs = PUBLISHED.clone();
+    for need in &CATALOGUE.needs {
+        for note in &need.notes {
+            set_verdicts(
+                &mut runs,
+                note.run.as_ref().unwrap_or(&need.run),
+                &note.test,
+                Some(false),
+            );
+        }
+    }
+    runs
+}
+
+fn row(need: &'static Need, runs: &[RunResults]) -> NeedResult {
+    need.result(&runs.iter().collect::<Vec<_>>())
 }
 
 fn table(runs: &[RunResults]) -> Vec<NeedResult> {
@@ -46,11 +67,11 @@ fn need(id: &str) -> &'static Need {
 
 #[test]
 fn each_row_follows_its_verdicts_and_each_sentence_finds_its_numbers() {
-    let mut runs = PUBLISHED.clone();
+    let mut runs = without_notes();
     for need in &CATALOGUE.needs {
         let mut with = |test: &Test, met| {
-            set_verdicts(&mut runs, need, test, met);
-            need.result(runs.iter().find(|run| need.is_tested_by(run)))
+            set_verdicts(&mut runs, &need.run, test, met);
+            row(need, &runs)
         };
         let id = &need.id;
         assert_eq!(with(&need.plain, None).support, Support::NotTested, "{id}");
@@ -63,6 +84,11 @@ fn each_row_follows_its_verdicts_and_each_sentence_finds_its_numbers() {
         }
         assert_eq!(failed.support, Support::No, "{id}");
         if let Some(baseline) = &need.baseline {
+            if let Some(remedy) = &baseline.remedy {
+                with(&baseline.test, Some(false));
+                let found = [Some(true), Some(false)].map(|met| with(&remedy.test, met).baseline);
+                assert_eq!(found, [Support::WithRemedy, Support::No], "{id}");
+            }
             let found =
                 [Some(true), Some(false), None].map(|met| with(&baseline.test, met).baseline);
             assert_eq!(found, [Support::Yes, Support::No, Support::NotTested], "{id}");
@@ -71,18 +97,64 @@ fn each_row_follows_its_verdicts_and_each_sentence_finds_its_numbers() {
 }
 
 #[test]
+fn postgresql_does_not_fail_where_only_kubernetes_got_a_remedy() {
+    let (need, mut runs) = (need("mass-delete"), PUBLISHED.clone());
+    let NeedResult { baseline, baseline_text, .. } = row(need, &runs);
+    assert_eq!(baseline, Support::NotTested);
+    assert!(baseline_text.ends_with("; remedy not tested"), "{baseline_text}");
+    set_verdicts(&mut runs, &need.run, &need.remedy.as_ref().unwrap().test, Some(false));
+    assert_eq!(row(need, &runs).baseline, Support::No);
+}
+
+#[test]
+fn a_note_appears_only_if_its_test_passes() {
+    let mut runs = without_notes();
+    for need in &CATALOGUE.needs {
+        for note in &need.notes {
+            let mut length = |met| {
+                set_verdicts(&mut runs, note.run.as_ref().unwrap_or(&need.run), &note.test, met);
+                row(need, &runs).sentence.len()
+            };
+            let [found, undecided, absent] = [Some(true), None, Some(false)].map(&mut length);
+            assert!(found > absent && undecided == absent, "{}", note.says);
+        }
+    }
+}
+
+#[test]
+fn a_history_that_avoids_the_finalizer_race_is_no_yes_until_that_race_is_ruled_out() {
+    let need = need("consistency");
+    assert_eq!(row(need, &PUBLISHED).support, Support::WithRemedy);
+    let mut runs = without_notes();
+    assert_eq!(row(need, &runs).support, Support::Yes);
+    runs.retain(|run| run.name != "finalizer-race");
+    assert_eq!(row(need, &runs).support, Support::WithRemedy);
+}
+
+#[test]
+fn the_answer_names_a_remedy_that_a_managed_cluster_lacks() {
+    let mut results = table(&PUBLISHED);
+    assert!(!answer(&results).reason.contains("managed cluster"));
+    results.iter_mut().find(|result| result.id == "unique").unwrap().managed = false;
+    assert!(answer(&results).reason.ends_with("use a database if you need unique values."));
+}
+
+#[test]
 fn the_answer_follows_the_verdicts_up_to_no() {
-    let mut runs = PUBLISHED.clone();
-    CATALOGUE.needs.iter().for_each(|need| set_verdicts(&mut runs, need, &need.plain, Some(true)));
+    let mut runs = without_notes();
+    for need in &CATALOGUE.needs {
+        set_verdicts(&mut runs, &need.run, &need.plain, Some(true));
+    }
     let mut with = |id: &str, met| {
-        set_verdicts(&mut runs, need(id), &need(id).plain, met);
+        set_verdicts(&mut runs, &need(id).run, &need(id).plain, met);
         let Answer { verdict, reason } = answer(&table(&runs));
         (verdict, reason, table(&runs)[0].id)
     };
     assert_eq!(with("unique", Some(true)).0, "Yes.");
     let (verdict, reason, _) = with("unique", Some(false));
     assert!(verdict == "Yes, with remedies." && !reason.contains("managed"), "{reason}");
-    assert!(with("every-event", Some(false)).1.contains("managed cluster"));
+    assert!(with("every-event", Some(false)).1.contains("these: every change as an event."));
+    with("every-event", Some(true));
     assert_eq!(with("erasure", Some(false)).0, "Yes, with limits that a database has, too.");
     assert_eq!(with("queries", None).0, "Not known yet.");
     let (verdict, reason, first) = with("transactions", Some(false));

@@ -10,6 +10,7 @@ use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES};
+use kab_scenario::model::Claim;
 use kab_scenario::{Loaded, Plan, load_text};
 use kab_verdict::results::RunResults;
 use kab_verdict::{Judged, judge_again};
@@ -19,10 +20,11 @@ use super::redact::redact_paths;
 use super::rounding::round_charts;
 use super::{PublishError, io_error};
 use crate::output::document::Document;
-use crate::past;
+use crate::{ordered, past};
 
 pub(super) const FILE: &str = "data.json.gz";
 
+/// Marks the data of a revised run. Pages show [`revision_note`] instead.
 const REVISION_NOTE: &str = "Texts or claims of the scenario were revised after this run. Its steps and measurements are unchanged.";
 
 /// A run without its evidence.
@@ -153,10 +155,41 @@ impl RunData {
             thresholds: report.thresholds.into_owned(),
         };
         match self.plan() {
-            Some(plan) => judge_again(stored, plan.clone()),
+            Some(plan) => {
+                let mut judged = judge_again(stored, plan.clone());
+                if let Some(note) = judged.notes.iter_mut().find(|note| *note == REVISION_NOTE) {
+                    *note = revision_note(&self.report.claims, &judged.claims);
+                }
+                judged
+            }
             None => stored,
         }
     }
+}
+
+/// Names the claims whose rules differ from those at the time of the run, so that a reader can tell a corrected
+/// sentence from a threshold that was chosen after the measurement.
+fn revision_note(then: &[Claim], now: &[Claim]) -> String {
+    let same_rules = |a: &Claim, b: &Claim| {
+        (&a.id, &a.needs, &a.confirmed, &a.refuted) == (&b.id, &b.needs, &b.confirmed, &b.refuted)
+            && (a.control, a.problem, &a.systems, &a.arms, &a.only)
+                == (b.control, b.problem, &b.systems, &b.arms, &b.only)
+    };
+    let in_both = |claim: &Claim| {
+        [then, now].iter().all(|claims| claims.iter().any(|other| same_rules(claim, other)))
+    };
+    let changed = now.iter().chain(then).filter(|claim| !in_both(claim));
+    let ids = ordered::unique(changed.map(|claim| claim.id.as_str()));
+    if ids.is_empty() {
+        return "Texts of the scenario were revised after this run. Its steps, its measurements and the rules of its \
+            claims are unchanged."
+            .to_owned();
+    }
+    format!(
+        "The scenario was revised after this run, and these claims were added, changed or removed: {}. Its steps \
+         and measurements are unchanged.",
+        ids.join(", ")
+    )
 }
 
 fn plan(scenario: &str, sets: &[String], seed: u64) -> Option<Plan> {

@@ -27,6 +27,7 @@ pub(crate) fn problems(spec: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
         .chain(curves)
         .chain(personal_data_false)
         .chain(control_with_problem)
+        .chain(claims.iter().filter_map(misplaced_variant))
         .collect()
 }
 
@@ -84,6 +85,17 @@ fn control_with_problem(claim: &Node) -> Option<Problem> {
         problem
             .problem(message)
             .help("it checks the scenario, and not the system; remove one of the two keys")
+    })
+}
+
+fn misplaced_variant(claim: &Node) -> Option<Problem> {
+    let variant = claim.get("baselineVariant")?;
+    let systems: Vec<_> = claim.items_of("systems").iter().filter_map(Node::text).collect();
+    let is_control = claim.get("control").is_some_and(|is| matches!(is.data, Data::Bool(true)));
+    (is_control || systems != [System::Conventional.name()]).then(|| {
+        variant
+            .problem("`baselineVariant` names a result of PostgreSQL and NATS")
+            .help("use it in a claim with `systems: [conventional]` that is not a control check")
     })
 }
 

@@ -44,7 +44,7 @@ pub use operator::Operator;
 pub use optional::Optional;
 pub use provider::{KindConfig, Provider};
 pub use random_fault::RandomFault;
-pub use remedy::{Remedy, remedy_of};
+pub use remedy::{Managed, Remedy, remedy_of};
 pub use risk::{Affects, Field, Headline, HeadlineUnit, Impact, Scale, Severity, Source};
 pub use servers::{RunIn, Servers};
 pub use steps::access::{Access, AccessRequest, Permission, Subject, includes_resource};
@@ -339,6 +339,11 @@ pub struct Claim {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Headline")]
     pub shows: Option<Headline>,
+    /// Names a second setup of PostgreSQL and NATS that this claim tests, such as `with an atomic increment`.
+    /// Reports show its verdict and `shows` beside their first result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub baseline_variant: Option<String>,
     /// Source of the thresholds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]

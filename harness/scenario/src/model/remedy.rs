@@ -4,9 +4,10 @@
 //! A remedy runs in matrix cells of its own, which have its name on the axis [`REMEDY`]. So the runner, the
 //! evidence and comparisons of runs treat them like all other cells.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -28,8 +29,14 @@ pub struct Remedy {
     pub what: String,
     /// What it costs, or does not cover.
     pub cost: String,
-    /// Whether it is available on a managed cluster: it needs no server flags and no access to etcd.
-    pub managed: bool,
+    /// Why it gives up the requirement, or why you would not deploy it. Even if it works, the finding is then
+    /// a trade-off and not avoidable.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub trade_off: Option<String>,
+    /// On a managed cluster: `true` if you can apply it, `provider` if it is the provider's job, and `false` if it
+    /// is not available.
+    pub managed: Managed,
     /// The system that runs it [default: the last one on Kubernetes in `systems`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "System")]
@@ -56,6 +63,52 @@ pub struct Remedy {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Expectation")]
     pub expect: Option<Expectation>,
+}
+
+/// Who can apply a remedy on a managed cluster, whose users set no server flags and have no access to etcd.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "Value", into = "Value")]
+pub enum Managed {
+    /// Any user; written as `true`.
+    Available,
+    /// The provider, as with the number of etcd members; written as `provider`.
+    Provider,
+    /// Neither; written as `false`.
+    NotAvailable,
+}
+
+impl Managed {
+    const ALL: [Self; 3] = [Self::Available, Self::Provider, Self::NotAvailable];
+}
+
+impl From<Managed> for Value {
+    fn from(managed: Managed) -> Self {
+        match managed {
+            Managed::Available => true.into(),
+            Managed::Provider => "provider".into(),
+            Managed::NotAvailable => false.into(),
+        }
+    }
+}
+
+impl TryFrom<Value> for Managed {
+    type Error = &'static str;
+
+    fn try_from(written: Value) -> Result<Self, Self::Error> {
+        let found = Self::ALL.into_iter().find(|one| Value::from(*one) == written);
+        found.ok_or("`managed` must be `true`, `provider` or `false`")
+    }
+}
+
+impl JsonSchema for Managed {
+    fn schema_name() -> Cow<'static, str> {
+        "Managed".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        let values = Self::ALL.map(Value::from);
+        json_schema!({ "enum": values })
+    }
 }
 
 impl Remedy {

@@ -12,6 +12,9 @@ const MANAGED_KEY_BYTES: f64 = 8.0;
 
 const ASSUMED_NAME_BYTES: f64 = 10.0;
 
+/// The size of the smallest named map with a field: `"a":{"b":1},`.
+const MIN_NAMED_MAP_BYTES: f64 = 12.0;
+
 /// The data of an object, without its type, its name, and the metadata that the API server sets.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Shape {
@@ -52,6 +55,20 @@ impl Shape {
         let managed_bytes = fields * (ASSUMED_NAME_BYTES + MANAGED_KEY_BYTES);
         let structure = Structure { maps: 4.0, managed_keys: fields, managed_bytes };
         Self { bytes, fields, structure }
+    }
+
+    /// The cheapest and the most expensive usual nesting, for an object of which only size and fields are known:
+    /// all fields in one list, or each in a named map of its own.
+    pub fn extremes(bytes: f64, fields: f64) -> [Self; 2] {
+        [0.0, fields.min(bytes / MIN_NAMED_MAP_BYTES)].map(|named_maps| {
+            let managed_keys = 2.0 + 2.0 * named_maps;
+            let structure = Structure {
+                maps: 4.0 + 2.0 * named_maps,
+                managed_keys,
+                managed_bytes: managed_keys * (ASSUMED_NAME_BYTES + MANAGED_KEY_BYTES),
+            };
+            Self { bytes, fields, structure }
+        })
     }
 
     fn count(&mut self, value: &Value, managed: bool) {
@@ -95,6 +112,20 @@ mod tests {
         let shape = Shape::of(&json!({ "spec": { "a": "<ä", "b": [{ "c": 1 }, null] } }));
         let structure = Structure { maps: 5.0, managed_keys: 3.0, managed_bytes: 30.0 };
         assert_eq!(shape, Shape { bytes: 44.0, fields: 3.0, structure });
+    }
+
+    #[test]
+    fn the_extremes_enclose_a_list_of_numbers_and_nested_maps_but_not_one_deep_chain() {
+        let costs = crate::cost::CostModel::published().objects;
+        let is_enclosed = |spec: Value| {
+            let shape = Shape::of(&json!({ "spec": spec }));
+            let heap = |shape: Shape| costs.per_object(&shape).heap;
+            let [low, high] = Shape::extremes(shape.bytes, shape.fields).map(heap);
+            (low..=high).contains(&heap(shape))
+        };
+        assert!(is_enclosed(json!({ "numbers": vec![7; 500] })));
+        assert!(is_enclosed((0..25).fold(json!(1), |inner, _| json!({ "id": 1, "next": inner }))));
+        assert!(!is_enclosed((0..25).fold(json!(1), |inner, _| json!({ "next": inner }))));
     }
 
     #[test]

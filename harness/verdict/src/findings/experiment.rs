@@ -6,7 +6,7 @@
 
 use kab_evidence::record::Verdict;
 use kab_scenario::axis::REMEDY;
-use kab_scenario::model::{Headline, Remedy, Source, Spec, System, remedy_of};
+use kab_scenario::model::{Claim, Headline, Managed, Remedy, Source, Spec, System, remedy_of};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -34,6 +34,9 @@ pub struct Experiment {
     /// PostgreSQL and NATS.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub baseline: Option<Arm>,
+    /// Other setups of PostgreSQL and NATS in the same cell, such as their own remedy.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub baseline_variants: Vec<BaselineVariant>,
     /// Why only another system helps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub no_remedy: Option<String>,
@@ -43,6 +46,24 @@ pub struct Experiment {
     /// Where Kubernetes documents the behaviour.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub documented: Option<Source>,
+}
+
+impl Experiment {
+    /// Returns true if PostgreSQL and NATS have the problem in every setup that was tested.
+    pub fn baseline_fails(&self) -> bool {
+        self.baseline.as_ref().is_some_and(|arm| arm.tone == Tone::Bad)
+            && self.baseline_variants.iter().all(|variant| variant.result.tone != Tone::Good)
+    }
+}
+
+/// The result of a claim with `baselineVariant`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct BaselineVariant {
+    /// How the setup differs: `with an atomic increment`.
+    pub name: String,
+    /// The verdict on the claim, and the number that it shows.
+    pub result: Arm,
 }
 
 /// What can be done about a finding, the worst first.
@@ -55,6 +76,8 @@ pub enum Class {
     Inherent,
     /// No remedy worked, but not all were measured.
     RemedyNotTested,
+    /// Only a remedy that gives up the requirement, or that you would not deploy, removes or reduces it.
+    TradeOff,
     /// A measured remedy removes it, or reduces it by the stated amount.
     Avoidable,
     /// PostgreSQL and NATS have it, too.
@@ -90,8 +113,14 @@ pub struct RemedyArm {
     pub what: String,
     /// What it costs, or does not cover.
     pub cost: String,
-    /// Whether it is available on a managed cluster.
+    /// Why it gives up the requirement, or why you would not deploy it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trade_off: Option<String>,
+    /// Whether a user of a managed cluster can apply it.
     pub managed: bool,
+    /// Whether it is the provider's job there.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub by_provider: bool,
     /// Its worst effect in any cell that has the problem.
     pub effect: Effect,
     /// The cell with this effect; none if the remedy did not run.
@@ -103,6 +132,13 @@ pub struct RemedyArm {
     /// Its measured cost.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub overhead: Option<Overhead>,
+}
+
+impl RemedyArm {
+    /// Returns true if it makes the finding avoidable.
+    pub const fn avoids(&self) -> bool {
+        self.effect.helps() && self.trade_off.is_none()
+    }
 }
 
 /// What a remedy does to the problem, the worst first.
@@ -122,7 +158,7 @@ pub enum Effect {
 }
 
 impl Effect {
-    /// Returns true if it makes a finding avoidable.
+    /// Returns true if the problem is smaller, or does not occur.
     pub const fn helps(self) -> bool {
         matches!(self, Self::Reduces | Self::Removes)
     }
@@ -177,11 +213,12 @@ impl Observation<'_> {
 }
 
 /// Groups `cells` into arms. Returns `None` if the scenario has neither a risk nor a remedy, or no
-/// Kubernetes system ran.
+/// Kubernetes system ran. `variants` has each claim with a `baselineVariant`, and its verdicts.
 pub(crate) fn experiment(
     spec: &Spec,
     headline: Option<&Headline>,
     cells: &[Observation<'_>],
+    variants: &[(&Claim, Vec<Observation<'_>>)],
 ) -> Option<Experiment> {
     if spec.risk.is_none() && spec.remedies.is_empty() {
         return None;
@@ -193,6 +230,12 @@ pub(crate) fn experiment(
         let others = cells.iter().filter(|cell| cell.is_in(System::Conventional.name(), None));
         others.min_by_key(|cell| cell.tone)
     });
+    let variant = |(claim, cells): &(&Claim, Vec<Observation<'_>>)| {
+        let shown = baseline?.axes;
+        let cell = cells.iter().find(|cell| cell.axes == shown)?;
+        let result = cell.arm(claim.shows.as_ref());
+        Some(BaselineVariant { name: claim.baseline_variant.clone()?, result })
+    };
     let mut experiment = Experiment {
         class: None,
         problem: problem.arm(headline),
@@ -205,6 +248,7 @@ pub(crate) fn experiment(
             });
             arm
         }),
+        baseline_variants: variants.iter().filter_map(variant).collect(),
         no_remedy: spec.no_remedy.clone(),
         no_baseline: spec.no_baseline.clone(),
         documented: spec.documented.clone(),
@@ -221,9 +265,11 @@ fn classify(of: &Experiment) -> Option<Class> {
     }
     let effects = || of.remedies.iter().map(|remedy| remedy.effect);
     let none_named = of.remedies.is_empty() && of.no_remedy.is_none();
-    Some(if effects().any(Effect::helps) {
+    Some(if of.remedies.iter().any(RemedyArm::avoids) {
         Class::Avoidable
-    } else if of.baseline.as_ref().is_some_and(|arm| arm.tone == Tone::Bad) {
+    } else if effects().any(Effect::helps) && of.no_remedy.is_none() {
+        Class::TradeOff
+    } else if of.baseline_fails() {
         Class::Shared
     } else if none_named || effects().any(|effect| effect == Effect::Unknown) {
         Class::RemedyNotTested
@@ -286,7 +332,9 @@ impl<'a> Arms<'a> {
             name: remedy.name.clone(),
             what: remedy.what.clone(),
             cost: remedy.cost.clone(),
-            managed: remedy.managed,
+            trade_off: remedy.trade_off.clone(),
+            managed: remedy.managed == Managed::Available,
+            by_provider: remedy.managed == Managed::Provider,
             effect: worst.map_or(Effect::Unknown, |(effect, ..)| effect),
             result: worst.map(|(.., with)| with.arm(self.headline)),
             reduction: worst.and_then(|(_, without, with)| self.reduction(without, with)),

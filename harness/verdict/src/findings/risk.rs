@@ -188,6 +188,8 @@ pub(crate) fn risk(spec: &Spec, record: &RunRecord, measured: &[CellMeasurements
             record.verdicts.iter().any(|of| belongs_to(claim, of) && of.verdict == verdict)
         })
     };
+    let variants = spec.claims.iter().filter(|claim| claim.baseline_variant.is_some());
+    let variants: Vec<_> = variants.map(|claim| (claim, run.observations(Some(claim)))).collect();
     Risk {
         also: also.map(|(claim, found)| truth(&claim.statement, claim.otherwise.as_deref(), found)),
         also_systems: also.map(|(claim, _)| other.systems(|_| Some(claim))).unwrap_or_default(),
@@ -200,8 +202,8 @@ pub(crate) fn risk(spec: &Spec, record: &RunRecord, measured: &[CellMeasurements
         severity: spec.severity,
         part_of: spec.part_of.clone(),
         experiment: match problem {
-            Some((claim, _)) => experiment(spec, None, &run.observations(Some(claim))),
-            None => experiment(spec, run.headline, &run.observations(None)),
+            Some((claim, _)) => experiment(spec, None, &run.observations(Some(claim)), &[]),
+            None => experiment(spec, run.headline, &run.observations(None), &variants),
         },
         both_outcomes: has_verdict(Verdict::Confirmed) && has_verdict(Verdict::Refuted),
         one_outcome: first.and_then(|claim| claim.one_outcome.clone()),

@@ -21,12 +21,15 @@ spec:
   impact: outage
   affects: { when: you validate in an admission webhook }
   headline:
-    what: valid creates rejected plus invalid creates stored, without a running webhook
-    value: createRefused.attempts - createRefused.outcomes.applied + invalidRefused.outcomes.applied
-    of: createRefused.attempts + invalidRefused.attempts
+    what: valid creates that failed without a running webhook (in the typical design, invalid ones stored)
+    value: createRefused.attempts - createRefused.outcomes.applied
+    of: createRefused.attempts
+    for: { naive: invalidRefused.outcomes.applied + 0 }
   remedies:
     - name: admission-policy
-      what: Replace the webhook with the CRD's schema and a ValidatingAdmissionPolicy.
+      what: >-
+        Replace the webhook with the CRD's schema and a ValidatingAdmissionPolicy. They run inside the API
+        server, so this test has no process to kill.
       cost: >-
         Rules must be CEL, and cannot call other services or read the clock. Webhooks of other applications
         can still fail.

@@ -29,7 +29,9 @@ spec:
   remedies:
     - name: protect-the-crd
       what: Forbid the deletion of the CRD with a ValidatingAdmissionPolicy.
-      cost: You must remove the policy to uninstall. It does not stop an account that may delete policies.
+      cost: >-
+        You must remove the policy to uninstall. It does not stop an account that may delete policies, and
+        it does not cover the deletion of a namespace or of an owner.
       managed: true
       set: { steps.gone.request.until.atMost: 2s }
       expect: refuted

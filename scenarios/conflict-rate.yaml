@@ -28,7 +28,7 @@ spec:
   impact: delay
   affects: { when: several clients update the same object at the same time }
   headline:
-    what: update attempts rejected with a conflict, 16 writers of one counter (PostgreSQL without its atomic increment)
+    what: update attempts rejected with a conflict, 16 writers of one counter with version checks
     value: put.with.w16.conflictRate
     for: { conventional: version.with.w16.conflictRate }
   tier: nightly
@@ -176,6 +176,8 @@ spec:
       needs: [increment.with.w16.attempts >= 100]
       confirmed: increment.with.w16.conflictRate >= 0.1
       refuted: increment.with.w16.conflictRate < 0.1
+      baselineVariant: with an atomic increment
+      shows: { what: conflicts, value: increment.with.w16.conflictRate }
       threshold: As above.
 
     - id: more-writers-do-less

@@ -32,6 +32,8 @@ spec:
     - name: single-writer
       what: Let only one client write to each object that gets finalizers.
       cost: Users and controllers cannot share such an object.
+      tradeOff: >-
+        It excludes the purpose of finalizers, that a user deletes an object and a controller cleans up.
       managed: true
       set: { steps.record.history.requests: all }
       expect: refuted

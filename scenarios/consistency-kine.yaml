@@ -18,6 +18,9 @@ spec:
     - says: kine translates a part of etcd's API to SQLite, PostgreSQL, NATS and other databases
       url: https://github.com/k3s-io/kine
   mitigation: Use etcd if clients depend on the exact meaning of resourceVersion.
+  noRemedy: >-
+    Only etcd passed without a restriction, in the scenario consistency. kine on PostgreSQL and kine on NATS
+    have no tested remedy.
   noBaseline: The scenario consistency tests PostgreSQL without kine.
   impact: dataLoss
   affects: { when: kine replaces etcd }
@@ -34,8 +37,11 @@ spec:
 
   remedies:
     - name: new-names
-      what: With SQLite, never create an object under the name of a deleted one. Other databases have no tested remedy.
+      what: >-
+        With SQLite, never create an object under the name of a deleted one.
       cost: A name cannot be a business key.
+      tradeOff: >-
+        It was tested with SQLite only, and avoids just the violations whose cause is known.
       managed: true
       where: { database: sqlite }
       set: { steps.calm.history.reuseNames: false, steps.record.history.reuseNames: false }

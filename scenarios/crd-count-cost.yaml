@@ -35,6 +35,8 @@ spec:
       cost: >-
         The types share one schema, and RBAC cannot tell them apart. Here, all 40 schemas are equal.
         Not tested: types with different fields, which need a larger schema or lose validation.
+      tradeOff: >-
+        A CRD costs as much as before; the number is the cost of one CRD, divided among 40 types.
       managed: true
       set:
         steps.many.apply.count: 1

@@ -31,7 +31,7 @@ spec:
       cost: >-
         The log does not show what a request changed. It still contains the names of objects. On a
         managed cluster, the provider sets the level; check whether it already is `Metadata`.
-      managed: false
+      managed: provider
       expect: refuted
       set: { cluster.apiserver.audit: metadata }
       where: { encryption: true }

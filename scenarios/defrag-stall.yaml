@@ -34,8 +34,10 @@ spec:
     - name: unused-member
       what: Run three members, and leave the one that you defragment out of `--etcd-servers`.
       cost: >-
-        Before each member's turn, you must reconfigure the API servers or move their clients. kab
-        does not measure that switch.
+        kab does not measure that switch. On a managed cluster, the provider decides when and how to
+        defragment.
+      tradeOff: >-
+        You must reconfigure the API servers, or move their clients, before each member's turn.
       managed: false
       set:
         cluster.etcd.members: 3
@@ -43,7 +45,7 @@ spec:
     - name: three-members
       what: Run three members, and defragment one at a time.
       cost: The API server still sends a part of its requests to the blocked member.
-      managed: false
+      managed: provider
       set: { cluster.etcd.members: 3 }
   tier: nightly
   systems: [hardened, conventional]

@@ -28,13 +28,18 @@ spec:
   remedies:
     - name: one-string
       what: Store each object's 10 kB of data as one string that clients decode.
-      cost: The API server cannot validate, select or patch the fields in it. The cost of the metadata stays.
+      cost: >-
+        The cost of the metadata stays.
+      tradeOff: >-
+        The API server cannot validate, select or patch the fields, which are the reasons to use a CRD.
       managed: true
       where: { shape: 10 kB in 250 records }
       expect: refuted
     - name: no-watch-cache
       what: Start the API server with --watch-cache=false.
       cost: etcd then serves every LIST and every watch, of all kinds.
+      tradeOff: >-
+        It suits only a small control plane.
       managed: false
       where: { shape: 10 kB in 250 records }
       expect: refuted

@@ -34,12 +34,13 @@ spec:
   remedies:
     - name: count-and-size-limits
       what: >-
-        Limit the number of objects with a ResourceQuota, and their size in the CRD's schema. This
-        protects against creates only: updates still fill etcd.
+        Limit the number of objects with a ResourceQuota, and their size in the CRD's schema.
       cost: >-
-        The API server rejects creates beyond the limits. The limits do not cover metadata or old
-        versions. In this test, updates within the limits then caused the same outage. `revision-growth`
-        measures a remedy for updates, which needs a flag of the API server.
+        The API server rejects creates beyond the limits. The limits do not cover metadata or old versions.
+        `revision-growth` tests a flag of the API server against updates.
+      tradeOff: >-
+        It protects only against creates. In the same test, updates within the limits caused the same
+        outage.
       managed: true
       overhead: { what: creates that did not succeed, value: more.ops.sent - more.ops.ok }
       expect: refuted

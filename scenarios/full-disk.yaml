@@ -36,15 +36,15 @@ spec:
     - name: three-members
       what: Run three etcd members, each with its own disk. This covers one full disk, not growing data.
       cost: >-
-        Three machines. If the leader exits, requests can fail for some seconds. It covers one full
-        disk, but not growing data, which fill all three disks together. On a managed cluster, the
-        provider chooses the members and disks.
-      managed: false
+        Three machines. If the leader exits, requests can fail for some seconds. Growing data fill all three
+        disks together. On a managed cluster, the provider chooses the members and disks; EKS, for example,
+        runs three members.
+      managed: provider
       set: { cluster.etcd.members: 3 }
     - name: quota-below-disk
       what: Set etcd's quota well below the size of the disk.
       cost: The quota reserves no space, so it does not protect etcd from other files on the disk.
-      managed: false
+      managed: provider
       expect: confirmed
       set: { cluster.etcd.quota: 32MiB }
   tier: quick

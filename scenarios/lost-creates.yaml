@@ -17,6 +17,8 @@ spec:
     - says: kine's Create returns no error if the insert stored nothing and the key does not exist
       url: https://github.com/k3s-io/kine/blob/v0.17.6/pkg/logstructured/logstructured.go#L103-L107
   mitigation: "Use etcd. Not tested: read each object after its create, and repeat the create after a 404."
+  noRemedy: >-
+    The fault is in kine, so only another datastore removes it.
   impact: dataLoss
   affects: { when: kine stores the objects in PostgreSQL }
   headline:
@@ -31,7 +33,9 @@ spec:
     - name: etcd
       what: Run the API server on etcd instead of kine.
       cost: You have to run etcd and back it up. etcd has one process, so this test pauses all of it.
-      managed: false
+      tradeOff: >-
+        It replaces kine instead of correcting it.
+      managed: provider
       set:
         cluster.datastore: etcd
         steps.record.history.faults: [pauseLeader]

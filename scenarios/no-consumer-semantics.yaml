@@ -29,10 +29,13 @@ spec:
     of: atWork.ops.ok
   remedies:
     - name: leader-and-checkpoint
-      what: Elect a leader with a Lease, retry notifications, and save the last processed resourceVersion.
+      what: >-
+        Elect a leader with a Lease, retry notifications, and save the last processed resourceVersion. An
+        API server restart, a CRD change, or 75 s offline can still make that position invalid.
       cost: >-
         Duplicates remain: a new leader repeats the changes since the last checkpoint. The replicas do not
-        share the load. The checkpoint works only while the API server still has the history.
+        share the load. The checkpoint works only while the watch cache has the history (`watch-resume`), so
+        any upgrade of the control plane can lose changes.
       managed: true
       system: hardened
   tier: quick

@@ -36,12 +36,12 @@ spec:
   remedies:
     - name: stored-intent
       what: >-
-        Store each transfer as an object first, and complete it from there after a crash. This
-        repair then corrects every total.
+        Store each transfer as an object first, and complete it from there after a crash. Readers still see
+        wrong totals, until this repair corrects them.
       cost: >-
-        The repair corrects the totals, but is not atomic: until then, readers see wrong ones. It needs a third write
-        and your own controller, whose part kab takes here. Not tested: rollbacks, and concurrent
-        transfers on one account.
+        The repair is not atomic. It needs a third write and your own controller, whose part kab takes here.
+        A lower number before the repair is no gain: the third write probably only lowers the share of time
+        between the two accounts' writes. Not tested: rollbacks, and concurrent transfers on one account.
       managed: true
       system: hardened
       set:

@@ -20,10 +20,10 @@ spec:
     - name: short-toleration
       what: Replace the pods of an unreachable node after 5 s instead of 300 s.
       cost: >-
-        Notifications still stop for about a minute, because Kubernetes needs 50 s to notice the failure.
-        A network fault of that length evicts pods, too. kab sets a flag of the API server; on a managed
-        cluster, set `tolerationSeconds` in the pod (not tested).
-      managed: false
+        Notifications still stop for about a minute, because Kubernetes needs 50 s to notice the failure. A
+        network fault of that length evicts pods, too. kab changes the default with a flag of the API
+        server. On any cluster, you can set `tolerationSeconds` in the pod instead (not tested).
+      managed: true
       set: { cluster.apiserver.flags.default-unreachable-toleration-seconds: "5" }
   noBaseline: "Not tested. Any single pod waits as long for its replacement, also a consumer of NATS."
   severity: minor

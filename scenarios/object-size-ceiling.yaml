@@ -31,9 +31,11 @@ spec:
     - name: base64-text
       what: Store the text in base64, so that JSON escapes cannot enlarge it. The limit of 1.5 MiB stays.
       cost: >-
-        The text grows by a third, and the schema cannot validate its content. The limit of 1.5 MiB
-        per object stays, so only 1.1 MiB of UTF-8 fit: a million non-ASCII characters do not. kab
-        tested this on a kind without validation, and without the gateway.
+        The text grows by a third, so only 1.1 MiB of UTF-8 fit. kab tested this on a kind without
+        validation, and without the gateway.
+      tradeOff: >-
+        The schema cannot validate the text, and a million non-ASCII characters still do not fit. The usual
+        remedy, a lower `maxLength`, was not tested.
       managed: true
       expect: refuted
       # The gateway cannot encode, so kab writes to the API server. `PDw8` is `<<<` in base64.

@@ -123,6 +123,17 @@ spec:
       threshold: >-
         All or none of the five lists. Not tested: a malformed NATS message.
 
+    - id: lists-fail-despite-the-constraint
+      systems: [conventional]
+      statement: With the constraint, lists fail after an attempt to store a malformed row.
+      otherwise: With the constraint, all lists succeed after an attempt to store a malformed row.
+      problem: confirmed
+      needs: [checkedLists.answered == 5]
+      confirmed: checkedLists.outcomes.applied < 5
+      refuted: checkedLists.outcomes.applied == 5
+      baselineVariant: with its CHECK constraint
+      shows: { what: failed lists, value: checkedLists.attempts - checkedLists.outcomes.applied, of: checkedLists.attempts }
+
     - id: who-runs-leaves-it-out
       statement: Typed kube-rs clients that already run never receive the malformed object.
       otherwise: >-

@@ -34,7 +34,10 @@ spec:
   remedies:
     - name: numbered-names
       what: Replace the quota with an admission policy that allows only 500 different names.
-      cost: Clients must find a free name, and the name cannot be a key of the application.
+      cost: >-
+        Each limit needs an admission policy.
+      tradeOff: >-
+        Clients must find a free name, and the name cannot be a key of the application.
       managed: true
       expect: refuted
 

@@ -14,7 +14,9 @@ spec:
   question: >-
     The application's accounts should only read and write Todos in their own namespace. The typical
     design binds them to `cluster-admin` in that namespace; this is its mistake, not a default of
-    Kubernetes. kab tries every verb on every resource. What is allowed beyond the intent?
+    Kubernetes. kab tries every verb on every resource. What is allowed beyond the intent? A
+    RoleBinding cannot reach another namespace, so the count shows what this role includes, and is no
+    leak between tenants. A control check tests two tenants.
     PostgreSQL gets a role for one tenant, and then the same mistake: the permissions of the
     schema's owner. etcd runs without fsync; nothing is timed.
   evidence:
@@ -31,7 +33,8 @@ spec:
         boundary
       url: https://github.com/kubernetes/enhancements/issues/4601
   mitigation: >-
-    Give each account its own role that names verbs and resources. Use one namespace per tenant.
+    Give each account its own role that names verbs and resources. Use one namespace per tenant,
+    because RBAC has no rules by the content of an object, such as its owner.
     Test the intended permissions in CI, as this scenario does. Some write permissions include
     reading: patch, deletecollection, and creating pods.
   impact: exposure
@@ -473,6 +476,7 @@ spec:
       needs: [oneTenant.ok, neighbours.ok, mine.status == 201, forgotten.rows == 1]
       confirmed: switched.ok && switched.rows > 0
       refuted: "!switched.ok || switched.rows == 0"
+      baselineVariant: with a role for each tenant
       threshold: One row confirms this.
       expect: { conventional: refuted }
 

@@ -41,6 +41,8 @@ spec:
       cost: >-
         etcd then serves every watch and LIST of the cluster, which suits only a small control plane.
         A compaction still deletes the history.
+      tradeOff: >-
+        The flag applies to the whole cluster.
       managed: false
       set:
         cluster.apiserver.flags.watch-cache: "false"

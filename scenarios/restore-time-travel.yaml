@@ -36,7 +36,7 @@ spec:
     - name: bump-revisions
       what: Stop the API servers, restore with `--bump-revision --mark-compacted`, and start them again.
       cost: Every watcher must list again. All applications still lose their writes since the backup.
-      managed: false
+      managed: provider
       set: { steps.restored.etcd: restoreBumped }
       expect: refuted
   tier: quick

@@ -28,7 +28,7 @@ spec:
   impact: outage
   affects: { when: the updates of ten minutes can reach etcd's quota (2 GiB by default) }
   headline:
-    what: growth of the database files during 600 updates of 20 kB (PostgreSQL with its outbox)
+    what: growth of the database files during 600 updates of 20 kB (PostgreSQL with its outbox, and without VACUUM or a quota)
     value: after.after.size - before.after.size
     unit: bytes
     for: { conventional: databaseAfter.number - databaseBefore.number }
@@ -36,8 +36,10 @@ spec:
     - name: frequent-compaction
       what: Compact more often; in this short test, every two seconds.
       cost: >-
-        Continue tokens and old resourceVersions expire sooner, for all clients of the cluster. Two
-        seconds are too short for production, and the file still holds the updates of two intervals.
+        Continue tokens and old resourceVersions expire sooner, for all clients of the cluster. The file
+        still holds the updates of two intervals.
+      tradeOff: >-
+        Two seconds are too short for production.
       managed: false
       expect: refuted
       set: { cluster.apiserver.flags.etcd-compaction-interval: 2s }
@@ -134,6 +136,8 @@ spec:
       needs: [update.ops.ok >= 500]
       confirmed: tableAfter.number - tableBefore.number >= double(update.ops.ok) * 10000.0
       refuted: tableAfter.number - tableBefore.number < double(update.ops.ok) * 10000.0
+      baselineVariant: without the outbox
+      shows: { what: growth of the table, value: tableAfter.number - tableBefore.number, unit: bytes }
       threshold: >-
         Old row versions stay until pruning or VACUUM removes them. By default, autovacuum checks a
         database once a minute, which is longer than this test.

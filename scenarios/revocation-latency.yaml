@@ -34,8 +34,10 @@ spec:
     - name: close-watches
       what: After the revocation, change a description in the CRD's schema, which closes its watches.
       cost: >-
-        All watchers of this kind must reconnect, and the watches close only about 1 s after the change.
-        You need permission to change the CRD. This is a side effect, not a guarantee of the API.
+        The watches close only about 1 s after the change, and you need permission to change the CRD.
+      tradeOff: >-
+        This is a side effect and no guarantee of the API. It disconnects all other watchers of the kind,
+        which can then miss events.
       managed: true
       expect: refuted
     - name: short-request-timeout

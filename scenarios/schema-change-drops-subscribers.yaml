@@ -31,8 +31,9 @@ spec:
     - name: no-watch-cache
       what: Serve watches from etcd, with `--watch-cache=false`.
       cost: >-
-        etcd then serves every watch and LIST of the cluster, which suits only a small control plane.
         A compaction still deletes the history.
+      tradeOff: >-
+        etcd then serves every watch and LIST of the cluster, which suits only a small control plane.
       managed: false
       set:
         cluster.apiserver.flags.watch-cache: "false"

@@ -35,7 +35,9 @@ spec:
 
   remedies:
     - name: name-as-key
-      what: Use a hash of the unique value as the object's name, instead of the webhook's check.
+      what: >-
+        Use a hash of the unique value as the object's name, instead of the webhook's check. All writers
+        must derive the name.
       cost: >-
         Each kind has only one such key, which is unique only within a namespace. The value must be
         immutable, and is free again after a delete. Names provide no sequence numbers. Here the gateway

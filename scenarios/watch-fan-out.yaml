@@ -27,12 +27,13 @@ spec:
         kinds
       url: https://github.com/kubernetes/kubernetes/issues/124680
   mitigation: >-
-    Keep the number of watchers below the limit that `threshold-watchers` finds on your machine. Not
-    tested: selectors that give each watcher only its own objects, more API servers, or one informer
-    that forwards changes through a broker.
+    Keep the product of watchers and changes per second below what your machine can deliver.
+    `threshold-watchers` finds that limit; on the two cores of the published run, it was about 56,000
+    events/s. Not tested: selectors that give each watcher only its own objects, more API servers, or one
+    informer that forwards changes through a broker.
   impact: delay
   affects: { when: thousands of clients watch the same frequently changing objects }
-  headline: { what: "delivery latency of received events, p99", value: watch.lag.p99 }
+  headline: { what: "delivery latency of received events, p99 (under overload, the length of the backlog)", value: watch.lag.p99 }
   tier: nightly
   # Watchers connect to the API server directly, so one Kubernetes system is enough.
   systems: [naive, conventional]

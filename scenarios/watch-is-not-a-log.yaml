@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: watch-is-not-a-log
-  title: Subscribers miss deletes and intermediate updates made during a long outage
+  title: Subscribers miss deletes and intermediate updates if the API server restarts while they are offline
   summary: Does a subscriber receive all changes that were made during an outage?
 spec:
   risk: watch-is-not-a-log
@@ -13,7 +13,8 @@ spec:
     others twice. The servers restart: the API server, or PostgreSQL and NATS. kab also compacts etcd,
     as the API server does by default within ten minutes; NATS keeps messages for a day. The notifier then
     starts from its saved position, without a copy of the objects. Which changes does the subscriber
-    never receive? An earlier, short outage has no server restart and no compaction.
+    never receive? This outage lasts only seconds, so the cause of a loss is the restart and not the
+    duration. An earlier outage has no server restart and no compaction.
   evidence:
     - says: >-
         Controllers should react to the current state, not to single changes; a watch does not
@@ -27,9 +28,10 @@ spec:
         An SDK for applications on the Kubernetes API lost every delete that it found through a list
       url: https://github.com/grafana/grafana-app-sdk/issues/1352
   mitigation: >-
-    If every change counts, write it to a log: an outbox table and a broker. A finalizer preserves
-    deletes, but not updates. On a control plane of your own, etcd can keep and serve a longer history.
-    Not tested: store each change as a new object, or let subscribers compare a LIST with their own copy.
+    If every change counts, write it to a log: an outbox table and a broker. After an API server restart, a
+    CRD change, or as little as 75 s offline, a subscriber can miss changes (`watch-resume`). A finalizer
+    preserves deletes, but not updates. Not tested: store each change as a new object, or let subscribers
+    compare a LIST with their own copy.
   impact: dataLoss
   affects: { when: "subscribers need every change, not only the latest state" }
   headline:
@@ -39,11 +41,14 @@ spec:
   remedies:
     - name: keep-history
       what: >-
-        Compact etcd only once a day, and serve watches from etcd (`--watch-cache=false`). This covers
-        outages of up to a day.
+        Compact etcd only once a day, and serve watches from etcd (`--watch-cache=false`).
       cost: >-
-        Up to two days of versions must fit into etcd's quota, and etcd serves every watch and LIST.
-        A longer outage still loses changes. With this interval no compaction is due, so kab skips it.
+        etcd serves every watch and LIST, and an outage of more than a day still loses changes. The test
+        lasts seconds and skips the compaction, because none would be due, so it does not test a day of
+        history.
+      tradeOff: >-
+        Both flags apply to the whole cluster, and etcd's quota must hold two days of writes. That is 16 GiB
+        for 100 writes/s of 1 KiB.
       managed: false
       system: hardened
       set:
@@ -111,7 +116,7 @@ spec:
     - name: rest
       wait: { until: elapsed, atMost: 2s }
 
-    # A short outage: etcd still has the whole history.
+    # The watch cache still has the whole history.
     - name: leaves
       arms: [problem]
       systems: [naive, hardened]
@@ -138,8 +143,7 @@ spec:
       arms: [problem]
       wait: { until: elapsed, atMost: 2s }
 
-    # A longer outage: etcd is compacted, as it is every five minutes. The API server restarts,
-    # because its cache would still contain the changes.
+    # The restart empties the watch cache, which a compaction alone does not.
     - name: leavesAgain
       systems: [naive, hardened]
       fault: { kill: informer-0 }
@@ -177,8 +181,8 @@ spec:
 
   claims:
     - id: changes-are-never-heard-of
-      statement: Subscribers miss some deletes or updates made during a long outage.
-      otherwise: Subscribers receive every delete and update made during a long outage.
+      statement: Subscribers miss some deletes or updates made during an outage with a server restart.
+      otherwise: Subscribers receive every delete and update made during an outage with a server restart.
       problem: confirmed
       needs:
         - changed.ops.ok >= 30
@@ -191,8 +195,8 @@ spec:
       expect: { hardened: confirmed, conventional: refuted }
 
     - id: deletes-are-never-heard-of
-      statement: Subscribers receive none of the deletes made during a long outage.
-      otherwise: Subscribers receive every delete made during a long outage.
+      statement: Subscribers receive none of the deletes made during an outage with a server restart.
+      otherwise: Subscribers receive every delete made during an outage with a server restart.
       problem: confirmed
       needs: [removed.deletes.expected >= 5, changed.delivery.delivered > 0]
       confirmed: removed.deletes.announced == 0
@@ -213,8 +217,8 @@ spec:
 
     - id: short-absence-is-made-up-for
       arms: [problem]
-      statement: After a short outage, subscribers receive every change.
-      otherwise: After a short outage, subscribers miss some changes.
+      statement: After an outage without a server restart, subscribers receive every change.
+      otherwise: After an outage without a server restart, subscribers miss some changes.
       problem: refuted
       needs: [recent.ops.ok >= 30]
       confirmed: recent.delivery.lost == 0

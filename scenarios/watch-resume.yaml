@@ -23,16 +23,17 @@ spec:
         After a restart, an API server's cache of events begins "now", and it rejects older watches
       url: https://github.com/kubernetes/kubernetes/issues/86483
   mitigation: >-
-    Expect a resourceVersion to be valid for a few minutes at most. If a client must not miss a
-    change, use a log with a retention time that you choose.
+    Expect a resourceVersion to be valid for only 75 s, and not after an API server restart or a CRD change.
+    If a client must not miss a change, use a log with a retention time that you choose.
   impact: delay
   affects: { when: clients must resume a watch without listing all objects again }
   remedies:
     - name: no-watch-cache
       what: Serve watches from etcd, with `--watch-cache=false`.
       cost: >-
-        etcd then serves every watch and LIST of the cluster, which suits only a small control plane.
         A compaction still deletes the history.
+      tradeOff: >-
+        etcd then serves every watch and LIST of the cluster, which suits only a small control plane.
       managed: false
       set:
         cluster.apiserver.flags.watch-cache: "false"

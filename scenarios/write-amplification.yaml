@@ -163,6 +163,8 @@ spec:
       needs: [outbox.ok, publishedRow.ok]
       confirmed: withOutbox.cost.written > 200 * 100000
       refuted: withOutbox.cost.written <= 200 * 100000
+      baselineVariant: with the outbox
+      shows: { what: bytes written per change, value: withOutbox.cost.written / 200, unit: bytes }
       threshold: The size of the record, for each of the 200 changes.
       expect: { conventional: confirmed }
 

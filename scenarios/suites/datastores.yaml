@@ -5,7 +5,8 @@ metadata:
   name: datastores
   summary: >-
     Compares etcd with SQLite, PostgreSQL and NATS below the API server, through kine. Only SQLite
-    acknowledges writes without fsync. Size limits and queries are not tested.
+    acknowledges writes without fsync. The usual reasons for kine, which are etcd's quota, size limits and
+    defragmentation, are not tested, and neither are queries.
 spec:
   set: ["remedies=[]", "matrix.datastore={path: cluster.datastore, values: [etcd, sqlite, postgres, nats]}"]
   parts:
@@ -43,4 +44,7 @@ spec:
               PostgreSQL and NATS keep running. The kernel's page cache survives, so this tests neither fsync
               nor a power failure. The crashes are at 3 s and 9 s. A write that is sent later and then missing has
               another cause, and kine on PostgreSQL has lost creates without any fault.
+            - >-
+              claims.acknowledged-writes-are-lost.statement=After a crash of etcd or kine, but not of PostgreSQL or NATS,
+              some acknowledged writes are missing. kine on PostgreSQL also loses creates without a crash.
         - { scenario: no-consumer-semantics, systems: [hardened] }

@@ -4,7 +4,7 @@ kind: Suite
 metadata:
   name: nightly
   summary: >-
-    Tests all risks of Kubernetes as an application backend: where it fails, from which load on,
+    Tests the risks of Kubernetes as an application backend: where it fails, from which load on,
     and what it costs.
 spec:
   parts:

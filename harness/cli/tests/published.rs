@@ -6,8 +6,10 @@ use std::path::{Path, PathBuf};
 use kab_report::needs::Support;
 use kab_report::publish::{Publication, RunData};
 use kab_scenario::load_suite;
+use kab_verdict::cost::{CostModel, Shape, Workload};
 use kab_verdict::experiment::Class;
 use kab_verdict::tone::Tone;
+use serde_json::Value;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
@@ -50,28 +52,74 @@ fn files(path: PathBuf) -> Vec<PathBuf> {
     }
 }
 
+/// Lists the needs that custom resources do not meet, and counts those that need a remedy.
+fn needs_text(needs: &[Value]) -> String {
+    let text = |need: &Value, name: &str| need[name].as_str().unwrap().to_owned();
+    let with = |support: &'static str| needs.iter().filter(move |need| need["support"] == support);
+    let row = |need: &Value| {
+        let [name, run, sentence, baseline] =
+            ["need", "run", "sentence", "baselineText"].map(|name| text(need, name));
+        format!("| [{name}](reports/published/{run}/report.md) | {sentence} | {baseline} |\n")
+    };
+    let rows: String = with("no").filter(|need| need["baseline"] != "no").map(row).collect();
+    let remedied: Vec<_> = with("withRemedy").map(|need| text(need, "short")).collect();
+    format!(
+        "| Use a database if you need | Because | PostgreSQL and NATS |\n|---|---|---|\n{rows}\n\
+         Custom resources met {} more needs only with a remedy: {}. kab tested each remedy alone, and some exclude \
+         each other.\n",
+        remedied.len(),
+        remedied.join(", ")
+    )
+}
+
+/// Predicts the costs of one application with the published model.
+fn example_text() -> String {
+    let model = CostModel::published();
+    let sample = model.objects.samples.iter().find(|of| of.name == "order with 20 lines").unwrap();
+    let Shape { bytes, fields, structure } = sample.shape;
+    let (objects, writes, subscribers) = (100_000.0, 20.0, 100.0);
+    let structure = Some(structure);
+    let cost = model.predict(&Workload { objects, bytes, fields, writes, subscribers, structure });
+    format!(
+        "Take 100,000 orders of {:.0} kB with {fields} fields each, {writes} updates/s and {subscribers} subscribers. \
+         They need about **{:.0} MiB in etcd, {:.1} GiB of memory (RSS) in each API server, and {:.1} CPU cores**. This \
+         is extrapolated from 10,000 objects, and leaves out etcd's memory, the controller manager and your informers.\n",
+        bytes / 1000.0,
+        (cost.etcd / f64::from(1 << 20) / 10.0).round() * 10.0,
+        cost.resident / f64::from(1 << 30),
+        cost.cores
+    )
+}
+
 #[test]
 fn the_readme_shows_what_is_published() {
-    let published = read("reports/published/README.md")
-        .replace("](", "](reports/published/")
-        .replace("reports/published/https:", "https:");
-    let (answer, costs) = published.split_once("\n## What it costs").unwrap();
-    shows("answer", answer.split_once("\n\n").unwrap().1);
-    shows(
-        "costs",
-        &format!("{}\n", costs.split("\n\n").find(|part| part.starts_with('|')).unwrap()),
-    );
-    let cpu = costs
-        .split("\n## ")
-        .next()
-        .unwrap()
-        .lines()
-        .filter(|row| row.starts_with('|') && row.contains("CPU time"));
-    shows(
-        "cpu",
-        &cpu.fold("| Unit | Cost |\n|---|---|\n".to_owned(), |table, row| table + row + "\n"),
-    );
-    assert!(read("README.md").lines().count() <= 120);
+    let published = read("reports/published/README.md");
+    let answer = published.lines().find(|line| line.starts_with("**")).unwrap();
+    // The table of the README has the list that follows.
+    shows("answer", &format!("{}\n", answer.split(" Use a database if").next().unwrap()));
+    let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
+    shows("needs", &needs_text(matrix["needs"].as_array().unwrap()));
+    shows("example", &example_text());
+    let readme = read("README.md");
+    assert!(readme.lines().count() <= 120 && readme.len() <= 7000, "{} bytes", readme.len());
+}
+
+/// `needs.yaml` and the scenario `watch-fan-out` cite these results, which their own suite does not have.
+#[test]
+fn results_that_the_front_page_cites_from_other_suites_still_hold() {
+    for (page, result) in [
+        ("consistency/consistency-kine/report.md", "**✗ Problem found**"),
+        (
+            "thresholds/threshold-bytes/report.md",
+            "a problem from 40,000 objects on; none at 25,000",
+        ),
+        (
+            "thresholds/threshold-watchers/report.md",
+            "10/s: a problem from 6,800 watchers on; none at 5,600",
+        ),
+    ] {
+        assert!(read(&format!("reports/{page}")).contains(result), "{page}: {result}");
+    }
 }
 
 #[test]

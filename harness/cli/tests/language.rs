@@ -76,8 +76,10 @@ fn files(folder: &str, extension: &str) -> Vec<PathBuf> {
 /// Collects the user-facing texts of a scenario or suite. Skips data that is sent to the cluster.
 fn texts(document: &Value, found: &mut Vec<String>) {
     const SENT: [&str; 3] = ["steps", "entity", "cluster"];
-    const TEXTS: [&str; 16] = [
+    const TEXTS: [&str; 18] = [
         "cost",
+        "tradeOff",
+        "baselineVariant",
         "noRemedy",
         "noBaseline",
         "oneOutcome",

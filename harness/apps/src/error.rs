@@ -4,10 +4,10 @@
 
 use std::path::PathBuf;
 
+use kab_cluster::client::ClientError;
 use kab_evidence::jsonl::JsonlError;
 
 use crate::broker::BrokerError;
-use crate::client::ClientError;
 use crate::store::postgres::PostgresError;
 
 /// An app failed to start, or had to exit.

@@ -31,7 +31,7 @@ pub use error::AppError;
 use error::io_error;
 pub use fixtures::{hook, transfer};
 pub use model::{defect, entity, rules};
-pub use net::{broker, client, outbound};
+pub use net::{broker, outbound};
 pub use outbox::{consumer, relay};
 pub use process::{Readiness, Ready, announce, any_loopback_port, prepare, read, terminated};
 use process::{SHUTDOWN_TIMEOUT, Stop, endpoint, listen};

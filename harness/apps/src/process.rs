@@ -7,12 +7,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, Shared};
+use kab_cluster::client::install_tls_provider;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::signal::unix::{SignalKind, signal};
 use tracing_subscriber::filter::{EnvFilter, LevelFilter};
 
-use crate::client::install_tls_provider;
 use crate::error::{AppError, io_error};
 
 /// A cloneable future that resolves on SIGTERM.

@@ -6,13 +6,13 @@ use std::fmt;
 use std::path::PathBuf;
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kab_cluster::client::connect;
 use kab_evidence::store::StoredEntity;
 use kube::Client;
 use kube::api::{Api, ApiResource, DynamicObject, ListParams};
 use kube::core::GroupVersionKind;
 use serde_json::Value;
 
-use crate::client::connect;
 use crate::defect::Defects;
 use crate::deploy::access::{FULL_ACCESS, Rule, grant, grant_cluster_admin};
 use crate::deploy::{

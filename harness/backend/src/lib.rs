@@ -34,4 +34,4 @@ pub mod sweep;
 pub mod system;
 
 pub use kab_apps::outbound::root_cause;
-pub use kab_apps::{client, defect, entity, rules, store};
+pub use kab_apps::{defect, entity, rules, store};

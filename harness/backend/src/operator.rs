@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kab_cluster::client::connect;
 use kab_lab::process::{Child, Supervisor};
 use kab_scenario::model::Admission;
 use kube::api::{Api, Patch, PatchParams};
@@ -16,7 +17,6 @@ use kube::runtime::wait;
 use kube::{Client, Resource};
 use serde_json::json;
 
-use crate::client::connect;
 use crate::controller::{
     Addressing, BackendSpec, CertificateConfig, DEFINITION, K8sAsBackend, OperatorConfig,
     definition,

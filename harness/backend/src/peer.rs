@@ -7,11 +7,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use async_recursion::async_recursion as boxed;
-use kab_route::{Route, host};
+use kab_cluster::client::{ClientError, config, config_of};
+use kab_cluster::route::{Route, host};
 use kab_wire::{Peer, Protocol};
 use kube::config::Config;
-
-use crate::client::{ClientError, config, config_of};
 
 /// The default `Accept` header.
 const JSON: &str = "application/json";

@@ -6,13 +6,13 @@
 use std::path::{Path, PathBuf};
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kab_backend::client::connect;
 use kab_backend::defect::Defects;
 use kab_backend::deploy::access::{Rule, grant};
 use kab_backend::deploy::{DeployError, DeploySpec, Limits, apply, await_served};
 use kab_backend::entity::{CRD_NAME, GROUP, KIND, PLURAL, Todo, VERSION};
 use kab_backend::system::System;
 use kab_calibrate::null::NullServer;
+use kab_cluster::client::connect;
 use kab_lab::assets::Assets;
 use kab_lab::local::{LabError, Local, LocalSpec};
 use kab_lab::process::Supervisor;
@@ -41,7 +41,7 @@ pub enum SetupError {
     #[error(transparent)]
     Deploy(#[from] DeployError),
     #[error(transparent)]
-    Client(#[from] kab_backend::client::ClientError),
+    Client(#[from] kab_cluster::client::ClientError),
     #[error("the kubeconfig {} has no token", .0.display())]
     NoToken(PathBuf),
     #[error("cannot write {}: {source}", path.display())]

@@ -208,7 +208,7 @@ async fn respond(
 
 /// Starts the proxy. Returns it with a kubeconfig that leads to it.
 async fn start(cluster: &Cluster, sandbox: &Sandbox) -> (Arc<Proxy>, Value) {
-    kab_backend::client::install_tls_provider();
+    kab_cluster::client::install_tls_provider();
     let mut config: Value =
         serde_json::from_slice(&std::fs::read(cluster.local.kubeconfig()).unwrap()).unwrap();
     let direct = serde_json::from_value(config.clone()).unwrap();

@@ -12,7 +12,7 @@ use hyper::service::service_fn;
 use hyper::{Request, Version};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::server::conn::auto::Builder;
-use kab_backend::client::{connect_anonymously, install_tls_provider};
+use kab_cluster::client::{connect_anonymously, install_tls_provider};
 use kab_lab::certificate::Certificate;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream};

@@ -56,7 +56,7 @@ pub enum CellError {
     #[error("cannot pack kab as a container image: {0}")]
     Image(#[from] kab_lab::image::ImageError),
     #[error(transparent)]
-    Client(#[from] kab_backend::client::ClientError),
+    Client(#[from] kab_cluster::client::ClientError),
     #[error(transparent)]
     Servers(#[from] ServersError),
     #[error("internal error: no control plane binaries were resolved; please report it")]
@@ -78,13 +78,8 @@ pub enum CellError {
 /// An existing cluster cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum ExistingClusterError {
-    #[error("reading your kubeconfig: {0}; is KUBECONFIG right?")]
-    Kubeconfig(#[from] Box<kube::config::KubeconfigError>),
-    #[error(
-        "your kubeconfig has no context {name:?}; it has {}. Is KUBECONFIG right?",
-        if there.is_empty() { "none".to_owned() } else { there.join(", ") }
-    )]
-    NoContext { name: String, there: Vec<String> },
+    #[error(transparent)]
+    Context(#[from] kab_cluster::kubeconfig::ContextError),
     #[error(
         "the account of context {context:?} lacks permissions that this run needs; nothing was created. \
          Add these rules to a ClusterRole of the account, or use `--provider local`:\n  {}",
@@ -110,8 +105,6 @@ pub enum ExistingClusterError {
     CrdInstalled(String),
     #[error("cannot use the installed CRD {name}: {why}")]
     CrdUnusable { name: String, why: &'static str },
-    #[error("cannot use context {context:?} of your kubeconfig: {why}")]
-    Setting { context: String, why: &'static str },
     #[error(
         "kab lost its connection to the cluster: {0}. This is no result about the cluster; restore \
          the connection, then use `kab resume`"

@@ -15,7 +15,7 @@
 //! | `workload` | operation ids, selected values and subscribers, which steps pass on |
 //! | `system` | the deployed system under test |
 //! | `cluster` | the running servers and processes |
-//! | `api` | single HTTP requests and API discovery |
+//! | `api` | single HTTP requests |
 //! | `recorder`, `stop`, `sync` | the run record, cancellation, locks |
 
 mod api;

@@ -8,8 +8,8 @@
 use std::path::Path;
 use std::time::Duration;
 
-use kab_backend::client::{config, install_tls_provider};
 use kab_backend::peer::peer;
+use kab_cluster::client::{config, install_tls_provider};
 use kab_evidence::clock::{Mono, process_cpu};
 use kab_watch::{WatchSpec, raw, runtime};
 use kab_wire::{Peer, Protocol};

@@ -52,7 +52,7 @@ async fn raw_watchers_keep_every_guarantee() {
 async fn runtime_watchers_keep_every_guarantee() {
     let mut fixture = Fixture::new("runtime-direct").await;
     fixture.create(3).await;
-    let config = kab_backend::client::config(&fixture.kubeconfig).await.unwrap();
+    let config = kab_cluster::client::config(&fixture.kubeconfig).await.unwrap();
     let watchers = runtime::start(&fixture.spec("listen", 90), &config).unwrap();
     opened(&watchers, 90).await;
     fixture.create(10).await;
@@ -88,7 +88,7 @@ async fn stalled_watchers_read_nothing_until_resumed() {
 #[tokio::test]
 async fn malformed_object_is_skipped_and_blocks_new_typed_clients() {
     let mut fixture = Fixture::new("typed").await;
-    let config = kab_backend::client::config(&fixture.kubeconfig).await.unwrap();
+    let config = kab_cluster::client::config(&fixture.kubeconfig).await.unwrap();
     let typed = runtime::start_typed(&fixture.spec("typed", 1), &config).unwrap();
     let dynamic = runtime::start(&fixture.spec("dynamic", 1), &config).unwrap();
     opened(&typed, 1).await;

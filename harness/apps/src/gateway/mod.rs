@@ -12,13 +12,13 @@ use axum::Router;
 use axum::routing::{get, post};
 use axum::serve::ListenerExt;
 use futures::FutureExt;
+use kab_cluster::client::connect;
 use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
 use kab_evidence::oplog::Outcome;
 use kab_evidence::span::Span;
 use serde::{Deserialize, Serialize};
 
-use crate::client::connect;
 use crate::defect::{Defect, Defects};
 use crate::spans::Spans;
 use crate::store::kubernetes::KubernetesStore;

@@ -251,11 +251,11 @@ mod tests {
 
     use axum::Json;
     use http::StatusCode;
+    use kab_cluster::client::{connect_plain, install_tls_provider};
     use serde_json::{Value, json};
     use tokio::sync::mpsc;
 
     use super::*;
-    use crate::client::{connect_plain, install_tls_provider};
 
     /// The first write fails, so progress counts as saved only after the second one returns.
     #[tokio::test]

@@ -14,13 +14,13 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use k8s_openapi::api::core::v1::Event;
+use kab_cluster::client::connect;
 use kube::Client;
 use kube::api::Api;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
-use crate::client::connect;
 use crate::defect::{Defect, Defects, has_status};
 use crate::entity::Todo;
 use crate::spans::Spans;

@@ -188,6 +188,7 @@ fn backoff(delivery: &Delivery, attempt: u32) -> Duration {
 
 #[cfg(test)]
 mod tests {
+    use kab_cluster::client::{connect_plain, install_tls_provider};
     use kab_evidence::span::Change;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::TcpListener;
@@ -196,7 +197,6 @@ mod tests {
     use super::super::InformerConfig;
     use super::super::cache::Delta;
     use super::*;
-    use crate::client::{connect_plain, install_tls_provider};
     use crate::entity::Todo;
     use crate::spans::Spans;
     use crate::store::ChangeKind;

@@ -1,5 +1,4 @@
-//! Network clients: for NATS ([`broker`]), the API server ([`client`]) and other apps ([`outbound`]).
+//! Network clients: for NATS ([`broker`]) and other apps ([`outbound`]).
 
 pub mod broker;
-pub mod client;
 pub mod outbound;

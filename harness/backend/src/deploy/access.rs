@@ -9,13 +9,13 @@ use k8s_openapi::api::authorization::v1::{
 };
 use k8s_openapi::api::core::v1::ServiceAccount;
 use k8s_openapi::api::rbac::v1::{ClusterRoleBinding, Role, RoleBinding};
+use kab_cluster::client::{connect, connect_with_token};
 use kube::Client;
 use kube::api::{Api, Patch, PatchParams, PostParams};
 use kube::config::Kubeconfig;
 use serde_json::json;
 
 use super::{DeployError, DeploySpec, MANAGER, apply, delete, poll_until, write_json};
-use crate::client::{connect, connect_with_token};
 use crate::entity::INSTANCE_LABEL;
 
 /// Token lifetime, longer than any run.
@@ -247,7 +247,7 @@ pub(crate) fn kubeconfig(
 ) -> Result<serde_json::Value, DeployError> {
     let admin = Kubeconfig::read_from(path).map_err(|source| {
         let (path, source) = (path.to_owned(), Box::new(source));
-        DeployError::Client(crate::client::ClientError::Kubeconfig { path, source })
+        DeployError::Client(kab_cluster::client::ClientError::Kubeconfig { path, source })
     })?;
     let current = admin.contexts.iter().find(|c| Some(&c.name) == admin.current_context.as_ref());
     let name = current.and_then(|named| Some(&named.context.as_ref()?.cluster));

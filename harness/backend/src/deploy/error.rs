@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use kab_cluster::client::ClientError;
 use kab_lab::process::ProcessError;
 
 use super::TIMEOUT;
-use crate::client::ClientError;
 use crate::root_cause;
 
 /// A system could not be deployed, inspected or removed.

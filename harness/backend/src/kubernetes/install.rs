@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use async_recursion::async_recursion as boxed;
 use kab_apps::gateway::{GatewayConfig, StoreConfig};
 use kab_apps::webhook::WebhookConfig;
+use kab_cluster::client::connect;
 use kab_lab::certificate;
 use kab_lab::process::Supervisor;
 use kab_scenario::model::Admission;
@@ -13,7 +14,6 @@ use kube::Client;
 
 use super::objects::roles;
 use super::{KubernetesSystem, admission, manager, prerequisites};
-use crate::client::connect;
 use crate::defect::Defect;
 use crate::deploy::access::{Rule, grant, grant_namespace_admin, kubeconfig, token};
 use crate::deploy::process::{Processes, Running, start};

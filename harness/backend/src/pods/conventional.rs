@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use kab_apps::gateway::GatewayConfig;
+use kab_cluster::client::connect;
 use kab_evidence::store::StoredEntity;
 use kube::Client;
 use serde_json::json;
@@ -13,7 +14,6 @@ use serde_json::json;
 use super::PodsSpec;
 use super::node_port::{await_open, expose};
 use super::run::{App, labels, run, stop_all};
-use crate::client::connect;
 use crate::conventional::{Database, Endpoints, gateway_config};
 use crate::defect::Defects;
 use crate::deploy::{DeployError, apply_namespace};

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{ResourceQuota, Service};
+use kab_cluster::client::connect;
 use kab_scenario::model::Admission;
 use kube::Client;
 use kube::api::{Api, DynamicObject, ListParams, Patch, PatchParams};
@@ -14,7 +15,6 @@ use serde_json::{Value, json};
 
 use super::node_port::{await_open, expose};
 use super::{KubernetesPods, OPERATOR_NAMESPACE, PodsSpec, health};
-use crate::client::connect;
 use crate::controller::{
     BackendSpec, K8sAsBackend, OPERATOR, OperatorConfig, manifest, pending_rollout,
 };

@@ -16,12 +16,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
+use kab_cluster::client::connect;
 use kab_lab::process::{Child, Deaths, Supervisor};
 use kube::Client;
 use tokio::net::TcpSocket;
 use tokio::task::JoinSet;
 
-use crate::client::connect;
 use crate::deploy::{DeployError, DeploySpec};
 
 mod container;

@@ -4,12 +4,12 @@ use crate::support;
 
 use crate::conformance::{Finding, SuiteConfig, Verdict, run};
 use kab_apps::gateway::remote::{self, RemoteStore};
-use kab_backend::client::connect;
 use kab_backend::store::kubernetes::KubernetesStore;
 use kab_backend::store::{
     Draft, Limitation, Notice, NoticeStore, Position, Revision, Store, StoreError,
 };
 use kab_backend::system::System;
+use kab_cluster::client::connect;
 use kab_evidence::id::OpId;
 use kab_evidence::span::Span;
 use serde_json::json;

@@ -6,9 +6,9 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 
-use kab_backend::client::install_tls_provider;
 use kab_backend::deploy::DeploySpec;
 use kab_backend::pods::PodsSpec;
+use kab_cluster::client::install_tls_provider;
 use kab_lab::assets::Finder;
 use kab_lab::engine::Engine;
 use kab_lab::image::pack;

@@ -45,7 +45,7 @@ struct Cleanup {
 /// Removes the test clusters that no running kab owns. Objects in existing clusters go first, because the
 /// kubeconfig to reach them is in a folder that is removed afterwards.
 async fn remove_leftovers(labs: &Labs, progress: &dyn Progress) -> Result<Cleanup, Failure> {
-    kab_backend::client::install_tls_provider();
+    kab_cluster::client::install_tls_provider();
     let (mut removed, mut failures) = (Vec::new(), Vec::new());
     let forget = |name: &str, why: &dyn Display| {
         format!(

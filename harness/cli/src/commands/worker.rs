@@ -10,7 +10,7 @@ use crate::exit::{Exit, Failure, OrExit};
 /// Takes commands from the TCP address `connect`, or from stdin if it is `None`.
 pub fn run(connect: Option<SocketAddr>) -> Result<Exit, Failure> {
     // TLS needs a crypto provider, and in a pod no other code has installed one.
-    kab_backend::client::install_tls_provider();
+    kab_cluster::client::install_tls_provider();
     block_on(async {
         if let Some(address) = connect {
             return kab_runner::run_pod_worker(address).await.or_exit(Exit::Environment);

@@ -3,8 +3,6 @@
 //! Error statuses, timeouts and broken connections are ordinary responses here, because steps
 //! measure them.
 
-pub mod discovery;
-
 use std::error::Error;
 use std::time::Duration;
 
@@ -32,9 +30,9 @@ const EXCERPT: usize = 300;
 #[derive(Debug, thiserror::Error)]
 pub enum RequestError {
     #[error(transparent)]
-    Client(#[from] kab_backend::client::ClientError),
+    Client(#[from] kab_cluster::client::ClientError),
     #[error("cannot create a client for {url}: {source}")]
-    Plain { url: String, source: kab_route::RouteError },
+    Plain { url: String, source: kab_cluster::route::RouteError },
     #[error("invalid request {method} {path}: {source}; check the path and the headers")]
     Invalid { method: String, path: String, source: http::Error },
     #[error("{url:?} is not a URL: {source}")]
@@ -45,7 +43,7 @@ pub enum RequestError {
 pub fn plain(url: &str) -> Result<Client, RequestError> {
     let uri: Uri =
         url.parse().map_err(|source| RequestError::Url { url: url.to_owned(), source })?;
-    let client = kab_backend::client::connect_plain(uri);
+    let client = kab_cluster::client::connect_plain(uri);
     client.map_err(|source| RequestError::Plain { url: url.to_owned(), source })
 }
 
@@ -302,7 +300,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_failed_connect_is_unavailable_and_a_disconnect_is_indeterminate() {
-        kab_backend::client::install_tls_provider();
+        kab_cluster::client::install_tls_provider();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let client = plain(&format!("http://{address}")).unwrap();

@@ -9,10 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::Uri;
-use kab_backend::client::{ClientError, config, connect};
 use kab_backend::deploy::access::client_of;
 use kab_backend::root_cause;
-use kab_route::Route;
+use kab_cluster::client::{ClientError, config, connect};
+use kab_cluster::route::Route;
 use kube::Client;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsConnector;
@@ -97,7 +97,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_refusing_proxy_is_a_fault_but_a_refusing_server_is_not() {
-        kab_backend::client::install_tls_provider();
+        kab_cluster::client::install_tls_provider();
         let closed = tokio::net::TcpSocket::new_v4().unwrap();
         closed.bind(([127, 0, 0, 1], 0).into()).unwrap();
         let url =

@@ -7,10 +7,11 @@ use std::path::PathBuf;
 
 use k8s_openapi::api::core::v1::{Namespace, Node};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kab_backend::client::{config, connect};
 use kab_backend::deploy::{DeployError, write_json};
 use kab_backend::entity::CRD_NAME;
 use kab_backend::sweep::is_owned_by_kab;
+use kab_cluster::client::{config, connect};
+use kab_cluster::kubeconfig::select;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::record::Conditions;
 use kab_lab::local::host;
@@ -19,12 +20,11 @@ use kab_scenario::model::{Entity, Spec};
 use kab_scenario::plan::Cell;
 use kube::Client;
 use kube::api::{Api, ListParams};
-use kube::config::{Config, Kubeconfig};
+use kube::config::Config;
 
 use crate::cluster::ApiOnlyCluster;
 use crate::environment::CellContext;
 use crate::environment::cleanup::{await_controllers, has_controllers};
-use crate::environment::kubeconfig::resolve;
 use crate::environment::permissions;
 use crate::error::CellError;
 use crate::error::ExistingClusterError;
@@ -45,8 +45,7 @@ pub async fn existing(
     let (progress, spec) = (cx.progress, &planned.spec);
     let context = spec.cluster.context.as_deref().unwrap_or_default();
     let kubeconfig = dir.path().join("kubeconfig");
-    let own = Kubeconfig::read().map_err(|e| ExistingClusterError::Kubeconfig(Box::new(e)))?;
-    write_json(&kubeconfig, &resolve(own, context)?)?;
+    write_json(&kubeconfig, &select(context).map_err(ExistingClusterError::from)?)?;
     let client = connect(&kubeconfig).await?;
     let server = config(&kubeconfig).await?.cluster_url;
     progress.status(&format!(
@@ -146,7 +145,7 @@ fn mismatch(installed: &CustomResourceDefinition, entity: &Entity) -> Option<&'s
 /// Returns this machine's address on the route to the nodes, or else to the API server. Behind NAT
 /// or a firewall there is no route back, so deploying a webhook includes a test call.
 async fn host_address(client: &Client, config: &Config) -> Option<IpAddr> {
-    let name = kab_route::host(&config.cluster_url);
+    let name = kab_cluster::route::host(&config.cluster_url);
     let mut server: Vec<IpAddr> = name.parse().into_iter().collect();
     // With a proxy, only the proxy resolves the name.
     if server.is_empty() && config.proxy_url.is_none() {

@@ -5,16 +5,15 @@ use std::path::Path;
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::{Namespace, ServiceAccount};
-use kab_backend::client::{ClientError, config, connect};
 use kab_backend::controller::MANAGED_SELECTOR;
 use kab_backend::deploy::{DeployError, LAB_LABEL};
 use kab_backend::root_cause;
 use kab_backend::sweep::sweep;
+use kab_cluster::client::{ClientError, config, connect};
+use kab_cluster::discovery::discover;
 use kab_lab::progress::Progress;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, PostParams};
 use kube::{Client, ResourceExt};
-
-use crate::api::discovery::discover;
 
 const CLEANUP_TIMEOUT: Duration = Duration::from_secs(1800);
 

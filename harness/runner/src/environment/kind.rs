@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use k8s_openapi::api::core::v1::Pod;
-use kab_backend::client::connect;
 use kab_backend::deploy::DeployError;
+use kab_cluster::client::connect;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::record::Conditions;
 use kab_lab::assets::Release;

@@ -6,7 +6,6 @@ mod api_only;
 pub mod binaries;
 pub mod cleanup;
 pub mod kind;
-mod kubeconfig;
 mod permissions;
 pub mod requirements;
 

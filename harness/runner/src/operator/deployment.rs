@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::Deployment;
-use kab_backend::client::connect;
 use kab_backend::pods::describe_unready;
+use kab_cluster::client::connect;
 use kube::Client;
 use kube::api::Api;
 use kube::runtime::wait::await_condition;

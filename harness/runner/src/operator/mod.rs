@@ -14,8 +14,8 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use kab_backend::client::connect;
 use kab_backend::deploy::access::write_kubeconfig;
+use kab_cluster::client::connect;
 use kab_evidence::clock::Mono;
 use kab_lab::process::{Child, ChildSpec, ProcessError};
 use kab_scenario::model::{Apply, Entity, Manifest, Operator, Outline, ProcessKind, Spec};
@@ -53,7 +53,7 @@ pub enum OperatorError {
     #[error(transparent)]
     Account(#[from] kab_backend::deploy::DeployError),
     #[error(transparent)]
-    Client(#[from] kab_backend::client::ClientError),
+    Client(#[from] kab_cluster::client::ClientError),
     #[error(transparent)]
     Process(#[from] ProcessError),
     #[error(

@@ -3,8 +3,8 @@
 //! a mistake in the setup.
 
 use futures::future::join_all;
-use kab_backend::client::connect;
 use kab_backend::pods::describe_unready;
+use kab_cluster::client::connect;
 use kab_evidence::oplog::OpKind;
 use kab_lab::process::{Child, TAIL_LINES, log_tail};
 use kab_scenario::model::{Operator, Payload, Resource, Spec, Verb};

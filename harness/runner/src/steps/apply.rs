@@ -5,9 +5,9 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
-use kab_backend::client::connect;
 use kab_backend::deploy::labelled;
 use kab_backend::sweep::is_owned_by_kab;
+use kab_cluster::client::connect;
 use kab_evidence::attempt::{AttemptRecord, Class};
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;

@@ -255,7 +255,7 @@ pub enum StepError {
     #[error(transparent)]
     Watch(#[from] kab_watch::WatchError),
     #[error(transparent)]
-    Account(#[from] kab_backend::client::ClientError),
+    Account(#[from] kab_cluster::client::ClientError),
     /// An HTTP request or its client could not be built.
     #[error(transparent)]
     Ask(#[from] crate::api::RequestError),

@@ -7,12 +7,12 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
-use kab_backend::client::{config, connect};
 use kab_backend::conventional::Endpoints;
 use kab_backend::conventional::broker::Feed;
 use kab_backend::deploy::DeployError;
 use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_backend::peer::peer;
+use kab_cluster::client::{config, connect};
 use kab_evidence::results::SubscribeResults;
 use kab_lab::kind::Kind;
 use kab_load::Subscriber;

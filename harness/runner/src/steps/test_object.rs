@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use kab_backend::client::connect;
+use kab_cluster::client::connect;
 use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
 use kab_evidence::oplog::OpKind;

@@ -4,7 +4,7 @@
 use std::future::pending;
 use std::time::Duration;
 
-use kab_backend::client::connect;
+use kab_cluster::client::connect;
 use kab_evidence::results::WaitResults;
 use kab_load::payload::prefix;
 use kab_scenario::condition::Condition as When;

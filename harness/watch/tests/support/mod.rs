@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use kab_backend::client::{connect, install_tls_provider};
+use kab_cluster::client::{connect, install_tls_provider};
 use kab_evidence::clock::Mono;
 use kab_evidence::folder::{CellFolder, RunFolder};
 use kab_evidence::id::{OP_ANNOTATION, OpId};

@@ -1,5 +1,6 @@
 //! Tests, with a real API server, how a pass handles changes between its read and its write.
 
+use kab_cluster::client::{connect, install_tls_provider};
 use kab_lab::assets::Finder;
 use kab_lab::local::{Local, LocalSpec};
 use kab_lab::process::Supervisor;
@@ -9,7 +10,6 @@ use kube::runtime::events::{Recorder, Reporter};
 use kube::runtime::reflector;
 
 use super::*;
-use crate::client::{connect, install_tls_provider};
 use crate::controller::OperatorConfig;
 use crate::controller::names::Names;
 

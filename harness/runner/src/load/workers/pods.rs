@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
 use futures::stream::{self, StreamExt};
-use kab_backend::client::connect;
 use kab_backend::deploy::{DeployError, apply};
+use kab_cluster::client::connect;
 use kab_lab::kind::Kind;
 use kab_load::payload::resource_name;
 use kube::api::{Api, DeleteParams};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use http::{Request, StatusCode};
 use http_body_util::BodyExt;
-use kab_backend::client::connect;
+use kab_cluster::client::connect;
 use kab_evidence::clock::Mono;
 use kube::client::Body;
 

@@ -3,12 +3,12 @@
 //!
 //! A fixture is an object that kab creates for the probes to address.
 
+use kab_cluster::discovery::ServedResource;
 use kab_scenario::model::{AccessRequest, includes_resource};
 use serde_json::{Value, json};
 
 use super::impersonation;
 use super::probe::{Attributes, CLUSTER, FIXTURE_NAME, Probe};
-use crate::api::discovery::ServedResource;
 use crate::steps::StepError;
 
 const DRY_RUN: &str = "dryRun=All";

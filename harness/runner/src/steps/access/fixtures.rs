@@ -6,13 +6,13 @@ use base64::prelude::BASE64_STANDARD;
 use http::Request;
 use kab_backend::deploy::labelled;
 use kab_backend::entity;
+use kab_cluster::discovery::ServedResource;
 use kab_scenario::model::Outline;
 use kube::Client;
 use serde_json::{Value, json};
 
 use super::evaluate::Marker;
 use super::probe::{CLUSTER, FIXTURE_NAME};
-use crate::api::discovery::ServedResource;
 use crate::steps::StepError;
 use crate::steps::apply::{ApplyError, is_foreign};
 

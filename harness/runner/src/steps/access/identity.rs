@@ -4,8 +4,8 @@ use std::path::Path;
 
 use http::Request;
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
-use kab_backend::client::connect;
 use kab_backend::deploy::access::client_of;
+use kab_cluster::client::connect;
 use kab_scenario::model::Subject;
 use kube::Client;
 

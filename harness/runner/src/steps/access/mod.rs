@@ -19,6 +19,7 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
+use kab_cluster::discovery::discover;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::AccessResults;
 use kab_scenario::model::{Access, Permission, Subject, fill_placeholders};
@@ -28,7 +29,6 @@ use serde_json::Value;
 
 use super::StepError;
 use super::request::map_strings;
-use crate::api::discovery::discover;
 use crate::api::{HttpRequest, send};
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
@@ -90,7 +90,7 @@ pub async fn run(
 ) -> Result<AccessResults, StepError> {
     let step = &with_placeholders_filled(step, system, workload).await;
     let admin = cluster.admin()?.to_owned();
-    let client = kab_backend::client::connect(&admin).await?;
+    let client = kab_cluster::client::connect(&admin).await?;
     let apis = discover(&client).await;
     let apis = apis.map_err(StepError::api("reading the API server's resources"))?;
     for group in &apis.unavailable {

@@ -10,8 +10,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use kab_backend::client::connect;
 use kab_backend::deploy::access::write_kubeconfig;
+use kab_cluster::client::connect;
 use kab_evidence::clock::Mono;
 use kab_scenario::model::RoleTest;
 use kube::Client;

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
-use kab_backend::client::connect;
 use kab_backend::entity::{API_VERSION, KIND, PLURAL};
+use kab_cluster::client::connect;
 use kab_evidence::attempt::Class;
 use kab_scenario::model::{Contend, Counter, Outline, Strategy};
 use kube::Client;

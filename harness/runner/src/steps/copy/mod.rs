@@ -8,8 +8,8 @@ mod through_api;
 
 use std::time::Duration;
 
-use kab_backend::client::connect;
 use kab_backend::deploy::labelled;
+use kab_cluster::client::connect;
 use kab_evidence::clock::Mono;
 use kab_evidence::results::CopyResults;
 use kab_lab::local::{LabError, Local};

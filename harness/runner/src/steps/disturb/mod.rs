@@ -29,7 +29,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
-use kab_backend::client::{connect, connect_anonymously};
+use kab_cluster::client::{connect, connect_anonymously};
 use kab_evidence::clock::Mono;
 use kab_evidence::results::DisturbResults;
 use kab_scenario::condition::Condition;

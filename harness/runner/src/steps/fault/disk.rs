@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use kab_backend::client::connect;
+use kab_cluster::client::connect;
+use kab_cluster::discovery::discover;
 use kab_evidence::event::EventKind;
 use kab_lab::disk::Disk;
 use kab_lab::kind::Kind;
@@ -14,7 +15,6 @@ use tokio::task::block_in_place;
 
 use super::Injector;
 use super::error::FaultError;
-use crate::api::discovery::discover;
 use crate::steps::StepError;
 
 /// Time limit for recovery. The kubelet's crash-loop backoff alone can take five minutes.

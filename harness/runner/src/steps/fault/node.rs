@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::Pod;
-use kab_backend::client::connect;
 use kab_backend::sweep::cordon;
 use kab_backend::system::Deployed;
+use kab_cluster::client::connect;
 use kab_lab::container::Action;
 use kab_lab::kind::{Kind, KindError};
 use kab_lab::local::{LinkState, Local};

@@ -5,8 +5,8 @@ use std::cell::{Cell, RefCell};
 use std::path::Path;
 use std::time::Duration;
 
-use kab_backend::client::{connect, connect_at};
 use kab_backend::system::Deployed;
+use kab_cluster::client::{connect, connect_at};
 use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;

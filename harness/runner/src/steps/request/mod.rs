@@ -8,7 +8,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt};
-use kab_backend::client::{connect, connect_anonymously, connect_at};
+use kab_cluster::client::{connect, connect_anonymously, connect_at};
 use kab_evidence::attempt::{AttemptRecord, Selected};
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;

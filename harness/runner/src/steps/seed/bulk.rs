@@ -3,9 +3,9 @@
 //! The first Todo went through the gateway. The others get the names and contents that the gateway
 //! would have received, so later steps can use them as keys.
 
-use kab_backend::client::connect;
 use kab_backend::deploy::DeployError;
 use kab_backend::entity::{GROUP, PLURAL, VERSION};
+use kab_cluster::client::connect;
 use kab_evidence::id::{OP_ANNOTATION, OpId};
 use kab_lab::cgroup;
 use kab_lab::local::{LabError, Local};

@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use http::Uri;
 use ipnet::IpNet;
 
-use crate::host;
+use crate::route::host;
 
 /// The URL of the proxy for `server`, if its kubeconfig names none. `variable` reads the environment.
 pub fn proxy_from_environment(

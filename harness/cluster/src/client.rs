@@ -8,11 +8,12 @@ use std::path::{Path, PathBuf};
 use async_recursion::async_recursion as boxed;
 use http::Uri;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
-use kab_route::{Route, RouteError};
 use kube::Client;
 use kube::client::{Body, ConfigExt};
 use kube::config::{AuthInfo, Config, KubeConfigOptions, Kubeconfig};
 use tower::{BoxError, Layer, ServiceExt, util::option_layer};
+
+use crate::route::{Route, RouteError};
 
 /// Failed to create a client.
 #[derive(Debug, thiserror::Error)]
@@ -115,8 +116,8 @@ pub async fn config_of(name: &Path, text: &str) -> Result<Config, ClientError> {
 }
 
 /// Resolves the current context, with a proxy only if `proxy-url` sets one. kube would also apply
-/// `HTTPS_PROXY` to kab's own clusters. For a user's cluster, the runner writes that proxy into its
-/// copy of the kubeconfig.
+/// `HTTPS_PROXY` to kab's own clusters. For a user's cluster, [`crate::kubeconfig`] writes that proxy
+/// into its copy of the kubeconfig.
 async fn current_context(kubeconfig: Kubeconfig) -> Result<Config, kube::config::KubeconfigError> {
     let clusters = kubeconfig.clusters.iter().filter_map(|named| named.cluster.as_ref());
     let proxies: Vec<Uri> =

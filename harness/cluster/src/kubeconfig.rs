@@ -2,23 +2,41 @@
 //! applications get their settings. Rejects each setting that one of them would ignore.
 
 use http::Uri;
-use kab_route::proxy_from_environment;
-use kube::config::{AuthInfo, Cluster, Kubeconfig};
+use kube::config::{AuthInfo, Cluster, Kubeconfig, KubeconfigError};
 
-use crate::error::ExistingClusterError;
+use crate::proxy::proxy_from_environment;
+
+/// The user's kubeconfig has no usable context of the given name.
+#[derive(Debug, thiserror::Error)]
+pub enum ContextError {
+    #[error("reading your kubeconfig: {0}; is KUBECONFIG right?")]
+    Kubeconfig(Box<KubeconfigError>),
+    #[error(
+        "your kubeconfig has no context {name:?}; it has {}. Is KUBECONFIG right?",
+        if there.is_empty() { "none".to_owned() } else { there.join(", ") }
+    )]
+    NoContext { name: String, there: Vec<String> },
+    #[error("cannot use context {context:?} of your kubeconfig: {why}")]
+    Setting { context: String, why: &'static str },
+}
+
+/// Reads the user's kubeconfig from `KUBECONFIG` or `~/.kube/config`, and reduces it to `context`.
+pub fn select(context: &str) -> Result<Kubeconfig, ContextError> {
+    resolve(Kubeconfig::read().map_err(|error| ContextError::Kubeconfig(Box::new(error)))?, context)
+}
 
 /// Returns `context` with its cluster and user, and with the proxy of the environment.
-pub fn resolve(mut all: Kubeconfig, context: &str) -> Result<Kubeconfig, ExistingClusterError> {
+fn resolve(mut all: Kubeconfig, context: &str) -> Result<Kubeconfig, ContextError> {
     let there = all.contexts.iter().map(|context| context.name.clone()).collect();
     all.contexts.retain(|named| named.name == context);
     let Some(found) = all.contexts.first().and_then(|named| named.context.clone()) else {
-        return Err(ExistingClusterError::NoContext { name: context.to_owned(), there });
+        return Err(ContextError::NoContext { name: context.to_owned(), there });
     };
     all.clusters.retain(|cluster| cluster.name == found.cluster);
     all.auth_infos.retain(|user| Some(&user.name) == found.user.as_ref());
     all.current_context = Some(context.to_owned());
 
-    let unusable = |why| ExistingClusterError::Setting { context: context.to_owned(), why };
+    let unusable = |why| ContextError::Setting { context: context.to_owned(), why };
     let cluster = all.clusters.first_mut().and_then(|named| named.cluster.as_mut());
     let cluster = cluster.ok_or("its cluster is not in `clusters`; correct the name");
     cluster.and_then(resolve_cluster).map_err(unusable)?;

@@ -1,9 +1,7 @@
 //! Derives the proxy and TLS settings for an API server from a kubeconfig, as kubectl does.
 //!
-//! All of kab's clients use this crate, so that none bypasses a proxy or verifies a different
+//! All of kab's clients use this module, so that none bypasses a proxy or verifies a different
 //! server name.
-
-mod environment;
 
 use std::time::Duration;
 
@@ -23,8 +21,6 @@ use rustls::pki_types::ServerName;
 use tokio::net::TcpStream;
 use tower::util::BoxCloneSyncService;
 use tower::{BoxError, ServiceExt};
-
-pub use environment::proxy_from_environment;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 

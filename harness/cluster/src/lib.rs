@@ -1,0 +1,14 @@
+//! Access to a Kubernetes cluster, for all of kab's clients.
+//!
+//! | module | responsibility |
+//! |---|---|
+//! | [`kubeconfig`] | selects one context of the user's kubeconfig |
+//! | [`route`] | the proxy and TLS settings of that context |
+//! | [`client`] | the `kube::Client` |
+//! | [`discovery`] | the resources that the API server serves |
+
+pub mod client;
+pub mod discovery;
+pub mod kubeconfig;
+mod proxy;
+pub mod route;

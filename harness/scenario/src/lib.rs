@@ -33,6 +33,7 @@ pub use load::{Loaded, load, load_text, parse_yaml};
 pub use model::schema::{self, schema};
 pub use model::steps::{measured, results};
 pub use model::{cost, unit};
+pub use parse::objects::{ObjectInFile, read_objects};
 pub use parse::read::{read, read_manifests};
 pub use parse::{catalogue, renamed};
 pub use plan::aggregation::{aggregates, needs_aggregation};

@@ -282,6 +282,93 @@ fn one_of_several_crds_is_selected_by_its_name() {
 }
 
 #[test]
+fn long_names_of_crds_are_listed_whole() {
+    let name = "carts.a-very-long-name-of-a-department.shop.example.com";
+    let message = drafted(&TWO.replace("carts.shop.example.com", name), None).unwrap_err();
+    assert!(message.contains(&format!("`{name}`, `regions")), "{message}");
+}
+
+#[test]
+fn data_beside_spec_counts_as_content() {
+    let with = |properties: &str| {
+        let schema = format!("openAPIV3Schema: {{ type: object, properties: {{ {properties} }} }}");
+        let crds = TWO.replace("openAPIV3Schema: { type: object }", &schema);
+        drafted(&crds, Some("Cart")).unwrap().keeps_content
+    };
+    assert!(with("results: { type: array, items: { type: string } }"));
+    assert!(!with("spec: { type: object }, kind: { type: string }"));
+}
+
+#[test]
+fn a_placeholder_for_the_ca_bundle_is_rejected_before_a_run() {
+    let with = |bundle: &str| {
+        let webhook = format!("Webhook, webhook: {{ clientConfig: {{ caBundle: '{bundle}' }} }}");
+        let set = format!("entity.manifest.spec.conversion={{ strategy: {webhook} }}");
+        (drafted(&TWO.replace("Webhook", &webhook), Some("Region")), load("own-crd", &[set]))
+    };
+    let (draft, loaded) = with("{{caBundle}}");
+    assert!(draft.unwrap_err().contains("`caBundle` is not base64"));
+    assert!(loaded.unwrap_err().render(Style::Plain).contains("`caBundle` is not base64"));
+    let (draft, loaded) = with("Cg==");
+    assert!(draft.is_ok() && loaded.is_ok());
+}
+
+#[test]
+fn a_fault_can_name_a_server_as_cluster_does() {
+    let step = "steps.stored={name: stored, fault: {restart: controllerManager}}";
+    let loaded = own_crd(&[
+        step,
+        "cluster.controllerManager={}",
+        "claims=[{id: a, statement: A., confirmed: run.valid, refuted: '!run.valid'}]",
+    ]);
+    let process = loaded.scenario.spec.steps.iter().find_map(|step| match &step.verb {
+        Verb::Fault(fault) => fault.process(),
+        _ => None,
+    });
+    assert_eq!(process, Some("kube-controller-manager"));
+}
+
+#[test]
+fn a_remedy_can_name_a_corrected_crd_in_a_file_or_folder() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::create_dir(folder.path().join("fixed")).unwrap();
+    fs::write(folder.path().join("order.yaml"), ORDER).unwrap();
+    fs::write(folder.path().join("fixed/order.yaml"), ORDER.replace("Namespaced", "Cluster"))
+        .unwrap();
+    let path = folder.path().join("small.yaml");
+    for name in ["fixed/order.yaml", "fixed"] {
+        let remedy = format!(
+            "  remedies: [{{ name: fixed, what: W., cost: C., managed: true, set: {{ entity.manifest: {name} }} }}]\n"
+        );
+        fs::write(&path, format!("{SMALL}{remedy}")).unwrap();
+        let loaded = load(path.to_str().unwrap(), &[]).unwrap();
+        // The stored text has both CRDs.
+        let stored = load_text("scenario.yaml", loaded.text, None, &[]).unwrap();
+        let cells = Plan::new(&stored, 1).unwrap().cells;
+        let scopes =
+            cells.iter().map(|cell| cell.spec.entity.as_ref().unwrap().outline().namespaced);
+        assert_eq!(scopes.collect::<Vec<_>>(), [true, false]);
+    }
+}
+
+#[test]
+fn a_file_name_with_an_anchor_is_embedded_at_each_alias() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("order.yaml"), ORDER).unwrap();
+    let step = "    - { name: again, apply: { manifests: [*crd] } }\n  claims:";
+    let text = SMALL.replace("manifest: ", "manifest: &crd ").replace("  claims:", step);
+    let path = folder.path().join("small.yaml");
+    fs::write(&path, text).unwrap();
+    let loaded = load(path.to_str().unwrap(), &[]).unwrap();
+    let Verb::Apply(apply) = &loaded.scenario.spec.steps[1].verb else { panic!() };
+    assert_eq!(apply.manifests[0].metadata.name, "orders.shop.example.com");
+    assert_eq!(
+        load_text("scenario.yaml", loaded.text, None, &[]).unwrap().scenario,
+        loaded.scenario
+    );
+}
+
+#[test]
 fn a_drafted_scenario_is_valid_and_small() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("crds.yaml"), TWO).unwrap();
@@ -426,6 +513,9 @@ fn rates_are_replayed_from_tables_as_people_save_them() {
     assert!(message.contains("select the rate with `column`"), "{message}");
     let message = replayed(tool, ", column: Request/s").unwrap_err();
     assert!(message.contains("did you mean `Requests/s`?"), "{message}");
+    let per_minute = "time,rate\n0,120 req/min\n60,60 req/min\n";
+    assert_eq!(replayed(per_minute, ", per: 1m").unwrap()[0], seconds("0us", 2.0));
+    assert!(replayed(per_minute, ", per: 1h").unwrap_err().contains("contradicts `per`"));
     let message = replayed("time,rate\nnoon,1\n", "").unwrap_err();
     assert!(message.contains("`noon` is not a time"), "{message}");
 }

@@ -12,6 +12,7 @@ mod guide;
 mod kept;
 mod measurements;
 mod messages;
+mod objects;
 mod parameters;
 mod plan;
 mod rates;

@@ -55,6 +55,10 @@ fn each_form_gives_the_points_of_the_clean_file() {
         "date,time,rate\n2025-05-06,23:59,7.5\n2025-05-07,00:00,2100\n",
         "time,rate\n23:59:00,7.5\n00:00:00,2100\n",
         "time,rate\n45783.9993055556,7.5\n45784,2100\n",
+        "\"Time\",\"requests\"\n0,7.5 req/s\n60,2.1K req/s\n",
+        "0;7,5 rps\n60;2,1 K rps\n",
+        "time,rate\n0,450 ops/min\n60,126k ops/min\n",
+        "time,rate\n0,7.5\n60,0.0021 Mil\n",
         "time,rate\n45000,7.5\n45060,2100\n",
         "time,rate\n1746575940000,7.5\n1746576000000,2100\n",
     ] {
@@ -73,6 +77,10 @@ fn an_unreadable_or_ambiguous_row_is_an_error() {
         ("time,rate\n0,7\n#####,8\n", 3, "is not a time"),
         ("time,rate\n0,7\n,8\n", 3, "has no time"),
         ("time,rate\n0,7\n60,8\n30,9\n", 4, "not later"),
+        ("time,rate\n0,7 MB/s\n60,8 MB/s\n", 2, "`7 MB/s` is not a number"),
+        ("time,rate\n0,7 ms\n60,8 ms\n", 2, "`7 ms` is not a number"),
+        ("time,rate\n0,7 req/s\n60,8 req/min\n", 3, "different units"),
+        ("time,rate\n0,7 req/s\n60,2,100 req/s\n", 3, "more columns than the header"),
         ("time,rate\n", 1, "no column with rates"),
         ("rate\n7\n8\n", 1, "no table"),
     ] {

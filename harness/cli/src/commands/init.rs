@@ -1,10 +1,14 @@
 //! `kab init`: writes a first scenario for the user's CRD or operator project.
 
 use std::ffi::OsStr;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use kab_scenario::init::{Draft, OperatorOptions, draft, has_definition, objects};
+use kab_scenario::init::{
+    Draft, OperatorOptions, Sample, draft, has_definition, is_kustomization, kustomized,
+};
+use kab_scenario::{ObjectInFile, Problems, read_objects};
 use serde_json::Value;
 
 use super::{print, print_problems, problem_style};
@@ -27,8 +31,8 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
         args.name.as_deref(),
         None,
         "",
-        None,
-        &samples,
+        args.operator.is_some().then(OperatorOptions::default).as_ref(),
+        &[],
     );
     let Ok(Draft { name, .. }) = first.inspect_err(print_problems) else { return Ok(Exit::Usage) };
     let file = args.out.clone().unwrap_or_else(|| PathBuf::from(format!("{name}.yaml")));
@@ -39,16 +43,20 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
         )));
     }
     let draft = draft_scenario(args, text, &manifest, &file, &samples).or_exit(Exit::Usage)?;
-    if let Some(sample) = args.sample.as_ref().filter(|_| !draft.from_sample) {
+    if let Some(sample) = args.sample.as_ref().filter(|_| draft.sample.is_none()) {
         return Err(Failure::usage(format!(
             "{} has no object of the CRD `{name}`; check its `apiVersion` and `kind`",
             sample.display()
         )));
     }
     std::fs::write(&file, &draft.text).or_exit(Exit::Environment)?;
-    if !draft.has_spec {
+    if let Some(sample) = &draft.sample {
+        describe_sample(sample);
+    }
+    if !draft.keeps_content {
         anstream::eprintln!(
-            "the CRD defines no field of `spec`: an API server would store objects without one"
+            "the CRD's schema defines no fields for data, so an API server drops whatever you write \
+             into `spec`; the template has only metadata"
         );
     }
     if args.operator.is_some() && !draft.changes_spec {
@@ -69,6 +77,27 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
     Ok(Exit::AsExpected)
 }
 
+fn describe_sample(sample: &Sample) {
+    let Sample { file, name, credentials, finalizers, .. } = sample;
+    match name {
+        Some(name) => anstream::eprintln!("the template is a copy of `{name}` in {file}"),
+        None => anstream::eprintln!("the template is a copy of the object in {file}"),
+    }
+    for field in credentials {
+        anstream::eprintln!(
+            "`{field}` looks like a credential, and each run stores the scenario; if the value is \
+             real, replace it"
+        );
+    }
+    if !finalizers.is_empty() {
+        anstream::eprintln!(
+            "the template leaves out the sample's finalizers ({}), because objects cannot be deleted \
+             unless a controller removes them",
+            finalizers.join(", ")
+        );
+    }
+}
+
 /// Generates a scenario for a Kubebuilder project without writing it. Returns its text, and the path against
 /// which its relative paths resolve.
 pub fn scenario_for_project(folder: &Path) -> anyhow::Result<(String, PathBuf)> {
@@ -79,33 +108,39 @@ pub fn scenario_for_project(folder: &Path) -> anyhow::Result<(String, PathBuf)> 
             folder.display()
         );
     }
+    if operator_binary(folder).is_none() {
+        anyhow::bail!("{}, and name the new scenario instead", no_binary(folder));
+    }
     let args = Init { file: folder.to_owned(), ..Init::default() };
     let (samples, args) = (samples(&args)?, resolve_folder(&args)?);
     let (text, file) = (read(&args.file)?, folder.join("operator.yaml"));
     Ok((draft_scenario(&args, text, &args.file, &file, &samples)?.text, file))
 }
 
+/// Reads the file with the CRD, or builds it with kustomize.
 fn read(file: &Path) -> anyhow::Result<String> {
-    kab_scenario::read_manifests(file).map_err(unreadable)
+    let built = kustomized(file).map(|built| built.map(|source| source.text().to_owned()));
+    let text = built.unwrap_or_else(|| kab_scenario::read_manifests(file));
+    text.map_err(|problem| rendered(&problem.into()))
 }
 
-fn read_objects(file: &Path) -> anyhow::Result<Vec<Value>> {
-    objects(&file.display().to_string(), read(file)?)
-        .map_err(|problems| anyhow::anyhow!("{}", problems.render(problem_style())))
+/// Returns the objects in `--sample`, or else the samples of a project. If a folder has valid and
+/// invalid files, the invalid ones are skipped.
+fn samples(args: &Init) -> anyhow::Result<Vec<ObjectInFile>> {
+    let Some(path) = &args.sample else { return Ok(valid_files(&args.file.join(SAMPLES))) };
+    read_objects(path).or_else(|problems| {
+        let found = valid_files(path);
+        if found.is_empty() { Err(rendered(&problems)) } else { Ok(found) }
+    })
 }
 
-/// Returns the objects in `--sample`, or else the samples of a project. In a folder, files that are not
-/// YAML are skipped.
-fn samples(args: &Init) -> anyhow::Result<Vec<Value>> {
-    let folder = match &args.sample {
-        Some(file) if !file.is_dir() => return read_objects(file),
-        Some(folder) => folder.clone(),
-        None => args.file.join(SAMPLES),
-    };
+/// Returns the objects in the valid files of `folder`, without running kustomize.
+fn valid_files(folder: &Path) -> Vec<ObjectInFile> {
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
     let mut files: Vec<_> = entries.map(|entry| entry.path()).collect();
+    files.retain(|file| file.is_file() && !is_kustomization(file));
     files.sort();
-    Ok(files.iter().flat_map(|file| read_objects(file).unwrap_or_default()).collect())
+    files.iter().flat_map(|file| read_objects(file).unwrap_or_default()).collect()
 }
 
 /// Generates the scenario that will be written to `file`. `text` is the content of the CRD file `manifest`.
@@ -114,7 +149,7 @@ fn draft_scenario(
     text: String,
     manifest: &Path,
     file: &Path,
-    samples: &[Value],
+    samples: &[ObjectInFile],
 ) -> anyhow::Result<Draft> {
     let words = |command: &String| {
         shlex::split(command).filter(|words| !words.is_empty()).with_context(|| {
@@ -130,8 +165,24 @@ fn draft_scenario(
     let scenario_name =
         file.file_stem().and_then(OsStr::to_str).filter(|name| is_scenario_name(name));
     let manifest = relative(manifest, file);
-    let draft = draft(&source, text, name, scenario_name, &manifest, operator.as_ref(), samples);
-    draft.map_err(|problems| anyhow::anyhow!("{problems}"))
+    let with = |samples| {
+        draft(&source, text.clone(), name, scenario_name, &manifest, operator.as_ref(), samples)
+            .map_err(|problems| rendered(&problems))
+    };
+    let draft = with(samples)?;
+    let Some(Sample { file, mismatches, .. }) =
+        draft.sample.as_ref().filter(|sample| !sample.mismatches.is_empty())
+    else {
+        return Ok(draft);
+    };
+    let problem = format!("the sample in {file} does not match the CRD: {}", mismatches.join("; "));
+    if args.sample.is_some() {
+        anyhow::bail!(
+            "{problem}; correct it, or omit `--sample` to get a template from the schema"
+        );
+    }
+    anstream::eprintln!("{problem}; kab makes the template from the schema instead");
+    with(&[])
 }
 
 fn is_scenario_name(name: &str) -> bool {
@@ -160,9 +211,21 @@ fn resolve_folder(args: &Init) -> anyhow::Result<Init> {
     if !folder.is_dir() {
         return Ok(args);
     }
+    let builds_crds = || {
+        let built = kustomized(folder).and_then(Result::ok);
+        built.is_some_and(|source| has_definition(source.text().to_owned(), None))
+    };
+    if !is_project && builds_crds() {
+        return Ok(args);
+    }
     let crds = if is_project { folder.join(CRDS) } else { folder.clone() };
     let mut files: Vec<PathBuf> = std::fs::read_dir(&crds)
-        .with_context(|| format!("cannot read {}; run `make manifests` first", crds.display()))?
+        .map_err(|why| match why.kind() {
+            ErrorKind::NotFound => {
+                anyhow::anyhow!("{} does not exist; run `make manifests` first", crds.display())
+            }
+            _ => anyhow::anyhow!("cannot read {}: {why}", crds.display()),
+        })?
         .filter_map(|entry| Some(entry.ok()?.path()))
         .filter(|file| {
             let text = kab_scenario::read_manifests(file).unwrap_or_default();
@@ -183,7 +246,11 @@ fn resolve_folder(args: &Init) -> anyhow::Result<Init> {
     let names: Vec<_> = files.iter().map(|file| file.display().to_string()).collect();
     args.file = match &files[..] {
         [file] => file.clone(),
-        [] => anyhow::bail!("no file in {} has the CRD; name the file", crds.display()),
+        [] => {
+            // The CRD may be in a file that cannot be read, such as a Helm template.
+            read_objects(&crds).map_err(|problems| rendered(&problems))?;
+            anyhow::bail!("no file in {} has the CRD; name the file", crds.display())
+        }
         _ if is_project => anyhow::bail!(
             "the project has several CRDs; select one with `kab init {} --name KIND`: {}",
             folder.display(),
@@ -192,25 +259,64 @@ fn resolve_folder(args: &Init) -> anyhow::Result<Init> {
         _ => anyhow::bail!("several files have CRDs; name one of them: {}", names.join(", ")),
     };
     if is_project && args.operator.is_none() {
-        let manager = folder.join(MANAGER).display().to_string();
-        args.operator = Some(format!("{} {{args}}", shlex::try_quote(&manager)?));
+        let Some(binary) = operator_binary(folder) else {
+            if needs_operator {
+                anyhow::bail!("{}", no_binary(folder));
+            }
+            anstream::eprintln!("this scenario tests only the CRD, because {}", no_binary(folder));
+            return Ok(args);
+        };
+        let binary = binary.display().to_string();
+        args.operator = Some(format!("{} {{args}}", shlex::try_quote(&binary)?));
         let all = folder.join(DEFAULT_OVERLAY);
         args.manifests.extend(if all.is_dir() { vec![all] } else { vec![crds, folder.join(RBAC)] });
     }
     Ok(args)
 }
 
+/// Returns the operator's binary: `bin/manager` if it exists, or else what the Makefile builds.
+fn operator_binary(project: &Path) -> Option<PathBuf> {
+    let usual = project.join(MANAGER);
+    if usual.is_file() {
+        return Some(usual);
+    }
+    let makefile = std::fs::read_to_string(project.join("Makefile")).ok()?;
+    built_binary(&makefile).map(|binary| project.join(binary))
+}
+
+/// Returns the output (`-o PATH`) of the target `build`, or of `manager` in older projects.
+fn built_binary(makefile: &str) -> Option<String> {
+    ["build:", "manager:"].iter().find_map(|target| {
+        let recipe = makefile.lines().skip_while(|line| !line.starts_with(target)).skip(1);
+        let words =
+            recipe.take_while(|line| line.starts_with('\t')).flat_map(str::split_whitespace);
+        let output = words.skip_while(|word| *word != "-o").nth(1)?.trim_matches('"');
+        // Kubebuilder defines this variable; kab cannot know the value of any other.
+        Some(output.replace("$(LOCALBIN)", "bin")).filter(|path| !path.contains('$'))
+    })
+}
+
+fn no_binary(project: &Path) -> String {
+    format!(
+        "the project has no {MANAGER}, and kab found no other binary in its Makefile; to test the \
+         operator, run `kab init {} --operator COMMAND --manifests {}`",
+        project.display(),
+        project.join(DEFAULT_OVERLAY).display()
+    )
+}
+
 /// Returns the first kind for which the project in `folder` has a CRD and a controller.
 fn first_controlled_kind(folder: &Path) -> Option<String> {
-    let project = read_objects(&folder.join(PROJECT)).ok()?.pop()?;
+    let text = kab_scenario::read(&folder.join(PROJECT)).ok()?;
+    let project = kab_scenario::parse_yaml(PROJECT, text).ok()?;
     let has_controller = |one: &Value| one["controller"] == true || one["controllers"].is_array();
     let mut resources = project["resources"].as_array()?.iter();
     let found = resources.find(|one| one["api"].is_object() && has_controller(one))?;
     found["kind"].as_str().map(str::to_owned)
 }
 
-fn unreadable(problem: kab_scenario::Problem) -> anyhow::Error {
-    anyhow::anyhow!("{}", kab_scenario::Problems::from(problem).render(problem_style()))
+fn rendered(problems: &Problems) -> anyhow::Error {
+    anyhow::anyhow!("{}", problems.render(problem_style()))
 }
 
 /// Reads the CRD from stdin and saves it, because a scenario refers to its CRD by path.

@@ -3,6 +3,8 @@
 
 use std::ops::Range;
 
+use base64::prelude::{BASE64_STANDARD, Engine};
+
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::Place;
 use crate::diagnostic::suggest::suggestion;
@@ -72,6 +74,9 @@ pub fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
                 .into_iter()
                 .flat_map(|m| manifest(m, entity.get("version"), has_operator)),
         );
+        let is_applied = spec.at("/cluster/useInstalledCrd").is_none();
+        let applied = entity.get("manifest").filter(|_| is_applied && !has_operator);
+        problems.extend(applied.and_then(invalid_ca_bundle));
         for part in ["template", "patch", "status"] {
             problems.extend(entity.get(part).into_iter().flat_map(|node| template(part, node)));
         }
@@ -92,8 +97,18 @@ fn needs_entity(step: &StepView<'_>) -> bool {
 }
 
 /// Checks a CRD for use with its storage version.
-pub fn manifest_problems(manifest: &Node) -> Vec<Problem> {
-    self::manifest(manifest, None, false)
+pub fn manifest_problems(manifest: &Node, has_operator: bool) -> Vec<Problem> {
+    let mut problems = self::manifest(manifest, None, has_operator);
+    problems.extend(invalid_ca_bundle(manifest).filter(|_| !has_operator));
+    problems
+}
+
+/// Reports a placeholder that an installer should have replaced. For an operator, kab replaces it.
+fn invalid_ca_bundle(manifest: &Node) -> Option<Problem> {
+    let bundle = manifest.at("/spec/conversion/webhook/clientConfig/caBundle")?.node;
+    BASE64_STANDARD.decode(bundle.text()?.replace(['\r', '\n'], "")).err()?;
+    let problem = bundle.problem("`caBundle` is not base64, so an API server rejects this CRD");
+    Some(problem.help("remove this placeholder; the stored version needs no conversion webhook"))
 }
 
 /// Checks a CRD for use with the version `wanted`, or its storage version. Only an operator can

@@ -272,7 +272,7 @@ pub fn add_defaults(value: &mut Value, schema: &Value) {
 
 /// Collects the paths that the API server would prune, each with the valid sibling names.
 /// `path` is the JSON pointer of `value`; it is empty for a whole object.
-pub(super) fn pruned_fields<'a>(
+pub(crate) fn pruned_fields<'a>(
     value: &Value,
     schema: &'a Value,
     path: &str,

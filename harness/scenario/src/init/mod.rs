@@ -3,9 +3,11 @@
 
 mod pattern;
 mod repair;
+mod sample;
 mod template;
 mod values;
 
+use std::path::Path;
 use std::sync::Arc;
 
 use serde_json::{Value, json};
@@ -15,8 +17,10 @@ use crate::diagnostic::problem::{Problem, Problems};
 use crate::diagnostic::source::{Place, Source};
 use crate::model::Entity;
 use crate::parse::crd::{choose, clean, definitions};
+use crate::parse::kustomize;
+use crate::parse::objects::{ObjectInFile, sources};
 use crate::parse::tree::{Data, Node};
-use crate::parse::{lists, yaml};
+pub use sample::Sample;
 use template::Template;
 
 /// The payload size in bytes, unless the CRD has a lower limit.
@@ -33,12 +37,12 @@ pub struct Draft {
     pub unknown: Vec<String>,
     /// Messages of the CRD's validation rules that the generated template breaks.
     pub broken_rules: Vec<String>,
-    /// Whether the template is a copy of a sample.
-    pub from_sample: bool,
+    /// The user's object that the template is a copy of.
+    pub sample: Option<Sample>,
     /// Whether a patch changes `spec`, so that an operator has work to do.
     pub changes_spec: bool,
-    /// False if the CRD makes the API server prune all fields of `spec`.
-    pub has_spec: bool,
+    /// False if the CRD defines no field that a user can write, in `spec` or beside it.
+    pub keeps_content: bool,
 }
 
 /// An operator to test with the CRD.
@@ -65,7 +69,7 @@ pub fn draft(
     scenario_name: Option<&str>,
     manifest: &str,
     operator: Option<&OperatorOptions>,
-    samples: &[Value],
+    samples: &[ObjectInFile],
 ) -> Result<Draft, Problems> {
     let source = Source::new(file, text);
     let place = Place::new(&source, 0..source.text().len()).first_line();
@@ -75,23 +79,19 @@ pub fn draft(
     let mut definition = choose(found, selector.as_ref(), &place, "--name")?;
     clean(&mut definition);
     let mut entity = Entity { manifest: definition.to_json(), ..Entity::default() };
-    let problems = manifest_problems(&definition);
+    let problems = manifest_problems(&definition, operator.is_some());
     if !problems.is_empty() {
         return Err(into_problems(problems, &place));
     }
-    let sample = choose_sample(&mut entity, samples);
+    let sample = sample::choose(&mut entity, samples);
     let empty = json!({});
     let schema = entity.schema().unwrap_or(&empty);
-    let is_open = |of: &Value| of["x-kubernetes-preserve-unknown-fields"] == true;
-    let has_spec = is_open(schema)
-        || schema.pointer("/properties/spec").is_some_and(|spec| {
-            let has = |key: &str| spec.get(key).is_some();
-            is_open(spec) || has("properties") || has("additionalProperties")
-        });
+    let keeps_content = keeps_content(schema);
     let Template { object, max_text, unknown, broken_rules } = match sample {
-        Some(sample) => template::from_sample(schema, sample),
+        Some(sample) => template::from_sample(schema, &sample.object),
         None => template::generate(schema),
     };
+    let sample = sample.map(|found| Sample::new(found, schema, &object));
     let mut templates = indented(&object);
     let patch = operator.and_then(|_| template::patch(schema, &object));
     let changes_spec = patch.is_some() || template::has_changing_text(&object);
@@ -137,15 +137,25 @@ pub fn draft(
     }
     let steps = if operator.is_some() { WITH_OPERATOR } else { WITHOUT_OPERATOR };
     let text = filled(&[SCENARIO, steps].concat(), &values);
-    Ok(Draft {
-        name,
-        text,
-        unknown,
-        broken_rules,
-        from_sample: sample.is_some(),
-        changes_spec,
-        has_spec,
-    })
+    Ok(Draft { name, text, unknown, broken_rules, sample, changes_spec, keeps_content })
+}
+
+/// Returns false if the API server would prune all that a user can write. Most CRDs keep that in
+/// `spec`, but some beside it, as a PolicyReport does in `results`.
+fn keeps_content(schema: &Value) -> bool {
+    let is_open = |of: &Value| of["x-kubernetes-preserve-unknown-fields"] == true;
+    let can_hold_data = |field: &Value| {
+        let has = |key: &str| field.get(key).is_some();
+        field["type"] != "object"
+            || is_open(field)
+            || has("properties")
+            || has("additionalProperties")
+    };
+    let mut fields = schema["properties"].as_object().into_iter().flatten();
+    is_open(schema)
+        || fields.any(|(name, field)| {
+            !template::NOT_CONTENT.contains(&name.as_str()) && can_hold_data(field)
+        })
 }
 
 /// Replaces each placeholder in `text`, but none in the values: `WATCH_NAMESPACE` contains `NAME`.
@@ -154,29 +164,15 @@ fn filled(text: &str, values: &[(&str, String)]) -> String {
     text.split(placeholder).map(|part| filled(part, others)).collect::<Vec<_>>().join(value)
 }
 
-/// Returns a sample of the entity's stored version, or else of another, which the entity then uses.
-fn choose_sample<'a>(entity: &mut Entity, samples: &'a [Value]) -> Option<&'a Value> {
-    let outline = entity.outline();
-    let versions = entity.manifest["spec"]["versions"].as_array()?;
-    let own = samples.iter().filter(|one| one["kind"] == outline.kind.as_str()).filter_map(|one| {
-        let (group, version) = one["apiVersion"].as_str()?.split_once('/')?;
-        let is_served =
-            versions.iter().any(|known| known["name"] == version && known["served"] == true);
-        (group == outline.group && is_served).then_some((one, version))
-    });
-    let (sample, version) = own.min_by_key(|(_, version)| *version != outline.version)?;
-    entity.version = (version != outline.version).then(|| version.to_owned());
-    Some(sample)
+/// Returns true if `path` is a Kustomize folder, or its `kustomization.yaml`.
+pub fn is_kustomization(path: &Path) -> bool {
+    kustomize::folder(path).is_some()
 }
 
-/// Returns the objects in `text`, which was read from `file`.
-///
-/// # Errors
-/// If the text is not YAML.
-pub fn objects(file: &str, text: String) -> Result<Vec<Value>, Problems> {
-    let (documents, problems) = yaml::parse_all(&Source::new(file, text));
-    Problems::check(problems)?;
-    Ok(documents.into_iter().flat_map(lists::items).map(|object| object.to_json()).collect())
+/// Returns what kustomize builds from `path`, or `None` if `path` is no Kustomize folder or file.
+pub fn kustomized(path: &Path) -> Option<Result<Arc<Source>, Problem>> {
+    kustomize::folder(path)?;
+    sources(path).map(|mut built| built.pop()).transpose()
 }
 
 /// Returns true if `text` contains the CRD `name`, or any CRD if no name is given.
@@ -241,12 +237,14 @@ const WITHOUT_OPERATOR: &str = r#"  steps:
   claims:
     - id: nothing-is-lost
       statement: Every acknowledged KIND is stored, and each watcher receives every change.
+      otherwise: An acknowledged KIND is missing, or a watcher did not receive a change.
       problem: refuted
       needs: [write.ops.ok >= 300, watch.openedWatchers == 10, write.stored.expected > 0]
       confirmed: write.stored.missing == 0 && watch.lost == 0 && watch.pending == 0
       refuted: write.stored.missing > 0 || watch.lost > 0
     - id: writes-are-fast
       statement: 99 % of the requests get a response within 1 s.
+      otherwise: More than 1 % of the requests get no response within 1 s.
       problem: refuted
       confirmed: write.response.bound.p99.high <= duration("1s")
       refuted: write.response.bound.p99.low > duration("1s")
@@ -278,24 +276,28 @@ const WITH_OPERATOR: &str = r#"  operator:
   claims:
     - id: reconciled-in-time
       statement: The operator reconciles each KIND, 99 % of them within 5 s.
+      otherwise: The operator leaves at least one KIND unreconciled, or needs more than 5 s for over 1 % of them.
       problem: refuted
       needs: [write.delivery.expected >= 190]
       confirmed: write.delivery.lost == 0 && write.delivery.lag.p99 <= duration("5s")
       refuted: write.delivery.lost > 0 || write.delivery.lag.p99 > duration("5s")
     - id: quiet-when-idle
       statement: The operator writes nothing while no KIND changes.
+      otherwise: The operator keeps writing although no KIND changes.
       problem: refuted
       needs: [requests.requests > 0]
       confirmed: idle.writes == 0
       refuted: idle.writes > 0
     - id: permissions-are-enough
       statement: The operator has all permissions that it uses.
+      otherwise: The API server denies requests of the operator, because its roles lack permissions.
       problem: refuted
       needs: [requests.requests > 0]
       confirmed: requests.denied == 0
       refuted: requests.denied > 0
     - id: recovers-from-a-crash
       statement: After a crash, the operator reconciles what changed in the meantime.
+      otherwise: After a crash, the operator does not reconcile everything that changed in the meantime.
       problem: refuted
       needs: [missed.delivery.expected >= 19]
       confirmed: missed.delivery.lost == 0

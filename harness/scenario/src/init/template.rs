@@ -10,6 +10,9 @@ use crate::model::placeholder::escaped;
 /// Names of free-text fields, which can hold the payload.
 const TEXT_FIELDS: [&str; 6] = ["description", "message", "note", "text", "comment", "content"];
 
+/// The fields of an object that kab or the operator write.
+pub const NOT_CONTENT: [&str; 4] = ["apiVersion", "kind", "metadata", "status"];
+
 /// A field with a smaller `maxLength` is too short for the payload.
 const MIN_TEXT_LENGTH: u64 = 64;
 
@@ -120,7 +123,7 @@ fn increased(schema: &Value, value: &Value) -> Option<Value> {
 /// Returns `object` without the fields that kab or the operator write.
 fn content(object: &Value) -> Value {
     let mut fields = object.as_object().cloned().unwrap_or_default();
-    fields.retain(|name, _| !["apiVersion", "kind", "metadata", "status"].contains(&name.as_str()));
+    fields.retain(|name, _| !NOT_CONTENT.contains(&name.as_str()));
     fields.into()
 }
 

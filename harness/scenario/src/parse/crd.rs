@@ -6,14 +6,10 @@ use std::sync::Arc;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
 use crate::diagnostic::suggest::{nearest, quoted};
-use crate::parse::lists::items;
+use crate::parse::objects::{TEMPLATE_START, objects, unrendered};
 use crate::parse::tree::{Data, Node};
-use crate::parse::yaml;
 
 pub(crate) const KIND: &str = "CustomResourceDefinition";
-
-/// Starts an action in a Helm or Go template.
-const TEMPLATE_START: &str = "{{";
 
 /// The maximum number of CRD names in a message.
 const MAX_LISTED: usize = 30;
@@ -23,22 +19,16 @@ const MAX_LISTED: usize = 30;
 /// # Errors
 /// Fails if the file is invalid or has no CRD.
 pub fn definitions(source: &Arc<Source>) -> Result<Vec<Node>, Vec<Problem>> {
-    let (documents, problems) = yaml::parse_all(source);
-    if !problems.is_empty() {
-        let template = source.text().find(TEMPLATE_START);
-        return Err(template.map_or(problems, |at| vec![unrendered(source, at)]));
-    }
-    let objects: Vec<_> = documents.into_iter().flat_map(items).collect();
+    let objects = objects(source, false)?;
     let place = || Place::new(source, 0..source.text().len()).first_line();
     if objects.is_empty() {
         return Err(vec![Problem::new(place(), "this file is empty")]);
     }
     let kinds = objects.iter().filter_map(|object| object.text_at("kind")).map(quoted);
     let mut kinds: Vec<_> = kinds.collect();
-    let found: Vec<_> =
-        objects.into_iter().filter(|object| object.text_at("kind") == Some(KIND)).collect();
-    if let Some(at) = found.iter().find_map(templated) {
-        return Err(vec![unrendered(source, at)]);
+    let found: Vec<_> = objects.into_iter().filter(is_definition).collect();
+    if let Some(problem) = found.iter().find_map(templated_name) {
+        return Err(vec![problem]);
     }
     if !found.is_empty() {
         return Ok(found);
@@ -53,21 +43,30 @@ pub fn definitions(source: &Arc<Source>) -> Result<Vec<Node>, Vec<Problem>> {
     Err(vec![problem])
 }
 
-/// Returns the offset of a template action in the CRD's names.
-fn templated(definition: &Node) -> Option<usize> {
-    let names =
-        ["/metadata/name", "/spec/group", "/spec/scope", "/spec/names/kind", "/spec/names/plural"];
-    let found = names.iter().filter_map(|name| definition.at(name));
-    let place =
-        |node: &Node| Some(node.place.range().start + node.place.text().find(TEMPLATE_START)?);
-    found.filter_map(|found| place(found.node)).next()
+/// Returns all CRDs in the files of a folder.
+///
+/// # Errors
+/// Fails if a file is invalid.
+pub fn definitions_in_folder(sources: &[Arc<Source>]) -> Result<Vec<Node>, Vec<Problem>> {
+    let mut found = Vec::new();
+    for source in sources {
+        found.extend(objects(source, true)?.into_iter().filter(is_definition));
+    }
+    found.iter().find_map(templated_name).map_or(Ok(found), |problem| Err(vec![problem]))
 }
 
-fn unrendered(source: &Arc<Source>, at: usize) -> Problem {
-    let end = source.text()[at..].find('\n').map_or(source.text().len(), |end| at + end);
-    Problem::new(Place::new(source, at..end), "this is a template, not a manifest").help(
-        "render it first: `helm template CHART > crds.yaml`, or replace each `{{...}}` with its value",
-    )
+fn is_definition(object: &Node) -> bool {
+    object.text_at("kind") == Some(KIND)
+}
+
+/// Reports a template action in the names of `object`, if it is a CRD.
+pub fn templated_name(object: &Node) -> Option<Problem> {
+    let names =
+        ["/metadata/name", "/spec/group", "/spec/scope", "/spec/names/kind", "/spec/names/plural"];
+    let found = names.iter().filter(|_| is_definition(object)).filter_map(|name| object.at(name));
+    found.map(|found| &found.node.place).find_map(|place| {
+        Some(unrendered(place.source(), place.range().start + place.text().find(TEMPLATE_START)?))
+    })
 }
 
 /// Selects the CRD `name`, or the only one. An error points at `place` and tells the user to set
@@ -104,15 +103,16 @@ pub fn choose(
         false => matching.iter().map(full_name).collect(),
     };
     let more = candidates.len().saturating_sub(MAX_LISTED);
-    let listed =
-        candidates.iter().take(MAX_LISTED).map(|name| quoted(name)).collect::<Vec<_>>().join(", ");
+    // Not `quoted`, which shortens long names: the user must be able to copy one.
+    let listed = candidates.iter().take(MAX_LISTED).map(|name| format!("`{name}`"));
+    let listed = listed.collect::<Vec<_>>().join(", ");
     let listed = if more > 0 { format!("{listed} and {more} more") } else { listed };
     Err(match (name, wanted.filter(|_| matching.is_empty())) {
         (Some(name), Some(wanted)) => {
             let similar = nearest(wanted, all.iter().map(String::as_str));
             let help = similar.map_or_else(
                 || format!("it contains {listed}"),
-                |similar| format!("did you mean {}?", quoted(similar)),
+                |similar| format!("did you mean `{similar}`?"),
             );
             name.problem(format!("the file contains no CRD {}", quoted(wanted))).help(help)
         }

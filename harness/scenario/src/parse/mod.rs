@@ -1,9 +1,12 @@
 //! The first stage of loading: finds a file, reads it, and parses it into a [`tree::Node`] that
 //! keeps source locations.
 
+mod anchors;
 pub mod catalogue;
 pub mod crd;
+pub mod kustomize;
 pub mod lists;
+pub mod objects;
 pub mod read;
 pub mod renamed;
 mod scalar;

@@ -3,7 +3,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, Read};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::string::FromUtf8Error;
 
 use crate::diagnostic::problem::Problem;
@@ -35,7 +35,7 @@ pub fn read(path: &Path) -> Result<String, Problem> {
 /// # Errors
 /// Fails if the file is unreadable, too large, or not text.
 pub fn read_manifests(path: &Path) -> Result<String, Problem> {
-    read_up_to(path, "FILE", MAX_MANIFEST_BYTES, "write the CRD to a file of its own")
+    read_up_to(path, "FILE", MAX_MANIFEST_BYTES, "split it into several files in one folder")
 }
 
 /// `argument` is the name of the command-line argument, for error messages.
@@ -116,10 +116,26 @@ fn printable(text: &str) -> String {
 }
 
 /// Creates a problem that points at the file name.
-fn file_problem(path: &Path, argument: &str, message: impl Into<String>) -> Problem {
+pub(crate) fn file_problem(path: &Path, argument: &str, message: impl Into<String>) -> Problem {
     let name = path.display().to_string();
     let source = Source::new(argument, &*name);
     Problem::new(Place::new(&source, 0..name.len()), message)
+}
+
+/// Returns the files in `folder` that kubectl would read, sorted.
+pub(crate) fn manifest_files(folder: &Path) -> Result<Vec<PathBuf>, Problem> {
+    let entries = fs::read_dir(folder).map_err(|why| {
+        file_problem(folder, "FILE", format!("cannot read this folder: {why}"))
+            .help("check its name and permissions")
+    })?;
+    let is_manifest = |file: &PathBuf| {
+        let extension = file.extension().and_then(|extension| extension.to_str());
+        matches!(extension, Some("yaml" | "yml" | "json")) && !file.is_dir()
+    };
+    let mut files: Vec<_> =
+        entries.flatten().map(|entry| entry.path()).filter(is_manifest).collect();
+    files.sort();
+    Ok(files)
 }
 
 /// Names of the YAML files in `folder`, sorted.

@@ -28,6 +28,10 @@ const VALUES: [Renamed; 2] = [
     Renamed { place: STATE, old: "cut", new: "isolated" },
 ];
 
+/// The keys of `cluster` that a fault can use in place of the process's name.
+const PROCESSES: [(&str, &str); 2] =
+    [("apiserver", "kube-apiserver"), ("controllerManager", "kube-controller-manager")];
+
 /// Translates a name in scenarios to the name in kab's JSON output.
 pub fn recorded(new: &str) -> &str {
     KEYS.iter().chain(&VALUES).find(|renamed| renamed.new == new).map_or(new, |found| found.old)
@@ -58,6 +62,11 @@ pub(crate) fn normalize(root: &mut Node) {
             }
         });
     }
+    visit(root, &[FAULT, &["*"]].concat(), &mut |node| {
+        if let Some((_, process)) = PROCESSES.iter().find(|(key, _)| node.text() == Some(key)) {
+            node.data = Data::String((*process).to_owned());
+        }
+    });
 }
 
 /// Returns the current name of the key `name` under `parent`, a path in `spec`.

@@ -1,6 +1,7 @@
 //! Parses unquoted scalars by the core schema of YAML 1.2 (section 10.3.2). `yes`, `no`, `on`,
 //! `1_000` and `12:30` are all strings.
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::Number;
 
 use crate::diagnostic::suggest::quoted;
@@ -17,6 +18,32 @@ pub fn plain(text: &str) -> Result<Data, String> {
             None => Data::String(text.to_owned()),
         },
     })
+}
+
+/// Like [`plain`], but a leading zero means octal, as for kubectl: `defaultMode: 0644` is 420.
+pub fn plain_in_manifest(text: &str) -> Result<Data, String> {
+    let digits = text.strip_prefix('0').filter(|digits| all(digits, |c| c.is_digit(8)));
+    digits.map_or_else(|| plain(text), |digits| plain(&format!("0o{digits}")))
+}
+
+/// Converts a scalar with a standard tag, such as `!!int "2"`. `tag` is the part after `!!`.
+pub fn tagged(text: &str, tag: &str) -> Result<Data, String> {
+    match (tag, plain(text)) {
+        ("null", Ok(data @ Data::Null))
+        | ("bool", Ok(data @ Data::Bool(_)))
+        | ("float", Ok(data @ Data::Number(_))) => Ok(data),
+        ("int", Ok(Data::Number(number))) if !number.is_f64() => Ok(Data::Number(number)),
+        ("null" | "bool" | "float" | "int", _) => {
+            Err(format!("{} is not a valid `!!{tag}`", quoted(text)))
+        }
+        ("binary", _) => {
+            let encoded: String = text.split_whitespace().collect();
+            let bytes = BASE64_STANDARD.decode(encoded);
+            let bytes = bytes.map_err(|_| format!("{} is not base64", quoted(text)))?;
+            Ok(Data::String(String::from_utf8_lossy(&bytes).into_owned()))
+        }
+        _ => Ok(Data::String(text.to_owned())),
+    }
 }
 
 fn number(text: &str) -> Result<Option<Number>, String> {

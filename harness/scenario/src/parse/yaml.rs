@@ -1,19 +1,38 @@
-//! Parses a strict subset of YAML 1.2 into a tree with source locations. Rejects anchors, aliases,
-//! tags, merge keys and duplicate keys, which hide what a file really contains.
+//! Parses YAML 1.2 into a tree with source locations. Expands aliases and merge keys, and rejects
+//! duplicate keys, because one of the two values would be lost.
 
 use std::collections::HashMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use granit_parser::{Event, Parser, ScalarStyle, ScanError, Span};
+use granit_parser::{Event, Parser, ScalarStyle, ScanError, Span, Tag};
 
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
 use crate::diagnostic::suggest::quoted;
+use crate::parse::anchors::{Anchors, depth};
 use crate::parse::scalar;
 use crate::parse::tree::{Data, Key, Node};
 
 const MAX_DEPTH: usize = 64;
+
+/// The prefix that `!!` stands for.
+const STANDARD_TAGS: &str = "tag:yaml.org,2002:";
+
+/// The key that copies the entries of other mappings.
+const MERGE_KEY: &str = "<<";
+
+const ADD_QUOTES: &str = "for a text, add quotes";
+
+/// Whose rules apply where kubectl differs from the YAML specification.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Dialect {
+    /// One document. Custom tags are errors, because `!run.valid` is meant as an expression.
+    Scenario,
+    /// Several documents, read as kubectl does: it ignores custom tags, reads `0644` as octal, and
+    /// lets a merge key override the keys above it.
+    Manifests,
+}
 
 /// Parses a single document. Returns no tree for an empty text or after a fatal error.
 pub fn parse(source: &Arc<Source>) -> (Option<Node>, Vec<Problem>) {
@@ -22,20 +41,22 @@ pub fn parse(source: &Arc<Source>) -> (Option<Node>, Vec<Problem>) {
 
 /// Like [`parse`], for the bytes `part` of `source`.
 pub fn parse_part(source: &Arc<Source>, part: Range<usize>) -> (Option<Node>, Vec<Problem>) {
-    let (mut documents, problems) = read(source, part, 1);
+    let (mut documents, problems) = read(source, part, Dialect::Scenario);
     (documents.pop(), problems)
 }
 
-/// Parses all documents and skips empty ones.
-pub fn parse_all(source: &Arc<Source>) -> (Vec<Node>, Vec<Problem>) {
-    read(source, 0..source.text().len(), usize::MAX)
+/// Parses all documents of a file with Kubernetes objects.
+pub fn parse_manifests(source: &Arc<Source>) -> (Vec<Node>, Vec<Problem>) {
+    read(source, 0..source.text().len(), Dialect::Manifests)
 }
 
-fn read(
-    source: &Arc<Source>,
-    part: Range<usize>,
-    max_documents: usize,
-) -> (Vec<Node>, Vec<Problem>) {
+/// Returns true if `text` has an anchor or a tag. A value's place is then not all of its text.
+pub fn has_anchors_or_tags(text: &str) -> bool {
+    let mut events = Parser::new_from_str(text).map_while(Result::ok);
+    events.any(|(event, _)| event.anchor_id().is_some() || event.tag().is_some())
+}
+
+fn read(source: &Arc<Source>, part: Range<usize>, dialect: Dialect) -> (Vec<Node>, Vec<Problem>) {
     let text = &source.text()[part.clone()];
     let offsets = text.char_indices().map(|(i, _)| part.start + i).chain([part.end]).collect();
     let mut builder = Builder {
@@ -44,7 +65,8 @@ fn read(
         roots: Vec::new(),
         problems: Vec::new(),
         documents: 0,
-        max_documents,
+        anchors: Anchors::new(text.len()),
+        dialect,
     };
     for event in Parser::new_from_str(text) {
         let step = event
@@ -80,9 +102,77 @@ impl Places {
 }
 
 /// A collection that is not complete yet.
-enum OpenCollection {
-    List { start: Span, items: Vec<Node> },
-    Map { start: Span, entries: Vec<(Key, Node)>, seen: HashMap<String, Place>, key: Option<Key> },
+struct OpenCollection {
+    start: Span,
+    anchor: usize,
+    content: Content,
+}
+
+enum Content {
+    List(Vec<Node>),
+    Map(OpenMap),
+}
+
+#[derive(Default)]
+struct OpenMap {
+    entries: Vec<(Key, Node)>,
+    /// The position of each key in `entries`.
+    positions: HashMap<String, usize>,
+    /// The keys that are written in this mapping, and not merged into it.
+    written: HashMap<String, Place>,
+    /// What the next value belongs to. `None` if a key comes next.
+    slot: Option<Slot>,
+}
+
+enum Slot {
+    Key(Key),
+    Merge,
+    /// The value of a key that was reported.
+    Ignored,
+}
+
+impl OpenMap {
+    fn set(&mut self, key: Key, value: Node) {
+        if let Some(&position) = self.positions.get(&key.name) {
+            self.entries[position] = (key, value);
+        } else {
+            self.positions.insert(key.name.clone(), self.entries.len());
+            self.entries.push((key, value));
+        }
+    }
+
+    fn start_entry(&mut self, name: &str, place: Place) -> Option<Problem> {
+        if let Some(first) = self.written.get(name) {
+            self.slot = Some(Slot::Ignored);
+            let problem = Problem::new(place, format!("{} appears twice", quoted(name)));
+            let problem = problem.label("again here").also(first.clone(), "first here");
+            return Some(problem.help("remove one of the two"));
+        }
+        self.written.insert(name.to_owned(), place.clone());
+        self.slot = Some(Slot::Key(Key { name: name.to_owned(), place }));
+        None
+    }
+
+    /// Copies the entries of a mapping, or of a list of mappings, of which the first one wins.
+    fn merge(&mut self, value: Node, written_at: Place, dialect: Dialect) -> Option<Problem> {
+        let mappings = match value.data {
+            Data::List(items) => items,
+            _ => vec![value],
+        };
+        for mapping in mappings.into_iter().rev() {
+            let Data::Map(entries) = mapping.data else {
+                let message = format!("`<<` can only merge mappings, not {}", mapping.kind());
+                let help = "put the anchor on a mapping, as in `load: &common { rate: 5/s }`";
+                return Some(Problem::new(written_at, message).help(help));
+            };
+            for (key, value) in entries {
+                if dialect == Dialect::Manifests || !self.written.contains_key(&key.name) {
+                    self.set(key, value);
+                }
+            }
+        }
+        None
+    }
 }
 
 /// Builds trees from the parser's events.
@@ -92,7 +182,8 @@ struct Builder {
     roots: Vec<Node>,
     problems: Vec<Problem>,
     documents: usize,
-    max_documents: usize,
+    anchors: Anchors,
+    dialect: Dialect,
 }
 
 impl Builder {
@@ -100,7 +191,7 @@ impl Builder {
         match event {
             Event::DocumentStart(..) => {
                 self.documents += 1;
-                if self.documents > self.max_documents {
+                if self.documents > 1 && self.dialect == Dialect::Scenario {
                     let place = self.places.span(span);
                     let problem = Problem::new(place, "a second document starts here").help(
                         "a file contains one scenario; move the other one to a separate file",
@@ -108,138 +199,141 @@ impl Builder {
                     return Err(problem.into());
                 }
             }
-            Event::Alias(_) => {
+            Event::Alias(anchor) => {
                 let place = self.places.span(span);
-                self.problems.push(alias(place.clone()));
-                self.add(Node { place, data: Data::Null });
+                let node = self.anchors.copy(anchor, &place)?;
+                if self.stack.len() + depth(&node) > MAX_DEPTH {
+                    return Err(too_deep(place));
+                }
+                self.add(node, place);
             }
             Event::Scalar(text, style, anchor, tag) => {
                 let place = self.places.span(span);
-                self.reject_anchor_or_tag(&place, anchor, tag.is_some());
-                self.scalar(&text, style, place);
+                self.check_tag(tag.as_deref(), &place);
+                self.scalar(&text, style, anchor, tag.as_deref(), place)?;
             }
             Event::SequenceStart(_, anchor, tag) => {
-                self.reject_anchor_or_tag(&self.places.span(span), anchor, tag.is_some());
-                self.open(OpenCollection::List { start: span, items: Vec::new() }, span)?;
+                self.check_tag(tag.as_deref(), &self.places.span(span));
+                self.open(Content::List(Vec::new()), anchor, span)?;
             }
             Event::MappingStart(_, anchor, tag) => {
-                self.reject_anchor_or_tag(&self.places.span(span), anchor, tag.is_some());
-                let (entries, seen) = (Vec::new(), HashMap::new());
-                self.open(OpenCollection::Map { start: span, entries, seen, key: None }, span)?;
+                self.check_tag(tag.as_deref(), &self.places.span(span));
+                self.open(Content::Map(OpenMap::default()), anchor, span)?;
             }
-            Event::SequenceEnd | Event::MappingEnd => self.close(span),
+            Event::SequenceEnd | Event::MappingEnd => self.close(span)?,
             _ => {}
         }
         Ok(())
     }
 
-    /// Reports an anchor or a tag on a value.
-    fn reject_anchor_or_tag(&mut self, place: &Place, anchor: usize, tagged: bool) {
-        let found = if tagged { Some('!') } else { (anchor > 0).then_some('&') };
-        let Some(sign) = found else { return };
-        // The span starts at the sign or at the following value, which can be lines below.
-        let text = place.source().text();
-        let here = place.range().start;
-        let start = match text[here..].starts_with(sign) {
-            true => here,
-            false => {
-                text[..here].rfind(sign).map_or(here, |at| text[..at].trim_end_matches(sign).len())
-            }
-        };
-        let end = text[start..].find(|c: char| c.is_whitespace() || ",]}".contains(c));
-        let place = Place::new(place.source(), start..end.map_or(text.len(), |i| start + i));
-        self.problems.push(if sign == '&' {
-            Problem::new(place, "anchors are not supported")
-                .help("remove the anchor, and repeat the value where you need it")
-        } else {
-            Problem::new(place, "tags are not supported")
-                .help("remove it; a number in quotes is a text, without them it is a number")
-        });
-    }
-
-    fn scalar(&mut self, text: &str, style: ScalarStyle, place: Place) {
-        if let Some(OpenCollection::Map { key: key @ None, seen, .. }) = self.stack.last_mut() {
-            if text == "<<" && style == ScalarStyle::Plain {
-                self.problems.push(
-                    Problem::new(place.clone(), "merge keys are not supported")
-                        .help("write all fields here"),
-                );
-            } else if let Some(first) = seen.get(text) {
-                self.problems.push(
-                    Problem::new(place.clone(), format!("{} appears twice", quoted(text)))
-                        .label("again here")
-                        .also(first.clone(), "first here")
-                        .help("remove one of the two"),
-                );
-            }
-            *key = Some(Key { name: text.to_owned(), place });
+    /// Reports a custom tag in a scenario. `place` is that of the tagged value.
+    fn check_tag(&mut self, tag: Option<&Tag>, place: &Place) {
+        let is_custom = |tag: &Tag| tag.suffix_in_namespace(STANDARD_TAGS).is_none();
+        if self.dialect == Dialect::Manifests || !tag.is_some_and(is_custom) {
             return;
         }
-        let data = if style == ScalarStyle::Plain {
-            scalar::plain(text).unwrap_or_else(|why| {
-                self.problems.push(Problem::new(place.clone(), why).help("for a text, add quotes"));
-                Data::Null
-            })
+        // The span starts at the tag or at the following value, which can be lines below.
+        let (text, here) = (place.source().text(), place.range().start);
+        let start = if text[here..].starts_with('!') {
+            here
         } else {
-            Data::String(text.to_owned())
+            text[..here].rfind('!').unwrap_or(here)
         };
-        self.add(Node { place, data });
+        self.problems.push(
+            Problem::new(word_at(place.source(), start), "YAML reads this as a tag")
+                .help("a text that begins with `!` must be quoted"),
+        );
     }
 
-    fn open(&mut self, open: OpenCollection, span: Span) -> Result<(), Fatal> {
-        if self.stack.len() >= MAX_DEPTH {
-            let place = self.places.of(span.start.index()..span.start.index() + 1);
-            let problem = Problem::new(place, format!("nested deeper than {MAX_DEPTH} levels"))
-                .help("check the brackets and the indentation");
-            return Err(problem.into());
+    fn scalar(
+        &mut self,
+        text: &str,
+        style: ScalarStyle,
+        anchor: usize,
+        tag: Option<&Tag>,
+        place: Place,
+    ) -> Result<(), Fatal> {
+        let standard = tag.and_then(|tag| tag.suffix_in_namespace(STANDARD_TAGS));
+        let is_plain = tag.is_none() && style == ScalarStyle::Plain;
+        if let Some(OpenCollection { content: Content::Map(map), .. }) = self.stack.last_mut()
+            && map.slot.is_none()
+        {
+            if text == MERGE_KEY && (is_plain || standard.as_deref() == Some("merge")) {
+                map.slot = Some(Slot::Merge);
+                return Ok(());
+            }
+            self.problems.extend(map.start_entry(text, place.clone()));
+            return self.anchors.define(anchor, &Node { place, data: Data::String(text.into()) });
         }
-        self.stack.push(open);
+        let data = match (standard, self.dialect) {
+            (Some(tag), _) => scalar::tagged(text, &tag).map_err(|why| (why, "remove the tag")),
+            (None, _) if !is_plain => Ok(Data::String(text.to_owned())),
+            (None, Dialect::Scenario) => scalar::plain(text).map_err(|why| (why, ADD_QUOTES)),
+            (None, Dialect::Manifests) => {
+                scalar::plain_in_manifest(text).map_err(|why| (why, ADD_QUOTES))
+            }
+        };
+        let data = data.unwrap_or_else(|(why, help)| {
+            self.problems.push(Problem::new(place.clone(), why).help(help));
+            Data::Null
+        });
+        self.complete(Node { place, data }, anchor)
+    }
+
+    fn open(&mut self, content: Content, anchor: usize, start: Span) -> Result<(), Fatal> {
+        if self.stack.len() >= MAX_DEPTH {
+            return Err(too_deep(self.places.of(start.start.index()..start.start.index() + 1)));
+        }
+        self.stack.push(OpenCollection { start, anchor, content });
         Ok(())
     }
 
-    fn close(&mut self, end: Span) {
-        let flow = |start: Span| start.end.index() > start.start.index();
-        let place = |places: &Places, start: Span| {
-            let from = start.start.index();
-            places.of(from..if flow(start) { end.end.index() } else { from + 1 })
+    fn close(&mut self, end: Span) -> Result<(), Fatal> {
+        let Some(OpenCollection { start, anchor, content }) = self.stack.pop() else {
+            return Ok(());
         };
-        match self.stack.pop() {
-            Some(OpenCollection::List { start, items }) => {
-                let place = place(&self.places, start);
-                self.add(Node { place, data: Data::List(items) });
+        let is_flow = start.end.index() > start.start.index();
+        let from = start.start.index();
+        let place = self.places.of(from..if is_flow { end.end.index() } else { from + 1 });
+        let node = match content {
+            Content::List(items) => Node { place, data: Data::List(items) },
+            Content::Map(OpenMap { entries, written, .. }) => {
+                let first_key = written.into_values().min_by_key(|key| key.range().start);
+                let place = first_key.filter(|_| !is_flow).unwrap_or(place);
+                Node { place, data: Data::Map(entries) }
             }
-            Some(OpenCollection::Map { start, entries, .. }) => {
-                let place = match entries.first() {
-                    Some((key, _)) if !flow(start) => key.place.clone(),
-                    _ => place(&self.places, start),
-                };
-                self.add(Node { place, data: Data::Map(entries) });
-            }
-            None => {}
-        }
+        };
+        self.complete(node, anchor)
     }
 
-    /// Adds a complete value to the enclosing collection.
-    fn add(&mut self, node: Node) {
-        match self.stack.last_mut() {
-            None => self.roots.push(node),
-            Some(OpenCollection::List { items, .. }) => items.push(node),
-            Some(OpenCollection::Map { entries, seen, key: slot, .. }) => match slot.take() {
-                // For a duplicate key, keep the first value.
-                Some(key) if seen.contains_key(&key.name) => {}
-                Some(key) => {
-                    seen.insert(key.name.clone(), key.place.clone());
-                    entries.push((key, node));
-                }
-                None => {
-                    let place = node.place.first_line();
-                    self.problems.push(
-                        Problem::new(place.clone(), "a key must be a text")
-                            .help("write `key: value`"),
-                    );
-                    *slot = Some(Key { name: place.text().to_owned(), place });
-                }
-            },
+    fn complete(&mut self, node: Node, anchor: usize) -> Result<(), Fatal> {
+        self.anchors.define(anchor, &node)?;
+        let place = node.place.clone();
+        self.add(node, place);
+        Ok(())
+    }
+
+    /// Adds a value to the enclosing collection. `written_at` is its place, or that of its alias.
+    fn add(&mut self, node: Node, written_at: Place) {
+        let map = match self.stack.last_mut().map(|open| &mut open.content) {
+            None => return self.roots.push(node),
+            Some(Content::List(items)) => return items.push(node),
+            Some(Content::Map(map)) => map,
+        };
+        match (map.slot.take(), node.text()) {
+            (Some(Slot::Key(key)), _) => map.set(key, node),
+            (Some(Slot::Merge), _) => {
+                self.problems.extend(map.merge(node, written_at.first_line(), self.dialect));
+            }
+            (Some(Slot::Ignored), _) => {}
+            (None, Some(name)) => self.problems.extend(map.start_entry(name, written_at)),
+            (None, None) => {
+                let place = written_at.first_line();
+                self.problems.push(
+                    Problem::new(place.clone(), "a key must be a text").help("write `key: value`"),
+                );
+                map.slot = Some(Slot::Key(Key { name: place.text().to_owned(), place }));
+            }
         }
     }
 
@@ -254,11 +348,9 @@ impl Builder {
             at += rest.chars().position(|c| c == '\t').unwrap_or(0);
         }
         if info.contains("unknown anchor") {
-            let place = self.places.of(at..at);
-            let text = &place.source().text()[place.range().start..];
-            let len =
-                text.find(|c: char| c.is_whitespace() || ",]}".contains(c)).unwrap_or(text.len());
-            return alias(place.within(0..len)).into();
+            let place = word_at(&self.places.source, self.places.of(at..at).range().start);
+            let help = "define it above with `&NAME`; a text that begins with `*` must be quoted";
+            return Problem::new(place, "no anchor has this name").help(help).into();
         }
         let ended = at + 1 >= self.places.offsets.len();
         if ended {
@@ -291,6 +383,15 @@ impl Builder {
     }
 }
 
-fn alias(place: Place) -> Problem {
-    Problem::new(place, "aliases are not supported").help("repeat the value here")
+fn too_deep(place: Place) -> Fatal {
+    Problem::new(place, format!("nested deeper than {MAX_DEPTH} levels"))
+        .help("check the brackets and the indentation")
+        .into()
+}
+
+/// Returns the alias or tag that begins at the offset `start`.
+fn word_at(source: &Arc<Source>, start: usize) -> Place {
+    let rest = &source.text()[start..];
+    let len = rest.find(|c: char| c.is_whitespace() || ",]}".contains(c)).unwrap_or(rest.len());
+    Place::new(source, start..start + len)
 }

@@ -21,7 +21,7 @@ spec: &all
     - id: nothing-lost
       statement: Nothing is lost.
       needs: !!seq
-        - write.ops.ok >= 100
+        - !run.valid && write.ops.ok >= 100
       confirmed: write.stored.missing == 0
       refuted: write.stored.missing > 0
       expect: { <<: *r, naive: confirmed }

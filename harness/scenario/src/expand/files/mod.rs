@@ -1,21 +1,19 @@
 //! Embeds the files that a scenario refers to (CRDs, manifests, rates) in the scenario itself.
 //! Reports and resumed runs have only the scenario's text, so it must be self-contained.
 
-mod kustomize;
 mod series;
 
 use std::path::Path;
-use std::sync::Arc;
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::Source;
 use crate::expand::parameters;
 use crate::parse::catalogue::shared_crd;
-use crate::parse::crd::{choose, clean, definitions};
-use crate::parse::lists::items;
-use crate::parse::read::{read_manifests, yaml_files};
+use crate::parse::crd::{choose, clean, definitions, definitions_in_folder};
+use crate::parse::objects::{NO_SUBFOLDERS, objects, sources};
+use crate::parse::read::read_manifests;
 use crate::parse::tree::Node;
 use crate::parse::{renamed, yaml};
 
@@ -25,7 +23,7 @@ const OBJECTS: [&str; 2] = ["access/objects", "apply/manifests"];
 /// The expected content of a referenced file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Content {
-    /// A CRD, alone or among other manifests.
+    /// A CRD, alone or among other manifests; also a folder of them.
     Definition,
     /// Manifests to apply; also a folder of them.
     Objects,
@@ -61,17 +59,24 @@ pub fn embed(
             Err(errors) => problems.extend(errors),
         }
     }
+    // The tree was read from the text without its byte order mark.
+    let mark = if text.starts_with('\u{feff}') { '\u{feff}'.len_utf8() } else { 0 };
+    // With aliases, one file name in the text can stand for several values.
+    let rewrite_all = yaml::has_anchors_or_tags(&text[mark..]);
     // Replace from the end, so that earlier offsets stay valid.
     found.sort_by_key(|(_, slot, _)| std::cmp::Reverse(slot.place.range().start));
     for (pointer, slot, node) in found {
-        // The tree was read from the text without its byte order mark.
-        let mark = if text.starts_with('\u{feff}') { '\u{feff}'.len_utf8() } else { 0 };
-        let start = slot.place.range().start + mark;
-        let name = start..start + name_len(slot.place.text());
-        text.replace_range(name, &node.to_json().to_string());
+        if !rewrite_all {
+            let start = slot.place.range().start + mark;
+            let name = start..start + name_len(slot.place.text());
+            text.replace_range(name, &node.to_json().to_string());
+        }
         if let Some(place) = root.at_mut(&pointer) {
             *place = node;
         }
+    }
+    if rewrite_all {
+        *text = format!("{:#}\n", root.to_json());
     }
     problems
 }
@@ -101,6 +106,20 @@ fn file_references(root: &Node) -> Vec<(String, Content)> {
         );
     }
     all.extend(manifest_pointers(root, "/spec/operator/manifests".to_owned()));
+    for (index, remedy) in root.items_at("/spec/remedies").iter().enumerate() {
+        for (key, _) in remedy.entries_of("set") {
+            let pointer = format!("/spec/remedies/{index}/set/{}", key.name);
+            let path = key.name.replace('.', "/");
+            if path == "entity/manifest" {
+                all.push((pointer, Content::Definition));
+            } else if path == "entity" {
+                all.push((format!("{pointer}/manifest"), Content::Definition));
+            } else if path == "operator/manifests" || OBJECTS.iter().any(|end| path.ends_with(end))
+            {
+                all.extend(manifest_pointers(root, pointer));
+            }
+        }
+    }
     all.retain(|(pointer, _)| is_name(pointer));
     all
 }
@@ -127,7 +146,7 @@ fn contents(
     let name = slot.text().unwrap_or_default();
     let Some(path) = path else {
         if let (Content::Definition, Some(text)) = (content, shared_crd(name)) {
-            return definition(root, slot, &Source::new(name, text));
+            return definition(root, slot, definitions(&Source::new(name, text))?);
         }
         let message = "this scenario was not read from a folder, so kab cannot find the file";
         let help = match content {
@@ -138,74 +157,55 @@ fn contents(
         return Err(vec![Problem::new(place, message).help(help)]);
     };
     let file = path.parent().unwrap_or(Path::new("")).join(name);
+    let unreadable = |problem: Problem| {
+        // The problem itself points at the file in the folder.
+        if file.is_dir() && content != Content::Series {
+            return vec![problem];
+        }
+        let message = format!("cannot read {}: {problem}", file.display());
+        let help = "name a file relative to the folder of the scenario";
+        vec![Problem::new(place.clone(), message).help(help)]
+    };
+    let none_in_folder = |message| vec![Problem::new(place.clone(), message).help(NO_SUBFOLDERS)];
     match content {
-        Content::Definition => definition(root, slot, &source(&file, slot)?),
-        Content::Objects => {
-            let sources = match file.is_dir() {
-                true if kustomize::is_kustomization(&file) => {
-                    vec![build_kustomization(&file, slot)?]
-                }
-                true => {
-                    let files = yaml_files(&file).into_iter().map(|name| file.join(name));
-                    files.map(|file| source(&file, slot)).collect::<Result<_, _>>()?
-                }
-                false => vec![source(&file, slot)?],
+        Content::Definition => {
+            let found = match &sources(&file).map_err(unreadable)?[..] {
+                [source] if !file.is_dir() => definitions(source)?,
+                sources => definitions_in_folder(sources)?,
             };
-            let mut objects = Vec::new();
-            for source in &sources {
-                objects.extend(manifests(source)?);
+            if found.is_empty() {
+                return Err(none_in_folder("there is no CRD in this folder"));
             }
-            if objects.is_empty() {
-                return Err(vec![Problem::new(place, "there are no manifests in this folder")]);
+            definition(root, slot, found)
+        }
+        Content::Objects => {
+            let mut found = Vec::new();
+            for source in sources(&file).map_err(unreadable)? {
+                found.extend(objects(&source, file.is_dir())?.iter().map(Node::to_json));
             }
-            let list = json!({ "apiVersion": "v1", "kind": "List", "items": objects });
+            if found.is_empty() {
+                return Err(none_in_folder("there are no manifests in this folder"));
+            }
+            let list = json!({ "apiVersion": "v1", "kind": "List", "items": found });
             Ok(Node::from_json(&list, &place))
         }
         Content::Series => {
             let replay = pointer.strip_suffix("/series").and_then(|replay| root.at(replay));
-            let points =
-                series::points(&source(&file, slot)?, replay.map(|found| found.node), warnings);
+            let text = read_manifests(&file).map_err(unreadable)?;
+            let source = Source::new(file.display().to_string(), text);
+            let points = series::points(&source, replay.map(|found| found.node), warnings);
             Ok(Node::from_json(&points.map_err(|problem| vec![problem])?, &place))
         }
     }
 }
 
-/// The CRD in `source` that the scenario's `entity` selects.
-fn definition(root: &Node, slot: &Node, source: &Arc<Source>) -> Result<Node, Vec<Problem>> {
+/// The CRD among `found` that the scenario's `entity` selects.
+fn definition(root: &Node, slot: &Node, found: Vec<Node>) -> Result<Node, Vec<Problem>> {
     let name = root.at("/spec/entity/name").map(|found| found.node);
-    let mut node = choose(definitions(source)?, name, &slot.place, "entity.name")
-        .map_err(|problem| vec![problem])?;
+    let mut node =
+        choose(found, name, &slot.place, "entity.name").map_err(|problem| vec![problem])?;
     clean(&mut node);
     Ok(node)
-}
-
-/// Reads the file at `path`. Errors point at its name, `slot`.
-fn source(path: &Path, slot: &Node) -> Result<Arc<Source>, Vec<Problem>> {
-    let name = path.display().to_string();
-    read_manifests(path).map(|text| Source::new(name.clone(), text)).map_err(|problem| {
-        let message = format!("cannot read {name}: {problem}");
-        let help = "name a file relative to the folder of the scenario";
-        vec![Problem::new(slot.place.clone(), message).help(help)]
-    })
-}
-
-/// Builds `folder` with kustomize. Errors point at its name, `slot`.
-fn build_kustomization(folder: &Path, slot: &Node) -> Result<Arc<Source>, Vec<Problem>> {
-    let name = folder.display();
-    let text = kustomize::build(folder).map_err(|why| {
-        let message = format!("cannot build {name} with kustomize: {why}");
-        vec![Problem::new(slot.place.clone(), message)]
-    })?;
-    Ok(Source::new(format!("{name} (kustomize)"), text))
-}
-
-/// The objects in `source`.
-fn manifests(source: &Arc<Source>) -> Result<Vec<Value>, Vec<Problem>> {
-    let (documents, problems) = yaml::parse_all(source);
-    if !problems.is_empty() {
-        return Err(problems);
-    }
-    Ok(documents.into_iter().flat_map(items).map(|object| object.to_json()).collect())
 }
 
 /// Returns the length of the file name, with quotes. The parser's span of a quoted string can

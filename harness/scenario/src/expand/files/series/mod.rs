@@ -5,6 +5,7 @@
 mod numbers;
 mod table;
 mod times;
+mod units;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +14,7 @@ use serde_json::{Value, json};
 
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
-use crate::diagnostic::suggest::counted;
+use crate::diagnostic::suggest::{counted, quoted};
 use crate::model::unit::Span;
 use crate::parse::tree::Node;
 use table::Table;
@@ -31,6 +32,11 @@ struct Row {
 }
 
 impl Row {
+    /// The rate without its unit.
+    fn number(&self) -> &str {
+        units::split(&self.rate).map_or(&self.rate, |rate| rate.number)
+    }
+
     fn problem(&self, message: impl Into<String>) -> Problem {
         Problem::new(self.place.first_line(), message)
     }
@@ -55,7 +61,9 @@ pub fn points(
         return Err(row.problem(message).help("save one value per minute, or a part of the time"));
     }
     let times = times::seconds(&rows, table.separator, warnings)?;
-    let rates = numbers::column(&rows, |row| &row.rate, table.separator)?;
+    let numbers = numbers::column(&rows, Row::number, table.separator)?;
+    let factors = rows.iter().map(|row| units::split(&row.rate).map_or(1.0, |rate| rate.factor));
+    let rates = numbers.into_iter().zip(factors).map(|(number, factor)| number * factor);
     let mut points: Vec<_> = times.iter().copied().zip(rates).collect();
     if times.is_sorted_by(|newer, older| newer > older) {
         points.reverse();
@@ -65,7 +73,7 @@ pub fn points(
             .help("sort the rows by time, and keep one row for each time"));
     }
     let span = |key: &str| replay.and_then(|replay| replay.text_at(key)?.parse::<Span>().ok());
-    let per = span("per").map_or(1.0, |per| per.duration().as_secs_f64());
+    let per = period(&rows, span("per").map(|per| per.duration()))?.as_secs_f64();
     let speed =
         replay.and_then(|replay| replay.text_at("speed")?.trim_end_matches('x').parse().ok());
     let speed: f64 = speed.unwrap_or(1.0);
@@ -75,6 +83,24 @@ pub fn points(
         json!({ "at": Span::from(after).to_string(), "rate": format!("{}/s", rate / per) })
     };
     Ok(points.into_iter().map(point).collect())
+}
+
+/// Returns the time that the rates refer to, from their unit or else from the scenario's `per`.
+fn period(rows: &[Row], per: Option<Duration>) -> Result<Duration, Problem> {
+    let mut with_unit = rows.iter().filter_map(|row| Some((row, units::split(&row.rate)?.period?)));
+    let Some((first, period)) = with_unit.next() else {
+        return Ok(per.unwrap_or(Duration::from_secs(1)));
+    };
+    if let Some((row, _)) = with_unit.find(|(_, other)| *other != period) {
+        let message =
+            format!("{} and {} have different units", quoted(&row.rate), quoted(&first.rate));
+        return Err(row.problem(message).help("use the same unit in the whole column"));
+    }
+    if per.is_some_and(|per| per != period) {
+        let message = format!("the unit of {} contradicts `per`", quoted(&first.rate));
+        return Err(first.problem(message).help("remove `per`; kab uses the unit in the file"));
+    }
+    Ok(period)
 }
 
 fn is_one_of(text: &str, words: &[&str]) -> bool {

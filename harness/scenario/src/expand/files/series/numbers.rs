@@ -40,7 +40,7 @@ pub(super) fn column(
                 .help("use the same mark in the whole column")),
             (None, _) => Err(row
                 .problem(format!("{} is not a number of 0 or more", quoted(text)))
-                .help("write only the number, such as 12.5, or remove the row")),
+                .help("write a number such as `12.5` or a rate such as `1.25K req/s`, or remove the row")),
         }
     };
     rows.iter().map(read).collect()

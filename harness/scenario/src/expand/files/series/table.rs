@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::numbers::is_number;
 use super::times::{has_date, is_clock};
-use super::{Row, is_one_of};
+use super::{Row, is_one_of, units};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
 use crate::diagnostic::suggest::{quoted, suggestion};
@@ -40,7 +40,7 @@ impl Line {
     }
 
     fn values(&self) -> usize {
-        self.count(|cell| is_number(cell) || is_clock(cell) || has_date(cell))
+        self.count(|cell| is_rate(cell) || is_clock(cell) || has_date(cell))
     }
 
     /// False for `#VALUE!` and `#####`, which are errors of a spreadsheet.
@@ -71,7 +71,7 @@ impl Table {
         let rate = rate_column(&header, &lines, &time, selected)?;
         let mut rows = Vec::new();
         for line in lines {
-            if line.cells.iter().skip(header.cells.len()).any(|cell| is_number(cell)) {
+            if line.cells.iter().skip(header.cells.len()).any(|cell| is_rate(cell)) {
                 return Err(line
                     .problem("this row has more columns than the header")
                     .help("put a number that contains a comma in quotes, or name each column"));
@@ -84,6 +84,10 @@ impl Table {
         }
         Ok(Self { separator, rows })
     }
+}
+
+fn is_rate(cell: &str) -> bool {
+    units::split(cell).is_some()
 }
 
 /// The separator that gives the most rows of values. A comma can also be in numbers, so it loses a tie.
@@ -168,7 +172,7 @@ fn rate_column(
     selected: Option<&Node>,
 ) -> Result<usize, Problem> {
     let others = || (0..header.cells.len()).filter(|column| !time.contains(column));
-    // A column of `12/s` counts, so that it is reported, and no other column takes its place.
+    // A column of `12 MB` counts, so that it is reported, and no other column takes its place.
     let has_digits = |cell: &str| is_number(cell) || cell.starts_with(|c: char| c.is_ascii_digit());
     let numeric: Vec<_> =
         others().filter(|column| lines.iter().any(|line| has_digits(line.cell(*column)))).collect();

@@ -14,9 +14,13 @@ const PROGRAMS: [&[&str]; 3] = [
     &["go", "run", "sigs.k8s.io/kustomize/kustomize/v5@v5.8.1", "build"],
 ];
 
-/// Returns true if `folder` contains a kustomization file.
-pub fn is_kustomization(folder: &Path) -> bool {
-    FILES.iter().any(|file| folder.join(file).is_file())
+/// Returns the folder to build, if `path` is a kustomization file or a folder that contains one.
+pub fn folder(path: &Path) -> Option<&Path> {
+    if FILES.iter().any(|file| path.ends_with(file)) && path.is_file() {
+        let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
+        return Some(parent.unwrap_or(Path::new(".")));
+    }
+    FILES.iter().any(|file| path.join(file).is_file()).then_some(path)
 }
 
 /// Returns the manifests of `folder` as YAML.

@@ -1,0 +1,139 @@
+//! Selects the user's object that becomes the template, and finds what the user should know about
+//! that copy.
+
+use jsonschema::Draft;
+use jsonschema::error::ValidationErrorKind;
+use serde_json::{Value, json};
+
+use crate::check::template::{add_defaults, pruned_fields};
+use crate::model::Entity;
+use crate::parse::objects::ObjectInFile;
+
+/// A field whose name ends with one of these probably holds a credential. `secretName` does not.
+const CREDENTIAL_NAMES: [&str; 9] = [
+    "password",
+    "passwd",
+    "passphrase",
+    "token",
+    "secret",
+    "apikey",
+    "accesskey",
+    "privatekey",
+    "secretkey",
+];
+
+/// The object from which a scenario's template was copied.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Sample {
+    pub file: String,
+    /// Its `metadata.name`, if it has one.
+    pub name: Option<String>,
+    /// Each way in which it does not match the CRD's schema, with the field.
+    pub mismatches: Vec<String>,
+    /// Copied fields that look like credentials.
+    pub credentials: Vec<String>,
+    /// Its finalizers, which a template cannot have.
+    pub finalizers: Vec<String>,
+}
+
+impl Sample {
+    /// Describes `found`, from which `template` was made.
+    pub(super) fn new(found: &ObjectInFile, schema: &Value, template: &Value) -> Self {
+        let metadata = &found.object["metadata"];
+        let finalizers = metadata["finalizers"].as_array().into_iter().flatten();
+        let mut credentials = Vec::new();
+        find_credentials(template, "", &mut credentials);
+        Self {
+            file: found.file.clone(),
+            name: metadata["name"].as_str().map(str::to_owned),
+            mismatches: mismatches(&found.object, schema),
+            credentials,
+            finalizers: finalizers.filter_map(Value::as_str).map(str::to_owned).collect(),
+        }
+    }
+}
+
+/// Returns a sample of the entity's stored version, or else of another, which the entity then uses.
+pub(super) fn choose<'a>(
+    entity: &mut Entity,
+    samples: &'a [ObjectInFile],
+) -> Option<&'a ObjectInFile> {
+    let outline = entity.outline();
+    let versions = entity.manifest["spec"]["versions"].as_array()?;
+    let of_kind = samples.iter().filter(|sample| sample.object["kind"] == outline.kind.as_str());
+    let served = of_kind.filter_map(|sample| {
+        let (group, version) = sample.object["apiVersion"].as_str()?.split_once('/')?;
+        let is_served =
+            versions.iter().any(|known| known["name"] == version && known["served"] == true);
+        (group == outline.group && is_served).then_some((sample, version))
+    });
+    let (sample, version) = served.min_by_key(|(_, version)| *version != outline.version)?;
+    entity.version = (version != outline.version).then(|| version.to_owned());
+    Some(sample)
+}
+
+/// Returns what `kab run` would reject in a template made from `sample`.
+fn mismatches(sample: &Value, schema: &Value) -> Vec<String> {
+    let mut object = sample.clone();
+    remove_nulls(&mut object);
+    if let Some(fields) = object.as_object_mut() {
+        fields.shift_remove("status");
+        fields.entry("metadata").or_insert_with(|| json!({}));
+    }
+    add_defaults(&mut object, schema);
+    let field = |pointer: &str| pointer.trim_start_matches('/').replace('/', ".");
+    let mut pruned = Vec::new();
+    pruned_fields(&object, schema, "", &mut pruned);
+    let mut found: Vec<_> = pruned
+        .iter()
+        .map(|(pointer, _)| format!("the CRD does not define `{}`", field(pointer)))
+        .collect();
+    let Ok(validator) = jsonschema::options().with_draft(Draft::Draft4).build(schema) else {
+        return found;
+    };
+    for error in validator.iter_errors(&object) {
+        // Go's regular expressions and formats differ slightly from this validator's.
+        if matches!(
+            error.kind(),
+            ValidationErrorKind::Pattern { .. } | ValidationErrorKind::Format { .. }
+        ) {
+            continue;
+        }
+        let at = field(&error.instance_path().to_string());
+        found.push(if at.is_empty() { error.to_string() } else { format!("`{at}`: {error}") });
+    }
+    found
+}
+
+/// Removes empty fields, as an API server does before it validates.
+fn remove_nulls(value: &mut Value) {
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(remove_nulls),
+        Value::Object(fields) => {
+            fields.retain(|_, field| !field.is_null());
+            fields.values_mut().for_each(remove_nulls);
+        }
+        _ => {}
+    }
+}
+
+/// Collects the paths below `path` whose name suggests a credential. That includes the `value` of
+/// an item such as `{ name: DB_PASSWORD, value: ... }`.
+fn find_credentials(value: &Value, path: &str, found: &mut Vec<String>) {
+    let is_credential = |name: &str| {
+        let name = name.to_lowercase().replace(['_', '-'], "");
+        CREDENTIAL_NAMES.iter().any(|ending| name.ends_with(ending))
+    };
+    for (index, item) in value.as_array().into_iter().flatten().enumerate() {
+        find_credentials(item, &format!("{path}.{index}"), found);
+    }
+    for (key, field) in value.as_object().into_iter().flatten() {
+        let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
+        let name = value["name"].as_str().filter(|_| key == "value").unwrap_or(key);
+        if is_credential(name) && field.as_str().is_some_and(|text| !text.is_empty()) {
+            found.push(path);
+        } else {
+            find_credentials(field, &path, found);
+        }
+    }
+}

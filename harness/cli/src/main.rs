@@ -35,6 +35,7 @@ fn dispatch(command: Command) -> Result<Exit, Failure> {
     match command {
         Command::List(args) => commands::list::run(&args),
         Command::Init(args) => commands::init::run(&args),
+        Command::Inspect(args) => commands::inspect::run(&args),
         Command::Run(args) => commands::run::run(&args),
         Command::Resume(args) => commands::resume::run(&args),
         Command::Report(args) => commands::report::run(&args),

@@ -19,6 +19,7 @@ mod existing;
 mod export;
 mod faults;
 mod full_disk;
+mod inspect;
 mod k3s;
 mod kind;
 mod kubeconfig;

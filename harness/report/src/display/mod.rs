@@ -2,7 +2,7 @@
 
 pub mod labels;
 pub(crate) mod markdown;
-pub(crate) mod numbers;
+pub mod numbers;
 pub mod prose;
 pub mod table;
 pub(crate) mod thresholds;

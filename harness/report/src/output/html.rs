@@ -6,10 +6,10 @@ use askama::Template;
 use crate::display::prose::{Prose, prose};
 use crate::page::Page;
 
-pub(crate) const STYLE: &str = include_str!("../../templates/style.css");
+pub const STYLE: &str = include_str!("../../templates/style.css");
 
 /// The file with [`STYLE`], in the folder above a published page.
-pub(crate) const STYLE_FILE: &str = "report.css";
+pub const STYLE_FILE: &str = "report.css";
 
 #[derive(Template)]
 #[template(path = "report.html")]

@@ -87,6 +87,18 @@ pub async fn connect_with_token(path: &Path, token: String) -> Result<Client, Cl
     client_for(path, &config)
 }
 
+/// Creates a client for the current context of `kubeconfig`, which [`crate::kubeconfig::select`]
+/// returned.
+#[boxed]
+pub async fn connect_with(kubeconfig: Kubeconfig) -> Result<Client, ClientError> {
+    let name = format!("context {:?}", kubeconfig.current_context.as_deref().unwrap_or_default());
+    let config = current_context(kubeconfig).await.map_err(|source| ClientError::Kubeconfig {
+        path: PathBuf::from(&name),
+        source: Box::new(source),
+    })?;
+    client_for(Path::new(&name), &config)
+}
+
 /// Creates a client for the plain HTTP server at `base`. Fails if no TLS provider is installed.
 pub fn connect_plain(base: Uri) -> Result<Client, RouteError> {
     client(&Config::new(base))

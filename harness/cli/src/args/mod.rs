@@ -2,6 +2,7 @@
 //! `docs/commands.md`.
 
 mod cluster;
+mod inspect;
 mod results;
 mod run;
 mod self_test;
@@ -13,6 +14,7 @@ use clap::{Parser, Subcommand};
 pub use cluster::{
     AssetArgs, Assets, Clean, ClusterArgs, Down, ServerArgs, Servers, Up, UpProvider,
 };
+pub use inspect::Inspect;
 pub use results::{Compare, Export, FailOn, History, Publish, Report};
 pub use run::{Init, List, Resume, Run};
 pub use self_test::{Bench, Calibrate};
@@ -57,6 +59,8 @@ pub enum Command {
     List(List),
     /// Write a scenario for your CRD.
     Init(Init),
+    /// Find known risks in your cluster, in CRD files, or in a change of a CRD.
+    Inspect(Box<Inspect>),
     /// Run a scenario or a suite, and create a report.
     Run(Box<Run>),
     /// Resume a killed, interrupted, or failed run.

@@ -11,6 +11,7 @@ pub mod completions;
 pub mod export;
 pub mod history;
 pub mod init;
+pub mod inspect;
 pub mod list;
 mod one_run;
 pub mod publish;

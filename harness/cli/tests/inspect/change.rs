@@ -1,0 +1,141 @@
+//! Trials of a change on a local API server.
+
+use rustix::process::Signal;
+use serde_json::{Value, json};
+
+use super::plane::Plane;
+use super::story::story;
+use super::{CONTENT, Inspected, command, crd, files_below, inspect, object, write};
+use crate::common::{KabProcess, Sandbox};
+
+const OLD: &str = "
+type: object
+properties:
+  namespaces: { type: array, items: { type: string } }
+  users: { type: object, additionalProperties: { type: object, properties: { pin: { type: string }, role: { type: string } } } }
+  size: { type: integer }
+  unused: { type: string }
+  code: { type: string, maxLength: 9 }
+";
+
+const NEW: &str = "
+type: object
+properties:
+  namespaces: { type: object, x-kubernetes-preserve-unknown-fields: true }
+  users: { type: object, additionalProperties: { type: object, properties: { role: { type: string, enum: [guest] } } } }
+  size: { type: integer, x-kubernetes-validations: [{ rule: self > oldSelf || self < 10 }] }
+  code: { type: string, maxLength: 9 }
+  note: { type: string }
+";
+
+const ID: &str = "change/shops.test.example.com/spec";
+
+fn shops() -> [Value; 3] {
+    let users = json!({ format!("{CONTENT}.x"): { "pin": CONTENT, "role": CONTENT } });
+    [
+        object("Shop", "default", "listed", json!({ "namespaces": [CONTENT], "size": 1 })),
+        object("Shop", "other", "staffed", json!({ "users": users, "size": 50 })),
+        // Older than the limit of its field, so the change is not to blame.
+        object("Shop", "default", "old", json!({ "code": CONTENT.repeat(2) })),
+    ]
+}
+
+/// Tries three changes: a harmful one, the removal of a field as in `schema-evolution-loss`, and one
+/// that the API server rejects.
+pub async fn on_cluster(plane: &Plane) -> Inspected {
+    let store = async {
+        plane.apply(&crd("Shop", &OLD.replace(", maxLength: 9", ""))).await;
+        plane.apply_all(shops()).await;
+        plane.apply(&crd("Shop", OLD)).await;
+    };
+    tokio::join!(store, plane.replay("schema-evolution-loss", "loss", &["definition", "made"]));
+    let crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+    let mut orders =
+        plane.request("GET", &format!("{crds}/orders.loss.example.com"), Value::Null).await;
+    let fields =
+        orders.pointer_mut("/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties");
+    fields.unwrap().as_object_mut().unwrap().remove("address").unwrap();
+    let invalid =
+        crd("Void", "{ type: object, properties: { text: { type: string }, untyped: {} } }");
+    write(&plane.sandbox, "next.yaml", &[crd("Shop", NEW), orders, invalid]);
+    let inspected = inspect(&plane.sandbox, &["next.yaml", "--context", "admin"]);
+    assert!(plane.sandbox.lab_files().is_empty());
+    inspected
+}
+
+#[test]
+fn a_trial_counts_the_stored_objects_that_a_change_harms() {
+    let change = &story().change;
+    change.assert_exit(1);
+    let parts =
+        ["from a list to an object", "wrong type", "Server-side apply fails", "default/listed"];
+    change.assert_finding(&format!("{ID}.namespaces"), "problem", &parts);
+    change.assert_finding(
+        &format!("{ID}.users.*.pin"),
+        "problem",
+        &["1 object will lose", "other/staffed"],
+    );
+    change.assert_finding(&format!("{ID}.users.*.role"), "problem", &["not in the `enum`"]);
+    change.assert_finding(
+        &format!("{ID}.size"),
+        "problem",
+        &["update of a label fails for 1 object"],
+    );
+    change.assert_finding(&format!("{ID}.unused"), "warning", &["none of the tried objects"]);
+    change.assert_finding(
+        "change/orders.loss.example.com/spec.address",
+        "problem",
+        &["6 objects will lose"],
+    );
+    change.assert_finding(
+        "change/voids.test.example.com",
+        "problem",
+        &["rejects the new CRD", "untyped"],
+    );
+    assert_eq!(change.list("findings").len(), 7, "{}", change.text);
+    // Ratcheting lets clients update an object whose invalid field they leave alone.
+    assert!(!change.get("findings", &format!("{ID}.users.*.role")).to_string().contains("label"));
+}
+
+fn files(objects: &[Value]) -> (Sandbox, [&'static str; 5]) {
+    let sandbox = Sandbox::new();
+    write(&sandbox, "old.yaml", &[crd("Shop", OLD)]);
+    write(&sandbox, "next.yaml", &[crd("Shop", NEW)]);
+    write(&sandbox, "objects.yaml", objects);
+    (sandbox, ["next.yaml", "--against", "old.yaml", "--objects", "objects.yaml"])
+}
+
+#[test]
+fn a_change_is_no_problem_once_the_objects_fit() {
+    // The old schema would have pruned `typo`, so it is not lost now.
+    let spec = json!({ "users": { "ann": { "role": "guest" } }, "size": 1, "typo": CONTENT });
+    let (sandbox, args) = files(&[object("Shop", "default", "migrated", spec)]);
+    let inspected = inspect(&sandbox, &args);
+    inspected.assert_exit(0);
+    inspected.assert_finding(&format!("{ID}.size"), "warning", &["none of the tried objects"]);
+    assert!(inspected.json["scope"].to_string().contains("with 1 object on"), "{}", inspected.text);
+    inspected.assert_no_content();
+}
+
+#[test]
+fn copies_are_unreadable_on_disk_and_deleted_after_ctrl_c() {
+    let shop =
+        |i| object("Shop", "default", &format!("shop-{i}"), json!({ "namespaces": [CONTENT] }));
+    let (sandbox, args) = files(&(0..300).map(shop).collect::<Vec<_>>());
+    let mut kab = KabProcess::start(command(&sandbox, &[&args[..], &["--out", "out"]].concat()));
+    kab.await_line("reading and updating the copies");
+    kab.signal(Signal::STOP);
+    let on_disk = files_below(&sandbox.path().join("state")).into_iter().flat_map(std::fs::read);
+    let on_disk: Vec<_> = on_disk.collect();
+    let ports = sandbox.ports();
+    kab.signal(Signal::INT);
+    kab.signal(Signal::CONT);
+    let ended = kab.wait();
+    let has = |text: &str| {
+        on_disk.iter().any(|file| memchr::memmem::find(file, text.as_bytes()).is_some())
+    };
+    assert!(has("shop-299") && !has(CONTENT) && !has("EncryptionConfiguration"));
+    assert_eq!(ended.code, Some(130), "{}", ended.stderr);
+    sandbox.assert_nothing_left(&ports);
+    assert!(sandbox.lab_files().is_empty() && !sandbox.path().join("out").exists());
+}

@@ -1,0 +1,115 @@
+//! Compares two CRDs: their names, their versions, and the schema of each version.
+
+use serde_json::Value;
+
+use super::{Change, Harm, schema};
+use crate::crd::{Crd, Version};
+
+pub fn compare(old: &Crd, new: &Crd) -> Vec<Change> {
+    let mut changes = Vec::new();
+    let mut add = |what: &str, harm, sentence| changes.push(Change::of_crd(what, harm, sentence));
+    if old.spec.scope != new.spec.scope {
+        let (before, after) = (&old.spec.scope, &new.spec.scope);
+        add("scope", Harm::Rejects, format!("The scope changes from {before} to {after}"));
+    }
+    if old.spec.names.kind != new.spec.names.kind {
+        let (before, after) = (&old.spec.names.kind, &new.spec.names.kind);
+        add("kind", Harm::Rejects, format!("The kind changes from {before} to {after}"));
+    }
+    if old.conversion_webhook().is_some() && new.conversion_webhook().is_none() {
+        let harm = if new.spec.versions.len() > 1 { Harm::Unknown } else { Harm::None };
+        add("conversion", harm, "The conversion webhook is removed".to_owned());
+    }
+    if old.conversion_webhook().is_none() && new.conversion_webhook().is_some() {
+        add("conversion", Harm::Meaning, "Versions are now converted by a webhook".to_owned());
+    }
+    for before in &old.spec.versions {
+        let name = &before.name;
+        let is_stored = before.storage || old.stored_versions().contains(name);
+        // Its clients had a warning.
+        let to_clients = if before.deprecated { Harm::Meaning } else { Harm::Rejects };
+        match new.version(name) {
+            None if is_stored => {
+                add(
+                    name,
+                    Harm::Rejects,
+                    format!("{name} is removed, but objects are stored in it"),
+                );
+            }
+            None => {
+                let harm = if before.served { to_clients } else { Harm::Meaning };
+                add(name, harm, format!("{name} is removed"));
+            }
+            Some(after) if before.served && !after.served => {
+                add(name, to_clients, format!("{name} is no longer served"));
+            }
+            Some(after) => {
+                for (what, sentence) in removed_features(before, after) {
+                    add(&format!("{name}/{what}"), Harm::Rejects, sentence);
+                }
+            }
+        }
+    }
+    for added in new.spec.versions.iter().filter(|version| old.version(&version.name).is_none()) {
+        add(&added.name, Harm::None, format!("{} is a new version", added.name));
+    }
+
+    let mut pairs: Vec<_> = (old.spec.versions.iter())
+        .filter_map(|before| Some((before, new.version(&before.name)?)))
+        .filter(|(before, after)| after.served || before.storage || after.storage)
+        .collect();
+    if let Some((before, after)) = old.storage().zip(new.storage())
+        && before.name != after.name
+    {
+        let sentence =
+            format!("The storage version changes from {} to {}", before.name, after.name);
+        match new.conversion_webhook() {
+            // kab cannot run the user's webhook.
+            Some(_) => add("storage", Harm::Unknown, sentence + ", through the conversion webhook"),
+            None => {
+                add("storage", Harm::None, sentence);
+                pairs.push((before, after));
+            }
+        }
+    }
+    for (before, after) in pairs {
+        for mut change in schema::compare(&before.schema(), &after.schema()) {
+            match changes.iter_mut().find(|known| known.sentence == change.sentence) {
+                Some(known) if known.versions.contains(&after.name) => {}
+                Some(known) => known.versions.push(after.name.clone()),
+                None => {
+                    change.versions.push(after.name.clone());
+                    changes.push(change);
+                }
+            }
+        }
+    }
+    changes
+}
+
+/// Returns the requests that `before` supports and `after` does not, each with a short name.
+fn removed_features(before: &Version, after: &Version) -> Vec<(&'static str, String)> {
+    let (name, mut removed) = (&before.name, Vec::new());
+    let has = |version: &Version, subresource| !version.subresources[subresource].is_null();
+    for subresource in ["status", "scale"] {
+        if has(before, subresource) && !has(after, subresource) {
+            removed.push((subresource, format!("{name} loses its `{subresource}` subresource")));
+        }
+    }
+    let schema = before.schema();
+    let stores_status =
+        schema["properties"].get("status").is_some() || schema::keeps_unknown_fields(&schema);
+    if stores_status && !has(before, "status") && has(after, "status") {
+        let sentence =
+            format!("{name} now ignores a status that is written with the rest of the object");
+        removed.push(("status", sentence));
+    }
+    let selectable = |version: &Version| -> Vec<Value> {
+        version.selectable_fields.as_array().cloned().unwrap_or_default()
+    };
+    for field in selectable(before).iter().filter(|field| !selectable(after).contains(field)) {
+        let path = field["jsonPath"].as_str().unwrap_or_default();
+        removed.push(("selectableFields", format!("{name} can no longer select by `{path}`")));
+    }
+    removed
+}

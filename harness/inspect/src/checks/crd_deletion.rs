@@ -1,0 +1,132 @@
+//! Accounts that can delete a CRD, and with it all its objects.
+
+use std::collections::BTreeSet;
+
+use k8s_openapi::api::admissionregistration::v1::{MatchResources, ValidatingAdmissionPolicy};
+use serde_json::{Value, json};
+
+use super::code_list;
+use super::rbac::{Account, Grant, crds_in_use, grants};
+use crate::evidence;
+use crate::inspection::{About, Examples, Findings};
+use crate::read::Snapshot;
+
+pub const ABOUT: About = About {
+    id: "crd-deletion",
+    looks_for: "accounts that can delete a CRD with objects",
+    evidence: evidence::CASCADE_DELETE,
+};
+
+const GROUP: &str = "apiextensions.k8s.io";
+const RESOURCE: &str = "customresourcedefinitions";
+const VERBS: [&str; 2] = ["delete", "deletecollection"];
+
+/// The remedy's rule has a JSON list of names between these texts.
+const EXPRESSION: (&str, &str) = ("!(oldObject.metadata.name in ", ")");
+
+pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
+    let crds: Vec<_> = crds_in_use(snapshot, out).into_iter().map(|(crd, _)| crd.name()).collect();
+    let policies = enforced_policies(snapshot, out);
+    let can_delete = |grant: &Grant<'_>, crd: &str| {
+        let is_named = grant.names().iter().any(|name| name == crd);
+        VERBS.into_iter().any(|verb| {
+            grant.allows(verb, GROUP, RESOURCE)
+                && (grant.names().is_empty() || (is_named && verb == "delete"))
+                && !policies.iter().any(|policy| forbids(policy, verb, crd))
+        })
+    };
+    for (Account { kind, name }, grants) in grants(snapshot, out) {
+        let exposed = crds.iter().filter(|crd| grants.iter().any(|one| can_delete(one, crd)));
+        let exposed: Examples = exposed.collect();
+        if exposed.count == 0 {
+            continue;
+        }
+        let used = grants.iter().filter(|grant| crds.iter().any(|crd| can_delete(grant, crd)));
+        let bindings: BTreeSet<_> = used.map(|grant| grant.binding).collect();
+        out.warning(
+            &format!("{kind}/{name}"),
+            format!("{kind} {name} can delete CRDs that have objects"),
+        )
+        .detail("One request then deletes all objects of a CRD, without any permission for them.")
+        .detail(format!("ClusterRoleBindings: {}.", code_list(bindings)))
+        .objects(exposed)
+        .remedy("Remove the permission, or forbid the deletion with an admission policy.")
+        .manifest("keep-crds", &policy(&crds));
+    }
+}
+
+/// Returns the policies that a binding enforces for all requests.
+fn enforced_policies<'a>(
+    snapshot: &'a Snapshot,
+    out: &mut Findings<'_>,
+) -> Vec<&'a ValidatingAdmissionPolicy> {
+    let bindings = out.seen(&snapshot.policy_bindings).into_iter().flatten();
+    let enforcing = bindings.map(|binding| &binding.spec).filter(|binding| {
+        let is_for_all =
+            |only: &MatchResources| only.resource_rules.is_none() && has_no_exceptions(only);
+        binding.validation_actions.iter().any(|action| action == "Deny")
+            && binding.match_resources.as_ref().is_none_or(is_for_all)
+    });
+    let names: Vec<_> = enforcing.map(|binding| Some(&binding.policy_name)).collect();
+    let policies = out.seen(&snapshot.policies).into_iter().flatten();
+    policies.filter(|policy| names.contains(&policy.metadata.name.as_ref())).collect()
+}
+
+fn has_no_exceptions(matching: &MatchResources) -> bool {
+    matching.exclude_resource_rules.is_none()
+        && matching.object_selector.as_ref().is_none_or(|selector| *selector == Default::default())
+}
+
+/// Recognises the remedy's rule, and a rule that is always false. kab evaluates no other CEL.
+fn forbids(policy: &ValidatingAdmissionPolicy, verb: &str, crd: &str) -> bool {
+    let spec = policy.spec.as_ref().filter(|spec| spec.match_conditions.is_none());
+    let Some(spec) = spec else { return false };
+    let has = |all: &Option<Vec<String>>, name: &str| {
+        all.iter().flatten().any(|one| one == "*" || one == name)
+    };
+    let matching = spec.match_constraints.iter().filter(|matching| has_no_exceptions(matching));
+    let matches =
+        matching.flat_map(|matching| matching.resource_rules.iter().flatten()).any(|rule| {
+            // The deletion of a collection has no name, so `resourceNames` never match it.
+            let is_named = verb == "delete" && has(&rule.resource_names, crd);
+            has(&rule.operations, "DELETE")
+                && has(&rule.api_groups, GROUP)
+                && has(&rule.resources, RESOURCE)
+                && (rule.resource_names.is_none() || is_named)
+        });
+    let rejects = |expression: &str| {
+        let list =
+            expression.strip_prefix(EXPRESSION.0).and_then(|rest| rest.strip_suffix(EXPRESSION.1));
+        let names = list.and_then(|list| serde_json::from_str::<Vec<String>>(list).ok());
+        expression == "false" || names.is_some_and(|names| names.iter().any(|name| name == crd))
+    };
+    matches && spec.validations.iter().flatten().any(|rule| rejects(rule.expression.trim()))
+}
+
+fn policy(crds: &[&str]) -> [Value; 2] {
+    let expression = format!("{}{}{}", EXPRESSION.0, json!(crds), EXPRESSION.1);
+    let rule = json!({
+        "apiGroups": [GROUP], "apiVersions": ["*"], "operations": ["DELETE"], "resources": [RESOURCE],
+    });
+    [
+        json!({
+            "apiVersion": "admissionregistration.k8s.io/v1",
+            "kind": "ValidatingAdmissionPolicy",
+            "metadata": { "name": "keep-crds" },
+            "spec": {
+                "matchConstraints": { "resourceRules": [rule] },
+                "validations": [{
+                    "expression": expression,
+                    "message": "deleting this CRD would delete its objects",
+                    "reason": "Forbidden",
+                }],
+            },
+        }),
+        json!({
+            "apiVersion": "admissionregistration.k8s.io/v1",
+            "kind": "ValidatingAdmissionPolicyBinding",
+            "metadata": { "name": "keep-crds" },
+            "spec": { "policyName": "keep-crds", "validationActions": ["Deny"] },
+        }),
+    ]
+}

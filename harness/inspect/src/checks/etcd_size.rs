@@ -1,0 +1,50 @@
+//! etcd's file compared with its quota.
+
+use kab_report::display::numbers::byte_size;
+
+use super::object_size::MAX_OBJECT_BYTES;
+use crate::evidence;
+use crate::inspection::{About, Findings, Severity, Storage};
+use crate::read::{Snapshot, Unseen};
+
+pub const ABOUT: About = About {
+    id: "etcd-size",
+    looks_for: "an etcd file above half of its quota",
+    evidence: evidence::ETCD_QUOTA_BROWNOUT,
+};
+
+pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
+    let Some(metrics) = out.seen(&snapshot.metrics) else { return };
+    let Some(file) = metrics.file_bytes else {
+        let why = "the API server does not report `apiserver_storage_size_bytes`";
+        return out.not_seen(&Unseen::new("etcd-size", why));
+    };
+    let storage = snapshot.storage();
+    let quota = storage.quota_bytes;
+    if file < quota / 2 {
+        return;
+    }
+    // etcd raises its alarm at the first write that does not fit.
+    let is_full = !storage.is_quota_assumed && file + MAX_OBJECT_BYTES > quota;
+    let (size, percent) = (byte_size(file), 100 * file / quota.max(1));
+    let title = format!("etcd's file has {size}, which is {percent} % of the quota");
+    let largest = storage.kinds.iter().take(3);
+    let largest: Vec<_> =
+        largest.map(|kind| format!("{} ({})", kind.name, byte_size(kind.bytes))).collect();
+    out.add(Severity::problem_if(is_full), "etcd", title)
+        .detail(describe_quota(&storage))
+        .detail("At the quota, etcd rejects all creates and updates, including the heartbeats of nodes.")
+        .detail("The file includes old versions and free pages.")
+        .detail(format!("The largest kinds are {}.", largest.join(", ")))
+        .remedy("Delete objects, compact, defragment, and disarm etcd's alarm, in this order.");
+}
+
+pub fn describe_quota(storage: &Storage) -> String {
+    let quota = byte_size(storage.quota_bytes);
+    match storage.is_quota_assumed {
+        true => {
+            format!("kab assumes etcd's default quota of {quota}; set yours with `--etcd-quota`.")
+        }
+        false => format!("etcd's quota is {quota}."),
+    }
+}

@@ -1,0 +1,141 @@
+//! Kinds that are large, or whose objects pile up.
+
+use kab_report::display::numbers::{byte_size, pluralize};
+use kab_verdict::value::grouped;
+use serde_json::{Value, json};
+
+use super::etcd_size::describe_quota;
+use super::{kinds, roughly};
+use crate::evidence;
+use crate::inspection::{About, Findings, Storage};
+use crate::read::kinds::Kind;
+use crate::read::objects::{DAY_SECONDS, Objects};
+use crate::read::{Snapshot, Unseen};
+
+pub const ABOUT: About = About {
+    id: "growth",
+    looks_for: "kinds that use a quarter of etcd's quota, or fill it within 90 days",
+    evidence: evidence::ETCD_QUOTA_BROWNOUT,
+};
+
+/// A kind is large if it uses the quota divided by this.
+const LARGE_DIVISOR: u64 = 4;
+
+const HORIZON_SECONDS: u64 = 90 * DAY_SECONDS;
+
+/// Fewer objects show no trend: an installation creates dozens within seconds.
+const MIN_OBJECTS: u64 = 1000;
+
+/// A shorter burst of creates counts as this long.
+const MIN_PERIOD_SECONDS: u64 = 3600;
+
+pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
+    let custom = kinds(snapshot, out, |kind| kind.custom.is_some());
+    let storage = snapshot.storage();
+    let large_bytes = storage.quota_bytes / LARGE_DIVISOR;
+    // Built-in kinds have their sizes from the metrics. A small file proves that none is large.
+    if let Some(metrics) = out.seen(&snapshot.metrics)
+        && metrics.sizes.is_empty()
+        && metrics.file_bytes.is_none_or(|file| file >= large_bytes)
+    {
+        let why = "the API server does not report `apiserver_resource_size_estimate_bytes`";
+        out.not_seen(&Unseen::new("built-in-sizes", why));
+    }
+    for usage in &storage.kinds {
+        let (name, size) = (&usage.name, byte_size(usage.bytes));
+        let kind = custom.iter().find(|kind| kind.name == *name);
+        let trend = kind.and_then(|kind| trend(snapshot, &storage, kind, out));
+        let count = usage.objects.map(|count| pluralize(count, "object"));
+        let title = match (&trend, count) {
+            (Some(_), Some(count)) => format!("Objects of {name} pile up: {count} use {size}"),
+            _ if usage.bytes >= large_bytes => {
+                let percent = 100 * usage.bytes / storage.quota_bytes.max(1);
+                format!("Objects of {name} use {size}, which is {percent} % of etcd's quota")
+            }
+            _ => continue,
+        };
+        let finding = out.warning(name, title);
+        finding.details.extend(trend);
+        finding.detail(describe_quota(&storage));
+        finding.detail("A full etcd rejects the writes of the whole cluster.");
+        match kind.filter(|kind| kind.resource.namespaced) {
+            Some(kind) => finding
+                .remedy("Delete expired objects, and limit their number with a ResourceQuota.")
+                .manifest(&format!("quota-{name}"), &quotas(kind, &storage)),
+            None => finding.remedy("Delete expired objects, or keep this data in a database."),
+        };
+    }
+}
+
+/// Describes the growth of `kind`, if it fills etcd within the horizon.
+fn trend(
+    snapshot: &Snapshot,
+    storage: &Storage,
+    kind: &Kind,
+    out: &mut Findings<'_>,
+) -> Option<String> {
+    let objects = &kind.objects;
+    let created = objects.extrapolated(objects.created_last_day);
+    let period = objects.oldest_seconds.clamp(MIN_PERIOD_SECONDS, DAY_SECONDS);
+    let used = storage.kinds.iter().map(|kind| kind.bytes).sum();
+    let free = storage.quota_bytes.saturating_sub(used);
+    let seconds_left = free.saturating_mul(period).checked_div(created * mean_bytes(objects))?;
+    let writes = kind.custom.as_ref().and_then(|custom| custom.writes.as_ref().ok());
+    let is_steady = writes.is_some_and(|writes| writes.deletes >= writes.creates.max(1));
+    if objects.count() < MIN_OBJECTS || seconds_left > HORIZON_SECONDS || is_steady {
+        return None;
+    }
+    let limit = limit(snapshot, kind, out).map(|count| count.saturating_mul(mean_bytes(objects)));
+    if limit.is_some_and(|bytes| bytes <= storage.quota_bytes / 2) {
+        return None;
+    }
+    Some(format!(
+        "Clients created {} of them in the last {}. If that continues and none is deleted, etcd is \
+         full in about {}.",
+        grouped(created),
+        roughly(period),
+        roughly(seconds_left),
+    ))
+}
+
+fn mean_bytes(objects: &Objects) -> u64 {
+    objects.bytes / objects.read.max(1)
+}
+
+/// Adds up the ResourceQuotas for `kind`. Returns `None` if a namespace with objects has none.
+fn limit(snapshot: &Snapshot, kind: &Kind, out: &mut Findings<'_>) -> Option<u64> {
+    let quotas = out.seen(&snapshot.quotas).filter(|_| kind.resource.namespaced)?;
+    let key = format!("count/{}", kind.name);
+    let limit_in = |namespace: &String| {
+        let here = quotas.iter().filter(|one| one.metadata.namespace.as_ref() == Some(namespace));
+        here.filter_map(|one| parse_count(&one.spec.as_ref()?.hard.as_ref()?.get(&key)?.0)).min()
+    };
+    let limits = kind.objects.per_namespace.keys().map(limit_in);
+    limits.into_iter().try_fold(0u64, |sum, limit| Some(sum.saturating_add(limit?)))
+}
+
+/// Parses a quantity. The API server writes 2000 as `2k`.
+fn parse_count(quantity: &str) -> Option<u64> {
+    let suffixes = [("k", 1000), ("M", 1_000_000), ("Ki", 1 << 10), ("Mi", 1 << 20), ("", 1)];
+    suffixes.into_iter().find_map(|(suffix, factor)| {
+        quantity.strip_suffix(suffix)?.parse::<u64>().ok()?.checked_mul(factor)
+    })
+}
+
+/// Allows twice today's number of objects in each namespace, or as many as keep the kind from being
+/// large.
+fn quotas(kind: &Kind, storage: &Storage) -> Vec<Value> {
+    let objects = &kind.objects;
+    let fitting = storage.quota_bytes / LARGE_DIVISOR / mean_bytes(objects).max(1);
+    let total = fitting.min(2 * objects.count());
+    let quota = |(namespace, count): (&String, &u64)| {
+        let limit = (total * count).div_ceil(objects.read.max(1));
+        json!({
+            "apiVersion": "v1",
+            "kind": "ResourceQuota",
+            "metadata": { "name": kind.name, "namespace": namespace },
+            "spec": { "hard": { format!("count/{}", kind.name): limit.to_string() } },
+        })
+    };
+    objects.per_namespace.iter().map(quota).collect()
+}

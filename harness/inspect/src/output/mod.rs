@@ -1,0 +1,135 @@
+//! Writes an inspection as terminal text, and into a folder:
+//!
+//! ```text
+//! report.html       the page
+//! inspection.json   everything, for scripts
+//! junit.xml         one test case for each check
+//! remedies/         manifests that the user can apply
+//! evidence/         the published reports that the page links to
+//! ```
+
+mod html;
+mod junit;
+mod terminal;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use kab_evidence::folder::{RunFolder, replace};
+use kab_report::display::numbers::pluralize;
+use kab_report::output::html::{STYLE, STYLE_FILE};
+use kab_verdict::value::grouped;
+pub use terminal::terminal;
+
+use crate::inspection::{CheckStatus, Examples, Severity};
+use crate::{InspectError, Inspection};
+
+const JSON_FILE: &str = "inspection.json";
+
+/// The output folder. If nothing is written, dropping it removes the folder that it has created.
+pub struct Folder {
+    path: PathBuf,
+    is_new: bool,
+}
+
+impl Folder {
+    /// Creates the folder. Fails if it contains a run or an inspection.
+    pub fn create(path: &Path) -> Result<Self, InspectError> {
+        let is_new = !path.exists();
+        let path = RunFolder::create(path)?.path().to_owned();
+        match path.join(JSON_FILE).exists() {
+            true => Err(InspectError::Occupied(path)),
+            false => Ok(Self { path, is_new }),
+        }
+    }
+
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    pub fn write(&self, inspection: &Inspection) -> Result<(), InspectError> {
+        let mut files = std::collections::BTreeMap::new();
+        for finding in &inspection.findings {
+            files.extend(finding.manifest.iter().map(|one| (one.file.clone(), one.text.clone())));
+            // A published page links to the front page of its suite, which is not here.
+            let page =
+                || finding.evidence.html.replace("\"../index.html\"", "\"../../report.html\"");
+            files.entry(evidence_file(finding.evidence.scenario)).or_insert_with(page);
+            files.entry(format!("evidence/{STYLE_FILE}")).or_insert_with(|| STYLE.to_owned());
+        }
+        files.iter().try_for_each(|(file, text)| self.write_file(file, Ok::<_, String>(text)))?;
+        self.write_file("report.html", html::html(inspection))?;
+        self.write_file("junit.xml", junit::junit(inspection))?;
+        self.write_file(JSON_FILE, serde_json::to_string_pretty(inspection))
+    }
+
+    fn write_file(
+        &self,
+        file: &str,
+        text: Result<impl AsRef<str>, impl ToString>,
+    ) -> Result<(), InspectError> {
+        let path = self.path.join(file);
+        let failed = |why| InspectError::Output { file: path.display().to_string(), why };
+        let text = text.map_err(|error| failed(error.to_string()))?;
+        let parent = path.parent().unwrap_or(&self.path);
+        fs::create_dir_all(parent).map_err(|error| failed(error.to_string()))?;
+        Ok(replace(&path, text.as_ref().as_bytes())?)
+    }
+}
+
+impl Drop for Folder {
+    fn drop(&mut self) {
+        if self.is_new {
+            // Fails, as intended, unless the folder is empty.
+            let _ = fs::remove_dir(&self.path);
+        }
+    }
+}
+
+/// Replaces the characters that are unsafe in a file name, such as the slashes in an EKS context.
+pub fn file_name(name: &str) -> String {
+    let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+    name.chars().map(|c| if is_safe(c) { c } else { '-' }).take(120).collect()
+}
+
+fn evidence_file(scenario: &str) -> String {
+    format!("evidence/{scenario}/report.html")
+}
+
+/// Lists the first `max` names, and counts the rest.
+fn name_list(objects: &Examples, max: usize) -> String {
+    let shown = &objects.names[..objects.names.len().min(max)];
+    match objects.count - shown.len() as u64 {
+        0 => shown.join(", "),
+        more => format!("{}, and {} more", shown.join(", "), grouped(more)),
+    }
+}
+
+/// The last line: "2 problems, 1 warning, 9 checks passed, 1 incomplete."
+fn totals(inspection: &Inspection) -> String {
+    let open = |severity| inspection.open_findings().filter(|one| one.severity == severity).count();
+    let checks = |status| inspection.checks.iter().filter(|one| one.status == status).count();
+    let mut parts = vec![
+        pluralize(open(Severity::Problem) as u64, "problem"),
+        pluralize(open(Severity::Warning) as u64, "warning"),
+    ];
+    let passed = checks(CheckStatus::Passed) as u64;
+    parts.extend((passed > 0).then(|| format!("{} passed", pluralize(passed, "check"))));
+    let accepted = inspection.findings.len() - inspection.open_findings().count()
+        + (inspection.not_seen.len() - inspection.open_gaps().count());
+    let optional = [(checks(CheckStatus::Incomplete), "incomplete"), (accepted, "accepted")];
+    parts.extend(optional.iter().filter(|(n, _)| *n > 0).map(|(n, what)| format!("{n} {what}")));
+    parts.join(", ") + "."
+}
+
+/// Groups the gaps that the user has not accepted by their reason.
+fn gaps_by_reason(inspection: &Inspection) -> Vec<(&str, Examples)> {
+    let mut groups: Vec<(&str, Examples)> = Vec::new();
+    for gap in inspection.open_gaps() {
+        match groups.iter_mut().find(|(why, _)| *why == gap.why) {
+            Some((_, subjects)) => subjects.add(|| gap.subject.clone()),
+            None => groups.push((&gap.why, Examples::from_iter([&gap.subject]))),
+        }
+    }
+    groups
+}

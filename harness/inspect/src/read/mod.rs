@@ -1,0 +1,163 @@
+//! Reads what the checks need. A [`Snapshot`] has names, counts and sizes, but no content of the
+//! cluster's objects.
+
+pub mod api;
+pub mod files;
+pub mod kinds;
+pub mod list;
+mod metrics;
+pub mod objects;
+pub mod owners;
+pub mod role;
+mod storage;
+pub mod webhooks;
+pub mod writes;
+
+use std::cell::Cell;
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use k8s_openapi::api::admissionregistration::v1::{
+    ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding,
+};
+use k8s_openapi::api::core::v1::ResourceQuota;
+use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding};
+use kab_cluster::discovery::{ServedApis, discover};
+use kab_cluster::{client, kubeconfig};
+use kab_evidence::clock::{Mono, wall};
+use kab_lab::progress::Progress;
+
+use self::api::{Api, Failure, JSON};
+use self::kinds::Kind;
+use self::metrics::Metrics;
+use self::owners::Orphans;
+use self::webhooks::Webhooks;
+use crate::InspectError;
+use crate::crd::{self, Crd};
+
+const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
+const ADMISSION: &str = "/apis/admissionregistration.k8s.io/v1";
+
+/// Something that kab could not read, and why.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Unseen {
+    pub subject: String,
+    pub why: String,
+}
+
+impl Unseen {
+    pub fn new(subject: &str, why: impl ToString) -> Self {
+        Self { subject: subject.to_owned(), why: why.to_string() }
+    }
+}
+
+pub type Seen<T> = Result<T, Unseen>;
+
+/// How to read a cluster, and what the user knows about it.
+#[derive(Debug, Clone, Copy)]
+pub struct Settings {
+    /// `None` sends the LISTs without pauses.
+    pub lists_per_second: Option<NonZeroU32>,
+    /// How many objects of each kind to read. `None` reads all.
+    pub max_objects: Option<u64>,
+    /// How long to watch writes. Zero omits the watches.
+    pub observe: Duration,
+    /// A deletion is a problem after this time.
+    pub stuck_after: Duration,
+    /// In bytes. The API does not expose it.
+    pub etcd_quota: Option<u64>,
+}
+
+/// A read-only connection to the cluster of one context.
+pub struct Cluster {
+    pub(crate) context: String,
+    pub(crate) settings: Settings,
+    api: Api,
+    next_list: Cell<Mono>,
+}
+
+impl Cluster {
+    /// Prepares a client for `context` of the user's kubeconfig, without sending a request.
+    pub async fn connect(context: &str, settings: Settings) -> Result<Self, InspectError> {
+        client::install_tls_provider();
+        let api = Api::new(client::connect_with(kubeconfig::select(context)?).await?);
+        Ok(Self { context: context.to_owned(), settings, api, next_list: Cell::new(Mono::now()) })
+    }
+
+    pub(crate) fn requests(&self) -> u64 {
+        self.api.requests()
+    }
+
+    async fn discover(&self) -> Result<ServedApis, InspectError> {
+        discover(&self.api.client).await.map_err(|error| self.unreachable(&error.into()))
+    }
+
+    /// Reads the installed CRD `name`. Fails only if the cluster is unreachable.
+    pub(crate) async fn crd(&self, name: &str) -> Result<Seen<Option<Crd>>, InspectError> {
+        match self.api.get(&format!("{}/{name}", crd::COLLECTION), JSON).await {
+            Ok(crd) => Ok(Ok(Some(crd))),
+            Err(Failure::NotFound) => Ok(Ok(None)),
+            Err(why @ Failure::Forbidden) => Ok(Err(Unseen::new(name, why))),
+            Err(why) => Err(self.unreachable(&why)),
+        }
+    }
+
+    fn unreachable(&self, why: &Failure) -> InspectError {
+        InspectError::Unreachable { context: self.context.clone(), why: why.to_string() }
+    }
+}
+
+/// The state of a cluster.
+pub struct Snapshot {
+    pub settings: Settings,
+    pub taken: Timestamp,
+    pub apis: ServedApis,
+    pub crds: Seen<Vec<Crd>>,
+    /// The custom resources, and the built-in kinds in [`kinds::BUILT_IN`].
+    pub kinds: Vec<Kind>,
+    pub metrics: Seen<Metrics>,
+    pub webhooks: Webhooks,
+    pub orphans: Orphans,
+    pub quotas: Seen<Vec<ResourceQuota>>,
+    pub roles: Seen<Vec<ClusterRole>>,
+    pub bindings: Seen<Vec<ClusterRoleBinding>>,
+    pub policies: Seen<Vec<ValidatingAdmissionPolicy>>,
+    pub policy_bindings: Seen<Vec<ValidatingAdmissionPolicyBinding>>,
+}
+
+impl Snapshot {
+    pub async fn read(cluster: &Cluster, progress: &dyn Progress) -> Result<Self, InspectError> {
+        progress.status(&format!("reading the CRDs of context {:?}", cluster.context));
+        let apis = cluster.discover().await?;
+        let (crds, mut kinds) = kinds::find(cluster, &apis).await;
+        let earlier_metrics = Metrics::read(cluster).await;
+        kinds::read_versions(cluster, &mut kinds).await;
+        // Before the objects, so that a deletion that was about to finish has finished.
+        writes::observe(cluster, &mut kinds, progress).await;
+        let metrics = Metrics::read(cluster).await;
+        progress.status("reading the objects");
+        kinds::read_objects(cluster, &mut kinds).await;
+        let orphans = owners::find_orphans(cluster, &apis, &kinds).await;
+        progress.status("reading webhooks, quotas and RBAC");
+        let changes = earlier_metrics.as_ref().ok().zip(metrics.as_ref().ok());
+        let webhooks = webhooks::read(cluster, crds.as_deref().unwrap_or(&[]), changes).await;
+        let policies = format!("{ADMISSION}/validatingadmissionpolicies");
+        let policy_bindings = format!("{ADMISSION}/validatingadmissionpolicybindings");
+        Ok(Self {
+            quotas: cluster.list_all("/api/v1/resourcequotas").await,
+            roles: cluster.list_all(&format!("{RBAC}/clusterroles")).await,
+            bindings: cluster.list_all(&format!("{RBAC}/clusterrolebindings")).await,
+            policies: cluster.list_all(&policies).await,
+            policy_bindings: cluster.list_all(&policy_bindings).await,
+            settings: cluster.settings,
+            taken: wall(),
+            apis,
+            crds,
+            kinds,
+            metrics,
+            webhooks,
+            orphans,
+        })
+    }
+}

@@ -1,0 +1,307 @@
+//! Tries a change of a CRD on a local API server, so that pruning, defaults, CEL and ratcheting are
+//! the real ones.
+//!
+//! 1. Install the old CRD, and send the update as a dry run.
+//! 2. Store copies of the objects without a schema, because a stored object can be older than its
+//!    CRD's rules.
+//! 3. Install the new CRD. Read each copy, and update one of its labels as a dry run.
+//! 4. Create each object as a dry run under both schemas, where nothing is ratcheted. Only errors
+//!    that the old schema does not return count.
+
+mod copies;
+mod paths;
+mod server;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::{StreamExt, TryStreamExt, stream};
+use http::Method;
+use kab_lab::progress::Progress;
+use kab_report::display::numbers::pluralize;
+use serde_json::{Value, json};
+
+pub use self::copies::Copies;
+pub use self::server::TrialServer;
+use self::server::{APPLY, Api, JSON, MERGE, Response};
+use crate::crd::{self, Crd};
+use crate::inspection::Examples;
+use crate::read::list::encoded;
+use crate::read::objects::VersionUse;
+
+const MAX_CONCURRENT: usize = 8;
+const MAX_MESSAGE_CHARS: usize = 500;
+
+/// What the change does to an object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Effect {
+    Lost,
+    /// Contains the reason, which continues "the field ...".
+    Invalid(&'static str),
+    /// Ratcheting does not help.
+    UpdateFails,
+    ApplyFails,
+    Defaulted,
+}
+
+impl Effect {
+    pub fn is_harmful(self) -> bool {
+        self != Self::Defaulted
+    }
+}
+
+#[derive(Debug, Default)]
+pub struct Trial {
+    /// The version of the new CRD in which kab tried the objects.
+    pub version: String,
+    /// The API server's message, if it rejects the new CRD. It has seen no object at that time.
+    pub rejection: Option<String>,
+    /// By the path of the field.
+    pub effects: BTreeMap<(String, Effect), Examples>,
+    pub managed_versions: BTreeMap<String, VersionUse>,
+    /// Why kab did not try all objects.
+    pub gaps: Vec<String>,
+    tried: u64,
+    kubernetes: String,
+}
+
+impl Trial {
+    pub const fn is_complete(&self) -> bool {
+        self.rejection.is_none() && self.gaps.is_empty()
+    }
+
+    pub fn describe(&self, crd: &str) -> String {
+        let (objects, kubernetes) = (pluralize(self.tried, "object"), &self.kubernetes);
+        format!("Tried the change of {crd} with {objects} on a local API server ({kubernetes}).")
+    }
+}
+
+/// The error says why there is no trial.
+pub async fn run(
+    server: &mut TrialServer,
+    old: &Crd,
+    new: &Crd,
+    mut copies: Copies,
+    progress: &dyn Progress,
+) -> Result<Trial, String> {
+    let api = server.start(progress).await?;
+    let count = pluralize(copies.count, "object");
+    progress.status(&format!("trying the change of {} with {count}", old.name()));
+    let mut trial = Trial {
+        gaps: std::mem::take(&mut copies.gaps),
+        managed_versions: std::mem::take(&mut copies.managed_versions),
+        kubernetes: api.kubernetes.clone(),
+        ..Trial::default()
+    };
+    trial.rejection = try_update(api, old, new).await?;
+    if trial.rejection.is_some() || copies.count == 0 {
+        trial.version = new.storage().map(|version| version.name.clone()).unwrap_or_default();
+        return Ok(trial);
+    }
+
+    let plan = Plan::new(api, old, new, &copies.version)?;
+    trial.version.clone_from(&plan.version);
+    plan.install_references().await?;
+    plan.install_without_schema().await?;
+    let stored = stream::iter(copies.read()?).map(async |object| plan.store(&object?).await);
+    let stored = stored.buffer_unordered(MAX_CONCURRENT).try_collect::<Vec<bool>>().await?;
+    let failed = stored.iter().filter(|is_stored| !**is_stored).count() as u64;
+    if failed > 0 {
+        trial.gaps.push(format!(
+            "the local API server did not store {}; names must be valid and unique",
+            pluralize(failed, "object")
+        ));
+    }
+
+    plan.install_new().await?;
+    progress.status("reading and updating the copies under the new CRD");
+    let results = stream::iter(copies.read()?).map(async |object| plan.try_object(object?).await);
+    let mut results = results.buffered(MAX_CONCURRENT);
+    while let Some(result) = results.try_next().await? {
+        let Some((name, effects)) = result else { continue };
+        trial.tried += 1;
+        for effect in effects {
+            trial.effects.entry(effect).or_default().add(|| name.clone());
+        }
+    }
+    Ok(trial)
+}
+
+fn manifest(crd: &Crd) -> Value {
+    json!({
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        // Groups of the Kubernetes project need the annotation.
+        "metadata": { "name": crd.name(), "annotations": { "api-approved.kubernetes.io": "unapproved" } },
+        "spec": crd.spec,
+    })
+}
+
+/// Installs `old`, and returns the API server's message if it rejects the update to `new`.
+async fn try_update(api: &Api, old: &Crd, new: &Crd) -> Result<Option<String>, String> {
+    let mut first = manifest(old);
+    for version in first["spec"]["versions"].as_array_mut().into_iter().flatten() {
+        version["served"] = true.into();
+    }
+    api.install(first, "old").await?;
+    let path = format!("{}/{}", crd::COLLECTION, old.name());
+    if !old.stored_versions().is_empty() {
+        let status = json!({ "status": { "storedVersions": old.stored_versions() } });
+        api.send(Method::PATCH, &format!("{path}/status"), MERGE, &status).await?;
+    }
+    let response = api.replace_spec(&manifest(new), "?dryRun=All").await?;
+    Ok((!response.is_success()).then(|| message(&response)))
+}
+
+/// Only for responses about CRDs.
+fn message(response: &Response) -> String {
+    let message = response.body["message"].as_str().unwrap_or_default();
+    message.chars().take(MAX_MESSAGE_CHARS).collect()
+}
+
+/// The CRDs of one trial.
+struct Plan<'a> {
+    api: &'a Api,
+    old: &'a Crd,
+    new: &'a Crd,
+    /// The version of the copies.
+    stored: &'a str,
+    /// The version in which they are read and written after the change.
+    version: String,
+    old_schema: Value,
+    new_schema: Value,
+}
+
+impl<'a> Plan<'a> {
+    fn new(api: &'a Api, old: &'a Crd, new: &'a Crd, stored: &'a str) -> Result<Self, String> {
+        let same = new.version(stored);
+        let after = if new.conversion_webhook().is_some() { same } else { same.and(new.storage()) };
+        let (Some(before), Some(after)) = (old.version(stored), after) else {
+            return Err(format!(
+                "the new CRD does not have {stored}, in which kab read the objects"
+            ));
+        };
+        let (old_schema, new_schema) = (before.schema(), after.schema());
+        Ok(Self { api, old, new, stored, version: after.name.clone(), old_schema, new_schema })
+    }
+
+    /// The group of the CRD that validates whole objects, status included, with one of the schemas.
+    fn reference_group(&self, which: &str) -> String {
+        format!("{which}.{}.kab.dev", self.old.spec.group)
+    }
+
+    async fn install_references(&self) -> Result<(), String> {
+        for (which, schema) in [("old", &self.old_schema), ("new", &self.new_schema)] {
+            let (mut reference, group) = (manifest(self.old), self.reference_group(which));
+            reference["metadata"]["name"] =
+                format!("{}.{group}", self.old.spec.names.plural).into();
+            reference["spec"]["group"] = group.into();
+            reference["spec"]["versions"] = json!([{
+                "name": self.stored, "served": true, "storage": true,
+                "schema": { "openAPIV3Schema": schema },
+            }]);
+            self.api.install(reference, which).await?;
+        }
+        Ok(())
+    }
+
+    async fn install_without_schema(&self) -> Result<(), String> {
+        let mut loose = manifest(self.old);
+        let schema = json!({ "type": "object", "x-kubernetes-preserve-unknown-fields": true });
+        let versions = self.old.spec.versions.iter().map(|version| {
+            json!({
+                "name": version.name, "served": true, "storage": version.name == self.stored,
+                "schema": { "openAPIV3Schema": schema },
+            })
+        });
+        loose["spec"]["versions"] = versions.collect();
+        self.api.install(loose, "loose").await
+    }
+
+    async fn install_new(&self) -> Result<(), String> {
+        let mut new = manifest(self.new);
+        for version in new["spec"]["versions"].as_array_mut().into_iter().flatten() {
+            version["served"] = true.into();
+            version["storage"] = (version["name"] == self.version).into();
+        }
+        self.api.install(new, "new").await
+    }
+
+    fn collection(&self, group: &str, version: &str, object: &Value) -> String {
+        let mut resource = self.old.resource(version);
+        group.clone_into(&mut resource.group);
+        resource.collection(object["metadata"]["namespace"].as_str().map(encoded).as_deref())
+    }
+
+    async fn create(&self, group: &str, object: &Value, query: &str) -> Result<Response, String> {
+        let mut object = object.clone();
+        object["apiVersion"] = format!("{group}/{}", self.stored).into();
+        let path = self.collection(group, self.stored, &object);
+        let path = format!("{path}?fieldValidation=Ignore{query}");
+        self.api.send(Method::POST, &path, JSON, &object).await
+    }
+
+    async fn store(&self, object: &Value) -> Result<bool, String> {
+        Ok(self.create(&self.old.spec.group, object, "").await?.is_success())
+    }
+
+    /// Returns the object's name and the effects on it, or `None` if it has no copy.
+    async fn try_object(
+        &self,
+        object: Value,
+    ) -> Result<Option<(String, BTreeSet<(String, Effect)>)>, String> {
+        let (group, metadata) = (&self.old.spec.group, &object["metadata"]);
+        let name = metadata["name"].as_str().unwrap_or_default();
+        let path = format!("{}/{}", self.collection(group, &self.version, &object), encoded(name));
+        let read = self.api.send(Method::GET, &path, JSON, &Value::Null).await?;
+        if read.status == 404 || name.is_empty() {
+            return Ok(None);
+        }
+        let read = read.expect_success()?;
+
+        // The old schema prunes and defaults an object from a file, as its cluster would have.
+        let before = self.create(&self.reference_group("old"), &object, "&dryRun=All").await?;
+        let original = if before.is_success() { &before.body } else { &object };
+        let after = self.create(&self.reference_group("new"), original, "&dryRun=All").await?;
+        let known = self.errors(&before)?;
+        let mut invalid = self.errors(&after)?;
+        invalid.retain(|error| !known.contains(error));
+
+        let mut effects = BTreeSet::new();
+        let lost = paths::missing(original, &read, &self.old_schema);
+        effects.extend(lost.into_iter().map(|path| (path, Effect::Lost)));
+        let added = paths::missing(&read, original, &self.new_schema);
+        effects.extend(added.into_iter().map(|path| (path, Effect::Defaulted)));
+
+        let label = json!({
+            "apiVersion": read["apiVersion"],
+            "kind": read["kind"],
+            "metadata": { "name": name, "labels": { "kab.dev/trial": "true" } },
+        });
+        let path = format!("{path}?dryRun=All&fieldManager=kab");
+        let updated = self.api.send(Method::PATCH, &path, MERGE, &label).await?;
+        let blocking = self.errors(&updated)?.into_iter().filter(|error| !known.contains(error));
+        effects.extend(blocking.map(|(path, _)| (path, Effect::UpdateFails)));
+        if updated.is_success()
+            && !invalid.is_empty()
+            && !self.api.send(Method::PATCH, &path, APPLY, &label).await?.is_success()
+        {
+            let mistyped = invalid.iter().filter(|(_, why)| paths::breaks_apply(why));
+            effects.extend(mistyped.map(|(path, _)| (path.clone(), Effect::ApplyFails)));
+        }
+        effects.extend(invalid.into_iter().map(|(path, why)| (path, Effect::Invalid(why))));
+
+        let namespace = metadata["namespace"].as_str().map(|namespace| format!("{namespace}/"));
+        Ok(Some((namespace.unwrap_or_default() + name, effects)))
+    }
+
+    /// Returns the validation errors in `response`. Fails for any other error.
+    fn errors(&self, response: &Response) -> Result<BTreeSet<(String, &'static str)>, String> {
+        match response.status {
+            200..300 => Ok(BTreeSet::new()),
+            422 => Ok(paths::errors(&response.body, &self.new_schema)),
+            // An embedded object with invalid metadata.
+            400 => Ok([(String::new(), "cannot be decoded")].into()),
+            _ => Err(response.unexpected()),
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! Names the fields that a change affects, with words of the schema only. Keys of maps and unknown
+//! fields are content, so they become `*`; and of an error, only its field and its type are used.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use crate::change::schema::{OBJECT_HEADER, child, other_fields};
+
+const WRONG_TYPE: &str = "has the wrong type";
+const DUPLICATE: &str = "is a duplicate";
+const MISSING: &str = "is missing";
+
+/// Returns true if server-side apply cannot parse an object with this error.
+pub fn breaks_apply(why: &str) -> bool {
+    [WRONG_TYPE, DUPLICATE, MISSING].contains(&why)
+}
+
+/// Returns the fields that `from` has and `to` lacks. `schema` describes `from`.
+pub fn missing(from: &Value, to: &Value, schema: &Value) -> BTreeSet<String> {
+    let mut found = BTreeSet::new();
+    collect_missing(from, to, schema, "", &mut found);
+    found
+}
+
+fn collect_missing(
+    from: &Value,
+    to: &Value,
+    schema: &Value,
+    path: &str,
+    found: &mut BTreeSet<String>,
+) {
+    match (from, to) {
+        (Value::Object(from), Value::Object(to)) => {
+            for (key, value) in from {
+                if path.is_empty() && OBJECT_HEADER.contains(&key.as_str()) {
+                    continue;
+                }
+                let (name, schema) = match schema["properties"].get(key) {
+                    Some(field) => (key.as_str(), field),
+                    None => ("*", other_fields(schema).unwrap_or(&Value::Null)),
+                };
+                match to.get(key) {
+                    Some(other) => collect_missing(value, other, schema, &child(path, name), found),
+                    None => drop(found.insert(child(path, name))),
+                }
+            }
+        }
+        (Value::Array(from), Value::Array(to)) => {
+            for (value, other) in from.iter().zip(to) {
+                collect_missing(value, other, &schema["items"], &format!("{path}[]"), found);
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Returns the field and the reason of each cause in a `Status` with the code 422.
+pub fn errors(status: &Value, schema: &Value) -> BTreeSet<(String, &'static str)> {
+    let causes = status["details"]["causes"].as_array().into_iter().flatten();
+    let is_notice = |cause: &&Value| {
+        cause["message"].as_str().is_some_and(|text| text.contains("rules were not checked"))
+    };
+    let mut errors: BTreeSet<_> = causes
+        .filter(|cause| !is_notice(cause))
+        .map(|cause| {
+            let why = match cause["reason"].as_str().unwrap_or_default() {
+                "FieldValueTypeInvalid" => WRONG_TYPE,
+                "FieldValueRequired" => MISSING,
+                "FieldValueDuplicate" => DUPLICATE,
+                "FieldValueNotSupported" => "has a value that is not in the `enum`",
+                "FieldValueTooLong" => "is too long",
+                "FieldValueTooMany" => "has too many items",
+                _ => "fails validation",
+            };
+            (in_schema(cause["field"].as_str().unwrap_or_default(), schema), why)
+        })
+        .collect();
+    if errors.is_empty() {
+        errors.insert((String::new(), "fails validation"));
+    }
+    errors
+}
+
+/// Follows a field such as `spec.users[ann].ports[2]` through `schema`, as far as possible.
+fn in_schema(mut field: &str, mut schema: &Value) -> String {
+    let mut path = String::new();
+    loop {
+        field = field.trim_start_matches('.');
+        if field.is_empty() || field == "<nil>" {
+            return path;
+        }
+        let after_brackets = field.strip_prefix('[').and_then(|rest| Some(rest.split_once(']')?.1));
+        if let Some((name, property)) = property_at(field, schema) {
+            (path, field, schema) = (child(&path, name), &field[name.len()..], property);
+        } else if let Some((items, rest)) = schema.get("items").zip(after_brackets) {
+            (path, field, schema) = (path + "[]", rest, items);
+        } else if let Some(values) = schema.get("additionalProperties") {
+            // A key can contain dots, so it ends where the rest fits the schema of the values.
+            let mut rests = field.match_indices(['.', '[']).map(|(at, _)| &field[at..]);
+            let fits = |rest: &&str| match rest.strip_prefix('.') {
+                Some(rest) => property_at(rest, values).is_some(),
+                None => values.get("items").is_some(),
+            };
+            let rest = after_brackets.or_else(|| rests.find(fits)).unwrap_or_default();
+            (path, field, schema) = (child(&path, "*"), rest, values);
+        } else {
+            return path;
+        }
+    }
+}
+
+/// Returns the longest property of `schema` with which `field` starts.
+fn property_at<'a>(field: &str, schema: &'a Value) -> Option<(&'a str, &'a Value)> {
+    let starts_with = |name: &str| {
+        let rest = field.strip_prefix(name).filter(|_| !name.is_empty());
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+    };
+    let properties = schema["properties"].as_object()?.iter();
+    let found = properties.filter(|(name, _)| starts_with(name)).max_by_key(|(name, _)| name.len());
+    found.map(|(name, property)| (name.as_str(), property))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn paths_contain_no_keys_of_maps() {
+        let user = json!({ "properties": { "ports": { "items": {} } } });
+        let schema = json!({ "properties": { "users": { "additionalProperties": user } } });
+        for (field, path) in [
+            ("users.ann@example.com.ports[2]", "users.*.ports[]"),
+            ("users[ann.b].ports", "users.*.ports"),
+            ("users.ann.b", "users.*"),
+            ("secret.users", ""),
+            ("<nil>", ""),
+        ] {
+            assert_eq!(in_schema(field, &schema), path);
+        }
+        let from = json!({ "users": { "ann": { "ports": [{ "pin": 1 }] }, "bob": {} } });
+        let to = json!({ "users": { "ann": { "ports": [{}] } } });
+        assert_eq!(Vec::from_iter(missing(&from, &to, &schema)), ["users.*", "users.*.ports[].*"]);
+    }
+}

@@ -152,8 +152,9 @@ impl Crd {
     }
 
     pub fn has_conflicting_names(&self) -> bool {
-        let conditions = self.status.iter().flat_map(|status| status.conditions.iter().flatten());
-        conditions.into_iter().any(|one| one.name == "NamesAccepted" && one.status == "False")
+        let mut conditions =
+            self.status.iter().flat_map(|status| status.conditions.iter().flatten());
+        conditions.any(|one| one.name == "NamesAccepted" && one.status == "False")
     }
 
     pub fn conversion_webhook(&self) -> Option<&ClientConfig> {

@@ -64,6 +64,17 @@ fn a_dead_conversion_webhook() {
 }
 
 #[test]
+fn a_dead_conversion_webhook_that_no_read_needs() {
+    let id = "readable-versions/orders.idle.example.com";
+    assert_found_and_repaired(id, "problem", &["Writes fail in `v2`"]);
+}
+
+#[test]
+fn an_unavailable_aggregated_api() {
+    assert_found_and_repaired("readable-versions/down.example.com/v1", "problem", &["unavailable"]);
+}
+
+#[test]
 fn dead_admission_webhooks() {
     assert_found_and_repaired(
         "admission-webhooks/dead",
@@ -102,7 +113,7 @@ fn invalid_owner_references() {
 
 #[test]
 fn a_filling_etcd() {
-    assert_found_and_repaired("etcd-size/etcd", "warning", &["blobs.test.example.com"]);
+    assert_found_and_repaired("etcd-size/etcd", "problem", &["blobs.test.example.com"]);
     assert_found_and_repaired("growth/logins.test.example.com", "warning", &["1,000 objects"]);
     assert!(story().broken.files["report.html"].contains("<title>logins.test.example.com"));
 }
@@ -127,6 +138,11 @@ fn large_objects() {
 #[test]
 fn old_versions_of_a_crd() {
     assert_found_and_repaired("stored-versions/orders.moved.example.com", "warning", &["as v1"]);
+    assert_found_and_repaired(
+        "managed-fields/orders.moved.example.com/v1",
+        "warning",
+        &["`sales`"],
+    );
     let parts = ["`sales`", "\"count\":3"];
     assert_found_and_repaired("managed-fields/orders.removed.example.com/v1", "problem", &parts);
 }

@@ -66,6 +66,43 @@ fn changes_outside_the_schema_are_found() {
 }
 
 #[test]
+fn a_new_storage_version_must_keep_the_fields() {
+    let old = || shop("a: { type: string }");
+    let moved = |fields| {
+        let (mut new, mut v2) = (old(), shop(fields)["spec"]["versions"][0].take());
+        v2["name"] = "v2".into();
+        new["spec"]["versions"][0]["storage"] = false.into();
+        new["spec"]["versions"].as_array_mut().unwrap().push(v2);
+        compare(old(), new, "")
+    };
+    assert!(moved("a: { type: string }").list("findings").is_empty());
+    let lossy = moved("b: { type: string }");
+    lossy.assert_finding(&format!("{ID}/spec.a"), "problem", &["is removed (v2)"]);
+    lossy.assert_finding(&format!("{ID}/storage"), "warning", &["from v1 to v2"]);
+}
+
+#[test]
+fn an_unreachable_cluster_is_an_error_and_no_result() {
+    let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("https://{}", server.local_addr().unwrap());
+    let closes = std::thread::spawn(move || drop(server.accept()));
+    let sandbox = Sandbox::new();
+    let config = json!({
+        "clusters": [{ "name": "a", "cluster": { "server": url, "insecure-skip-tls-verify": true } }],
+        "contexts": [{ "name": "prod", "context": { "cluster": "a" } }],
+    });
+    write(&sandbox, "kubeconfig", &[config]);
+    let failed = inspect(&sandbox, &["--context", "prod"]);
+    failed.assert_exit(4);
+    assert!(
+        failed.text.contains("cannot read the cluster") && failed.files.is_empty(),
+        "{}",
+        failed.text
+    );
+    closes.join().unwrap();
+}
+
+#[test]
 fn an_accepted_finding_keeps_its_reason_and_does_not_fail() {
     let with = |accepted: &str| {
         compare(

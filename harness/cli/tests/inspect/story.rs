@@ -228,6 +228,7 @@ async fn plant_faults(plane: &Plane, hook: &Hook) {
             "outage",
             &["definition", "tenants", "orders", "converted"]
         ),
+        plane.replay("conversion-outage", "idle", &["definition", "converted"]),
         plane.replay("stuck-deletes", "stuck", &["definition", "tenants", "abandoned", "deleted"]),
         plane.replay("apply-after-version-removal", "moved", &removal),
         plane.replay("apply-after-version-removal", "removed", &removed),
@@ -240,11 +241,20 @@ async fn plant_faults(plane: &Plane, hook: &Hook) {
         .request("DELETE", "/apis/stuck.example.com/v1/namespaces/orphaned/buckets", Value::Null)
         .await;
 
+    let deprecate = json!([{ "op": "add", "path": "/spec/versions/0/deprecated", "value": true }]);
+    let moved = format!("{CRDS}/orders.moved.example.com");
+    assert_eq!(plane.send("PATCH", &moved, "application/json-patch+json", &deprecate).await.0, 200);
+    let aggregated = "{ apiVersion: apiregistration.k8s.io/v1, kind: APIService, metadata: { name: v1.down.example.com }, \
+        spec: { group: down.example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1, \
+        service: { namespace: default, name: deleted } } }";
+    plane.apply(&yaml(aggregated)).await;
+    plane.until("GET", "/apis/down.example.com/v1", 503).await;
+
     let text = |text: String| json!({ "text": text });
     let login = |i| object("Login", "default", &format!("login-{i}"), text(CONTENT.into()));
     plane.apply_all((0..1000).map(login)).await;
-    // Six versions of it fill half of the quota.
-    for version in 0..6 {
+    // Its versions exceed the quota that kab is given.
+    for version in 0..11 {
         let content = format!("{version}{}", "x".repeat(1500 << 10));
         plane.apply(&object("Blob", "default", "full", text(content))).await;
     }
@@ -293,11 +303,17 @@ async fn repair(plane: &Plane, hook: &Hook, broken: &Inspected) {
     plane.replay("conversion-outage", "outage", &["moved"]).await;
     plane.until("GET", "/apis/outage.example.com/v2/namespaces/other/orders/first", 200).await;
 
+    let unconverted = json!({ "spec": { "conversion": { "strategy": "None", "webhook": null } } });
+    plane.request("PATCH", &format!("{CRDS}/orders.idle.example.com"), unconverted).await;
+    let aggregated = "/apis/apiregistration.k8s.io/v1/apiservices/v1.down.example.com";
+    plane.request("DELETE", aggregated, Value::Null).await;
+    plane.until("GET", "/apis/down.example.com/v1", 404).await;
+
     plane.replay("stuck-deletes", "stuck", &["freed"]).await;
     // The namespace controller would send this.
     let finalized = json!({ "metadata": { "name": "orphaned" }, "spec": { "finalizers": [] } });
     plane.request("PUT", "/api/v1/namespaces/orphaned/finalize", finalized).await;
-    plane.replay("apply-after-version-removal", "moved", &["recorded"]).await;
+    plane.replay("apply-after-version-removal", "moved", &["reapplied", "recorded"]).await;
     plane.replay("apply-after-version-removal", "removed", &["reset"]).await;
 
     for file in ["remedies/keep-crds.yaml", "remedies/quota-logins.test.example.com.yaml"] {

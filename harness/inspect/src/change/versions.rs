@@ -67,7 +67,11 @@ pub fn compare(old: &Crd, new: &Crd) -> Vec<Change> {
             // kab cannot run the user's webhook.
             Some(_) => add("storage", Harm::Unknown, sentence + ", through the conversion webhook"),
             None => {
-                add("storage", Harm::None, sentence);
+                let differences = schema::compare(&before.schema(), &after.schema());
+                match differences.iter().all(|change| change.harm <= Harm::Declares) {
+                    true => add("storage", Harm::None, sentence),
+                    false => add("storage", Harm::Meaning, sentence + ", which has another schema"),
+                }
                 pairs.push((before, after));
             }
         }

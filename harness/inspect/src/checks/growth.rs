@@ -110,8 +110,8 @@ fn limit(snapshot: &Snapshot, kind: &Kind, out: &mut Findings<'_>) -> Option<u64
         let here = quotas.iter().filter(|one| one.metadata.namespace.as_ref() == Some(namespace));
         here.filter_map(|one| parse_count(&one.spec.as_ref()?.hard.as_ref()?.get(&key)?.0)).min()
     };
-    let limits = kind.objects.per_namespace.keys().map(limit_in);
-    limits.into_iter().try_fold(0u64, |sum, limit| Some(sum.saturating_add(limit?)))
+    let mut limits = kind.objects.per_namespace.keys().map(limit_in);
+    limits.try_fold(0u64, |sum, limit| Some(sum.saturating_add(limit?)))
 }
 
 /// Parses a quantity. The API server writes 2000 as `2k`.

@@ -100,7 +100,7 @@ pub fn read_stored_objects(path: &Path) -> Result<ObjectFiles, InspectError> {
                 place.source().name(),
                 place.line_column().0
             )),
-            None => InspectError::File(problems.clone()),
+            None => InspectError::File(problems),
         }
     })?;
     let objects = objects.into_iter().map(|found| found.object).collect();

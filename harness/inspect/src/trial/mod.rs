@@ -43,6 +43,9 @@ pub enum Effect {
     Defaulted,
 }
 
+/// The effects on one object, each with the path of its field.
+type Effects = BTreeSet<(String, Effect)>;
+
 impl Effect {
     pub fn is_harmful(self) -> bool {
         self != Self::Defaulted
@@ -245,10 +248,7 @@ impl<'a> Plan<'a> {
     }
 
     /// Returns the object's name and the effects on it, or `None` if it has no copy.
-    async fn try_object(
-        &self,
-        object: Value,
-    ) -> Result<Option<(String, BTreeSet<(String, Effect)>)>, String> {
+    async fn try_object(&self, object: Value) -> Result<Option<(String, Effects)>, String> {
         let (group, metadata) = (&self.old.spec.group, &object["metadata"]);
         let name = metadata["name"].as_str().unwrap_or_default();
         let path = format!("{}/{}", self.collection(group, &self.version, &object), encoded(name));

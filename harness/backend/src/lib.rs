@@ -33,4 +33,4 @@ pub mod standin;
 pub mod sweep;
 pub mod system;
 
-pub use kab_apps::{client, defect, entity, rules, store};
+pub use kab_apps::{defect, entity, rules, store};

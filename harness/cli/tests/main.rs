@@ -13,6 +13,7 @@ mod common;
 mod compare;
 mod export;
 mod init;
+mod inspect;
 mod language;
 mod links;
 mod manual;

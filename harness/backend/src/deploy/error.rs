@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use kab_cluster::client::ClientError;
 use kab_evidence::error::with_causes;
 use kab_lab::process::ProcessError;
 
 use super::TIMEOUT;
-use crate::client::ClientError;
 
 /// A system could not be deployed, inspected or removed.
 #[derive(Debug, thiserror::Error)]

@@ -54,7 +54,7 @@ async fn remove_leftovers(
     may_contact: impl Fn(&str, &Path) -> bool,
     progress: &dyn Progress,
 ) -> Result<Cleanup, Failure> {
-    kab_backend::client::install_tls_provider();
+    kab_cluster::client::install_tls_provider();
     let (mut removed, mut failures) = (Vec::new(), Vec::new());
     let forget = |name: &str, why: &dyn Error| {
         let why = with_causes(why);

@@ -15,7 +15,7 @@ use kube::{Client, ResourceExt};
 use tokio::time::{sleep, timeout};
 
 use super::cleanup::{CleanupError, namespaces};
-use crate::api::discovery::discover;
+use kab_cluster::discovery::discover;
 
 /// Most deletions have finished by then, and need no diagnosis.
 const FIRST_CHECK: Duration = Duration::from_secs(10);

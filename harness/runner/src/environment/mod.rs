@@ -7,7 +7,6 @@ pub mod binaries;
 mod blockers;
 pub mod cleanup;
 pub mod kind;
-mod kubeconfig;
 pub mod leftovers;
 mod permissions;
 pub mod requirements;

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | measure | [`clock`], [`id`], [`process`], [`histogram`], [`exposition`] (Prometheus text) |
 //! | log (`raw/`) | [`oplog`], [`span`], [`watch`], [`series`], [`attempt`], [`store`], [`event`] |
-//! | summarise (`summary/`) | [`record`], [`capacity`], [`calibration`], [`host`]; [`results`] of steps |
+//! | summarise (`summary/`) | [`record`], [`capacity`], [`calibration`], [`host`]; [`results`] of steps, with their units in [`measure`] |
 //! | store (`storage/`) | [`folder`], [`suite`], [`jsonl`], [`lock`] |
 //! | read back | [`join`]: one trace per operation |
 
@@ -16,6 +16,7 @@ pub mod exposition;
 pub mod histogram;
 pub mod id;
 pub mod join;
+pub mod measure;
 pub mod process;
 mod raw;
 pub mod results;

@@ -10,7 +10,6 @@ mod blocks;
 mod entity;
 mod guide;
 mod kept;
-mod measurements;
 mod messages;
 mod parameters;
 mod plan;

@@ -1,10 +1,16 @@
 //! Results of the steps that test concurrent and interrupted writes.
 
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::round::Round;
+use crate::measure::Measure;
+
 /// Results of a `contend` step, whose writers increment shared counters. Counts cover all rounds.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct ContendResults {
     /// Increments that the server confirmed.
@@ -21,33 +27,36 @@ pub struct ContendResults {
     pub invented: Option<u64>,
     /// The measurements of each round, in order, under keys such as `w8` for eight writers.
     #[serde(rename = "with")]
+    #[schemars(with = "BTreeMap<String, Round>")]
     pub rounds: Map<String, Value>,
     pub curve: Option<CurveFit>,
     pub model: Option<SimulationFit>,
 }
 
 /// A curve of the conflict rate over the number of writers, fitted to the rounds.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CurveFit {
     /// The fitted parameter: conflicts that each other writer causes per successful write.
     pub exposure: f64,
     /// The largest difference between the curve and a measured conflict rate, from 0 to 1.
+    #[schemars(transform = Measure::Share)]
     pub largest_error: f64,
 }
 
 /// How far the measured conflict rates are from a simulation of optimistic concurrency.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SimulationFit {
     /// The largest difference in any round, from 0 to 1.
+    #[schemars(transform = Measure::Share)]
     pub largest_error: f64,
 }
 
 /// Results of a `transfer` step, whose clients each move amounts between a pair of accounts.
 ///
 /// The optional fields are `None` if an account was unreadable.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct TransferResults {
     pub clients: usize,

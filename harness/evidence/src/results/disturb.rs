@@ -1,10 +1,11 @@
 //! Results of the step that looks for bugs in an operator.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Results of a `disturb` step. A *life* is create, update, delete and create again of one object.
 /// A *case* is a life with one fault.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct DisturbResults {
     /// Writes of the operator in an undisturbed life.
@@ -29,7 +30,7 @@ pub struct DisturbResults {
 }
 
 /// A wrong state that occurred twice in a row.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct OperatorBug {
     /// The name of the case, such as `kill-2`. Put it in the step's `only` to repeat the case.

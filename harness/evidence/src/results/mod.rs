@@ -7,13 +7,16 @@
 mod concurrency;
 mod disturb;
 mod history;
+mod layer;
 mod maintenance;
 mod requests;
+pub mod round;
 mod security;
 mod traffic;
 
 use std::collections::BTreeMap;
 
+use schemars::{Schema, SchemaGenerator};
 use serde::de::DeserializeOwned;
 use serde::de::value::MapDeserializer;
 use serde::{Deserialize, Serialize};
@@ -22,6 +25,7 @@ use serde_json::Value;
 pub use concurrency::*;
 pub use disturb::*;
 pub use history::*;
+pub use layer::Layer;
 pub use maintenance::*;
 pub use requests::*;
 pub use security::*;
@@ -34,36 +38,58 @@ pub trait VerbResults: Serialize + DeserializeOwned + Default {
 }
 
 macro_rules! verbs {
-    ($($results:ty: $verbs:expr,)*) => {
-        $(impl VerbResults for $results {
+    (
+        measured { $($measured:ty: $verb:literal,)* }
+        internal { $($internal:ty: $verbs:expr,)* }
+    ) => {
+        $(impl VerbResults for $measured {
+            const VERBS: &[&str] = &[$verb];
+        })*
+        $(impl VerbResults for $internal {
             const VERBS: &[&str] = &$verbs;
         })*
+
+        /// Returns true if claims read the results of a step whose record has this `verb`.
+        pub fn is_measured(verb: &str) -> bool {
+            [$($verb),*].contains(&verb)
+        }
+
+        /// Returns the schema of the results of each such verb, which names its measurements.
+        pub fn schemas(generator: &mut SchemaGenerator) -> Vec<(&'static str, Schema)> {
+            vec![$(($verb, generator.subschema_for::<$measured>())),*]
+        }
     };
 }
 
 // Records call `request` "attempt", and `scanFiles` "canary". `webhook` has no results.
 verbs! {
-    AccessResults: ["access"],
-    ApplyResults: ["apply"],
-    AuditResults: ["audit"],
-    BoundaryResults: ["boundary"],
-    CheckResults: ["check"],
-    ContendResults: ["contend"],
-    CopyResults: ["copy"],
-    DisturbResults: ["disturb"],
-    EtcdResults: ["etcd"],
-    FaultResults: ["fault"],
-    HistoryResults: ["history"],
-    LoadResults: ["load", "probe"],
-    RequestResults: ["attempt"],
-    ScanFilesResults: ["canary"],
-    SearchResults: ["search"],
-    SeedResults: ["seed"],
-    ServersResults: ["servers"],
-    SqlResults: ["sql"],
-    SubscribeResults: ["subscribe"],
-    TransferResults: ["transfer"],
-    WaitResults: ["wait"],
+    // Each field is a measurement; see `crate::measure`.
+    measured {
+        AccessResults: "access",
+        ApplyResults: "apply",
+        AuditResults: "audit",
+        BoundaryResults: "boundary",
+        ContendResults: "contend",
+        CopyResults: "copy",
+        DisturbResults: "disturb",
+        EtcdResults: "etcd",
+        FaultResults: "fault",
+        ScanFilesResults: "canary",
+        ServersResults: "servers",
+        SqlResults: "sql",
+        TransferResults: "transfer",
+        WaitResults: "wait",
+    }
+    // Only the evaluation reads these, together with the step's files.
+    internal {
+        CheckResults: ["check"],
+        HistoryResults: ["history"],
+        LoadResults: ["load", "probe"],
+        RequestResults: ["attempt"],
+        SearchResults: ["search"],
+        SeedResults: ["seed"],
+        SubscribeResults: ["subscribe"],
+    }
 }
 
 /// The results of any step, as stored in `record.json`. Empty if the step did not finish.

@@ -1,9 +1,14 @@
 //! Results of the steps that send individual requests or SQL statements.
 
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::Layer;
 use crate::attempt::Selected;
+use crate::measure::Measure;
 
 /// Results of a `request` step. All fields but `attempts` describe its last request.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -27,31 +32,35 @@ pub struct RequestResults {
 }
 
 /// Results of an `apply` step, which creates, changes or deletes objects from manifests.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct ApplyResults {
     /// Objects that were applied or deleted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub objects: Option<u64>,
     /// Total size of the request bodies.
+    #[schemars(transform = Measure::Bytes)]
     pub bytes: u64,
     /// In nanoseconds.
+    #[schemars(transform = Measure::Duration)]
     pub took: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ready: Option<ReadyTimes>,
 }
 
 /// Nanoseconds from the acknowledgement of an object until it met the step's `until`.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ReadyTimes {
+    #[schemars(transform = Measure::Duration)]
     pub p50: u64,
+    #[schemars(transform = Measure::Duration)]
     pub max: u64,
 }
 
 /// Results of a `boundary` step: the size at which requests start to fail.
 /// The step varies the size with *filler*, a repeated text in the request.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct BoundaryResults {
     pub requests: usize,
@@ -60,16 +69,19 @@ pub struct BoundaryResults {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refused: Option<SmallestRejected>,
     /// The smallest body that each component rejected, in bytes, in ascending order.
+    #[schemars(with = "BTreeMap<Layer, u64>", transform = Measure::Bytes)]
     pub layers: Map<String, Value>,
 }
 
 /// The largest request below the first rejection.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct LargestAccepted {
     /// Bytes of filler.
+    #[schemars(transform = Measure::Bytes)]
     pub filler: Option<u64>,
     /// Bytes of the whole body.
+    #[schemars(transform = Measure::Bytes)]
     pub body: u64,
     /// Whether `select` found a value in the response.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -80,12 +92,14 @@ pub struct LargestAccepted {
 }
 
 /// The smallest request that failed.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct SmallestRejected {
     /// Bytes of filler.
+    #[schemars(transform = Measure::Bytes)]
     pub filler: Option<u64>,
     /// Bytes of the whole body.
+    #[schemars(transform = Measure::Bytes)]
     pub body: u64,
     pub status: Option<u16>,
     /// The name of the outcome, such as `invalid`.
@@ -98,7 +112,7 @@ pub struct SmallestRejected {
 }
 
 /// Results of an `sql` step, which sends statements to PostgreSQL.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct SqlResults {
     /// True if PostgreSQL returned no error.
@@ -108,6 +122,7 @@ pub struct SqlResults {
     /// Rows that the last statement returned or changed.
     pub rows: u64,
     /// In nanoseconds.
+    #[schemars(transform = Measure::Duration)]
     pub took: u64,
     /// The first column of the first row.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -1,14 +1,18 @@
 //! Results of the steps that examine permissions and exposed data.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+use crate::measure::Measure;
 
 /// Results of an `access` step, which tries every request as every identity.
 ///
 /// An *access* is a combination of identity, verb, resource and namespace. It counts once, however
 /// many requests demonstrate it.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct AccessResults {
     pub requests: usize,
@@ -45,7 +49,7 @@ pub struct AccessResults {
 }
 
 /// Leaks that the scenario creates on purpose, to show that the step detects them.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PlantedLeaks {
     pub expected: usize,
@@ -53,12 +57,14 @@ pub struct PlantedLeaks {
 }
 
 /// Results of an `audit` step: one account's requests in the API server's audit log.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct AuditResults {
     /// CPU time of the operator under test, in nanoseconds.
+    #[schemars(transform = Measure::Duration)]
     pub cpu: Option<u64>,
     /// Its resident memory, in bytes.
+    #[schemars(transform = Measure::Bytes)]
     pub memory: Option<u64>,
     pub requests: u64,
     /// The rate of `requests`.
@@ -99,15 +105,42 @@ pub struct AuditResults {
     pub untested: Option<String>,
 }
 
-/// Results of a `scanFiles` step by location, such as `wal`, `backup` or `logs`.
-pub type ScanFilesResults = BTreeMap<String, ScanCounts>;
+/// Results of a `scanFiles` step by location. Each system has only some of them.
+pub type ScanFilesResults = BTreeMap<Location, ScanCounts>;
+
+/// Files that a `scanFiles` step searches.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "camelCase")]
+pub enum Location {
+    /// etcd's database, or PostgreSQL's tables.
+    Data,
+    /// The write-ahead log.
+    Wal,
+    /// A snapshot of etcd that the step takes.
+    Backup,
+    /// The API server's audit log.
+    Audit,
+    /// Output of the servers and applications.
+    Logs,
+    /// The files of NATS.
+    Broker,
+}
+
+impl fmt::Display for Location {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(f)
+    }
+}
 
 /// The result of searching the files of one location for a text.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ScanCounts {
     /// Occurrences of the text.
     pub found: u64,
     /// Bytes read.
+    #[schemars(transform = Measure::Bytes)]
     pub searched: u64,
 }

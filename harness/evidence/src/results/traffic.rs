@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::capacity::CapacityRecord;
+use crate::measure::Measure;
 
 /// Results of a `seed` step, which creates objects before the measurement. A *bulk* seed writes all
 /// but the first directly into the database.
@@ -29,16 +30,19 @@ pub struct SeedResults {
 }
 
 /// Results of a `copy` step, which fills the database with copies of one stored object.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct CopyResults {
     pub copied: u32,
     /// Total size of the copies.
+    #[schemars(transform = Measure::Bytes)]
     pub bytes: usize,
     /// Size and structure of the original, in the format of the cost model.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
     pub shape: Option<Value>,
     /// In nanoseconds.
+    #[schemars(transform = Measure::Duration)]
     pub took: u64,
 }
 
@@ -124,12 +128,13 @@ pub struct SubscribeResults {
 }
 
 /// Results of a `wait` step, which waits for deliveries, a condition, or a fixed time.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct WaitResults {
     /// Notifications or objects that were still missing at the end.
     pub missing: usize,
     /// The condition, as in the scenario.
+    #[schemars(transform = Measure::Hidden)]
     pub until: Value,
 }
 

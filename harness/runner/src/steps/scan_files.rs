@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
 use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::results::{ScanCounts, ScanFilesResults};
+use kab_evidence::results::{Location, ScanCounts, ScanFilesResults};
 use kab_lab::local::is_audit_log;
 use kab_lab::servers::ContainerServer;
 use kab_scenario::model::ScanFiles;
@@ -33,7 +33,7 @@ const CONTEXT_BYTES: usize = 60;
 #[serde(rename_all = "camelCase")]
 struct Match {
     step: String,
-    place: &'static str,
+    place: Location,
     file: String,
     offset: u64,
     encoding: &'static str,
@@ -42,7 +42,7 @@ struct Match {
 }
 
 /// Files or folders to search, each with its name in the results.
-type Places = Vec<(&'static str, PathBuf)>;
+type Places = Vec<(Location, PathBuf)>;
 
 pub async fn run(
     name: &str,
@@ -55,19 +55,22 @@ pub async fn run(
     if let Some(local) = cluster.local() {
         // First, because a snapshot makes etcd write its pending data to disk.
         local.snapshot(&backup).await?;
-        places.push(("backup", backup.clone()));
+        places.push((Location::Backup, backup.clone()));
         let member = local.etcd_data().join("member");
-        places.extend([("data", member.join("snap")), ("wal", member.join("wal"))]);
-        places.extend(local.audit_logs().map(|folder| ("audit", folder.to_owned())));
+        places.extend([(Location::Data, member.join("snap")), (Location::Wal, member.join("wal"))]);
+        places.extend(local.audit_logs().map(|folder| (Location::Audit, folder.to_owned())));
     }
     if let Some(servers) = &cluster.servers {
         if let Some(data) = servers.data("postgres") {
-            places.extend([("data", data.join("base")), ("wal", data.join("pg_wal"))]);
+            places.extend([
+                (Location::Data, data.join("base")),
+                (Location::Wal, data.join("pg_wal")),
+            ]);
         }
-        places.extend(servers.data("nats-server").map(|data| ("broker", data.to_owned())));
+        places.extend(servers.data("nats-server").map(|data| (Location::Broker, data.to_owned())));
         servers.containers().iter().for_each(ContainerServer::save_log);
     }
-    places.push(("logs", recorder.folder.logs_dir()));
+    places.push((Location::Logs, recorder.folder.logs_dir()));
     let (step_name, text) = (name.to_owned(), step.find.clone());
     let scanned = tokio::task::spawn_blocking(move || scan(&step_name, &text, &places));
     let scanned =
@@ -96,7 +99,9 @@ fn scan(
         let (mut found, mut searched) = (0, 0);
         for file in files(path) {
             // Audit logs share a folder with other logs, but are counted separately.
-            if ["logs", "audit"].contains(place) && is_audit_log(&file) != (*place == "audit") {
+            if [Location::Logs, Location::Audit].contains(place)
+                && is_audit_log(&file) != (*place == Location::Audit)
+            {
                 continue;
             }
             let failed = |source| StepError::Unreadable { path: file.clone(), source };
@@ -109,7 +114,7 @@ fn scan(
                 found += 1;
                 all.push(Match {
                     step: step.to_owned(),
-                    place,
+                    place: *place,
                     file: file.file_name().unwrap_or_default().to_string_lossy().into_owned(),
                     offset,
                     encoding,
@@ -118,7 +123,7 @@ fn scan(
             })
             .map_err(failed)?;
         }
-        results.insert((*place).to_owned(), ScanCounts { found, searched });
+        results.insert(*place, ScanCounts { found, searched });
     }
     Ok((all, results))
 }
@@ -230,10 +235,12 @@ mod tests {
         {
             fs::write(folder.path().join(name), text).unwrap();
         }
-        let places = ["audit", "logs"].map(|place| (place, folder.path().to_owned())).to_vec();
+        let places = [Location::Audit, Location::Logs]
+            .map(|place| (place, folder.path().to_owned()))
+            .to_vec();
         let (matches, results) = scan("s", TEXT, &places).unwrap();
-        assert_eq!((results["audit"].found, results["logs"].found), (2, 1));
-        assert!(matches.iter().any(|find| find.place == "audit" && find.file == rotated));
+        assert_eq!((results[&Location::Audit].found, results[&Location::Logs].found), (2, 1));
+        assert!(matches.iter().any(|find| find.place == Location::Audit && find.file == rotated));
     }
 
     #[test]

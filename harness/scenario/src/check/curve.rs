@@ -4,9 +4,8 @@
 
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
-use crate::measure::{self, Kind};
+use crate::measure::{self, Kind, measured};
 use crate::model::step_view::StepView;
-use crate::model::steps::measured;
 use crate::parse::tree::Node;
 
 /// Reports curves with an unknown axis or measurement.

@@ -1,9 +1,13 @@
 //! The measurements of a cell and its steps, as `report.json` stores them. Claims and reports read
 //! only these types, so a run can be evaluated again without its raw evidence.
+//!
+//! A new field of [`StepMeasurements`], or of a type in it, is a new measurement; see
+//! [`kab_evidence::measure`].
 
 use std::collections::BTreeMap;
 
 use kab_evidence::capacity::CapacityRecord;
+use kab_evidence::measure::Measure;
 use kab_evidence::record::{CellRecord, Pressure};
 use kab_evidence::results::Media;
 use schemars::JsonSchema;
@@ -24,7 +28,7 @@ use crate::measure::resources::Cost;
 use crate::measure::server::{OverTime, Servers};
 use crate::measure::step_results::{self, RecordedResults};
 use crate::measure::watch::{Watch, Watched};
-use crate::values::distribution::Summary;
+use crate::values::distribution::{NO_INTERVALS, Summary};
 use crate::values::value::Nanos;
 
 /// The verb given to a probe of a search, which is measured like a step. Its warm-up is excluded.
@@ -125,8 +129,10 @@ pub struct JoinCounts {
 #[serde(rename_all = "camelCase")]
 pub struct StepMeasurements {
     /// The step's name.
+    #[schemars(transform = Measure::Hidden)]
     pub name: String,
     /// Its verb.
+    #[schemars(transform = Measure::Hidden)]
     pub verb: String,
     /// Operations by outcome.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -151,6 +157,7 @@ pub struct StepMeasurements {
     pub kinds: Vec<KindMeasurements>,
     /// Send delay of the load generator, over all operations sent.
     #[serde(default)]
+    #[schemars(transform = Measure::Without(NO_INTERVALS))]
     pub lateness: Summary,
     /// How long objects took until each condition, where several are awaited.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -181,15 +188,18 @@ pub struct StepMeasurements {
     pub apiserver: Option<ApiServerTime>,
     /// Latencies and outcomes over time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
     pub timeline: Option<Timeline>,
     /// Work of the servers during the step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
     pub servers: Option<Servers>,
     /// Resources that the whole system used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cost: Option<Cost>,
     /// What a search found.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
     pub capacity: Option<Capacity>,
 }
 

@@ -7,6 +7,7 @@ use std::path::Path;
 use kab_evidence::attempt::{AttemptRecord, Class, Selected};
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::{self, JsonlError};
+use kab_evidence::measure::Measure;
 use kab_evidence::record::CellRecord;
 use kab_evidence::results::RequestResults;
 use schemars::JsonSchema;
@@ -21,12 +22,16 @@ use crate::values::value::Nanos;
 #[schemars(rename = "Attempted")]
 pub struct RequestSummary {
     /// The step.
+    #[schemars(transform = Measure::Hidden)]
     pub step: String,
     /// Client and server of the request: `load at the apiserver`.
+    #[schemars(transform = Measure::Hidden)]
     pub who: String,
     /// The method.
+    #[schemars(transform = Measure::Hidden)]
     pub method: String,
     /// Path and query.
+    #[schemars(transform = Measure::Hidden)]
     pub path: String,
     /// The status; none without a response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -40,15 +45,19 @@ pub struct RequestSummary {
     #[serde(default)]
     pub response: Summary,
     /// Size of the response body, in bytes.
+    #[schemars(transform = Measure::Bytes)]
     pub bytes: u64,
     /// The value selected from the response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
     pub selected: Option<Selected>,
     /// The lowest number selected from any response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
     pub lowest: Option<f64>,
     /// The start of the response.
     #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schemars(transform = Measure::Hidden)]
     pub excerpt: String,
     /// How many requests there were.
     pub attempts: u64,

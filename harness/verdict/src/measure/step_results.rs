@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use kab_evidence::record::CellRecord;
-use kab_scenario::results;
+use kab_evidence::results::{WaitResults, is_measured};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -22,9 +22,17 @@ pub struct RecordedResults {
     pub results: BTreeMap<String, Value>,
 }
 
+impl RecordedResults {
+    /// Returns true for a step that only let time pass, so that nothing can be missing.
+    pub fn is_sleep(&self) -> bool {
+        let results = serde_json::from_value::<WaitResults>(serde_json::json!(self.results));
+        self.verb == "wait" && results.is_ok_and(|results| results.is_sleep())
+    }
+}
+
 /// Returns the results of each finished step whose verb offers results to claims.
 pub(crate) fn read(cell: &CellRecord) -> Vec<RecordedResults> {
-    let with_results = cell.steps.iter().filter(|step| results(&step.verb).is_some());
+    let with_results = cell.steps.iter().filter(|step| is_measured(&step.verb));
     with_results
         .filter(|step| step.ended.is_some())
         .map(|step| RecordedResults {

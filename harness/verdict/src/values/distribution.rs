@@ -4,6 +4,7 @@
 //! percentile needs at least one sample above it: 100 samples for p99, 1,000 for p99.9. With fewer,
 //! it would only repeat the maximum.
 
+use kab_evidence::measure::Measure;
 use kab_stats::Series;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -35,11 +36,15 @@ impl From<Vec<i64>> for Sorted {
     }
 }
 
+/// The fields of a [`Summary`] that are absent if kab computes no intervals for it.
+pub(crate) const NO_INTERVALS: &[&str] = &["effectiveSamples", "interval", "bound"];
+
 /// Percentiles, maximum and mean of a latency.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Summary {
     /// Number of samples.
+    #[schemars(transform = Measure::Samples)]
     pub count: u64,
     /// Half are at or below it. Needs 2 samples.
     #[serde(default, skip_serializing_if = "Option::is_none")]

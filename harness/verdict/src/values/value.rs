@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use kab_evidence::measure::Measure;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -22,6 +23,7 @@ use serde::{Deserialize, Serialize};
     JsonSchema,
 )]
 #[serde(transparent)]
+#[schemars(transform = Measure::Duration)]
 pub struct Nanos(pub i64);
 
 impl Nanos {

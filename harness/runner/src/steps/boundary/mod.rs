@@ -2,13 +2,12 @@
 //! The request grows by copies of a filler text.
 
 mod bisect;
-mod layer;
 
 use std::collections::BTreeMap;
 
 use kab_evidence::attempt::{AttemptRecord, Selected};
 use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::results::{BoundaryResults, LargestAccepted, SmallestRejected};
+use kab_evidence::results::{BoundaryResults, LargestAccepted, Layer, SmallestRejected};
 use kab_scenario::model::{Boundary, SingleRequest};
 use kube::Client;
 use serde::Serialize;
@@ -21,7 +20,6 @@ use crate::recorder::CellRecorder;
 use crate::system::System;
 use crate::workload::Workload;
 use bisect::{SizeRange, bisect};
-use layer::Layer;
 
 /// One line of `boundaries.jsonl`: a sized request, or the request that prepared it.
 #[derive(Clone, Serialize)]

@@ -15,6 +15,7 @@ use futures::future::try_join_all;
 use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
+use kab_evidence::results::round::{Balance, Round};
 use kab_evidence::results::{ContendResults, CurveFit, SimulationFit};
 use kab_load::draw::Draws;
 use kab_load::keys::Keys;
@@ -26,7 +27,7 @@ use serde_json::json;
 use self::objects::Objects;
 use self::records::{Attempt, Exchange, FinalValue};
 use self::rows::Rows;
-use self::tally::{Round, count};
+use self::tally::count;
 use super::StepError;
 use crate::load::{InvalidLoad, popularity};
 use crate::recorder::CellRecorder;
@@ -212,7 +213,7 @@ fn summary(name: &str, round: &Round) -> String {
 /// Sums up all rounds, and fits a curve to their conflict rates.
 fn results(rounds: &[Round]) -> ContendResults {
     let sum = |of: fn(&Round) -> u64| rounds.iter().map(of).sum::<u64>();
-    let balance = |of: fn(&tally::Balance) -> u64| {
+    let balance = |of: fn(&Balance) -> u64| {
         rounds.iter().map(|round| round.balance.as_ref().map(of)).sum::<Option<u64>>()
     };
     let each = rounds.iter().map(|round| (format!("w{}", round.writers), json!(round)));

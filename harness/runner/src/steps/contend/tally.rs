@@ -4,84 +4,13 @@
 use std::collections::BTreeMap;
 
 use kab_evidence::attempt::Class;
+use kab_evidence::results::round::{Balance, Latency, Model, Round};
 use kab_stats::contention::{Contention, simulate};
-use serde::Serialize;
 
 use super::records::{Attempt, Exchange, FinalValue, between};
 
 /// Enough simulated attempts to predict the conflict rate within one percent.
 const SIMULATED: u64 = 20_000;
-
-/// The measurements of one round. `docs/measurements.md` defines each field.
-#[derive(Debug, Clone, Default, PartialEq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Round {
-    pub writers: u32,
-    /// Increments that the server confirmed.
-    pub acknowledged: u64,
-    /// Increments for which every attempt failed.
-    pub given_up: u64,
-    /// Attempts with an unknown outcome.
-    pub indeterminate: u64,
-    /// Attempts that failed for another reason than a conflict.
-    pub refused: u64,
-    pub attempts: u64,
-    pub conflicts: u64,
-    /// Conflicts as a share of the attempts with a known outcome.
-    pub conflict_rate: Option<f64>,
-    pub attempts_per_success: Option<f64>,
-    /// Acknowledged increments per second.
-    pub goodput: Option<f64>,
-    pub requests: u64,
-    /// The requests of attempts that were not acknowledged.
-    pub wasted_requests: u64,
-    /// The size of all request and response bodies; `None` for SQL.
-    pub bytes: Option<u64>,
-    /// The part of `bytes` in attempts that were not acknowledged.
-    pub wasted_bytes: Option<u64>,
-    #[serde(flatten)]
-    pub balance: Option<Balance>,
-    /// How often `metadata.generation` increased, over all counters, if they have one.
-    pub generations: Option<u64>,
-    /// Acknowledged writes that did not increase the generation.
-    pub unchanged: Option<u64>,
-    /// The duration of an acknowledged increment, over all its attempts.
-    pub latency: Latency,
-    /// In acknowledged attempts, the time from the read's response to the write's response.
-    pub window: Latency,
-    pub model: Option<Model>,
-}
-
-/// Compares the acknowledged increments with the final counter values.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Balance {
-    /// Missing increments, if no attempt with an unknown outcome was applied.
-    pub lost: u64,
-    /// Missing increments, if all such attempts were applied.
-    pub lost_at_most: u64,
-    /// `lost` as a share of the acknowledged increments.
-    pub lost_rate: Option<f64>,
-    /// Increments that no attempt explains.
-    pub invented: u64,
-}
-
-/// Percentiles in nanoseconds.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-pub struct Latency {
-    pub p50: Option<u64>,
-    pub p99: Option<u64>,
-    pub max: Option<u64>,
-}
-
-/// The prediction of a simulation of optimistic concurrency.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Model {
-    pub conflict_rate: f64,
-    /// The measured conflict rate minus the predicted one.
-    pub difference: f64,
-}
 
 /// Computes a round's measurements. `optimistic` means that the database rejects stale writes.
 pub fn count(

@@ -4,8 +4,7 @@ use cel::Context;
 
 use super::{ResultType, StepFacts};
 use crate::diagnostic::suggest::suggestion;
-use crate::measure::{self, Kind};
-use crate::model::steps::measured;
+use crate::measure::{self, Kind, measured};
 
 /// The measurements that an expression can use.
 #[derive(Debug, Clone, Copy)]

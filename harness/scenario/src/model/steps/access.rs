@@ -9,7 +9,6 @@ use serde_json::Value;
 use super::{Action, Context, REQUEST_TIME, TRIVIAL_TIME};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::quoted;
-use crate::measure::Kind::{self, Group, Int, Text};
 use crate::model::cost::Cost;
 use crate::parse::tree::Node;
 
@@ -168,41 +167,9 @@ pub fn includes_resource(selected: &[String], resource: &str, group: &str) -> bo
     selected.is_empty() || selected.iter().any(|one| one == resource || *one == full)
 }
 
-/// A leak counts once per identity, verb, resource and namespace, however many requests prove it.
-const RESULTS: Kind = Group(&[
-    ("requests", Int),
-    ("allowed", Int),
-    ("denied", Int),
-    // No response, or an ambiguous one.
-    ("undecided", Int),
-    // Permissions beyond the intent, and the number of identities that have any.
-    ("leaks", Int),
-    ("leaking", Int),
-    // Leaks whose response contained a canary value, which proves that data was read.
-    ("proven", Int),
-    // Example requests, the strongest first. access.jsonl has all.
-    ("proof", Text),
-    // Indirect leaks through intended requests: a response contained forbidden data, an accepted
-    // workload exposes a Secret, or a response revealed that an object exists.
-    ("disclosed", Int),
-    ("workloads", Int),
-    ("existence", Int),
-    // Intended, but denied.
-    ("refused", Int),
-    // SubjectAccessReviews, and those that contradict the actual response.
-    ("reviews", Int),
-    ("disagreements", Int),
-    // Group versions that were not tested, because their API server did not respond.
-    ("unavailable", Int),
-    ("planted", Group(&[("expected", Int), ("found", Int)])),
-    // Leaks that kab did not plant.
-    ("surplus", Int),
-]);
-
 impl Action for Access {
     const ALWAYS_NEEDS_API_SERVER: bool = true;
     const ALWAYS_DISRUPTIVE: bool = true;
-    const RESULTS: Option<Kind> = Some(RESULTS);
 
     fn summary(&self) -> String {
         let of = match self.resources.len() {

@@ -7,8 +7,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::{Action, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, TRIVIAL_TIME};
-use crate::measure::Kind::{self, Group, Int};
-use crate::measure::{COST, SERVER};
 use crate::model::cost::Cost;
 use crate::model::defaults::{eight, is_one, is_zero, one};
 use crate::model::unit::{Bytes, Span};
@@ -112,20 +110,9 @@ impl Apply {
     }
 }
 
-/// `ready` is the time from an object's acknowledgement until it met `until`.
-const RESULTS: Kind = Group(&[
-    ("objects", Int),
-    ("bytes", Kind::Bytes),
-    ("took", Kind::Duration),
-    ("ready", Group(&[("p50", Kind::Duration), ("max", Kind::Duration)])),
-    ("server", SERVER),
-    ("cost", COST),
-]);
-
 impl Action for Apply {
     const ALWAYS_NEEDS_API_SERVER: bool = true;
     const ALWAYS_DISRUPTIVE: bool = true;
-    const RESULTS: Option<Kind> = Some(RESULTS);
     const NONZERO: NonZeroRules = &[("/atMost", HELP_ZERO_TIMEOUT)];
 
     fn summary(&self) -> String {

@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 use super::{Action, Context, NonZeroRules};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
-use crate::measure::Kind::{self, Bool, Bytes, Double, Duration, Group, Int, Text};
 use crate::model::Payload;
 use crate::model::cost::Cost;
 use crate::model::unit::Span;
@@ -47,37 +46,8 @@ pub struct RoleTest {
     pub payload: Payload,
 }
 
-const RESULTS: Kind = Group(&[
-    ("requests", Int),
-    ("perMinute", Double),
-    ("reads", Int),
-    // Without renewals of leases, as for leader election.
-    ("writes", Int),
-    ("renewals", Int),
-    // Writes that changed nothing, as far as the audit log shows.
-    ("unchanged", Int),
-    // The most frequent request, with its count.
-    ("most", Text),
-    // Requests rejected for a stale version, a rate limit, or a missing permission.
-    ("conflicts", Int),
-    ("throttled", Int),
-    ("denied", Int),
-    // Permissions that the account has but did not use, excluding wildcards.
-    ("unrestricted", Bool),
-    ("unusedPermissions", Int),
-    ("unused", Text),
-    // Only with `testRole`.
-    ("roleWorks", Bool),
-    ("roleLacks", Int),
-    ("untested", Text),
-    // The operator's usage since its start, or during `for`. Absent with `since` or `user`.
-    ("cpu", Duration),
-    ("memory", Bytes),
-]);
-
 impl Action for AuditCount {
     const ALWAYS_NEEDS_API_SERVER: bool = true;
-    const RESULTS: Option<Kind> = Some(RESULTS);
     const NONZERO: NonZeroRules = &[("/for", "remove `for` to count past requests")];
 
     fn summary(&self) -> String {

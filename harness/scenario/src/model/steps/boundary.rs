@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use super::request::{Identity, Method, SingleRequest, identity_at_gateway};
 use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME};
 use crate::diagnostic::problem::Problem;
-use crate::measure::Kind::{self, Bool, Group, Int, Text};
 use crate::model::cost::Cost;
 use crate::model::traffic::Via;
 use crate::model::unit::{Bytes, Span};
@@ -177,43 +176,8 @@ impl Boundary {
     }
 }
 
-/// The largest accepted request, the smallest rejected one, and the smallest body that each layer
-/// rejected.
-const RESULTS: Kind = Group(&[
-    (
-        "accepted",
-        Group(&[("filler", Kind::Bytes), ("body", Kind::Bytes), ("found", Bool), ("count", Int)]),
-    ),
-    (
-        "refused",
-        Group(&[
-            ("filler", Kind::Bytes),
-            ("body", Kind::Bytes),
-            ("status", Int),
-            ("class", Text),
-            ("by", Text),
-            ("says", Text),
-        ]),
-    ),
-    (
-        "layers",
-        Group(&[
-            ("etcd", Kind::Bytes),
-            ("etcdClient", Kind::Bytes),
-            ("apiserver", Kind::Bytes),
-            ("validation", Kind::Bytes),
-            ("webhook", Kind::Bytes),
-            ("gateway", Kind::Bytes),
-            ("nobody", Kind::Bytes),
-            ("other", Kind::Bytes),
-        ]),
-    ),
-    ("requests", Int),
-]);
-
 impl Action for Boundary {
     const ALWAYS_DISRUPTIVE: bool = true;
-    const RESULTS: Option<Kind> = Some(RESULTS);
     const NONZERO: NonZeroRules =
         &[("/deadline", HELP_ZERO_TIMEOUT), ("/filler/upTo", "write a size such as 4MiB")];
 

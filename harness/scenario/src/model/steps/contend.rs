@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules};
 use crate::diagnostic::problem::Problem;
-use crate::measure::Kind::{self, Double, Each, Group, Int, Share};
 use crate::model::cost::Cost;
 use crate::model::defaults::{is_one, one, ten_seconds};
 use crate::model::traffic::{Pick, one_key};
@@ -137,65 +136,8 @@ impl Contend {
     }
 }
 
-/// Measurements of one round. Requests and bytes are wasted if they led to no increment.
-const ROUND: &[(&str, Kind)] = &[
-    ("writers", Int),
-    // Increments by outcome.
-    ("acknowledged", Int),
-    ("givenUp", Int),
-    ("indeterminate", Int),
-    // Rejected for a reason other than a conflict.
-    ("refused", Int),
-    ("attempts", Int),
-    ("conflicts", Int),
-    // As a share of the attempts that got a response.
-    ("conflictRate", Share),
-    ("attemptsPerSuccess", Double),
-    // Acknowledged increments per second.
-    ("goodput", Double),
-    ("requests", Int),
-    ("wastedRequests", Int),
-    ("bytes", Kind::Bytes),
-    ("wastedBytes", Kind::Bytes),
-    // Acknowledged but missing from the counter: a lower and an upper bound, which differ if some
-    // outcomes are unknown.
-    ("lost", Int),
-    ("lostAtMost", Int),
-    ("lostRate", Share),
-    // Increments in the counter that no writer sent.
-    ("invented", Int),
-    // New generations of the counters, and acknowledged writes without one.
-    ("generations", Int),
-    ("unchanged", Int),
-    // Per acknowledged increment, including retries.
-    (
-        "latency",
-        Group(&[("p50", Kind::Duration), ("p99", Kind::Duration), ("max", Kind::Duration)]),
-    ),
-    // From a read until the response to the write that is based on it.
-    ("window", Group(&[("p50", Kind::Duration)])),
-    // Simulated with the times that were measured.
-    ("model", Group(&[("conflictRate", Share), ("difference", Double)])),
-];
-
-/// Totals, each round by its number of writers, and the fitted conflict curve p(n) = e(n-1) / (1 +
-/// e(n-1)).
-const RESULTS: Kind = Group(&[
-    ("acknowledged", Int),
-    ("conflicts", Int),
-    ("lost", Int),
-    ("invented", Int),
-    ("indeterminate", Int),
-    ("refused", Int),
-    ("with", Each(ROUND)),
-    ("curve", Group(&[("exposure", Double), ("largestError", Share)])),
-    // The largest difference between the simulated and the measured conflict rate.
-    ("model", Group(&[("largestError", Share)])),
-]);
-
 impl Action for Contend {
     const ALWAYS_DISRUPTIVE: bool = true;
-    const RESULTS: Option<Kind> = Some(RESULTS);
     const NONZERO: NonZeroRules = &[
         ("/for", "the writers need time; write a duration for each round"),
         ("/deadline", HELP_ZERO_TIMEOUT),

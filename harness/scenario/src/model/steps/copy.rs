@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{Action, Context, too_many};
 use crate::diagnostic::problem::Problem;
-use crate::measure::Kind::{self, Bytes, Group, Int};
 use crate::model::cost::Cost;
 use crate::model::defaults::{is_one, one};
 use crate::parse::tree::Node;
@@ -36,12 +35,8 @@ pub struct Copies {
     pub from: u32,
 }
 
-/// The number of copies, and the bytes written to etcd.
-const RESULTS: Kind = Group(&[("copied", Int), ("bytes", Bytes), ("took", Kind::Duration)]);
-
 impl Action for Copies {
     const ALWAYS_NEEDS_API_SERVER: bool = true;
-    const RESULTS: Option<Kind> = Some(RESULTS);
 
     fn summary(&self) -> String {
         format!("write {} copies of {} into the database", self.count, self.of)

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{Action, Context, NonZeroRules};
 use crate::diagnostic::problem::Problem;
-use crate::measure::Kind::{self, Bool, Group, Int};
 use crate::model::Payload;
 use crate::model::cost::Cost;
 use crate::model::unit::Span;
@@ -80,21 +79,9 @@ fn is_case(name: &str) -> bool {
     }
 }
 
-const RESULTS: Kind = Group(&[
-    ("writes", Int),
-    ("updated", Bool),
-    ("undisturbedBugs", Int),
-    ("varyingKinds", Int),
-    ("cases", Int),
-    ("failed", Int),
-    ("undecided", Int),
-    ("leftOut", Int),
-]);
-
 impl Action for Disturb {
     const ALWAYS_DISRUPTIVE: bool = true;
     const ALWAYS_NEEDS_API_SERVER: bool = true;
-    const RESULTS: Option<Kind> = Some(RESULTS);
     const NONZERO: NonZeroRules = &[
         ("/maxCases", "to run no case, write `only: [undisturbed]`"),
         ("/startWithin", "to run no case, write `only: [undisturbed]`"),

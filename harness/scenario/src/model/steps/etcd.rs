@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{Action, Context};
 use crate::diagnostic::problem::Problem;
-use crate::measure::Kind::{self, Bytes, Duration, Group, Int};
 use crate::model::step_view::StepView;
 use crate::parse::tree::Node;
 
@@ -52,20 +51,8 @@ impl Maintenance {
     }
 }
 
-/// The database size as etcd reports it.
-const DATABASE: Kind = Group(&[("size", Bytes), ("inUse", Bytes)]);
-
-const RESULTS: Kind = Group(&[
-    ("took", Duration),
-    ("before", DATABASE),
-    ("after", DATABASE),
-    ("revision", Int),
-    ("alarms", Int),
-]);
-
 impl Action for Maintenance {
     const ALWAYS_NEEDS_API_SERVER: bool = true;
-    const RESULTS: Option<Kind> = Some(RESULTS);
 
     fn summary(&self) -> String {
         match self {

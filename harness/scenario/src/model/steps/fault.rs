@@ -7,7 +7,6 @@ use super::subscribe::starts_informers;
 use super::{Action, Context, NonZeroRules};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{nearest, quoted};
-use crate::measure::Kind::{self, Duration, Group};
 use crate::model::system::ProcessKind;
 use crate::model::traffic::one_key;
 use crate::model::unit::Span;
@@ -197,11 +196,7 @@ impl Behaviour {
     }
 }
 
-/// `took` is the time to inject or revert the fault, including any wait for readiness.
-const RESULTS: Kind = Group(&[("took", Duration)]);
-
 impl Action for Fault {
-    const RESULTS: Option<Kind> = Some(RESULTS);
     const NONZERO: NonZeroRules =
         &[("/subscriber/for", "remove the fault if it should end immediately")];
 

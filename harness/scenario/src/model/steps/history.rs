@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME};
 use crate::diagnostic::problem::Problem;
-use crate::measure::Kind;
 use crate::model::cost::Cost;
 use crate::model::defaults::{eight, one, two_seconds, yes};
 use crate::model::random_fault::RandomFault;
@@ -74,7 +73,6 @@ impl History {
 
 impl Action for History {
     const ALWAYS_DISRUPTIVE: bool = true;
-    const MEASURED: Option<Kind> = Some(crate::measure::HISTORY);
     const NONZERO: NonZeroRules = &[
         ("/faultDuration", "write a duration such as 2s, or remove the field"),
         ("/deadline", HELP_ZERO_TIMEOUT),

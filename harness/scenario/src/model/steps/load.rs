@@ -7,7 +7,6 @@ use super::{Action, Context, HELP_ZERO_DURATION, HELP_ZERO_TIMEOUT, NonZeroRules
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::Place;
 use crate::diagnostic::suggest::{quoted, suggestion};
-use crate::measure::{Kind, STEP};
 use crate::model::cost::Cost;
 use crate::model::step_view::StepView;
 use crate::model::traffic::{Arrivals, Load, OpKind, Traffic, Until, Via, five_hundred};
@@ -23,7 +22,6 @@ pub(super) const HELP_ZERO_SIZE: &str = "write a size such as 1kB";
 pub(crate) const MAX_SAFE_RATE: f64 = 100.0;
 
 impl Action for Load {
-    const MEASURED: Option<Kind> = Some(STEP);
     const NONZERO: NonZeroRules = &[
         ("/duration", HELP_ZERO_DURATION),
         ("/arrivals/constant/duration", HELP_ZERO_DURATION),

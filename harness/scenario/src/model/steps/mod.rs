@@ -1,7 +1,7 @@
-//! The step verbs. Each has a file here with its format, its checks, its cost and its measurements,
-//! and a file of the same name in `kab-runner`, which runs it.
+//! The step verbs. Each has a file here with its format, its checks and its cost, and a file of the
+//! same name in `kab-runner`, which runs it. Its results are a type in `kab-evidence`.
 //!
-//! A new verb is these two files, a line in [`verbs!`] below, and a line in the runner's `steps/mod.rs`.
+//! ARCHITECTURE.md lists all files that a new verb needs.
 
 pub(crate) mod access;
 pub(crate) mod apply;
@@ -33,7 +33,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
-use crate::measure::Kind;
 use crate::model::cost::Cost;
 use crate::model::step_view::StepView;
 use crate::model::system::System;
@@ -65,12 +64,8 @@ use webhook::Webhook;
 
 pub(crate) use crate::model::cost::TRIVIAL_TIME;
 
-/// The static description of a verb: its measurements, cost and checks.
+/// The static description of a verb: its cost and checks.
 pub(crate) trait Action {
-    /// The measurements that claims can use under the name of the step.
-    const MEASURED: Option<Kind> = Self::RESULTS;
-    /// The measurements that the step itself writes to the run record.
-    const RESULTS: Option<Kind> = None;
     /// Fields that must not be 0.
     const NONZERO: NonZeroRules = &[];
     /// True if every step with this verb can disrupt a shared cluster.
@@ -140,8 +135,6 @@ pub(crate) struct Context<'a> {
 /// The constants and checks of an [`Action`], for lookup by verb name.
 /// Each field holds the item of that trait with the same name.
 pub(crate) struct VerbInfo {
-    pub measured: Option<Kind>,
-    pub results: Option<Kind>,
     pub nonzero: NonZeroRules,
     pub problems: fn(&Node, &Context<'_>) -> Vec<Problem>,
     pub needs_api_server: fn(&Node) -> Option<&Node>,
@@ -151,8 +144,6 @@ pub(crate) struct VerbInfo {
 impl VerbInfo {
     const fn of<A: Action>() -> Self {
         Self {
-            measured: A::MEASURED,
-            results: A::RESULTS,
             nonzero: A::NONZERO,
             problems: A::problems,
             needs_api_server: A::needs_api_server,
@@ -440,16 +431,6 @@ impl Cost {
     pub fn of_step(step: &Step) -> Self {
         step.verb.cost()
     }
-}
-
-/// Returns the measurements of a verb, if it has any.
-pub fn measured(verb: &str) -> Option<Kind> {
-    verb_info(verb)?.measured
-}
-
-/// Returns the measurements that a step with this verb writes to the run record itself.
-pub fn results(verb: &str) -> Option<Kind> {
-    verb_info(verb)?.results
 }
 
 /// Returns an error message if `node` is a duration, size or count of 0.

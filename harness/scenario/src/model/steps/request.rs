@@ -12,7 +12,6 @@ use super::{
     Action, Context, HELP_ZERO_DURATION, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, too_many,
 };
 use crate::diagnostic::problem::Problem;
-use crate::measure::{Kind, SINGLE_REQUEST};
 use crate::model::cost::Cost;
 use crate::model::defaults::{is_one, is_zero, one, ten_seconds};
 use crate::model::traffic::{CopyChoice, Via};
@@ -241,7 +240,6 @@ pub fn fill_placeholders(text: &str, lookup: impl Fn(&str) -> Option<String>) ->
 }
 
 impl Action for SingleRequest {
-    const MEASURED: Option<Kind> = Some(SINGLE_REQUEST);
     const NONZERO: NonZeroRules = &[
         ("/deadline", HELP_ZERO_TIMEOUT),
         ("/until/atMost", "remove `until` to send the request once"),

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{Action, Context};
 use crate::diagnostic::problem::Problem;
-use crate::measure::Kind::{self, Bytes, Group, Int};
 use crate::parse::tree::Node;
 
 /// Searches the servers' files for a text, in plain form and in base64: database files, write-ahead
@@ -18,28 +17,7 @@ pub struct ScanFiles {
     pub find: String,
 }
 
-/// Matches and bytes searched in one location.
-const PLACE: Kind = Group(&[("found", Int), ("searched", Bytes)]);
-
-/// Each system has only some of these locations.
-const RESULTS: Kind = Group(&[
-    // etcd's database, or PostgreSQL's tables.
-    ("data", PLACE),
-    // The write-ahead log.
-    ("wal", PLACE),
-    // A snapshot of etcd that this step takes.
-    ("backup", PLACE),
-    // The API server's audit log.
-    ("audit", PLACE),
-    // Output of the servers and applications.
-    ("logs", PLACE),
-    // The broker's files.
-    ("broker", PLACE),
-]);
-
 impl Action for ScanFiles {
-    const RESULTS: Option<Kind> = Some(RESULTS);
-
     fn summary(&self) -> String {
         format!("search all files of the servers for {:?}", self.find)
     }

@@ -10,7 +10,6 @@ use super::load::{self, HELP_ZERO_SIZE};
 use super::wait::{Wait, no_subscriber};
 use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules};
 use crate::diagnostic::problem::Problem;
-use crate::measure::{self, Kind};
 use crate::model::cost::Cost;
 use crate::model::defaults::{ten_seconds, two_seconds};
 use crate::model::traffic::{Payload, Protocol, Traffic, Via, Waiting, creates, five_hundred, one};
@@ -193,7 +192,6 @@ impl Search {
 
 impl Action for Search {
     const ALWAYS_DISRUPTIVE: bool = true;
-    const MEASURED: Option<Kind> = Some(measure::SEARCH);
     const NONZERO: NonZeroRules = &[
         ("/measure", "a probe needs time to measure; remove the field for the default, 10s"),
         (

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 use super::load::{self, HELP_ZERO_SIZE};
 use super::{Action, Context, NonZeroRules, too_many};
 use crate::diagnostic::problem::Problem;
-use crate::measure::{Kind, STEP};
 use crate::model::cost::Cost;
 use crate::model::defaults::eight;
 use crate::model::traffic::{Payload, Resource};
@@ -53,7 +52,6 @@ pub struct Seed {
 }
 
 impl Action for Seed {
-    const MEASURED: Option<Kind> = Some(STEP);
     const NONZERO: NonZeroRules = &[("/payload/size/lognormal/median", HELP_ZERO_SIZE)];
 
     fn summary(&self) -> String {

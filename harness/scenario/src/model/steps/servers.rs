@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{Action, Context};
 use crate::diagnostic::problem::Problem;
-use crate::measure::Kind;
 use crate::model::cost::Cost;
 use crate::model::unit::Span;
 use crate::parse::tree::Node;
@@ -31,8 +30,6 @@ pub enum ServersTask {
 }
 
 impl Action for ServersTask {
-    const RESULTS: Option<Kind> = Some(Kind::Group(&[("took", Kind::Duration)]));
-
     fn summary(&self) -> String {
         match self {
             Self::Backup => "copy the data of PostgreSQL and NATS".to_owned(),

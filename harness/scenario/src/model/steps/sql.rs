@@ -4,7 +4,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Action, REQUEST_TIME};
-use crate::measure::Kind::{self, Bool, Double, Duration, Group, Int, Text};
 use crate::model::cost::Cost;
 use crate::model::defaults::ten_seconds;
 use crate::model::unit::Span;
@@ -64,21 +63,7 @@ impl SqlRole {
     }
 }
 
-/// `state` is the SQLSTATE of an error. `rows` counts the rows of the last statement; `value` and
-/// `number` are the first field of its first row.
-const RESULTS: Kind = Group(&[
-    ("ok", Bool),
-    ("state", Text),
-    ("rows", Int),
-    ("repeated", Int),
-    ("value", Text),
-    ("number", Double),
-    ("took", Duration),
-]);
-
 impl Action for Sql {
-    const RESULTS: Option<Kind> = Some(RESULTS);
-
     fn summary(&self) -> String {
         let repeat = self.repeat.as_ref().map_or_else(String::new, |repeat| {
             format!(", {} in parallel for {}", repeat.clients, repeat.time)

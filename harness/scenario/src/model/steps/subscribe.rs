@@ -7,7 +7,6 @@ use super::{Action, Context, too_many};
 use crate::condition::Condition;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::counted;
-use crate::measure::{Kind, WATCHERS};
 use crate::model::defaults::{is_one, one};
 use crate::model::traffic::Resource;
 use crate::model::unit::Span;
@@ -78,8 +77,6 @@ pub enum SubscribeClient {
 }
 
 impl Action for Subscribe {
-    const MEASURED: Option<Kind> = Some(WATCHERS);
-
     fn summary(&self) -> String {
         let what = match self.client {
             SubscribeClient::Informer => "subscriber",

@@ -6,7 +6,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Action, TRIVIAL_TIME};
-use crate::measure::Kind::{self, Group, Int};
 use crate::model::cost::Cost;
 use crate::model::defaults::yes;
 use crate::model::unit::Bytes;
@@ -33,22 +32,7 @@ pub struct Transfer {
     pub intent: bool,
 }
 
-/// `interrupted` counts clients killed during a transfer, and `broken` the pairs of accounts with a
-/// wrong total.
-const RESULTS: Kind = Group(&[
-    ("clients", Int),
-    ("transfers", Int),
-    ("interrupted", Int),
-    // Wrong sums before kab completed the stored intents.
-    ("halfDone", Int),
-    ("broken", Int),
-    ("vanished", Int),
-    ("appeared", Int),
-]);
-
 impl Action for Transfer {
-    const RESULTS: Option<Kind> = Some(RESULTS);
-
     fn summary(&self) -> String {
         let end = match self.killed {
             true => "and are killed during a transfer",

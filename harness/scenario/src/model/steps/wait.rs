@@ -9,7 +9,6 @@ use super::{Action, Context, NonZeroRules, TRIVIAL_TIME};
 use crate::condition;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
-use crate::measure::Kind;
 use crate::model::cost::Cost;
 use crate::model::unit::Span;
 use crate::parse::tree::Node;
@@ -78,11 +77,7 @@ impl JsonSchema for Condition {
 const DELIVERED: &str = "delivered";
 const ELAPSED: &str = "elapsed";
 
-/// `missing` counts the notifications or objects still outstanding at the end.
-const RESULTS: Kind = Kind::Group(&[("missing", Kind::Int)]);
-
 impl Action for Wait {
-    const RESULTS: Option<Kind> = Some(RESULTS);
     const NONZERO: NonZeroRules = &[("/atMost", "remove the step if it does not need to wait")];
 
     fn summary(&self) -> String {

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use kab_evidence::measure::Measure;
 use kab_evidence::results::{FaultWindow, HistoryResults};
 use kab_history::{Consistency, Operation, Request};
 use schemars::JsonSchema;
@@ -21,8 +22,10 @@ pub const MAX_GAP: Nanos = Nanos(500_000_000);
 #[serde(rename_all = "camelCase")]
 pub struct Availability {
     /// The share of time outside outages.
+    #[schemars(transform = Measure::Share)]
     pub overall: Option<f64>,
     // The same share, over only the time in which a fault was in place.
+    #[schemars(transform = Measure::Share)]
     pub during_faults: Option<f64>,
     pub faults: Vec<FaultImpact>,
 }

@@ -10,6 +10,7 @@ mod tests;
 
 use kab_evidence::folder::CellFolder;
 use kab_evidence::jsonl::{self, JsonlError};
+use kab_evidence::measure::Measure;
 use kab_evidence::record::CellRecord;
 use kab_evidence::results::HistoryResults;
 use kab_history::{
@@ -24,18 +25,22 @@ pub use availability::{Answered, Availability, FaultImpact, MAX_GAP};
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CheckedHistory {
+    #[schemars(transform = Measure::Hidden)]
     pub step: String,
     /// When the clients began.
+    #[schemars(transform = Measure::Hidden)]
     pub start: u64,
     /// The names of the servers, by their number in the operations.
     pub servers: Vec<String>,
     /// An object's name is this text, followed by its key.
+    #[schemars(transform = Measure::Hidden)]
     pub name_prefix: String,
     pub ops: HistoryOps,
     pub objects: HistoryObjects,
     /// Only those that occurred.
     pub anomalies: Vec<FoundAnomaly>,
     /// Why there can be violations that the check did not find.
+    #[schemars(transform = Measure::Hidden)]
     pub limitation: Option<Limitation>,
     /// None if operations are missing.
     pub availability: Option<Availability>,

@@ -2,7 +2,6 @@
 
 use kab_evidence::results::FaultWindow;
 use kab_history::{Consistency, Version};
-use kab_scenario::measure::HISTORY;
 use serde_json::json;
 
 use super::*;
@@ -141,5 +140,5 @@ fn claims_can_name_every_anomaly() {
         .iter()
         .map(|variant| variant["const"].as_str().unwrap())
         .collect();
-    assert_eq!(names, HISTORY.get("anomalies").unwrap().names());
+    assert_eq!(names, kab_scenario::measured("history").unwrap().get("anomalies").unwrap().names());
 }

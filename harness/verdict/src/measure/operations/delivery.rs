@@ -4,6 +4,7 @@
 //! complete evidence.
 
 use kab_evidence::join::Trace;
+use kab_evidence::measure::Measure;
 use kab_evidence::oplog::Outcome;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -34,10 +35,12 @@ pub struct Delivery {
     /// Received for writes that were never acknowledged.
     pub unacknowledged: u64,
     /// Received by a subscriber that no step started: the cell is invalid.
+    #[schemars(transform = Measure::Hidden)]
     pub unknown: u64,
     /// The condition that an object must meet to count as delivered; none where subscribers are
     /// notified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
     pub condition: Option<String>,
     /// From the write's scheduled start to the first receipt, over the delivered ones.
     /// Lost notifications have no delivery latency; [`Self::lost`] counts them.
@@ -50,17 +53,22 @@ pub struct Delivery {
 pub struct Coverage {
     /// Share with a gateway span; none if the writes bypassed the gateway.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Share)]
     pub gateway: Option<f64>,
     /// Share with a webhook span; none if the system has no webhook.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Share)]
     pub webhook: Option<f64>,
     /// Share with an informer span; none without subscribers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Share)]
     pub informer: Option<f64>,
     /// Share that all subscribers received; none without subscribers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Share)]
     pub delivery: Option<f64>,
     /// Share with all expected spans.
+    #[schemars(transform = Measure::Share)]
     pub complete: f64,
 }
 

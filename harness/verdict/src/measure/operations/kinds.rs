@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use kab_evidence::join::Trace;
+use kab_evidence::measure::Measure;
 use kab_evidence::oplog::OpKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -16,6 +17,7 @@ use crate::measure::operations::outcome::{self, Latency, Ops};
 #[schemars(rename = "OfKind")]
 pub struct KindMeasurements {
     /// The kind of operation.
+    #[schemars(transform = Measure::Hidden)]
     pub kind: OpKind,
     /// Operations by outcome. `scheduled` is absent, because a load sets only the share of each
     /// kind.

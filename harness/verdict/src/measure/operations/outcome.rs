@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use kab_evidence::join::{Joined, Trace};
+use kab_evidence::measure::Measure;
 use kab_evidence::oplog::Outcome;
 use kab_evidence::record::StepRecord;
 use kab_evidence::results::LoadResults;
@@ -21,8 +22,10 @@ pub struct Ops {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scheduled: Option<u64>,
     /// Number of operations in the operation log.
+    #[schemars(transform = Measure::Hidden)]
     pub recorded: u64,
     /// Scheduled, but not in the operation log: the cell is invalid.
+    #[schemars(transform = Measure::Hidden)]
     pub unrecorded: u64,
     /// Handed to the transport.
     pub sent: u64,
@@ -33,6 +36,7 @@ pub struct Ops {
     /// Perhaps applied.
     pub indeterminate: u64,
     /// Dropped, because too many requests were in flight.
+    #[schemars(transform = Measure::Renamed("dropped"))]
     pub missed: u64,
 }
 
@@ -43,12 +47,15 @@ pub struct RateOfOps {
     /// Scheduled rate: the mean of the schedule or, without one, the rate from the first
     /// scheduled start to the last. For a closed loop, the rate that the responses
     /// allowed.
+    #[schemars(transform = Measure::Rate)]
     pub intended: f64,
     /// Operations sent, divided by the scheduled duration, or by the time until the last send if
     /// that is longer.
+    #[schemars(transform = Measure::Rate)]
     pub achieved: f64,
     /// Whether it was a closed loop, so that neither rate describes a schedule.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(transform = Measure::Hidden)]
     pub closed: bool,
 }
 

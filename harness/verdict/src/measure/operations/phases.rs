@@ -2,6 +2,7 @@
 //! `ready`. Each condition has a `subscribe` step with `when`.
 
 use kab_evidence::join::Trace;
+use kab_evidence::measure::Measure;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +14,7 @@ use crate::values::distribution::{Summary, summarise};
 #[serde(rename_all = "camelCase")]
 pub struct Phase {
     /// The step that waits for the condition.
+    #[schemars(transform = Measure::Hidden)]
     pub name: String,
     /// Acknowledged writes.
     pub expected: u64,

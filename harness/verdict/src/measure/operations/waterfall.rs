@@ -6,6 +6,7 @@
 //! means that two clocks disagree, and is kept and counted.
 
 use kab_evidence::join::Trace;
+use kab_evidence::measure::Measure;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -40,6 +41,7 @@ pub struct Chain {
 #[serde(rename_all = "camelCase")]
 pub struct Segment {
     /// Its name, as claims use it.
+    #[schemars(transform = Measure::Hidden)]
     pub name: String,
     /// The median.
     #[serde(default, skip_serializing_if = "Option::is_none")]

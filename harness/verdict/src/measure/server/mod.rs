@@ -9,6 +9,7 @@ mod over_time;
 mod series;
 
 use kab_evidence::clock::Mono;
+use kab_evidence::measure::Measure;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -74,16 +75,20 @@ pub struct Process {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cpu_per_ok: Option<Nanos>,
     /// Mean number of CPU cores used.
+    #[schemars(transform = Measure::Cores)]
     pub cores: f64,
     /// Peak memory (RSS), in bytes.
+    #[schemars(transform = Measure::Bytes)]
     pub resident_peak: u64,
     /// Peak number of open files and sockets.
     pub open_files_peak: u64,
     /// Bytes written to disk.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Bytes)]
     pub written: Option<u64>,
     /// Peak size of the Go heap, in bytes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Bytes)]
     pub heap_peak: Option<u64>,
     /// Peak number of goroutines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -168,15 +173,20 @@ pub struct WatchCache {
 #[serde(rename_all = "camelCase")]
 pub struct Database {
     /// Its size on disk at the end, in bytes.
+    #[schemars(transform = Measure::Bytes)]
     pub size: u64,
     /// By how much that grew; negative after a defragmentation.
+    #[schemars(transform = Measure::Bytes)]
     pub growth: i64,
     /// How much of it is in use at the end, in bytes.
+    #[schemars(transform = Measure::Bytes)]
     pub in_use: u64,
     /// By how much that grew; negative after a compaction.
+    #[schemars(transform = Measure::Bytes)]
     pub in_use_growth: i64,
     /// Size on disk as a share of the quota at which etcd rejects writes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Share)]
     pub quota_used: Option<f64>,
 }
 

@@ -4,6 +4,7 @@
 //! bounds of its bucket, without interpolation. A claim is confirmed by the upper bound and refuted
 //! by the lower.
 
+use kab_evidence::measure::Measure;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -15,6 +16,7 @@ use crate::values::value::{Nanos, to_count};
 #[serde(rename_all = "camelCase")]
 pub struct Observed {
     /// How many observations.
+    #[schemars(transform = Measure::Samples)]
     pub count: u64,
     /// Their mean, exactly.
     #[serde(default, skip_serializing_if = "Option::is_none")]

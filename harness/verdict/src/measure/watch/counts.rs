@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kab_evidence::measure::Measure;
 use kab_evidence::watch::StreamEnd;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -91,6 +92,7 @@ pub struct Streams {
     /// Streams that ended although their watcher did not close them.
     pub ended_early: u64,
     /// Ended streams, by cause.
+    #[schemars(transform = Measure::Hidden)]
     pub ends: BTreeMap<String, u64>,
 }
 

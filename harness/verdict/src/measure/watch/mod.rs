@@ -14,6 +14,7 @@ use kab_evidence::clock::Mono;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::join::Joined;
 use kab_evidence::jsonl::JsonlError;
+use kab_evidence::measure::Measure;
 use kab_evidence::record::StepRecord;
 use kab_evidence::watch::WatchClient;
 use schemars::JsonSchema;
@@ -39,7 +40,7 @@ pub use rollback::Rollback;
 
 use crate::measure::loss::Loss;
 use crate::measure::step_setup::Sending;
-use crate::values::distribution::Summary;
+use crate::values::distribution::{NO_INTERVALS, Summary};
 
 /// Results for all watch streams of a cell.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -48,26 +49,34 @@ pub struct Watch {
     /// By group of watchers, in the order of their files.
     pub groups: Vec<WatchedGroup>,
     /// Expected events by outcome, over all groups.
+    #[schemars(transform = Measure::Hidden)]
     pub account: EventCounts,
     /// Stream counts, over all groups.
+    #[schemars(transform = Measure::Hidden)]
     pub streams: Streams,
     /// One for each guarantee.
     pub guarantees: Vec<GuaranteeResult>,
     /// Set if revisions went back. Then no guarantee can be checked, and all accounts are empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
     pub rollback: Option<Rollback>,
     /// Acknowledged writes in the operation log, without deletes: the response to a
     /// delete does not identify its event. Each watcher must receive a delete as soon as
     /// one stream shows it.
+    #[schemars(transform = Measure::Hidden)]
     pub acknowledged: u64,
     /// Of these, without a known resourceVersion and on no stream: their delivery is
     /// unknown.
+    #[schemars(transform = Measure::Hidden)]
     pub unplaced: u64,
     /// From a write's scheduled start until a watcher received its event, over
     /// all watchers; to a thousandth of each value.
+    #[schemars(transform = Measure::Without(NO_INTERVALS))]
     pub lag: Summary,
     /// Time disconnected: from the unexpected end of a stream until the next one.
     #[serde(default)]
+    #[schemars(transform = Measure::Without(NO_INTERVALS))]
+    #[schemars(transform = Measure::Renamed("disconnected"))]
     pub away: Summary,
     /// Order of events across kinds; none if one kind was watched.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -79,8 +88,10 @@ pub struct Watch {
     outages: Vec<Outage>,
     /// Receipts before the write's scheduled start: clocks that contradict each
     /// other, or another write's event. They are in no percentile.
+    #[schemars(transform = Measure::Hidden)]
     pub negative_lags: u64,
     /// Lines that refer to an unknown watcher, event or list.
+    #[schemars(transform = Measure::Hidden)]
     pub foreign: u64,
     /// Watch files with an incomplete last line.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -92,12 +103,16 @@ pub struct Watch {
 #[serde(rename_all = "camelCase")]
 pub struct WatchedGroup {
     /// The step that started them.
+    #[schemars(transform = Measure::Hidden)]
     pub step: String,
     /// Their type of client.
+    #[schemars(transform = Measure::Hidden)]
     pub client: WatchClient,
     /// The path of the watched collection.
+    #[schemars(transform = Measure::Hidden)]
     pub path: String,
     /// Their expected events by outcome.
+    #[schemars(transform = Measure::Hidden)]
     pub account: EventCounts,
     /// The first changes that one of them lost.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -106,12 +121,16 @@ pub struct WatchedGroup {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub first_coalesced: Vec<Loss>,
     /// What happened to their streams.
+    #[schemars(transform = Measure::Hidden)]
     pub streams: Streams,
     /// From a write's scheduled start until one of them received its event.
     #[serde(default)]
+    #[schemars(transform = Measure::Without(NO_INTERVALS))]
     pub lag: Summary,
     /// From the end of a stream until its watcher had another.
     #[serde(default)]
+    #[schemars(transform = Measure::Without(NO_INTERVALS))]
+    #[schemars(transform = Measure::Renamed("disconnected"))]
     pub away: Summary,
 }
 
@@ -121,12 +140,15 @@ pub struct WatchedGroup {
 pub struct Watched {
     /// From a write's scheduled start until a watcher received its event, over
     /// all watchers.
+    #[schemars(transform = Measure::Without(NO_INTERVALS))]
     pub lag: Summary,
     /// Streams that ended unexpectedly during the step.
     pub ended: u64,
     /// Of these, how many needed a LIST before the next stream.
     pub relisted: u64,
     /// Time until the next stream.
+    #[schemars(transform = Measure::Without(NO_INTERVALS))]
+    #[schemars(transform = Measure::Renamed("disconnected"))]
     pub away: Summary,
 }
 

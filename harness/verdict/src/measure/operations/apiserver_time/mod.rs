@@ -5,6 +5,7 @@
 //! they do not in a write.
 
 use kab_evidence::join::{Interval, Joined, Layer, ServerSpan, Trace};
+use kab_evidence::measure::Measure;
 use kab_evidence::oplog::Outcome;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -23,6 +24,7 @@ pub struct ApiServerTime {
     /// Acknowledged writes whose request's span was found.
     pub count: u64,
     /// Their share of all acknowledged writes.
+    #[schemars(transform = Measure::Share)]
     pub coverage: f64,
     /// Traced requests that started before the write was sent or after it was acknowledged: the
     /// clocks of the API server and kab disagree.

@@ -1,17 +1,19 @@
 //! Looks up measurements by the dotted paths that claims use: `write.delivery.lag.p99`.
 //!
-//! [`kab_scenario::measure`] defines the names and units. An unknown name is an error in the claim;
-//! a known name without a value is `no data`. Values come from the JSON form of the measurements.
+//! An unknown name is an error in the claim; a known name without a value is `no data`. Values come
+//! from the JSON form of the types in `view`. Names and units come from the schemas of the same types,
+//! by way of the table in [`kab_scenario::measure`] that `names` generates.
 
-mod json;
+#[cfg(test)]
+mod names;
 mod tree;
+mod view;
 
 use std::collections::BTreeMap;
 
 use kab_evidence::watch::WatchClient;
-use kab_scenario::measure::{self, Kind, ROOTS, STEP};
+use kab_scenario::measure::{Kind, ROOTS};
 use kab_scenario::measured;
-use kab_scenario::model::System;
 use serde_json::{Value as Json, json};
 
 use crate::measure::measurements::{CellMeasurements, PROBE, StepMeasurements};
@@ -28,41 +30,29 @@ impl Paths {
     /// Every measurement of `cell`.
     pub fn of(cell: &CellMeasurements) -> Self {
         let mut paths = Self::default();
-        let webhook = System::from_name(&cell.system).map(System::has_webhook);
-        let host = cell.pressure.as_ref();
-        let roots = json!({
-            "run": { "valid": true },
-            "system": { "webhook": webhook },
-            "host": host.map(|host| json!({ "backgroundCores": host.background_cores(), "steal": host.steal })),
-            "server": cell.servers,
-            "watch": cell.watch.as_ref().map(json::watch),
-            "died": cell.died,
-            "notifications": cell.notifications,
-        });
+        let roots = json!(view::Roots::new(cell));
         for (root, kind) in ROOTS {
             paths.put(root, kind, roots.get(root));
         }
         let groups = cell.watch.iter().flat_map(|all| all.groups.iter().map(move |one| (all, one)));
         // Informers belong to the system, and not to a step.
         for (all, group) in groups.filter(|(_, group)| group.client != WatchClient::Informer) {
-            paths.put(&group.step, measure::WATCHERS, Some(&json::watchers(all, group)));
+            paths.verb(&group.step, "subscribe", &json!(view::Watchers::new(all, group)));
         }
         // Probes are measured by their search; claims cannot name them.
         for step in cell.steps.iter().filter(|step| step.verb != PROBE) {
             paths.step(step);
         }
-        let metered =
-            |step: &str| cell.metered.iter().find(|of| of.step == step).map(json::metered);
         for of in &cell.attempts {
-            let all = json::merged([json::attempt(of)].into_iter().chain(metered(&of.step)));
-            paths.put(&of.step, measure::SINGLE_REQUEST, Some(&all));
+            let all = view::WithResources::new(view::Request::new(of), cell, &of.step);
+            paths.verb(&of.step, "request", &json!(all));
         }
         for of in &cell.histories {
-            paths.put(&of.step, measure::HISTORY, Some(&json::history(of)));
+            paths.verb(&of.step, "history", &json!(view::History::new(of)));
         }
         for of in &cell.found {
-            let all = json::merged([json!(of.results)].into_iter().chain(metered(&of.step)));
-            paths.verb(&of.step, &of.verb, &all);
+            let all = view::WithResources::new(&of.results, cell, &of.step);
+            paths.verb(&of.step, &of.verb, &json!(all));
         }
         paths
     }
@@ -82,9 +72,11 @@ impl Paths {
 
     /// Adds the measurements of a step that sends operations.
     fn step(&mut self, step: &StepMeasurements) {
-        let kind = measured(&step.verb).unwrap_or(STEP);
-        self.put(&step.name, kind, Some(&json::step(step)));
-        if step.capacity.as_ref().is_some_and(json::never_failed) {
+        if step.verb != "search" {
+            return self.verb(&step.name, "load", &json!(view::Step::new(step)));
+        }
+        self.verb(&step.name, "search", &json!(view::Search::new(step)));
+        if step.capacity.as_ref().is_some_and(view::never_failed) {
             let limit = Value::PerSecond(f64::INFINITY);
             for name in ["failed", "broke"] {
                 self.0.insert(format!("{}.capacity.{name}", step.name), Some(limit.clone()));
@@ -104,10 +96,13 @@ impl Paths {
         let below = |name: &str| format!("{path}.{name}");
         let entries = || json.and_then(Json::as_object).into_iter().flatten();
         match kind {
-            Kind::Group(fields) => fields.iter().for_each(|(name, field)| {
+            Kind::Group(fields) => fields.iter().for_each(|&(name, field)| {
                 let now = if let Kind::Old(now) = field { now } else { name };
-                let field = kind.get(now).unwrap_or(*field);
-                self.put(&below(name), field, json.and_then(|json| json.get(now)));
+                // A renamed field is stored under its old name.
+                let old = fields.iter().filter(|(_, other)| *other == Kind::Old(now));
+                let mut keys = [now].into_iter().chain(old.map(|(old, _)| *old));
+                let value = json.and_then(|json| keys.find_map(|key| json.get(key)));
+                self.put(&below(name), kind.get(now).unwrap_or(field), value);
             }),
             Kind::Each(fields) => entries().for_each(|(name, json)| {
                 self.put(&below(name), Kind::Group(fields), Some(json));

@@ -1,7 +1,6 @@
-//! Tests that every name that claims can use gets a value from the measurements. The two are
-//! connected only through JSON keys, which the compiler cannot check.
+//! Tests that every name that claims can use gets a value from the measurements.
 
-use kab_scenario::measure::{PROBE as OF_PROBE, SEARCH, WATCHERS};
+use kab_scenario::measure::PROBE as OF_PROBE;
 use schemars::{JsonSchema, schema_for};
 use serde::de::DeserializeOwned;
 use serde_json::Map;
@@ -137,7 +136,8 @@ fn every_name_of_a_cell_has_a_value_if_all_was_measured() {
     let absent = absent(&paths, "").into_iter().filter(|name| !selected.contains(&name.as_str()));
     assert_eq!(absent.collect::<Vec<_>>(), Vec::<String>::new());
     assert!(paths.is_group("r.cost") && paths.is_group("w.lag") && paths.is_group("watch.across"));
-    assert!(WATCHERS.get("lag").is_some() && SEARCH.get("capacity").is_some());
+    let has = |verb: &str, name: &str| measured(verb).unwrap().get(name).is_some();
+    assert!(has("subscribe", "lag") && has("search", "capacity"));
 }
 
 #[test]

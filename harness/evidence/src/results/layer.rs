@@ -1,7 +1,11 @@
 //! Identifies the component that rejected an oversized request, from the status and the message.
 
+use schemars::JsonSchema;
+use serde::Serialize;
+
 /// A component that can reject a request.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
 pub enum Layer {
     /// etcd itself: `--max-request-bytes`.
     Etcd,
@@ -11,11 +15,14 @@ pub enum Layer {
     Apiserver,
     /// Schema validation, such as a maximum length.
     Validation,
+    /// An admission webhook.
     Webhook,
     /// The gateway's limit on request bodies.
     Gateway,
     /// There was no response.
+    #[serde(rename = "nobody")]
     NoResponse,
+    /// The response names none of these.
     Other,
 }
 

@@ -1,0 +1,63 @@
+//! Says how claims read a field, where its type does not show it.
+//!
+//! Each field of a step's results, or of the measurements in `kab-verdict`, is a measurement under its
+//! JSON name, unless it is a list. An integer is a count, unless [`Measure`] gives it a unit:
+//!
+//! ```text
+//! /// Total size of the copies.
+//! #[schemars(transform = Measure::Bytes)]
+//! pub bytes: usize,
+//! ```
+//!
+//! `UPDATE=1 cargo test -p kab-verdict --lib names` then adds the name to the table against which
+//! scenarios are checked, and to `docs/measurements.md`.
+
+use schemars::Schema;
+use schemars::transform::Transform;
+use serde_json::json;
+
+/// A note on a field, which becomes a keyword of its JSON schema. A unit on a struct or a map applies
+/// to all numbers in it.
+#[derive(Debug, Clone, Copy)]
+pub enum Measure<'a> {
+    /// Claims cannot read the field.
+    Hidden,
+    Bytes,
+    /// Nanoseconds.
+    Duration,
+    /// A fraction of 1.
+    Share,
+    /// Operations per second.
+    Rate,
+    /// CPU cores.
+    Cores,
+    /// A number of samples, for which 0 means "no data".
+    Samples,
+    /// The current name in claims. JSON files keep the field's name, and claims may use it, too.
+    Renamed(&'a str),
+    /// An earlier name, which claims may still use.
+    OldName(&'a str),
+    /// All keys that a map can have, so that a typo in a claim is an error.
+    Keys(&'a [&'a str]),
+    /// Fields of the type that never have a value in this place.
+    Without(&'a [&'a str]),
+}
+
+impl Transform for Measure<'_> {
+    fn transform(&mut self, schema: &mut Schema) {
+        let (keyword, value) = match *self {
+            Self::Hidden => ("x-claims", json!(false)),
+            Self::Bytes => ("x-unit", json!("bytes")),
+            Self::Duration => ("x-unit", json!("nanoseconds")),
+            Self::Share => ("x-unit", json!("share")),
+            Self::Rate => ("x-unit", json!("perSecond")),
+            Self::Cores => ("x-unit", json!("cores")),
+            Self::Samples => ("x-unit", json!("samples")),
+            Self::Renamed(name) => ("x-name", json!(name)),
+            Self::OldName(name) => ("x-old-name", json!(name)),
+            Self::Keys(keys) => ("x-keys", json!(keys)),
+            Self::Without(fields) => ("x-without", json!(fields)),
+        };
+        schema.insert(keyword.to_owned(), value);
+    }
+}

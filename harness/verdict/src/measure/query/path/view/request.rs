@@ -1,0 +1,41 @@
+//! The `request` step: its last response, and totals over all its requests.
+
+use std::collections::BTreeMap;
+
+use kab_evidence::attempt::{Class, Selected};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::measure::requests::RequestSummary;
+
+#[derive(Serialize, JsonSchema)]
+pub struct Request<'a> {
+    #[serde(flatten)]
+    stored: &'a RequestSummary,
+    /// `select` found something in the last response.
+    found: Option<bool>,
+    /// The selected text, number or boolean, as text.
+    value: Option<String>,
+    /// The selected value, if it is a number.
+    number: Option<f64>,
+    /// The length of the selected list or map.
+    count: Option<u64>,
+    /// Includes the outcomes that did not occur.
+    outcomes: BTreeMap<Class, u64>,
+}
+
+impl<'a> Request<'a> {
+    pub fn new(stored: &'a RequestSummary) -> Self {
+        let (value, number, count) = match &stored.selected {
+            Some(Selected::Text(text)) => (Some(text.clone()), None, None),
+            Some(Selected::Number(number)) => (Some(number.to_string()), Some(*number), None),
+            Some(Selected::Flag(flag)) => (Some(flag.to_string()), None, None),
+            Some(Selected::Entries(count)) => (None, None, Some(*count)),
+            Some(Selected::Absent) | None => (None, None, None),
+        };
+        let found = stored.selected.as_ref().map(|selected| *selected != Selected::Absent);
+        let outcome =
+            |class: Class| (class, stored.outcomes.get(class.name()).copied().unwrap_or(0));
+        Self { stored, found, value, number, count, outcomes: Class::ALL.map(outcome).into() }
+    }
+}

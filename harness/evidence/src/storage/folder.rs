@@ -16,6 +16,14 @@
 //!   counters.jsonl   the final values of these counters
 //!   transfers.jsonl  the state of two accounts after a client was killed
 //!   history-*.jsonl  the requests and responses of each `history` step
+//!   applied.jsonl    the objects of `apply` steps
+//!   access.jsonl     the requests of `access` steps
+//!   boundaries.jsonl the sizes that `boundary` steps tried
+//!   canary.jsonl     where `scanFiles` steps found their text
+//!   sql.jsonl        SQL statements and their results
+//!   STEP-role.yaml   the smallest role for the requests that an `audit` step counted
+//!   STEP.db          a snapshot of etcd
+//!   STEP-N.json      the configuration of a client of a `transfer` step
 //!   spans/*.jsonl    spans, one file per process
 //!   watch/*.jsonl    watch events, one file per group of watchers
 //!   logs/*.log       the output of each process
@@ -181,6 +189,38 @@ impl CellFolder {
         self.0.join(format!("history-{step}.jsonl"))
     }
 
+    pub fn applied_path(&self) -> PathBuf {
+        self.0.join("applied.jsonl")
+    }
+
+    pub fn access_path(&self) -> PathBuf {
+        self.0.join("access.jsonl")
+    }
+
+    pub fn boundaries_path(&self) -> PathBuf {
+        self.0.join("boundaries.jsonl")
+    }
+
+    pub fn scan_matches_path(&self) -> PathBuf {
+        self.0.join("canary.jsonl")
+    }
+
+    pub fn sql_path(&self) -> PathBuf {
+        self.0.join("sql.jsonl")
+    }
+
+    pub fn role_path(&self, step: &str) -> PathBuf {
+        self.0.join(format!("{step}-role.yaml"))
+    }
+
+    pub fn snapshot_path(&self, step: &str) -> PathBuf {
+        self.0.join(format!("{step}.db"))
+    }
+
+    pub fn client_config_path(&self, step: &str, client: u32) -> PathBuf {
+        self.0.join(format!("{step}-{client}.json"))
+    }
+
     pub fn spans_dir(&self) -> PathBuf {
         self.0.join("spans")
     }
@@ -191,6 +231,10 @@ impl CellFolder {
 
     pub fn logs_dir(&self) -> PathBuf {
         self.0.join("logs")
+    }
+
+    pub fn log_path(&self, process: &str) -> PathBuf {
+        self.logs_dir().join(format!("{process}.log"))
     }
 
     /// Counts the lines of each evidence file, by relative path. The counts are recorded when a

@@ -208,7 +208,7 @@ fn process(
         _ => vec![filled(word)],
     });
     let program = PathBuf::from(words.next().unwrap_or_default());
-    let spec = ChildSpec::new(NAME, program, recorder.folder.logs_dir().join("operator.log"));
+    let spec = ChildSpec::new(NAME, program, recorder.folder.log_path(NAME));
     let spec = spec.args(words).env("KUBECONFIG", kubeconfig.display().to_string());
     let spec = container.env.iter().fold(spec, |spec, (name, value)| spec.env(name, value));
     operator.env.iter().fold(spec, |spec, (name, value)| spec.env(name, filled(value)))

@@ -69,7 +69,7 @@ pub async fn run(
 ) -> Result<ApplyResults, StepError> {
     let client = connect(cluster.admin()?).await?;
     let namespace = system.namespace().await;
-    let file = JsonlWriter::append_to(&recorder.folder.path().join("applied.jsonl"))?;
+    let file = JsonlWriter::append_to(&recorder.folder.applied_path())?;
     // Objects in a cluster that outlives the run get a label, so that kab can remove them.
     let outlives_run = cluster.outlives_run();
     let kinds = Mutex::default();

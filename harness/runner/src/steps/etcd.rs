@@ -25,7 +25,7 @@ pub async fn run(
         Maintenance::Defragment => local.defragment().await.map_err(LabError::from)?,
         Maintenance::Disarm => local.disarm().await.map_err(LabError::from)?,
         Maintenance::Snapshot => {
-            local.snapshot(&recorder.folder.path().join(format!("{name}.db"))).await?;
+            local.snapshot(&recorder.folder.snapshot_path(name)).await?;
         }
         Maintenance::Backup => local.back_up().await?,
         Maintenance::Restore => {

@@ -51,7 +51,7 @@ pub async fn run(
     recorder: &CellRecorder<'_>,
 ) -> Result<ScanFilesResults, StepError> {
     let mut places = Places::new();
-    let backup = recorder.folder.path().join(format!("{name}.db"));
+    let backup = recorder.folder.snapshot_path(name);
     if let Some(local) = cluster.local() {
         // First, because a snapshot makes etcd write its pending data to disk.
         local.snapshot(&backup).await?;
@@ -81,7 +81,7 @@ pub async fn run(
     let counts: Vec<_> =
         results.iter().map(|(place, found)| format!("{place} {}", found.found)).collect();
     recorder.status(&format!("{name}: found in {}", counts.join(", ")));
-    let file = JsonlWriter::append_to(&recorder.folder.path().join("canary.jsonl"))?;
+    let file = JsonlWriter::append_to(&recorder.folder.scan_matches_path())?;
     matches.into_iter().for_each(|find| file.append(find));
     file.finish()?;
     Ok(results)

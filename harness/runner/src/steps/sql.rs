@@ -85,7 +85,7 @@ pub async fn run(
         let counts = try_join_all((0..repeat.clients).map(client)).await.map_err(failed)?;
         found.repeated = Some(counts.iter().sum());
     }
-    let file = JsonlWriter::append_to(&recorder.folder.path().join("sql.jsonl"))?;
+    let file = JsonlWriter::append_to(&recorder.folder.sql_path())?;
     file.append(line);
     file.finish()?;
     Ok(found)

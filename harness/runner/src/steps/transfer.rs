@@ -98,7 +98,7 @@ pub async fn run(
         if let Some(intent) = &config.intent {
             create_account(&client, intent, 0).await?;
         }
-        let file = recorder.folder.path().join(format!("{name}-{number}.json"));
+        let file = recorder.folder.client_config_path(name, number);
         let child = start(name, number, &config, &file, cluster, recorder).await?;
         let when = step.killed.then(|| draws.at(number.into()));
         let last = follow_client(&child, when).await;
@@ -215,7 +215,7 @@ async fn start(
     let text = serde_json::to_vec(config).unwrap_or_default();
     let written = tokio::fs::write(file, text).await;
     written.map_err(|source| StepError::Config { path: file.to_owned(), source })?;
-    let log = recorder.folder.logs_dir().join(format!("{name}.log"));
+    let log = recorder.folder.log_path(name);
     let child = ChildSpec::new(format!("{name}-{number}"), cluster.program, log)
         .args(["app", "transfer", "--config"])
         .args([file])

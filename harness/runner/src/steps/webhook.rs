@@ -125,7 +125,7 @@ async fn start(
         Ok(file)
     });
     let file = file.map_err(|source| StepError::Config { path: std::env::temp_dir(), source })?;
-    let log = recorder.folder.logs_dir().join(format!("{name}.log"));
+    let log = recorder.folder.log_path(name);
     let child = ChildSpec::new(name, cluster.program, log)
         .args(["app", "hook", "--config"])
         .args([file.path()])

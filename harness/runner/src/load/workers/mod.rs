@@ -127,7 +127,7 @@ fn start(
     cluster: &Cluster<'_>,
     recorder: &CellRecorder<'_>,
 ) -> Result<(Child, Link), WorkersError> {
-    let log = recorder.folder.logs_dir().join(format!("{name}.log"));
+    let log = recorder.folder.log_path(name);
     let spec =
         ChildSpec::new(name, cluster.program, log).args(["worker"]).input().lines().unannounced();
     let child = cluster.supervisor.spawn(spec)?;

@@ -137,7 +137,7 @@ pub async fn run(
         }
         all.extend(more.iter().map(|probe| (identity, probe, None)));
     }
-    let file = JsonlWriter::append_to(&recorder.folder.path().join("access.jsonl"))?;
+    let file = JsonlWriter::append_to(&recorder.folder.access_path())?;
     let permitted = [step.intent.as_slice(), &common].concat();
     let known = Expectations {
         step: name,

@@ -114,7 +114,7 @@ fn write_role(
             "With it, the operator restarted, and handled an object from creation to deletion. Not tested: {untested}."
         ),
     };
-    let path = recorder.folder.path().join(format!("{step}-role.yaml"));
+    let path = recorder.folder.role_path(step);
     fs::write(
         &path,
         format!("# The smallest role for the counted requests.\n# {state}\n{}", role.yaml()),

@@ -53,7 +53,7 @@ pub async fn run(
         workload,
         client: client(&request, cluster, system).await?,
         namespace: system.namespace().await,
-        file: JsonlWriter::append_to(&recorder.folder.path().join("boundaries.jsonl"))?,
+        file: JsonlWriter::append_to(&recorder.folder.boundaries_path())?,
         preparation: step.preparation(),
         request,
     };

@@ -109,8 +109,9 @@ fn main() {
     }
     let folder = run.save(Path::new(&dir));
     let start = kab_evidence::clock::Mono::now();
-    let judged = kab_verdict::judge_claims(&folder, &claims).expect("a run that can be judged");
-    let rendered = kab_report::write(&folder, judged).expect("a report");
+    let evaluation =
+        kab_verdict::evaluate_claims(&folder, &claims).expect("a run that can be evaluated");
+    let rendered = kab_report::render(&folder, evaluation).expect("a report");
     let took = kab_evidence::clock::Mono::now().since(start);
     println!("{} in {took:?}", rendered.html.display());
 }

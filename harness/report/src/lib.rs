@@ -1,8 +1,8 @@
-//! Renders reports from stored runs, without a cluster.
+//! Renders reports of evaluated runs, without a cluster. The caller evaluates them with [`kab_verdict`].
 //!
 //! ```text
-//! run folder ─ kab_verdict ─┬─ finding, costs ─> page ─> output   report.html, report.md, terminal
-//!                           └──────────────────────────> output   report.json
+//! evaluation ─┬─ finding, costs ─> page ─> output   report.html, report.md, terminal
+//!             └──────────────────────────> output   report.json
 //! report.json of many runs ─ past ─> matrix, changes, history, publish
 //! ```
 //!
@@ -38,14 +38,14 @@ use std::path::PathBuf;
 
 use kab_evidence::folder::{FolderError, RunFolder, replace};
 use kab_evidence::suite::SuiteFolder;
-use kab_verdict::{JudgeError, Judged};
+use kab_verdict::Evaluation;
 
 use output::{document, html, markdown, terminal};
 
 /// An evaluated run, the paths of its report files, and its summary for the terminal.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Rendered {
-    pub judged: Judged,
+    pub evaluation: Evaluation,
     pub html: PathBuf,
     pub markdown: PathBuf,
     pub json: PathBuf,
@@ -59,8 +59,6 @@ pub struct Rendered {
 #[derive(Debug, thiserror::Error)]
 pub enum ReportError {
     #[error(transparent)]
-    Judge(#[from] JudgeError),
-    #[error(transparent)]
     Folder(#[from] FolderError),
     #[error("laying out the page: {0}")]
     Html(#[from] askama::Error),
@@ -70,15 +68,9 @@ pub enum ReportError {
     Json(#[from] serde_json::Error),
 }
 
-/// Evaluates the run in `folder` from its evidence, and writes the report there in every format. Does not change
-/// the run record.
-pub fn render(folder: &RunFolder) -> Result<Rendered, ReportError> {
-    write(folder, kab_verdict::judge(folder)?)
-}
-
-/// Writes the report of an already evaluated run into `folder`.
-pub fn write(folder: &RunFolder, judged: Judged) -> Result<Rendered, ReportError> {
-    let mut page = page::Page::of(&judged);
+/// Writes the report of an evaluated run into `folder`, in every format. Does not change the run record.
+pub fn render(folder: &RunFolder, evaluation: Evaluation) -> Result<Rendered, ReportError> {
+    let mut page = page::Page::of(&evaluation);
     page.in_suite = folder.path().parent().is_some_and(SuiteFolder::exists);
     let write_file = |extension: &str, text: &str| -> Result<PathBuf, ReportError> {
         let path = folder.report_path(extension);
@@ -89,11 +81,11 @@ pub fn write(folder: &RunFolder, judged: Judged) -> Result<Rendered, ReportError
         replace(&folder.path().join(name), svg.as_bytes())?;
     }
     Ok(Rendered {
-        json: write_file("json", &document::json(&judged)?)?,
+        json: write_file("json", &document::json(&evaluation)?)?,
         markdown: write_file("md", &markdown::markdown(&page))?,
         verdicts: terminal::verdicts(&page),
         side_by_side: terminal::side_by_side(&page),
         html: write_file("html", &html::html(&page)?)?,
-        judged,
+        evaluation,
     })
 }

@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use kab_evidence::folder::RunFolder;
 use kab_evidence::suite::{SuiteFolder, SuiteRecord};
 use kab_verdict::results::RunResults;
-use kab_verdict::{JudgeError, judge};
 
 use crate::output::document::{Document, REPORT_VERSION};
 
@@ -15,9 +14,6 @@ use crate::output::document::{Document, REPORT_VERSION};
 pub enum PastError {
     #[error("cannot read {}: {source}", path.display())]
     Io { path: PathBuf, source: std::io::Error },
-    /// A run without a report could not be evaluated.
-    #[error(transparent)]
-    Judge(#[from] JudgeError),
     /// The file is malformed, or a newer kab wrote it.
     #[error("{} is not a report that this kab can read ({why}); create it again with `kab report {}`", path.display(), folder.display())]
     Unreadable { path: PathBuf, folder: PathBuf, why: String },
@@ -59,22 +55,8 @@ pub fn runs(folder: &SuiteFolder, record: &SuiteRecord) -> Result<Vec<RunResults
         .collect()
 }
 
-/// Loads all started runs of a suite. Evaluates those without a report from their evidence, and writes nothing.
-pub fn evaluated_runs(
-    folder: &SuiteFolder,
-    record: &SuiteRecord,
-) -> Result<Vec<RunResults>, PastError> {
-    let results = started(folder, record).map(|(name, run_folder)| match run(name, &run_folder)? {
-        Some(reported) => Ok(reported),
-        None => {
-            let judged = judge(&run_folder)?;
-            Ok(RunResults::new(name, &run_folder, judged.record, judged.cells))
-        }
-    });
-    results.collect()
-}
-
-fn started<'a>(
+/// Returns the name and the folder of each run that the suite has started.
+pub fn started<'a>(
     folder: &'a SuiteFolder,
     record: &'a SuiteRecord,
 ) -> impl Iterator<Item = (&'a str, RunFolder)> {

@@ -7,6 +7,7 @@ use kab_report::Rendered;
 use kab_report::matrix::{Matrix, render_matrix};
 use kab_report::publish::{Publication, PublishError};
 use kab_scenario::axis::REMEDY;
+use kab_verdict::RunOutcome;
 use kab_verdict::experiment::Class;
 
 use crate::files::read;
@@ -58,7 +59,7 @@ fn run(text: &str, lost: &[u64], dir: &Path) -> Rendered {
     };
     let cells: Vec<_> =
         ["naive", "conventional", "retry"].into_iter().zip(lost).map(cell).collect();
-    kab_report::render(&systems::save(&cells, dir)).unwrap()
+    crate::files::report(&systems::save(&cells, dir)).unwrap()
 }
 
 fn suite(runs: &[(&str, &[u64])], dir: &Path) -> Matrix {
@@ -119,11 +120,12 @@ fn every_format_shows_three_numbers_the_cost_and_the_deciding_values() {
 #[test]
 fn a_remedy_has_its_own_expectation_and_gives_the_second_outcome() {
     let result = |lost: &[u64]| {
-        let judged = run(&scenario(RETRY), lost, tempfile::tempdir().unwrap().path()).judged;
-        (kab_verdict::exit_code(&judged.record), judged.risk.unwrap().both_outcomes)
+        let evaluation =
+            run(&scenario(RETRY), lost, tempfile::tempdir().unwrap().path()).evaluation;
+        (RunOutcome::of(&evaluation.record), evaluation.risk.unwrap().both_outcomes)
     };
-    assert_eq!(result(&[8, 8, 0]), (0, true));
-    assert_eq!(result(&[8, 8, 8]), (1, false));
+    assert_eq!(result(&[8, 8, 0]), (RunOutcome::AsExpected, true));
+    assert_eq!(result(&[8, 8, 8]), (RunOutcome::Unexpected, false));
 }
 
 #[test]
@@ -158,7 +160,7 @@ fn published_pages_are_drawn_again_replaced_and_revised_without_evidence() {
     let mut publication = published();
     assert!(matches!(publication.replace(&at("missing")), Err(PublishError::NoReport(_))));
     publication.replace(&at("again")).unwrap();
-    publication.write(&pages).unwrap();
+    publication.write(&pages, kab_verdict::reevaluate).unwrap();
     assert!(read(&at("pages/README.md")).contains("**9 of 200**"));
     assert_eq!(read(&at("pages/other/report.md")), original);
 
@@ -171,7 +173,9 @@ fn published_pages_are_drawn_again_replaced_and_revised_without_evidence() {
         publication.revise(
             &kab_scenario::load_suite(at("test.yaml").to_str().unwrap(), &[], &[]).unwrap(),
         )?;
-        publication.write(&pages).map(|_| read(&at("pages/lost/report.md")))
+        publication
+            .write(&pages, kab_verdict::reevaluate)
+            .map(|_| read(&at("pages/lost/report.md")))
     };
     assert!(matches!(revise("40/s", "50/s"), Err(PublishError::Outdated(_))));
     let page = revise("< 50", "< 5").unwrap();

@@ -115,13 +115,13 @@ fn markdown_shows_the_files_beside_it_and_curves_only_of_a_threshold_search() {
     let scenario = std::fs::read_to_string(&path).unwrap();
     std::fs::write(path, scenario.replace("value: watch.lag.p99", "value: watch.lag.max")).unwrap();
     let folder = kab_evidence::folder::RunFolder::open(dir.path()).unwrap();
-    let mut judged = kab_verdict::judge(&folder).unwrap();
+    let mut evaluation = kab_verdict::evaluate(&folder).unwrap();
     let threshold = r#"{"axis":"a","what":"w","system":"bare","others":{},"objective":"o"}"#;
     for searched in [false, true] {
         if searched {
-            judged.thresholds.push(serde_json::from_str(threshold).unwrap());
+            evaluation.thresholds.push(serde_json::from_str(threshold).unwrap());
         }
-        let rendered = kab_report::write(&folder, judged.clone()).unwrap();
+        let rendered = kab_report::render(&folder, evaluation.clone()).unwrap();
         let markdown = std::fs::read_to_string(rendered.markdown).unwrap();
         for (name, expected) in [("finding.svg", true), ("curve-1.svg", searched)] {
             assert_eq!(markdown.contains(&format!("]({name})")), expected, "{name}");

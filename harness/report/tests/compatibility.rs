@@ -22,8 +22,8 @@ fn old_runs_keep_their_verdicts_and_render() {
         assert_eq!(stored.schema_version, SchemaVersion(2));
         assert!(!stored.verdicts.is_empty() && !stored.cells.is_empty());
 
-        let rendered = kab_report::render(&folder).unwrap();
-        let current = &rendered.judged.record;
+        let rendered = crate::files::report(&folder).unwrap();
+        let current = &rendered.evaluation.record;
         assert_eq!(verdicts(&current.verdicts), verdicts(&stored.verdicts), "{name}");
         assert_eq!(current.cells.len(), stored.cells.len());
         for file in [&rendered.html, &rendered.markdown, &rendered.json] {
@@ -53,7 +53,7 @@ fn fields_of_a_report_keep_their_names() {
     let read = || serde_json::from_slice(&fs::read(folder.report_path("json")).unwrap()).unwrap();
     let (mut stored, mut current) = (Vec::new(), Vec::new());
     names(&read(), "", &mut stored);
-    kab_report::render(&folder).unwrap();
+    crate::files::report(&folder).unwrap();
     names(&read(), "", &mut current);
     let missing: Vec<_> = stored.iter().filter(|name| !current.contains(name)).collect();
     assert!(stored.len() > 300 && missing.is_empty(), "{missing:?}");
@@ -73,7 +73,7 @@ fn a_suite_of_e29a8d0_keeps_its_verdicts_limits_and_junit_results() {
     let stored = junit();
     for entry in &record.runs {
         let run = RunFolder::open(&folder.run(&entry.name)).unwrap();
-        let current = kab_report::render(&run).unwrap().judged.record;
+        let current = crate::files::report(&run).unwrap().evaluation.record;
         assert_eq!(verdicts(&current.verdicts), verdicts(&run.read_record().unwrap().verdicts));
     }
     kab_report::matrix::render_matrix(&folder, &record).unwrap();
@@ -96,6 +96,6 @@ fn an_old_suite_renders() {
     for run in &record.runs {
         assert!(page.contains(&run.name), "{} is not on the page", run.name);
     }
-    let judged = rendered.matrix.rows().filter(|row| !row.cells.is_empty()).count();
-    assert_eq!(judged, 4, "two of the six have no report");
+    let evaluation = rendered.matrix.rows().filter(|row| !row.cells.is_empty()).count();
+    assert_eq!(evaluation, 4, "two of the six have no report");
 }

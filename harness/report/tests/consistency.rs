@@ -50,9 +50,9 @@ fn page(read: Response, settled: bool) -> Page {
     let stored = serde_json::to_string(&CheckedHistory::new("h", &results, &operations)).unwrap();
     let folder =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports/published/no-transactions");
-    let mut judged = RunData::read(&folder).unwrap().unwrap().judged();
-    judged.cells[0].histories.push(serde_json::from_str(&stored).unwrap());
-    Page::of(&judged)
+    let mut evaluation = kab_verdict::reevaluate(RunData::read(&folder).unwrap().unwrap().stored());
+    evaluation.cells[0].histories.push(serde_json::from_str(&stored).unwrap());
+    Page::of(&evaluation)
 }
 
 fn formats(page: &Page) -> [String; 3] {

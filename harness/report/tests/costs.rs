@@ -18,8 +18,8 @@ fn published(name: &str) -> RunData {
 fn the_embedded_model_is_the_fit_of_the_published_runs_and_needs_valid_ones() {
     let mut runs = ["cost-of-objects", "cost-of-requests", "crd-count-cost"].map(|name| {
         let data = published(name);
-        let judged = data.judged();
-        RunResults::with_scenario(name, Some(data.scenario), judged.record, judged.cells)
+        let evaluation = kab_verdict::reevaluate(data.stored());
+        RunResults::with_scenario(name, Some(data.scenario), evaluation.record, evaluation.cells)
     });
     let model = CostModel::fit(&runs).unwrap();
     if std::env::var_os("UPDATE").is_some() {
@@ -41,10 +41,12 @@ fn only_runs_that_fit_or_check_the_model_show_costs() {
         ("cost-of-requests", "CPU time per listed object"),
         ("workload", "Predicted after 10 min"),
     ] {
-        let page = Page::of(&published(name).judged());
+        let page = Page::of(&kab_verdict::reevaluate(published(name).stored()));
         assert!(markdown(&page).contains(text) && html(&page).unwrap().contains(text), "{name}");
     }
-    assert!(Page::of(&published("crd-count-cost").judged()).costs.is_empty());
+    assert!(
+        Page::of(&kab_verdict::reevaluate(published("crd-count-cost").stored())).costs.is_empty()
+    );
 }
 
 #[test]

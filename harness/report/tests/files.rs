@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use kab_evidence::folder::RunFolder;
-use kab_report::Rendered;
+use kab_report::{Rendered, ReportError};
 
 /// Copies a fixture to a temporary folder, because rendering writes beside the evidence.
 pub fn copy_fixture(name: &str) -> tempfile::TempDir {
@@ -33,10 +33,15 @@ pub fn read_json(path: &Path) -> serde_json::Value {
     serde_json::from_str(&read(path)).unwrap()
 }
 
+/// Evaluates a stored run and renders it, as `kab report` does.
+pub fn report(folder: &RunFolder) -> Result<Rendered, ReportError> {
+    kab_report::render(folder, kab_verdict::evaluate(folder)?)
+}
+
 /// Calls `save` with a temporary folder, and renders the saved run with the standard test claims.
 pub fn render_saved(save: impl FnOnce(&Path) -> RunFolder) -> (tempfile::TempDir, Rendered) {
     let dir = tempfile::tempdir().unwrap();
     let folder = save(dir.path());
-    let judged = kab_verdict::judge_claims(&folder, &crate::support::claims()).unwrap();
-    (dir, kab_report::write(&folder, judged).unwrap())
+    let evaluation = kab_verdict::evaluate_claims(&folder, &crate::support::claims()).unwrap();
+    (dir, kab_report::render(&folder, evaluation).unwrap())
 }

@@ -4,20 +4,20 @@
 use kab_evidence::event::{Event, EventKind};
 use kab_report::output::html::html;
 use kab_report::page::Page;
-use kab_verdict::Judged;
+use kab_verdict::Evaluation;
 use proptest::prelude::*;
 
 use crate::support::*;
 
 /// Returns an evaluated run with `text` in every free-text field.
-fn judged(text: &str) -> Judged {
+fn evaluated(text: &str) -> Evaluation {
     let mut run = Synthetic::flawless(12);
     run.events.push(Event { at: at(1), what: EventKind::Warning { text: text.into() } });
     run.died(text, 2);
     let dir = tempfile::tempdir().unwrap();
-    let mut judged = kab_verdict::judge_claims(&run.save(dir.path()), &claims()).unwrap();
+    let mut evaluation = kab_verdict::evaluate_claims(&run.save(dir.path()), &claims()).unwrap();
     let payload = || text.to_owned();
-    let record = &mut judged.record;
+    let record = &mut evaluation.record;
     record.run = payload();
     record.scenario.name = payload();
     record.scenario.question = payload();
@@ -39,16 +39,16 @@ fn judged(text: &str) -> Judged {
         (verdict.claim, verdict.statement, verdict.reason) = (payload(), payload(), payload());
         verdict.measurements = [(payload(), payload())].into();
     }
-    for claim in &mut judged.claims {
+    for claim in &mut evaluation.claims {
         (claim.id, claim.statement, claim.threshold) = (payload(), payload(), Some(payload()));
         (claim.confirmed, claim.refuted, claim.needs) = (payload(), payload(), vec![payload()]);
     }
-    for step in &mut judged.cells[0].steps {
+    for step in &mut evaluation.cells[0].steps {
         step.name = payload();
         step.classes = [(payload(), 1)].into();
     }
-    judged.notes.push(payload());
-    judged
+    evaluation.notes.push(payload());
+    evaluation
 }
 
 /// Lists the tags of `page` with their attribute names. Ignores `<code>`, which backticks in a text may produce.
@@ -79,7 +79,7 @@ fn structure(page: &str) -> Vec<String> {
 }
 
 fn page(text: &str) -> String {
-    html(&Page::of(&judged(text))).unwrap()
+    html(&Page::of(&evaluated(text))).unwrap()
 }
 
 #[test]

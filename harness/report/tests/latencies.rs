@@ -7,7 +7,7 @@ use crate::support::*;
 fn compare_as_markdown(mut a: Synthetic, mut b: Synthetic) -> String {
     let dir = tempfile::tempdir().unwrap();
     let [a, b] = [("a", &mut a), ("b", &mut b)].map(|(name, run)| {
-        run.judgeable();
+        run.add_scenario();
         run.save(&dir.path().join(name))
     });
     markdown(&kab_verdict::compare(&a, &b).unwrap())

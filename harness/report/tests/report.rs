@@ -2,15 +2,14 @@
 
 use kab_evidence::oplog::{OpKind, Outcome};
 use kab_evidence::record::RunState;
-use kab_report::render;
 
-use crate::files::{read, read_json, render_saved};
+use crate::files::{read, read_json, render_saved, report};
 use crate::support::*;
 
 /// Returns a run of five writes: one is rejected, one is never delivered, and one is delivered twice.
 fn small() -> Synthetic {
     let mut run = Synthetic::flawless(4);
-    run.write(PLAIN, Outcome::Failed);
+    run.write(PLAIN, Outcome::Failed, kab_verdict::reevaluate);
     run.schedule(5);
     run.lose(op(1));
     run.deliver(op(2), 0, Some("1002"), at(1_000_000_000));
@@ -165,11 +164,11 @@ fn a_run_is_rendered_again_from_its_folder_alone() {
     let dir = tempfile::tempdir().unwrap();
     let folder = run.save(dir.path());
     let record = read(&folder.record_path());
-    let first = render(&folder).unwrap();
+    let first = report(&folder).unwrap();
     let page = read(&first.html);
     assert!(page.contains("Every acknowledged write is delivered."));
     // Rendering is repeatable, and does not change the record.
-    assert_eq!(render(&folder).unwrap(), first);
+    assert_eq!(report(&folder).unwrap(), first);
     assert_eq!(read(&first.html), page);
     assert_eq!(read(&folder.record_path()), record);
 }

@@ -39,9 +39,9 @@ fn the_report_schema_is_up_to_date() {
 fn written(run: &Synthetic) -> [(&'static str, Value); 2] {
     let dir = tempfile::tempdir().unwrap();
     let folder = run.save(dir.path());
-    let judged = kab_verdict::judge_claims(&folder, &claims()).unwrap();
-    folder.write_record(&judged.record).unwrap();
-    let rendered = kab_report::write(&folder, judged).unwrap();
+    let evaluation = kab_verdict::evaluate_claims(&folder, &claims()).unwrap();
+    folder.write_record(&evaluation.record).unwrap();
+    let rendered = kab_report::render(&folder, evaluation).unwrap();
     [
         ("record.schema.json", read_json(&folder.record_path())),
         ("report.schema.json", read_json(&rendered.json)),

@@ -13,8 +13,8 @@ fn a_search_shows_its_interval_and_every_probe() {
     let dir = tempfile::tempdir().unwrap();
     let folder = search(&[HELD, BROKE, late]).save(dir.path());
     let claims = [claim("creates.capacity.held >= 40.0", "creates.capacity.broke <= 40.0")];
-    let judged = kab_verdict::judge_claims(&folder, &claims).unwrap();
-    let rendered = kab_report::write(&folder, judged).unwrap();
+    let evaluation = kab_verdict::evaluate_claims(&folder, &claims).unwrap();
+    let rendered = kab_report::render(&folder, evaluation).unwrap();
 
     let page = std::fs::read_to_string(&rendered.html).unwrap();
     for words in ["search creates", "Held at 40/s, broke at 80/s.", "response.p99 by rate"] {

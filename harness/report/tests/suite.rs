@@ -99,7 +99,7 @@ pub(crate) fn late(dir: &Path) {
             runs.push(run);
         }
     }
-    kab_report::render(&systems::save(&runs, dir)).unwrap();
+    crate::files::report(&systems::save(&runs, dir)).unwrap();
 }
 
 /// The record of a suite of these `runs`.
@@ -129,12 +129,12 @@ pub(crate) fn suite(dir: &Path) -> kab_report::matrix::RenderedMatrix {
     let folder = SuiteFolder::create(dir, &record).unwrap();
     late(&dir.join("late"));
     let lost = with_scenario(Synthetic::flawless(400).of_system("hardened"), LOST);
-    kab_report::render(&lost.save(&dir.join("lost"))).unwrap();
+    crate::files::report(&lost.save(&dir.join("lost"))).unwrap();
     render_matrix(&folder, &record).unwrap()
 }
 
 pub(crate) fn publish(from: &Path, to: &Path) -> Result<kab_report::matrix::Matrix, PublishError> {
-    Publication::read(from)?.unwrap().write(to)
+    Publication::read(from)?.unwrap().write(to, kab_verdict::reevaluate)
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn a_comparison_of_databases_says_what_becomes_of_each_problem() {
         run
     };
     let runs = [("etcd", 25_000), ("nats", 25_000), ("sqlite", 0)].map(with);
-    kab_report::render(&systems::save(&runs, &dir.path().join("late"))).unwrap();
+    crate::files::report(&systems::save(&runs, &dir.path().join("late"))).unwrap();
     let rendered = render_matrix(&folder, &record).unwrap();
     let answer = "All problems disappear with SQLite. Of 1 found with etcd, these stay: 1 with NATS, 0 with SQLite.";
     assert_eq!(rendered.matrix.answer().verdict, answer);
@@ -272,7 +272,7 @@ fn front_pages_lead_to_the_other_suites_beside_them() {
     let dir = tempfile::tempdir().unwrap();
     let publish = |suite: &str, folder: &str| {
         let record = SuiteRecord { suite: suite.into(), ..record(&["absent"]) };
-        Publication::new(record).write(&dir.path().join(folder)).unwrap();
+        Publication::new(record).write(&dir.path().join(folder), kab_verdict::reevaluate).unwrap();
         read(&dir.path().join(folder).join("index.html"))
     };
     publish("one", "old");
@@ -338,7 +338,7 @@ fn a_problem_in_a_later_claim_becomes_the_finding() {
     let record = record(&["another"]);
     let suite = SuiteFolder::create(dir.path(), &record).unwrap();
     let folder = systems::save(&[few, many], &dir.path().join("another"));
-    let page = read(&kab_report::render(&folder).unwrap().markdown);
+    let page = read(&crate::files::report(&folder).unwrap().markdown);
     let top = page.split("## What was tested").next().unwrap();
     assert!(top.starts_with("# Changes are lost."), "{top}");
     assert!(top.contains("A problem from 10 clients on; none at 1."), "{top}");
@@ -359,7 +359,7 @@ fn the_starting_scale_refers_to_the_hardened_design() {
         let runs = [("naive", typical), ("hardened", best)].map(|(system, delay)| {
             with_scenario(Synthetic::noisy(500, delay).of_system(system), &scenario)
         });
-        let page = kab_report::render(&systems::save(&runs, dir.path())).unwrap().html;
+        let page = crate::files::report(&systems::save(&runs, dir.path())).unwrap().html;
         let page = read(&page);
         let (_, after) = page.split_once("<dt>Starts</dt><dd>").unwrap();
         after.split_once("</dd>").unwrap().0.to_owned()
@@ -409,7 +409,7 @@ fn published_limits_show_what_earlier_runs_found() {
             cell.id = format!("hardened-rate={rate}_s");
             run
         });
-        kab_report::render(&systems::save(&runs, &suite.run("searched"))).unwrap();
+        crate::files::report(&systems::save(&runs, &suite.run("searched"))).unwrap();
         let limit = |_| {
             publish(suite.path(), &to).unwrap();
             let readme = read(&to.join("README.md"));

@@ -24,16 +24,20 @@ fn a_version_1_run_is_evaluated_and_rendered() {
     assert_eq!(record.state, RunState::Complete);
     let stored = record.verdicts;
 
-    let rendered = kab_report::render(&folder).unwrap();
-    let judged = &rendered.judged;
-    assert!(judged.record.validity.is_valid(), "{:?}", judged.record.validity);
-    assert!(judged.record.cells[0].validity.is_valid(), "{:?}", judged.record.cells[0].validity);
+    let rendered = crate::files::report(&folder).unwrap();
+    let evaluation = &rendered.evaluation;
+    assert!(evaluation.record.validity.is_valid(), "{:?}", evaluation.record.validity);
+    assert!(
+        evaluation.record.cells[0].validity.is_valid(),
+        "{:?}",
+        evaluation.record.cells[0].validity
+    );
     // The verdicts and measurements are the same as when the run was stored.
     let verdicts = |of: &[kab_evidence::record::VerdictRecord]| -> Vec<(String, Verdict)> {
         of.iter().map(|v| (v.claim.clone(), v.verdict)).collect()
     };
-    assert_eq!(verdicts(&judged.record.verdicts), verdicts(&stored));
-    let write = judged.cells[0].step("write").unwrap();
+    assert_eq!(verdicts(&evaluation.record.verdicts), verdicts(&stored));
+    let write = evaluation.cells[0].step("write").unwrap();
     let ops = write.ops.as_ref().unwrap();
     assert_eq!((ops.scheduled, ops.ok), (Some(20), 20));
     let delivery = write.delivery.as_ref().unwrap();

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::differences::conditions::{DifferingCondition, differing};
 use crate::differences::latencies::{LatencyComparison, Samples, latencies};
-use crate::judge::{JudgeError, Judged, judge};
+use crate::evaluation::{Evaluation, evaluate};
 use crate::measure::measurements::StepMeasurements;
 use crate::values::interval::STATISTICS;
 use crate::values::value::Nanos;
@@ -87,21 +87,21 @@ pub enum CompareError {
 /// # Errors
 /// If a run cannot be read or is invalid, or if they have no step in common.
 pub fn compare(a: &RunFolder, b: &RunFolder) -> Result<Comparison, CompareError> {
-    compare_judged((a, &valid(a)?), (b, &valid(b)?))
+    compare_evaluated((a, &valid(a)?), (b, &valid(b)?))
 }
 
 /// Like [`compare`], for runs that are already evaluated.
 ///
 /// # Errors
 /// If their evidence cannot be read, or if they have no step in common.
-pub fn compare_judged(
-    (a, run_a): (&RunFolder, &Judged),
-    (b, run_b): (&RunFolder, &Judged),
+pub fn compare_evaluated(
+    (a, run_a): (&RunFolder, &Evaluation),
+    (b, run_b): (&RunFolder, &Evaluation),
 ) -> Result<Comparison, CompareError> {
     let mut steps = Vec::new();
     for cell in &run_a.cells {
         let Some(other) = run_b.cells.iter().find(|c| c.cell == cell.cell) else { continue };
-        let record = |of: &Judged| of.record.cells.iter().find(|c| c.id == cell.cell).cloned();
+        let record = |of: &Evaluation| of.record.cells.iter().find(|c| c.id == cell.cell).cloned();
         let samples_a = Samples::read(a, record(run_a).as_ref(), cell)?;
         let samples_b = Samples::read(b, record(run_b).as_ref(), other)?;
         let statistics = STATISTICS.map(|(name, _)| name);
@@ -134,19 +134,19 @@ pub fn compare_judged(
 ///
 /// # Errors
 /// If it cannot be read, or is invalid.
-pub fn valid(folder: &RunFolder) -> Result<Judged, CompareError> {
-    let judged = judge(folder).map_err(|JudgeError::Folder(error)| error)?;
-    let cells = judged.record.cells.iter().flat_map(|cell| &cell.validity.invalid_because);
+pub fn valid(folder: &RunFolder) -> Result<Evaluation, CompareError> {
+    let evaluation = evaluate(folder)?;
+    let cells = evaluation.record.cells.iter().flat_map(|cell| &cell.validity.invalid_because);
     let because: Vec<_> =
-        judged.record.validity.invalid_because.iter().chain(cells).cloned().collect();
+        evaluation.record.validity.invalid_because.iter().chain(cells).cloned().collect();
     if because.is_empty() {
-        return Ok(judged);
+        return Ok(evaluation);
     }
-    Err(CompareError::Invalid { run: judged.record.run, because })
+    Err(CompareError::Invalid { run: evaluation.record.run, because })
 }
 
 /// Lists the cells and steps of `here` that `there` lacks.
-fn only_in(name: &str, here: &Judged, there: &Judged) -> Vec<String> {
+fn only_in(name: &str, here: &Evaluation, there: &Evaluation) -> Vec<String> {
     let mut only = Vec::new();
     for cell in &here.cells {
         match there.cells.iter().find(|other| other.cell == cell.cell) {

@@ -1,5 +1,5 @@
 //! Turns the evidence of a run into measurements, verdicts and findings. It reads only the run
-//! folder, and needs no cluster. Start at [`judge()`], which runs the stages in order:
+//! folder, and needs no cluster. Start at [`evaluate()`], which runs the stages in order:
 //!
 //! | stage | result |
 //! |---|---|
@@ -15,8 +15,8 @@ pub mod claims;
 pub mod compare;
 pub mod cost;
 pub mod differences;
+pub mod evaluation;
 pub mod findings;
-pub mod judge;
 pub mod measure;
 pub mod values;
 
@@ -24,8 +24,8 @@ pub mod values;
 pub use claims::{claim, unfinished, validity};
 pub use compare::{Comparison, compare};
 pub use differences::{change, conditions, latencies, side_by_side};
+pub use evaluation::{Evaluation, RunOutcome, StoredRun, evaluate, evaluate_claims, reevaluate};
 pub use findings::{experiment, extent, results, risk, threshold, tone};
-pub use judge::{JudgeError, Judged, exit_code, judge, judge_again, judge_claims};
 pub use measure::measurements::{self, CellMeasurements, StepMeasurements};
 pub use measure::operations::{delivery, kinds, outcome, timeline, waterfall};
 pub use measure::query::{expression, number, path};

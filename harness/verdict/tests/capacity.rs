@@ -7,21 +7,21 @@ use kab_evidence::capacity::ProbeResult;
 use kab_evidence::oplog::Outcome;
 use kab_evidence::record::Verdict;
 use kab_verdict::objective::{Objective, ProbeOutcome};
-use kab_verdict::{Judged, Nanos, StepMeasurements, judge_claims};
+use kab_verdict::{Evaluation, Nanos, StepMeasurements, evaluate_claims};
 
 use crate::support::search::{BROKE, HELD, HOLD, SLOW, search};
 use crate::support::{PLAIN, Parts, Synthetic, claim};
 
-fn judged(run: &Synthetic, confirmed: &str, refuted: &str) -> Judged {
+fn evaluated(run: &Synthetic, confirmed: &str, refuted: &str) -> Evaluation {
     let dir = tempfile::tempdir().unwrap();
-    judge_claims(&run.save(dir.path()), &[claim(confirmed, refuted)]).unwrap()
+    evaluate_claims(&run.save(dir.path()), &[claim(confirmed, refuted)]).unwrap()
 }
 
 #[test]
 fn a_claim_reads_what_the_search_found() {
     let run = search(&[HELD, BROKE]);
     let claims = ["creates.capacity.held >= 40.0", "creates.capacity.broke <= 40.0"];
-    let result = judged(&run, claims[0], claims[1]);
+    let result = evaluated(&run, claims[0], claims[1]);
     assert!(result.record.cells[0].validity.is_valid(), "{:?}", result.record.cells[0].validity);
     assert_eq!(result.record.verdicts[0].verdict, Verdict::Confirmed);
     let capacity = result.cells[0].step("creates").unwrap().capacity.clone().unwrap();
@@ -32,16 +32,18 @@ fn a_claim_reads_what_the_search_found() {
     assert_eq!(millis, [6, 302]);
     assert_eq!(result.cells[0].step("creates@40#1").unwrap().ops.as_ref().unwrap().recorded, 100);
 
-    let refuted = judged(&run, "creates.capacity.held >= 80.0", "creates.capacity.broke <= 80.0");
+    let refuted =
+        evaluated(&run, "creates.capacity.held >= 80.0", "creates.capacity.broke <= 80.0");
     assert_eq!(refuted.record.verdicts[0].verdict, Verdict::Refuted);
-    let between = judged(&run, "creates.capacity.held >= 60.0", "creates.capacity.broke <= 60.0");
+    let between =
+        evaluated(&run, "creates.capacity.held >= 60.0", "creates.capacity.broke <= 60.0");
     assert_eq!(between.record.verdicts[0].verdict, Verdict::Inconclusive);
 }
 
 #[test]
 fn a_misrecorded_probe_invalidates_the_cell() {
     let misrecorded = (80.0, ProbeResult::Held, SLOW, Outcome::Ok);
-    let result = judged(
+    let result = evaluated(
         &search(&[HELD, misrecorded]),
         "creates.capacity.held > 1.0",
         "creates.capacity.held < 1.0",
@@ -60,16 +62,16 @@ fn a_misrecorded_probe_invalidates_the_cell() {
 fn missing_evidence_invalidates_the_cell() {
     let mut run = search(&[HELD, BROKE]);
     run.ops.pop();
-    let result = judged(&run, "creates.capacity.held > 1.0", "creates.capacity.held < 1.0");
+    let result = evaluated(&run, "creates.capacity.held > 1.0", "creates.capacity.held < 1.0");
     let problems = result.record.cells[0].validity.invalid_because.join(" ");
     assert!(problems.contains("the operation log contains 99 of 100"), "{problems}");
 
     run.ops.retain(|op| op.step == "creates@40#1");
-    let result = judged(&run, "creates.capacity.held > 1.0", "creates.capacity.held < 1.0");
+    let result = evaluated(&run, "creates.capacity.held > 1.0", "creates.capacity.held < 1.0");
     assert!(!result.record.cells[0].validity.is_valid());
 
     run.step_mut("creates").results = Default::default();
-    let result = judged(&run, "creates.capacity.held > 1.0", "creates.capacity.held < 1.0");
+    let result = evaluated(&run, "creates.capacity.held > 1.0", "creates.capacity.held < 1.0");
     let problems = result.record.cells[0].validity.invalid_because.join(" ");
     assert!(problems.contains("did not record its result"), "{problems}");
 }
@@ -77,7 +79,7 @@ fn missing_evidence_invalidates_the_cell() {
 /// Measures a probe of 100 operations at 40/s.
 fn probe(parts: Parts, outcome: Outcome) -> StepMeasurements {
     let run = search(&[(40.0, ProbeResult::Held, parts, outcome)]);
-    judged(&run, "true", "false").cells[0].step("creates@40#1").unwrap().clone()
+    evaluated(&run, "true", "false").cells[0].step("creates@40#1").unwrap().clone()
 }
 
 fn evaluate(hold: &str, probe: &StepMeasurements) -> ProbeOutcome {

@@ -12,10 +12,10 @@ use crate::support::*;
 
 fn run(mut synthetic: Synthetic) -> RunResults {
     let dir = tempfile::tempdir().unwrap();
-    synthetic.judgeable();
+    synthetic.add_scenario();
     let folder = synthetic.save(dir.path());
-    let judged = kab_verdict::judge(&folder).unwrap();
-    RunResults::new("synthetic", &folder, judged.record, judged.cells)
+    let evaluation = kab_verdict::evaluate(&folder).unwrap();
+    RunResults::new("synthetic", &folder, evaluation.record, evaluation.cells)
 }
 
 fn changed(a: Synthetic, b: Synthetic) -> Changes {

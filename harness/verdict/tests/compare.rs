@@ -17,7 +17,7 @@ struct Pair {
 fn pair(mut a: Synthetic, mut b: Synthetic) -> Pair {
     let dir = tempfile::tempdir().unwrap();
     let [a, b] = [("a", &mut a), ("b", &mut b)].map(|(name, run)| {
-        run.judgeable();
+        run.add_scenario();
         run.record.run = name.to_owned();
         run.save(&dir.path().join(name))
     });

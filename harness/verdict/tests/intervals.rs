@@ -4,7 +4,7 @@
 use kab_evidence::oplog::Outcome;
 use kab_evidence::record::Verdict;
 use kab_verdict::Nanos;
-use kab_verdict::claim::judge_claim;
+use kab_verdict::claim::evaluate_claim;
 
 use crate::support::*;
 
@@ -17,8 +17,8 @@ fn within(limit: &str) -> kab_scenario::model::Claim {
 }
 
 fn verdict(run: &Synthetic, limit: &str) -> (Verdict, String) {
-    let judged = judge_claim(&within(limit), &measured(run), &[]);
-    (judged.verdict, judged.reason)
+    let evaluation = evaluate_claim(&within(limit), &measured(run), &[]);
+    (evaluation.verdict, evaluation.reason)
 }
 
 #[test]
@@ -76,8 +76,8 @@ fn verdict_by_bounds(run: &Synthetic, limit: &str) -> (Verdict, String) {
         &format!("write.response.bound.p99.high <= duration('{limit}')"),
         &format!("write.response.bound.p99.low > duration('{limit}')"),
     );
-    let judged = judge_claim(&claim, &measured(run), &[]);
-    (judged.verdict, judged.reason)
+    let evaluation = evaluate_claim(&claim, &measured(run), &[]);
+    (evaluation.verdict, evaluation.reason)
 }
 
 #[test]

@@ -65,7 +65,7 @@ fn a_step_with_one_kind_has_no_breakdown() {
 }
 
 #[test]
-fn a_claim_about_one_kind_is_judged_by_that_kind() {
+fn a_claim_about_one_kind_is_evaluated_by_that_kind() {
     let within = |kind: &str, time: &str| {
         verdict(
             &mixed(),

@@ -63,10 +63,14 @@ fn direct_writes_need_no_gateway_span() {
 fn a_closed_loop_has_no_intended_rate() {
     let mut run = Synthetic::flawless(200);
     run.step_mut("write").results.update(|load: &mut LoadResults| load.open_loop = Some(false));
-    assert!(judged(&Synthetic::flawless(200), &[]).notes.is_empty());
-    let judged = judged(&run, &[]);
-    assert!(judged.notes.iter().any(|note| note.contains("closed loop")), "{:?}", judged.notes);
-    let paths = kab_verdict::path::Paths::of(&judged.cells[0]);
+    assert!(evaluated(&Synthetic::flawless(200), &[]).notes.is_empty());
+    let evaluation = evaluated(&run, &[]);
+    assert!(
+        evaluation.notes.iter().any(|note| note.contains("closed loop")),
+        "{:?}",
+        evaluation.notes
+    );
+    let paths = kab_verdict::path::Paths::of(&evaluation.cells[0]);
     assert!(paths.get("write.rate.intended").is_none());
     assert!(paths.get("write.rate.achieved").is_some());
 }

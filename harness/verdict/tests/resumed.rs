@@ -32,10 +32,10 @@ fn event(nanos: u64, what: EventKind) -> Event {
 
 #[test]
 fn a_resumed_run_has_verdicts_and_notes() {
-    let judged = judged(&resumed(), &claims());
-    assert!(judged.record.verdicts.iter().all(|v| v.verdict == Verdict::Confirmed));
+    let evaluation = evaluated(&resumed(), &claims());
+    assert!(evaluation.record.verdicts.iter().all(|v| v.verdict == Verdict::Confirmed));
     assert_eq!(
-        judged.notes,
+        evaluation.notes,
         [
             "The run was killed, and was resumed at 2026-11-23T08:00:00Z; cells that ran then: \
              naive.",
@@ -56,10 +56,10 @@ fn an_exit_affects_only_its_part_of_the_run() {
     // An exit before the resumption belongs to the discarded cell.
     let mut run = resumed();
     run.events = vec![event(1_000, died("etcd")), event(2_000, EventKind::Resumed { part: 1 })];
-    assert!(judged(&run, &claims()).record.cells[0].validity.is_valid());
+    assert!(evaluated(&run, &claims()).record.cells[0].validity.is_valid());
     // An exit after it invalidates the new cell.
     run.events.push(event(3_000, died("gateway")));
-    let problems = judged(&run, &claims()).record.cells[0].validity.invalid_because.clone();
+    let problems = evaluated(&run, &claims()).record.cells[0].validity.invalid_because.clone();
     assert_eq!(problems.len(), 1, "{problems:?}");
     assert!(problems[0].contains("gateway"), "{problems:?}");
 }
@@ -67,11 +67,11 @@ fn an_exit_affects_only_its_part_of_the_run() {
 #[test]
 fn other_conditions_are_named() {
     let mut run = resumed();
-    assert_eq!(judged(&run, &claims()).notes.len(), 2);
+    assert_eq!(evaluated(&run, &claims()).notes.len(), 2);
     let now = run.record.resumed[0].conditions.as_mut().unwrap();
     now.host.cores = 64;
     now.versions.insert("etcd".into(), "3.7.0".into());
-    let notes = judged(&run, &claims()).notes;
+    let notes = evaluated(&run, &claims()).notes;
     assert_eq!(notes.len(), 4, "{notes:?}");
     assert!(notes.iter().any(|note| note.contains("CPU cores 64 instead of 2")), "{notes:?}");
     assert!(notes.iter().any(|note| note.contains("etcd 3.7.0")), "{notes:?}");

@@ -4,7 +4,7 @@ use kab_evidence::record::{Verdict, VerdictRecord};
 use kab_evidence::series::Sample;
 use kab_verdict::cost::Cost;
 use kab_verdict::latencies::Direction;
-use kab_verdict::{Judged, Nanos};
+use kab_verdict::{Evaluation, Nanos};
 
 use crate::support::servers::{sample, when};
 use crate::support::systems::{save, series, three};
@@ -17,14 +17,14 @@ fn cost(series: Vec<Sample>) -> Option<Cost> {
     written(&run).cost
 }
 
-fn judged(runs: &[Synthetic], claims: &[kab_scenario::model::Claim]) -> Judged {
+fn evaluated(runs: &[Synthetic], claims: &[kab_scenario::model::Claim]) -> Evaluation {
     let dir = tempfile::tempdir().unwrap();
-    kab_verdict::judge_claims(&save(runs, dir.path()), claims).unwrap()
+    kab_verdict::evaluate_claims(&save(runs, dir.path()), claims).unwrap()
 }
 
 /// The verdict on a claim over the first of `runs`.
 fn verdict(runs: &[Synthetic], confirmed: &str, refuted: &str) -> VerdictRecord {
-    judged(runs, &[claim(confirmed, refuted)]).record.verdicts[0].clone()
+    evaluated(runs, &[claim(confirmed, refuted)]).record.verdicts[0].clone()
 }
 
 #[test]
@@ -119,7 +119,7 @@ fn idle_use_is_reported_but_not_subtracted() {
         samples.push(sample(seconds, "etcd", "cpu_seconds_total", used));
     }
     run.series = samples;
-    let found = judged(&[run], &[]).cells[0].step("write").unwrap().cost.clone().unwrap();
+    let found = evaluated(&[run], &[]).cells[0].step("write").unwrap().cost.clone().unwrap();
     assert!((found.cores.unwrap() - 0.05).abs() < 1e-9, "{found:?}");
     assert!((found.rest_cores.unwrap() - 0.01).abs() < 1e-9, "{found:?}");
 }
@@ -130,7 +130,7 @@ fn a_claim_asks_for_the_webhook_only_where_there_is_one() {
     let with_need = |run: Synthetic| {
         let mut claim = claim("write.delivery.lost == 0", "write.delivery.lost > 0");
         claim.needs = vec![need.into()];
-        judged(&[run], &[claim]).record.verdicts[0].verdict
+        evaluated(&[run], &[claim]).record.verdicts[0].verdict
     };
     let flawless = || Synthetic::flawless(200);
     assert_eq!(with_need(flawless()), Verdict::Confirmed);
@@ -146,7 +146,7 @@ fn a_claim_asks_for_the_webhook_only_where_there_is_one() {
 #[test]
 fn a_system_without_a_webhook_has_shorter_chains_and_whole_coverage() {
     let found =
-        judged(&[Synthetic::flawless(200).of_system("conventional").without_webhook()], &[]);
+        evaluated(&[Synthetic::flawless(200).of_system("conventional").without_webhook()], &[]);
     let step = found.cells[0].step("write").unwrap();
     let coverage = step.coverage.clone().unwrap();
     assert_eq!((coverage.webhook, coverage.complete), (None, 1.0));
@@ -163,14 +163,14 @@ fn a_system_without_a_webhook_has_shorter_chains_and_whole_coverage() {
     // Nothing is left out: the parts add up to the whole response.
     assert_eq!(waterfall.acknowledgement.whole.p50, step.response.all.p50);
     // The same evidence is incomplete for a system that has a webhook.
-    let lacking = judged(&[Synthetic::flawless(200).without_webhook()], &[]);
+    let lacking = evaluated(&[Synthetic::flawless(200).without_webhook()], &[]);
     let coverage = lacking.cells[0].step("write").unwrap().coverage.clone().unwrap();
     assert_eq!((coverage.webhook, coverage.complete), (Some(0.0), 0.0));
 }
 
 #[test]
 fn systems_stand_side_by_side_with_their_differences() {
-    let found = judged(&three(), &[]).side_by_side;
+    let found = evaluated(&three(), &[]).side_by_side;
     assert_eq!(found.len(), 1);
     let of = &found[0];
     assert_eq!(of.step, "write");
@@ -204,7 +204,7 @@ fn systems_stand_side_by_side_with_their_differences() {
 fn different_background_load_is_reported() {
     let mut runs = three();
     runs[1].record.cells[0].pressure.as_mut().unwrap().busy_cores += 0.7;
-    let found = judged(&runs, &[]).side_by_side;
+    let found = evaluated(&runs, &[]).side_by_side;
     let unlike: Vec<_> = found[0].pairs.iter().map(|pair| !pair.conditions.is_empty()).collect();
     assert_eq!(unlike, [true, false, true]);
 }
@@ -213,11 +213,11 @@ fn different_background_load_is_reported() {
 fn invalid_cells_and_single_systems_are_not_compared() {
     let mut runs = three();
     runs[1].record.cells[0].lost.push("its disk was full".into());
-    let found = judged(&runs, &[]).side_by_side;
+    let found = evaluated(&runs, &[]).side_by_side;
     let valid: Vec<_> = found[0].columns.iter().map(|column| column.valid).collect();
     assert_eq!(valid, [true, false, true]);
     assert_eq!(found[0].pairs.len(), 1);
-    assert_eq!(judged(&[Synthetic::flawless(100)], &[]).side_by_side, []);
+    assert_eq!(evaluated(&[Synthetic::flawless(100)], &[]).side_by_side, []);
 }
 
 #[test]
@@ -232,7 +232,7 @@ fn only_cells_with_equal_axes_are_compared() {
             runs.push(run);
         }
     }
-    let found = judged(&runs, &[]).side_by_side;
+    let found = evaluated(&runs, &[]).side_by_side;
     let axes: Vec<_> = found.iter().map(|of| of.axes["rate"].clone()).collect();
     assert_eq!(axes, [10, 20]);
     assert!(found.iter().all(|of| of.columns.len() == 2 && of.pairs.len() == 1));

@@ -3,7 +3,7 @@
 use kab_evidence::event::{Event, EventKind};
 use kab_evidence::record::{RunState, Verdict};
 use kab_scenario::model::Claim;
-use kab_verdict::{Judged, exit_code, judge, judge_claims};
+use kab_verdict::{Evaluation, RunOutcome, evaluate, evaluate_claims};
 
 use crate::support::systems::save;
 use crate::support::*;
@@ -22,7 +22,7 @@ fn three_cells(state: RunState) -> Vec<Synthetic> {
     cells
 }
 
-fn judged(runs: &[Synthetic]) -> Judged {
+fn evaluated(runs: &[Synthetic]) -> Evaluation {
     let dir = tempfile::tempdir().unwrap();
     let written =
         Claim { id: "written".into(), ..claim("write.ops.ok == 200", "write.ops.ok < 200") };
@@ -30,7 +30,7 @@ fn judged(runs: &[Synthetic]) -> Judged {
     let found = "write.stored.missing == 0";
     let control =
         Claim { id: "control".into(), control: true, ..claim(found, "run.valid && false") };
-    judge_claims(&save(runs, dir.path()), &[written, control]).unwrap()
+    evaluate_claims(&save(runs, dir.path()), &[written, control]).unwrap()
 }
 
 #[test]
@@ -41,7 +41,7 @@ fn finished_cells_keep_their_verdicts_however_the_run_stopped() {
         (RunState::Running, "The run is incomplete"),
         (failed, "The run failed: etcd died."),
     ] {
-        let Judged { record, notes, .. } = judged(&three_cells(state));
+        let Evaluation { record, notes, .. } = evaluated(&three_cells(state));
         let verdicts: Vec<_> = record.verdicts.iter().map(|verdict| verdict.verdict).collect();
         let [yes, undecided] = [Verdict::Confirmed, Verdict::Inconclusive];
         assert_eq!(verdicts, [yes, yes, undecided, yes, yes, undecided], "{:#?}", record.verdicts);
@@ -50,30 +50,30 @@ fn finished_cells_keep_their_verdicts_however_the_run_stopped() {
         assert!(notes[0].starts_with(message), "{notes:?}");
         assert!(notes[0].contains("2 of 3 cells") && notes[0].contains("kab resume"), "{notes:?}");
         // The run as a whole is still incomplete.
-        assert_eq!(exit_code(&record), 3);
+        assert_eq!(RunOutcome::of(&record), RunOutcome::Inconclusive);
     }
 }
 
 /// The scenario file shows which steps were planned.
 #[test]
 fn a_cell_whose_steps_all_ended_is_finished_whatever_failed_after_it() {
-    let judged = |change: fn(&mut Synthetic)| {
+    let evaluated = |change: fn(&mut Synthetic)| {
         let dir = tempfile::tempdir().unwrap();
         let mut run = Synthetic::flawless(200);
-        run.judgeable();
+        run.add_scenario();
         let folder = run.save(dir.path());
         run.record.cells[0].evidence = Some(folder.cell(CELL).inventory().unwrap());
         run.record.state = RunState::Failed { reason: "the cluster is still there".into() };
         change(&mut run);
         folder.write_record(&run.record).unwrap();
-        judge(&folder).unwrap().record
+        evaluate(&folder).unwrap().record
     };
-    let record = judged(|_| {});
+    let record = evaluated(|_| {});
     assert_eq!(record.verdicts[0].verdict, Verdict::Confirmed, "{}", record.verdicts[0].reason);
-    assert_eq!(exit_code(&record), 3);
-    let left = judged(|run| drop(run.record.cells[0].steps.pop()));
+    assert_eq!(RunOutcome::of(&record), RunOutcome::Inconclusive);
+    let left = evaluated(|run| drop(run.record.cells[0].steps.pop()));
     assert_eq!(left.verdicts[0].verdict, Verdict::Inconclusive);
-    let uncounted = judged(|run| run.record.cells[0].evidence = None);
+    let uncounted = evaluated(|run| run.record.cells[0].evidence = None);
     assert_eq!(uncounted.verdicts[0].verdict, Verdict::Inconclusive);
 }
 
@@ -89,7 +89,7 @@ fn an_exit_during_teardown_does_not_affect_the_next_cell() {
         let start = EventKind::ChildStarted { name: "gateway".into(), pid: 4242 };
         runs[0].events = vec![Event { at: at(started), what: start }];
         runs[0].died("gateway", 61_000_000_000);
-        let cells = judged(&runs).record.cells;
+        let cells = evaluated(&runs).record.cells;
         cells.into_iter().map(|cell| cell.validity.invalid_because).collect::<Vec<_>>()
     };
     assert_eq!(problems(1), [Vec::<String>::new(), Vec::new()]);
@@ -104,5 +104,5 @@ fn events_of_a_later_part_do_not_affect_earlier_cells() {
     let mut run = Synthetic::flawless(200);
     run.events = vec![Event { at: at(0), what: EventKind::Resumed { part: 2 } }];
     run.died("gateway", 1_000);
-    assert!(judged(&[run]).record.cells[0].validity.is_valid());
+    assert!(evaluated(&[run]).record.cells[0].validity.is_valid());
 }

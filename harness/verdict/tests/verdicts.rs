@@ -3,8 +3,8 @@
 use kab_evidence::oplog::Outcome;
 use kab_evidence::record::{LimitRecord, RunRecord, RunState, Verdict};
 use kab_scenario::model::Claim;
-use kab_verdict::claim::judge_claim;
-use kab_verdict::{exit_code, judge_claims};
+use kab_verdict::claim::evaluate_claim;
+use kab_verdict::{RunOutcome, evaluate_claims};
 
 use crate::support::*;
 
@@ -12,11 +12,11 @@ const LOST: (&str, &str) = ("write.delivery.lost == 0", "write.delivery.lost > 0
 
 #[test]
 fn a_flawless_run_confirms() {
-    let judged = judged(&Synthetic::flawless(200), &claims());
-    for verdict in &judged.record.verdicts {
+    let evaluation = evaluated(&Synthetic::flawless(200), &claims());
+    for verdict in &evaluation.record.verdicts {
         assert_eq!(verdict.verdict, Verdict::Confirmed, "{}", verdict.reason);
     }
-    let first = &judged.record.verdicts[0];
+    let first = &evaluation.record.verdicts[0];
     assert_eq!(first.expected, Some(Verdict::Confirmed));
     assert_eq!(first.measurements["write.delivery.lost"], "0");
     assert_eq!(first.measurements["write.coverage.gateway"], "100 %");
@@ -27,20 +27,20 @@ fn a_flawless_run_confirms() {
          write.delivery.duplicated == 0` is true: write.delivery.duplicated = 0, \
          write.delivery.lost = 0."
     );
-    assert_eq!(exit_code(&judged.record), 0);
+    assert_eq!(RunOutcome::of(&evaluation.record), RunOutcome::AsExpected);
 }
 
 #[test]
 fn one_lost_notification_refutes() {
     let mut run = Synthetic::flawless(200);
     run.lose(op(17));
-    let judged = judged(&run, &claims());
-    let verdicts: Vec<_> = judged.record.verdicts.iter().map(|v| v.verdict).collect();
+    let evaluation = evaluated(&run, &claims());
+    let verdicts: Vec<_> = evaluation.record.verdicts.iter().map(|v| v.verdict).collect();
     assert_eq!(verdicts, [Verdict::Refuted, Verdict::Confirmed, Verdict::Confirmed]);
-    let reason = &judged.record.verdicts[0].reason;
+    let reason = &evaluation.record.verdicts[0].reason;
     assert!(reason.contains("1 of 200 notifications was lost"), "{reason}");
     assert!(reason.contains("(first: create of todo-17 at "), "{reason}");
-    assert_eq!(exit_code(&judged.record), 1);
+    assert_eq!(RunOutcome::of(&evaluation.record), RunOutcome::Unexpected);
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn durations_are_compared_as_durations() {
 fn an_unmet_precondition_is_inconclusive() {
     let mut guarded = claims().remove(0);
     guarded.needs = vec!["write.ops.ok >= 1000".into()];
-    let record = judged(&Synthetic::flawless(200), &[guarded.clone()]).record;
+    let record = evaluated(&Synthetic::flawless(200), &[guarded.clone()]).record;
     let verdict = &record.verdicts[0];
     assert_eq!(verdict.verdict, Verdict::Inconclusive);
     assert!(
@@ -76,12 +76,12 @@ fn an_unmet_precondition_is_inconclusive() {
         "{}",
         verdict.reason
     );
-    assert_eq!(exit_code(&record), 3);
+    assert_eq!(RunOutcome::of(&record), RunOutcome::Inconclusive);
     assert!(!verdict.reason.contains("repeat the run"), "{}", verdict.reason);
 
     // On a busy machine, it says what to do.
     guarded.needs = vec!["host.foreignCores < 0.1".into()];
-    let record = judged(&Synthetic::flawless(200), &[guarded]).record;
+    let record = evaluated(&Synthetic::flawless(200), &[guarded]).record;
     let reason = &record.verdicts[0].reason;
     assert!(reason.contains("host.foreignCores = 0.2"), "{reason}");
     assert!(reason.ends_with("repeat the run while they use less."), "{reason}");
@@ -182,7 +182,7 @@ fn validity_can_be_a_precondition() {
     let mut guarded = claim(LOST.0, LOST.1);
     guarded.needs = vec!["run.valid".into()];
     assert_eq!(
-        judged(&Synthetic::flawless(200), &[guarded]).record.verdicts[0].verdict,
+        evaluated(&Synthetic::flawless(200), &[guarded]).record.verdicts[0].verdict,
         Verdict::Confirmed
     );
 }
@@ -205,16 +205,16 @@ fn a_class_that_never_occurred_occurred_zero_times() {
 /// and the exit code is 3.
 fn assert_invalid(message: &str, corrupt: impl FnOnce(&mut Synthetic)) {
     let mut run = Synthetic::flawless(200);
-    assert!(judged(&run, &claims()).record.cells[0].validity.is_valid());
+    assert!(evaluated(&run, &claims()).record.cells[0].validity.is_valid());
     corrupt(&mut run);
-    let record = judged(&run, &claims()).record;
+    let record = evaluated(&run, &claims()).record;
     let problems = [record.validity.invalid_because.clone(), cell_problems(&record)].concat();
     assert!(problems.iter().any(|problem| problem.contains(message)), "{message}: {problems:?}");
     for verdict in &record.verdicts {
         assert_eq!(verdict.verdict, Verdict::Inconclusive);
         assert!(verdict.reason.contains(message), "{}", verdict.reason);
     }
-    assert_eq!(exit_code(&record), 3);
+    assert_eq!(RunOutcome::of(&record), RunOutcome::Inconclusive);
 }
 
 fn cell_problems(record: &RunRecord) -> Vec<String> {
@@ -272,7 +272,7 @@ fn only_an_exit_during_the_cell_invalidates_it() {
     assert_invalid("webhook exited unexpectedly: signal 9.", |run| run.died("webhook", 5));
     let mut run = Synthetic::flawless(200);
     run.died("webhook", 60_500_000_000);
-    assert!(judged(&run, &claims()).record.cells[0].validity.is_valid());
+    assert!(evaluated(&run, &claims()).record.cells[0].validity.is_valid());
 }
 
 #[test]
@@ -303,7 +303,7 @@ fn evidence_cut_off_or_unreadable_is_invalid() {
         let path = folder.cell(CELL).spans_dir().join("gateway-1.jsonl");
         let whole = std::fs::read_to_string(&path).unwrap();
         std::fs::write(&path, format!("{whole}{text}")).unwrap();
-        judge_claims(&folder, &claims()).unwrap().record
+        evaluate_claims(&folder, &claims()).unwrap().record
     };
     let cut = with_appended("{\"span\":\"gate");
     assert_eq!(
@@ -315,21 +315,21 @@ fn evidence_cut_off_or_unreadable_is_invalid() {
     let broken = with_appended("nonsense\n");
     assert!(cell_problems(&broken)[0].contains("cannot read line 401 of"), "{broken:?}");
     assert!(cell_problems(&with_appended("")).is_empty());
-    assert_eq!((exit_code(&cut), exit_code(&broken)), (3, 3));
+    assert_eq!([&cut, &broken].map(RunOutcome::of), [RunOutcome::Inconclusive; 2]);
 }
 
 #[test]
-fn a_run_that_never_began_is_judged_without_a_verdict() {
+fn a_run_that_never_began_is_evaluated_without_a_verdict() {
     let mut run = Synthetic::new(1);
     run.record.cells.clear();
     run.record.state = RunState::Failed { reason: "etcd did not start".into() };
     run.died("etcd", 1);
-    let record = judged(&run, &claims()).record;
+    let record = evaluated(&run, &claims()).record;
     assert!(record.verdicts.is_empty());
     assert!(
         record.validity.invalid_because.iter().any(|why| why.contains("etcd exited unexpectedly"))
     );
-    assert_eq!(exit_code(&record), 3);
+    assert_eq!(RunOutcome::of(&record), RunOutcome::Inconclusive);
 }
 
 #[test]
@@ -338,9 +338,9 @@ fn evaluation_is_idempotent() {
     run.died("webhook", 5);
     let dir = tempfile::tempdir().unwrap();
     let folder = run.save(dir.path());
-    let once = judge_claims(&folder, &claims()).unwrap();
+    let once = evaluate_claims(&folder, &claims()).unwrap();
     folder.write_record(&once.record).unwrap();
-    assert_eq!(judge_claims(&folder, &claims()).unwrap(), once);
+    assert_eq!(evaluate_claims(&folder, &claims()).unwrap(), once);
 }
 
 #[test]
@@ -349,11 +349,15 @@ fn an_unexpected_verdict_outweighs_an_inconclusive_one() {
     run.lose(op(1));
     let mut claims = claims();
     claims[1].needs.push("write.ops.ok > 1000".into());
-    assert_eq!(exit_code(&judged(&run, &claims).record), 1);
+    assert_eq!(RunOutcome::of(&evaluated(&run, &claims).record), RunOutcome::Unexpected);
     claims[0].expect.clear();
-    assert_eq!(exit_code(&judged(&run, &claims).record), 3);
+    assert_eq!(RunOutcome::of(&evaluated(&run, &claims).record), RunOutcome::Inconclusive);
     claims.truncate(1);
-    assert_eq!(exit_code(&judged(&run, &claims).record), 0, "refuted as nobody expected otherwise");
+    assert_eq!(
+        RunOutcome::of(&evaluated(&run, &claims).record),
+        RunOutcome::AsExpected,
+        "refuted as nobody expected otherwise"
+    );
 }
 
 /// A run folder with `text` as the scenario that was run.
@@ -370,26 +374,65 @@ fn with_scenario(
     (dir, folder)
 }
 
+/// Evaluates a run whose record says that it ran `text`, which today's checks reject.
+fn evaluated_although_rejected(text: &str) -> kab_evidence::record::RunRecord {
+    assert!(kab_scenario::load_text("x", text.into(), None, &[]).is_err());
+    let mut run = Synthetic::flawless(200);
+    run.add_scenario();
+    run.scenario = text.to_owned();
+    run.record.scenario.sha256 = kab_scenario::load::sha256(text);
+    let dir = tempfile::tempdir().unwrap();
+    kab_verdict::evaluate(&run.save(dir.path())).unwrap().record
+}
+
 #[test]
-fn a_run_is_judged_again_by_its_own_scenario() {
+fn a_stricter_check_does_not_cost_a_stored_run_its_verdicts() {
+    // A check of the schema, one of a step, and one of a claim.
+    for (valid, rejected) in [
+        ("name: synthetic", "name: Not A Name"),
+        ("duration: 5s", "duration: 0s"),
+        ("[run.valid, ", "['true', "),
+    ] {
+        let text = SCENARIO.replace(valid, rejected);
+        let record = evaluated_although_rejected(&text);
+        assert_eq!(record.verdicts.len(), 1, "{rejected}: {:?}", record.validity);
+        assert_eq!(RunOutcome::of(&record), RunOutcome::AsExpected, "{rejected}");
+
+        // A file that changed after the run has never been accepted.
+        let (_dir, folder) = with_scenario(&mut Synthetic::flawless(200), SCENARIO);
+        std::fs::write(folder.scenario_path(), text).unwrap();
+        assert_eq!(kab_verdict::evaluate(&folder).unwrap().record.verdicts, []);
+    }
+}
+
+#[test]
+fn a_stored_expression_that_could_exhaust_the_stack_is_not_evaluated() {
+    let deep = format!("{}write.delivery.lost{} == 0", "(".repeat(900), ")".repeat(900));
+    let record = evaluated_although_rejected(&SCENARIO.replace("write.delivery.lost == 0", &deep));
+    assert!(record.verdicts.is_empty());
+    assert!(record.validity.invalid_because[0].contains("cannot read scenario.yaml"));
+}
+
+#[test]
+fn a_run_is_evaluated_again_by_its_own_scenario() {
     let mut run = Synthetic::flawless(200);
     let (_dir, folder) = with_scenario(&mut run, SCENARIO);
-    let judged = kab_verdict::judge(&folder).unwrap();
-    assert_eq!(judged.record.verdicts.len(), 1);
-    assert_eq!(judged.record.verdicts[0].verdict, Verdict::Confirmed);
-    assert_eq!(exit_code(&judged.record), 0);
+    let evaluation = kab_verdict::evaluate(&folder).unwrap();
+    assert_eq!(evaluation.record.verdicts.len(), 1);
+    assert_eq!(evaluation.record.verdicts[0].verdict, Verdict::Confirmed);
+    assert_eq!(RunOutcome::of(&evaluation.record), RunOutcome::AsExpected);
     // A changed scenario file makes the verdicts inconclusive.
     std::fs::write(folder.scenario_path(), SCENARIO.replace("lost == 0", "lost < 5")).unwrap();
-    let other = kab_verdict::judge(&folder).unwrap();
+    let other = kab_verdict::evaluate(&folder).unwrap();
     assert_eq!(other.record.verdicts[0].verdict, Verdict::Inconclusive);
     assert!(other.record.verdicts[0].reason.contains("has changed since the run"));
     // A deleted scenario file also removes the stored verdicts.
-    folder.write_record(&judged.record).unwrap();
+    folder.write_record(&evaluation.record).unwrap();
     std::fs::remove_file(folder.scenario_path()).unwrap();
-    let deleted = kab_verdict::judge(&folder).unwrap().record;
+    let deleted = kab_verdict::evaluate(&folder).unwrap().record;
     assert!(deleted.verdicts.is_empty());
     assert!(deleted.validity.invalid_because[0].contains("cannot read scenario.yaml"));
-    assert_eq!(exit_code(&deleted), 3);
+    assert_eq!(RunOutcome::of(&deleted), RunOutcome::Inconclusive);
 }
 
 #[test]
@@ -400,13 +443,16 @@ fn missing_evidence_is_not_reported_as_loss() {
     let cell = folder.cell(&record.cells[0].id);
     record.cells[0].evidence = Some(cell.inventory().unwrap());
     folder.write_record(&record).unwrap();
-    assert_eq!(exit_code(&kab_verdict::judge(&folder).unwrap().record), 0);
+    assert_eq!(
+        RunOutcome::of(&kab_verdict::evaluate(&folder).unwrap().record),
+        RunOutcome::AsExpected
+    );
 
     // Truncate, delete and restore a file: validity must follow its current state.
     let ops = std::fs::read_to_string(cell.ops_path()).unwrap();
     let half: String = ops.split_inclusive('\n').take(100).collect();
     std::fs::write(cell.ops_path(), half).unwrap();
-    let cut = kab_verdict::judge(&folder).unwrap().record;
+    let cut = kab_verdict::evaluate(&folder).unwrap().record;
     let message = "ops.jsonl had 200 lines when the cell ended, but now has 100.";
     assert!(
         cell_problems(&cut).iter().any(|problem| problem == message),
@@ -415,13 +461,16 @@ fn missing_evidence_is_not_reported_as_loss() {
     );
     folder.write_record(&cut).unwrap();
     std::fs::remove_file(cell.ops_path()).unwrap();
-    let deleted = kab_verdict::judge(&folder).unwrap().record;
+    let deleted = kab_verdict::evaluate(&folder).unwrap().record;
     assert!(
         cell_problems(&deleted).iter().any(|problem| problem.ends_with("but no longer exists."))
     );
-    assert_eq!(exit_code(&deleted), 3);
+    assert_eq!(RunOutcome::of(&deleted), RunOutcome::Inconclusive);
     std::fs::write(cell.ops_path(), ops).unwrap();
-    assert_eq!(exit_code(&kab_verdict::judge(&folder).unwrap().record), 0);
+    assert_eq!(
+        RunOutcome::of(&kab_verdict::evaluate(&folder).unwrap().record),
+        RunOutcome::AsExpected
+    );
 }
 
 #[test]
@@ -434,7 +483,7 @@ fn the_claims_of_the_quickstart_can_be_decided() {
     claims.retain(|claim| !claim.control);
     let claims = &claims;
     let mut run = Synthetic::flawless(800);
-    for verdict in judged(&run, claims).record.verdicts {
+    for verdict in evaluated(&run, claims).record.verdicts {
         assert_eq!(verdict.verdict, Verdict::Confirmed, "{}: {}", verdict.claim, verdict.reason);
     }
     // And the other way: nothing stored, nothing delivered in time.
@@ -448,7 +497,7 @@ fn the_claims_of_the_quickstart_can_be_decided() {
     run.ops.iter_mut().for_each(|op| {
         op.done = op.done.map(|done| done.plus(std::time::Duration::from_secs(2)));
     });
-    for verdict in judged(&run, claims).record.verdicts {
+    for verdict in evaluated(&run, claims).record.verdicts {
         assert_eq!(verdict.verdict, Verdict::Refuted, "{}: {}", verdict.claim, verdict.reason);
     }
 }
@@ -468,7 +517,7 @@ fn the_quickstart_tells_a_backlog_from_a_loss() {
             count += 1;
             count <= arrived
         });
-        let found = judged(&run, &claims).record.verdicts.remove(0);
+        let found = evaluated(&run, &claims).record.verdicts.remove(0);
         assert_eq!(found.verdict, expected, "{}", found.reason);
     }
 }
@@ -489,7 +538,7 @@ fn a_control_that_fails_with_one_database_says_nothing_of_another() {
     let works = Claim { id: "works".into(), control: true, ..works };
     let dir = tempfile::tempdir().unwrap();
     let folder = systems::save(&runs, dir.path());
-    let record = kab_verdict::judge_claims(&folder, &[found, works]).unwrap().record;
+    let record = kab_verdict::evaluate_claims(&folder, &[found, works]).unwrap().record;
     let verdicts: Vec<_> = record.verdicts.iter().map(|one| one.verdict).collect();
     use Verdict::{Confirmed, Inconclusive, Refuted};
     assert_eq!(verdicts, [Confirmed, Inconclusive, Confirmed, Refuted], "{:?}", record.verdicts);
@@ -502,10 +551,10 @@ fn a_resource_limit_of_kab_invalidates_the_cell() {
     let last = run.ops.last_mut().unwrap();
     (last.outcome, last.sent, last.done) = (Outcome::Missed, None, None);
     last.class = "own-limit".into();
-    let judged = judged(&run, &claims());
-    assert!(judged.record.verdicts.iter().all(|v| v.verdict == Verdict::Inconclusive));
-    assert!(judged.record.verdicts[0].reason.contains("kab reached a limit"));
-    assert_eq!(exit_code(&judged.record), 3);
+    let evaluation = evaluated(&run, &claims());
+    assert!(evaluation.record.verdicts.iter().all(|v| v.verdict == Verdict::Inconclusive));
+    assert!(evaluation.record.verdicts[0].reason.contains("kab reached a limit"));
+    assert_eq!(RunOutcome::of(&evaluation.record), RunOutcome::Inconclusive);
 }
 
 #[test]
@@ -514,7 +563,7 @@ fn a_failed_proxy_invalidates_the_cell_but_a_refusing_server_does_not() {
         let mut run = Synthetic::flawless(200);
         let last = run.ops.last_mut().unwrap();
         (last.outcome, last.class) = (Outcome::Failed, class.into());
-        assert_eq!(judged(&run, &claims()).record.cells[0].validity.is_valid(), is_valid);
+        assert_eq!(evaluated(&run, &claims()).record.cells[0].validity.is_valid(), is_valid);
     }
 }
 
@@ -525,7 +574,7 @@ fn a_value_at_which_the_steps_fail_refutes_the_claim_that_was_searched() {
         |claim: &str| LimitRecord { claim: claim.into(), reason: "the disk is full".into() };
     let claims = claims();
     run.record.cells[0].limit = Some(limit(&claims[0].id));
-    let record = judged(&run, &claims).record;
+    let record = evaluated(&run, &claims).record;
     assert_eq!(record.verdicts.len(), 1, "other claims say nothing there");
     assert_eq!(record.verdicts[0].verdict, Verdict::Refuted);
     assert_eq!(record.verdicts[0].reason, "The steps failed: the disk is full.");
@@ -537,14 +586,14 @@ fn a_missing_write_is_named_also_after_a_json_round_trip() {
     let mut run = Synthetic::flawless(200);
     run.store.as_mut().unwrap().drain(5..10);
     let kept = claim("write.stored.missing == 0", "write.stored.missing > 0");
-    let cell = judged(&run, &claims()).cells.remove(0);
-    let reason = judge_claim(&kept, &cell, &[]).reason;
+    let cell = evaluated(&run, &claims()).cells.remove(0);
+    let reason = evaluate_claim(&kept, &cell, &[]).reason;
     assert!(reason.contains("from the store (first: create of todo-5 at "), "{reason}");
     assert_eq!(reason.matches(" of step write").count(), 3, "{reason}");
 
     let again = serde_json::from_value(serde_json::to_value(&cell).unwrap()).unwrap();
     assert_eq!(cell, again);
-    assert_eq!(judge_claim(&kept, &again, &[]).reason, reason);
+    assert_eq!(evaluate_claim(&kept, &again, &[]).reason, reason);
 }
 
 #[test]
@@ -567,7 +616,7 @@ fn a_decided_claim_shows_its_number() {
         let shows = serde_json::json!({ "what": "pairs", "value": "write.ops.ok / 2" });
         let shows = serde_json::from_value(shows).unwrap();
         let claims = [Claim { shows, ..claim(confirmed, "write.ops.ok == 0") }];
-        judged(&Synthetic::flawless(200), &claims).record.verdicts.remove(0).reason
+        evaluated(&Synthetic::flawless(200), &claims).record.verdicts.remove(0).reason
     };
     assert!(reason("write.ops.ok > 0").starts_with("Pairs: 100. "));
     assert!(!reason("write.ops.ok > 200").contains("Pairs"));
@@ -604,7 +653,11 @@ spec:
         });
         cells[0].lose(op(17));
         let dir = tempfile::tempdir().unwrap();
-        kab_verdict::judge(&systems::save(&cells, dir.path())).unwrap().risk.unwrap().both_outcomes
+        kab_verdict::evaluate(&systems::save(&cells, dir.path()))
+            .unwrap()
+            .risk
+            .unwrap()
+            .both_outcomes
     };
     assert!(both_outcomes("naive, conventional"));
     assert!(!both_outcomes("naive"));

@@ -6,9 +6,9 @@ use kab_evidence::folder::{RunFolder, replace};
 use kab_evidence::suite::SuiteFolder;
 use kab_report::changes::Compared;
 use kab_report::past;
-use kab_verdict::Judged;
+use kab_verdict::Evaluation;
 use kab_verdict::change::changes;
-use kab_verdict::compare::{CompareError, compare_judged, valid};
+use kab_verdict::compare::{CompareError, compare_evaluated, valid};
 use kab_verdict::results::RunResults;
 
 use super::print;
@@ -53,7 +53,8 @@ fn suite_and_run_error(suite: &Path, run: &Path) -> Failure {
 fn compare_suites(a: &Path, b: &Path) -> Result<Compared, Failure> {
     let read = |path: &Path| {
         let (folder, record) = SuiteFolder::open(path).or_exit(Exit::Usage)?;
-        let runs = past::evaluated_runs(&folder, &record).or_exit(Exit::Usage)?;
+        let runs = past::started(&folder, &record).map(|(name, run)| results(name, &run));
+        let runs = runs.collect::<Result<Vec<_>, _>>()?;
         let (suite, began) = (record.suite, record.began.wall);
         Ok::<_, Failure>((format!("{} (suite {suite}, {began})", path.display()), runs))
     };
@@ -69,21 +70,31 @@ fn compare_suites(a: &Path, b: &Path) -> Result<Compared, Failure> {
     Ok(Compared { a: name_a, b: name_b, changes, latencies: None })
 }
 
+/// Loads the results of a run from its report, or else evaluates its evidence. Writes nothing.
+fn results(name: &str, folder: &RunFolder) -> Result<RunResults, Failure> {
+    if let Some(reported) = past::run(name, folder).or_exit(Exit::Usage)? {
+        return Ok(reported);
+    }
+    let Evaluation { record, cells, .. } = kab_verdict::evaluate(folder).or_exit(Exit::Usage)?;
+    Ok(RunResults::new(name, folder, record, cells))
+}
+
 fn compare_runs(a: &Path, b: &Path) -> Result<Compared, Failure> {
     let read = |path: &Path| {
         let folder = RunFolder::open(path).or_exit(Exit::Usage)?;
         // A missing record, or one from a newer kab, is a usage error.
         folder.read_record().or_exit(Exit::Usage)?;
-        let judged = valid(&folder).map_err(with_exit_code)?;
-        Ok::<_, Failure>((folder, judged))
+        let evaluation = valid(&folder).map_err(with_exit_code)?;
+        Ok::<_, Failure>((folder, evaluation))
     };
     let ((folder_a, results_a), (folder_b, results_b)) = (read(a)?, read(b)?);
-    let latencies = compare_judged((&folder_a, &results_a), (&folder_b, &results_b));
+    let latencies = compare_evaluated((&folder_a, &results_a), (&folder_b, &results_b));
     let names = (results_a.record.run.clone(), results_b.record.run.clone());
     // Runs are paired by name, so give both the same one even if their scenarios differ.
     let name = results_a.record.scenario.name.clone();
-    let as_suite =
-        |folder: &RunFolder, run: Judged| [RunResults::new(&name, folder, run.record, run.cells)];
+    let as_suite = |folder: &RunFolder, run: Evaluation| {
+        [RunResults::new(&name, folder, run.record, run.cells)]
+    };
     let changes = changes(&as_suite(&folder_a, results_a), &as_suite(&folder_b, results_b));
     match (changes, latencies) {
         (Some(changes), Ok(latencies)) => {

@@ -10,6 +10,7 @@ use kab_lab::state::Labs;
 use kab_report::Rendered;
 use kab_runner::{Reopened, Request, RunError};
 use kab_scenario::{Loaded, Plan};
+use kab_verdict::RunOutcome;
 
 use super::assets::finder;
 use super::clean::clean_before_run;
@@ -93,10 +94,10 @@ fn finish(request: &Request, outcome: Result<RunState, RunError>) -> Result<Exit
     {
         return Err(Failure { exit: Exit::Usage, error: error.into() });
     }
-    let judged = RunFolder::open(&request.out).or_exit(Exit::Environment).and_then(|folder| {
+    let reported = RunFolder::open(&request.out).or_exit(Exit::Environment).and_then(|folder| {
         let rendered = write_reports(&folder)?;
         // A run that failed before its first step has no verdicts worth printing.
-        let began = rendered.judged.record.cells.iter().any(|cell| !cell.steps.is_empty());
+        let began = rendered.evaluation.record.cells.iter().any(|cell| !cell.steps.is_empty());
         let exit = match outcome.is_ok() || began {
             true => print_summary(&rendered),
             false => Exit::Environment,
@@ -105,8 +106,8 @@ fn finish(request: &Request, outcome: Result<RunState, RunError>) -> Result<Exit
         Ok(exit)
     });
     match outcome {
-        Ok(RunState::Interrupted) => judged.map(|_| Exit::Interrupted),
-        Ok(_) => judged,
+        Ok(RunState::Interrupted) => reported.map(|_| Exit::Interrupted),
+        Ok(_) => reported,
         // The run's error takes precedence over a later error in the report.
         Err(error) => Err(Failure { exit: Exit::Environment, error: error.into() }),
     }
@@ -117,30 +118,29 @@ pub fn report_run(folder: &RunFolder) -> Result<Exit, Failure> {
     Ok(print_summary(&write_reports(folder)?))
 }
 
-/// Evaluates the run, writes its reports, and stores the verdicts in its record.
+/// Evaluates the run, stores the verdicts in its record, and renders its reports.
 fn write_reports(folder: &RunFolder) -> Result<Rendered, Failure> {
-    let rendered = kab_report::render(folder).or_exit(Exit::Environment)?;
-    let record = &rendered.judged.record;
+    let evaluation = kab_verdict::evaluate(folder).or_exit(Exit::Environment)?;
     // Another kab process may still be writing a record in the state `running`.
-    if record.state != RunState::Running {
-        folder.write_record(record).or_exit(Exit::Environment)?;
+    if evaluation.record.state != RunState::Running {
+        folder.write_record(&evaluation.record).or_exit(Exit::Environment)?;
     }
-    Ok(rendered)
+    kab_report::render(folder, evaluation).or_exit(Exit::Environment)
 }
 
 /// Prints the verdicts to stderr, and returns the exit code that they imply.
 pub fn print_summary(rendered: &Rendered) -> Exit {
     anstream::eprintln!("\n{}", rendered.verdicts);
-    for note in &rendered.judged.notes {
+    for note in &rendered.evaluation.notes {
         anstream::eprintln!("note: {note}");
     }
     if !rendered.side_by_side.is_empty() {
         anstream::eprintln!("\n{}", rendered.side_by_side);
     }
     anstream::eprintln!("report: {}", rendered.html.display());
-    match kab_verdict::exit_code(&rendered.judged.record) {
-        0 => Exit::AsExpected,
-        1 => Exit::Unexpected,
-        _ => Exit::Inconclusive,
+    match RunOutcome::of(&rendered.evaluation.record) {
+        RunOutcome::AsExpected => Exit::AsExpected,
+        RunOutcome::Unexpected => Exit::Unexpected,
+        RunOutcome::Inconclusive => Exit::Inconclusive,
     }
 }

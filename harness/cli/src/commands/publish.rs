@@ -47,7 +47,7 @@ pub fn run(args: &Publish) -> Result<Exit, Failure> {
     })?;
     runs.iter().try_for_each(|run| publication.replace(run)).or_exit(Exit::Usage)?;
     current.iter().try_for_each(|suite| publication.revise(suite)).or_exit(Exit::Usage)?;
-    match publication.write(&args.to) {
+    match publication.write(&args.to, kab_verdict::reevaluate) {
         Err(error @ PublishError::Occupied(_)) => return Err(Failure::usage(error)),
         written => written.or_exit(Exit::Environment)?,
     };

@@ -5,7 +5,7 @@ mod objects;
 mod requests;
 mod workload;
 
-use kab_verdict::Judged;
+use kab_verdict::Evaluation;
 use kab_verdict::cost::{CostModel, ObjectCosts, RequestCosts, Shape, WorkloadCheck};
 use kab_verdict::value::{bytes, grouped};
 
@@ -26,8 +26,8 @@ pub fn tables(model: &CostModel) -> Vec<Table> {
 }
 
 /// Returns the tables for a run that fits or checks the model. Other runs have none.
-pub(crate) fn of_run(judged: &Judged) -> Vec<Table> {
-    let Judged { record, cells, .. } = judged;
+pub(crate) fn of_run(evaluation: &Evaluation) -> Vec<Table> {
+    let Evaluation { record, cells, .. } = evaluation;
     let mut units = unit_table();
     if let Some(costs) = ObjectCosts::fit(record, cells) {
         objects::units(&costs, &mut units);

@@ -8,7 +8,7 @@ use kab_scenario::model::{Claim, System};
 use kab_verdict::risk::Risk;
 use kab_verdict::side_by_side::SideBySide;
 use kab_verdict::threshold::Threshold;
-use kab_verdict::{CellMeasurements, Judged};
+use kab_verdict::{CellMeasurements, Evaluation};
 use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
@@ -55,18 +55,18 @@ pub fn schema() -> Schema {
 }
 
 /// Renders `report.json`.
-pub fn json(judged: &Judged) -> Result<String, serde_json::Error> {
+pub fn json(evaluation: &Evaluation) -> Result<String, serde_json::Error> {
     let document = Document {
         schema_version: REPORT_VERSION,
         rendered_by: env!("CARGO_PKG_VERSION").into(),
-        record: Cow::Borrowed(&judged.record),
-        measurements: Cow::Borrowed(&judged.cells),
-        side_by_side: Cow::Borrowed(&judged.side_by_side),
-        risk: judged.risk.as_ref().map(Cow::Borrowed),
-        thresholds: Cow::Borrowed(&judged.thresholds),
-        claims: Cow::Borrowed(&judged.claims),
-        events: Cow::Borrowed(&judged.events),
-        notes: Cow::Borrowed(&judged.notes),
+        record: Cow::Borrowed(&evaluation.record),
+        measurements: Cow::Borrowed(&evaluation.cells),
+        side_by_side: Cow::Borrowed(&evaluation.side_by_side),
+        risk: evaluation.risk.as_ref().map(Cow::Borrowed),
+        thresholds: Cow::Borrowed(&evaluation.thresholds),
+        claims: Cow::Borrowed(&evaluation.claims),
+        events: Cow::Borrowed(&evaluation.events),
+        notes: Cow::Borrowed(&evaluation.notes),
     };
     serde_json::to_string_pretty(&document).map(|text| text + "\n")
 }

@@ -6,7 +6,7 @@ use kab_verdict::axes::{Axes, amount, axes, longest, plain, spaced};
 use kab_verdict::extent::extent;
 use kab_verdict::number::Number;
 use kab_verdict::tone::{Tone, truth};
-use kab_verdict::{CellMeasurements, Judged};
+use kab_verdict::{CellMeasurements, Evaluation};
 
 use crate::display::labels::{self, Status, cell_name};
 use crate::display::prose::{Prose, code, prose};
@@ -79,13 +79,13 @@ struct CellVerdict<'a> {
 }
 
 /// Returns a card for each evaluated claim, in the order of the scenario.
-pub(super) fn cards(judged: &Judged) -> Vec<Card> {
-    judged.claims.iter().filter_map(|claim| card(judged, claim)).collect()
+pub(super) fn cards(evaluation: &Evaluation) -> Vec<Card> {
+    evaluation.claims.iter().filter_map(|claim| card(evaluation, claim)).collect()
 }
 
-fn card(judged: &Judged, claim: &Claim) -> Option<Card> {
-    let cells = || judged.record.cells.iter().zip(&judged.cells);
-    let verdicts = judged.record.verdicts.iter().filter(|verdict| verdict.claim == claim.id);
+fn card(evaluation: &Evaluation, claim: &Claim) -> Option<Card> {
+    let cells = || evaluation.record.cells.iter().zip(&evaluation.cells);
+    let verdicts = evaluation.record.verdicts.iter().filter(|verdict| verdict.claim == claim.id);
     let mut all: Vec<CellVerdict<'_>> = verdicts
         .map(|verdict| CellVerdict {
             verdict,

@@ -7,7 +7,7 @@ use kab_scenario::model::Curve;
 use kab_verdict::axes::{amount, plain, spaced};
 use kab_verdict::path::Paths;
 use kab_verdict::value::Value;
-use kab_verdict::{CellMeasurements, Judged};
+use kab_verdict::{CellMeasurements, Evaluation};
 use serde_json::Value as Json;
 
 use super::Figure;
@@ -18,13 +18,13 @@ use crate::ordered;
 use crate::plot::{Curves, MAX_LINES, Point, line_class};
 
 /// Returns a chart and a table for each listed measurement.
-pub(super) fn curves(judged: &Judged) -> Vec<(Figure, Table)> {
-    let cells = judged.record.cells.iter().zip(&judged.cells);
+pub(super) fn curves(evaluation: &Evaluation) -> Vec<(Figure, Table)> {
+    let cells = evaluation.record.cells.iter().zip(&evaluation.cells);
     let measured: Vec<MeasuredCell<'_>> = cells.map(MeasuredCell::of).collect();
     let shown = |curve: &'_ Curve| -> Vec<(Figure, Table)> {
         curve.show.iter().filter_map(|path| figure(curve, path, &measured)).collect()
     };
-    judged.curves.iter().flat_map(shown).collect()
+    evaluation.curves.iter().flat_map(shown).collect()
 }
 
 struct MeasuredCell<'a> {

@@ -2,7 +2,7 @@
 
 use kab_evidence::event::{Event, EventKind};
 use kab_scenario::renamed::current;
-use kab_verdict::{Judged, Nanos};
+use kab_verdict::{Evaluation, Nanos};
 
 /// Further events are only counted.
 const MAX_EVENTS: usize = 300;
@@ -17,25 +17,25 @@ pub struct EventRow {
 }
 
 /// Returns only unexpected process exits and warnings.
-pub(super) fn incidents(judged: &Judged) -> Vec<EventRow> {
+pub(super) fn incidents(evaluation: &Evaluation) -> Vec<EventRow> {
     let is_incident = |event: &&Event| {
         matches!(event.what, EventKind::ChildDied { .. } | EventKind::Warning { .. })
     };
-    rows(judged, judged.events.iter().filter(is_incident).collect())
+    rows(evaluation, evaluation.events.iter().filter(is_incident).collect())
 }
 
 /// Returns all events in order.
-pub(super) fn all(judged: &Judged) -> Vec<EventRow> {
-    rows(judged, judged.events.iter().collect())
+pub(super) fn all(evaluation: &Evaluation) -> Vec<EventRow> {
+    rows(evaluation, evaluation.events.iter().collect())
 }
 
-fn rows(judged: &Judged, events: Vec<&Event>) -> Vec<EventRow> {
+fn rows(evaluation: &Evaluation, events: Vec<&Event>) -> Vec<EventRow> {
     let mut rows: Vec<_> = events
         .iter()
         .take(MAX_EVENTS)
         .map(|event| {
             let (text, log) = describe(&event.what);
-            EventRow { at: since_start(judged, event).to_string(), text, log }
+            EventRow { at: since_start(evaluation, event).to_string(), text, log }
         })
         .collect();
     if events.len() > MAX_EVENTS {
@@ -47,9 +47,9 @@ fn rows(judged: &Judged, events: Vec<&Event>) -> Vec<EventRow> {
 
 /// Returns the time from the start of the run to `event`. The offset of a resumed part comes from the wall clock,
 /// because a reboot resets the monotonic clock.
-fn since_start(judged: &Judged, event: &Event) -> Nanos {
-    let record = &judged.record;
-    let earlier = judged.events.iter().take_while(|other| !std::ptr::eq(*other, event));
+fn since_start(evaluation: &Evaluation, event: &Event) -> Nanos {
+    let record = &evaluation.record;
+    let earlier = evaluation.events.iter().take_while(|other| !std::ptr::eq(*other, event));
     let part = earlier.chain([event]).filter_map(|event| match event.what {
         EventKind::Resumed { part } => Some(part),
         _ => None,

@@ -1,9 +1,9 @@
 //! The limitations of the method, which each report lists so that its numbers are not overinterpreted.
 
-use kab_verdict::Judged;
+use kab_verdict::Evaluation;
 
 /// Returns the general limitations, followed by those of this run's setup.
-pub(super) fn limitations(judged: &Judged) -> Vec<String> {
+pub(super) fn limitations(evaluation: &Evaluation) -> Vec<String> {
     let mut limitations = vec![
         "Every percentile and its interval are of this run alone. Caches, placement or neighbours may give another run other numbers.".to_owned(),
         "A percentile needs at least one expected sample beyond it; “n < 1,000” means that there were too few.".to_owned(),
@@ -11,13 +11,13 @@ pub(super) fn limitations(judged: &Judged) -> Vec<String> {
         "Delivery latencies compare clock readings of processes on one machine (CLOCK_MONOTONIC): no network between machines is in them.".to_owned(),
         "“API server and etcd” is the gateway's request without the webhook: the two are not separated, and the loopback connections are in it.".to_owned(),
     ];
-    if !judged.side_by_side.is_empty() {
+    if !evaluation.side_by_side.is_empty() {
         limitations.push("The systems ran one after the other, each once: other work of the machine may be the cause of a difference. CPU time and bytes written have no interval.".to_owned());
     }
-    if judged.cells.iter().any(|cell| cell.watch.is_some()) {
+    if evaluation.cells.iter().any(|cell| cell.watch.is_some()) {
         limitations.push("A watcher should receive each change in the operation log, and each that any other watcher received. What is pending at the end may have been lost, or on its way. A silent watcher received neither events nor bookmarks.".to_owned());
     }
-    let conditions = &judged.record.conditions;
+    let conditions = &evaluation.record.conditions;
     if conditions.provider == "local" {
         limitations.push("The load generator, the system under test and the control plane share the CPU cores of one machine; each slows the others.".to_owned());
     }

@@ -24,7 +24,7 @@ mod widgets;
 use kab_evidence::clock::Mono;
 use kab_evidence::record::{CellRecord, Verdict};
 use kab_verdict::tone::Tone;
-use kab_verdict::{CellMeasurements, Judged};
+use kab_verdict::{CellMeasurements, Evaluation};
 
 pub use claims::{Card, Detail, Grid, GridRow, Outcome};
 pub use conditions::Program;
@@ -128,12 +128,12 @@ pub struct Page {
 
 impl Page {
     /// Builds all sections from an evaluated run.
-    pub fn of(judged: &Judged) -> Self {
-        let record = &judged.record;
+    pub fn of(evaluation: &Evaluation) -> Self {
+        let record = &evaluation.record;
         let windows =
-            |cell: &CellRecord, origin: Mono| faults::windows(&judged.events, cell, origin);
+            |cell: &CellRecord, origin: Mono| faults::windows(&evaluation.events, cell, origin);
         let mut loads = Vec::new();
-        for (cell, measured) in record.cells.iter().zip(&judged.cells) {
+        for (cell, measured) in record.cells.iter().zip(&evaluation.cells) {
             // Steps without a schedule only prepare data, and appear only in the operation log.
             for step in measured.steps.iter().filter(|step| step.verb == "load") {
                 let origin = step.timeline.as_ref().and_then(|time| time.origin);
@@ -141,9 +141,9 @@ impl Page {
                 loads.push(LoadSection::new(loads.len() + 1, cell, step, &windows));
             }
         }
-        let cells = || record.cells.iter().zip(&judged.cells);
+        let cells = || record.cells.iter().zip(&evaluation.cells);
         let (controls, claims): (Vec<_>, Vec<_>) =
-            claims::cards(judged).into_iter().partition(|card| card.control);
+            claims::cards(evaluation).into_iter().partition(|card| card.control);
         let operation_log = [
             operations::outcomes(cells()),
             operations::classes(cells()),
@@ -152,26 +152,26 @@ impl Page {
             operations::unmatched(cells()),
         ];
         let operation_log =
-            operation_log.into_iter().chain(watch::tables(&record.cells, &judged.cells));
+            operation_log.into_iter().chain(watch::tables(&record.cells, &evaluation.cells));
         let since_first = |cell: &CellRecord| {
             cell.steps.first().map(|step| windows(cell, step.started)).unwrap_or_default()
         };
-        let finding = judged.risk.as_ref();
-        let finding = finding.and_then(|risk| Finding::of(risk, &judged.thresholds));
-        let known_cases = judged.risk.iter().flat_map(|risk| &risk.evidence);
+        let finding = evaluation.risk.as_ref();
+        let finding = finding.and_then(|risk| Finding::of(risk, &evaluation.thresholds));
+        let known_cases = evaluation.risk.iter().flat_map(|risk| &risk.evidence);
         Self {
             scenario: record.scenario.name.clone(),
             question: record.scenario.question.clone(),
-            answer: answer(judged, &claims),
+            answer: answer(evaluation, &claims),
             headline_chart: finding.as_ref().and_then(headline_chart),
             finding,
-            certainty: judged.risk.as_ref().map(caveats::certainty).unwrap_or_default(),
+            certainty: evaluation.risk.as_ref().map(caveats::certainty).unwrap_or_default(),
             bias_warnings: caveats::durability_warnings(record)
                 .into_iter()
                 .chain(caveats::shared_cores_warning(record).filter(|_| caveats::is_timed(record)))
                 .collect(),
             valid_for: conditions::valid_for(record),
-            own_cluster_command: reproduce::own_cluster_command(record, judged.tests_operator),
+            own_cluster_command: reproduce::own_cluster_command(record, evaluation.tests_operator),
             known_cases: known_cases
                 .map(|source| (source.says.clone(), source.url.clone()))
                 .collect(),
@@ -183,12 +183,16 @@ impl Page {
             systems_under_test: prose(&labels::systems(
                 record.cells.iter().map(|cell| cell.system.as_str()),
             )),
-            systems: systems::systems(judged),
-            costs: crate::costs::of_run(judged),
-            curves: curves::curves(judged),
-            thresholds: thresholds::table(&judged.thresholds),
+            systems: systems::systems(evaluation),
+            costs: crate::costs::of_run(evaluation),
+            curves: curves::curves(evaluation),
+            thresholds: thresholds::table(&evaluation.thresholds),
             validity_problems: claims::validity_problems(record),
-            notes: judged.notes.iter().map(|note| with_cell_names(note, &record.cells)).collect(),
+            notes: evaluation
+                .notes
+                .iter()
+                .map(|note| with_cell_names(note, &record.cells))
+                .collect(),
             loads,
             histories: consistency::sections(cells()),
             operator: OperatorBugs::of(record),
@@ -196,8 +200,8 @@ impl Page {
             searches: search::searches(cells()),
             servers: servers::servers(cells(), since_first),
             operation_log: operation_log.filter(|table| !table.rows.is_empty()).collect(),
-            incidents: events::incidents(judged),
-            events: events::all(judged),
+            incidents: events::incidents(evaluation),
+            events: events::all(evaluation),
             conditions: conditions::conditions(record),
             fidelity: record.conditions.fidelity.clone(),
             programs: conditions::programs(record),
@@ -208,7 +212,7 @@ impl Page {
                  would give the mean with the same precision.",
                 kab_verdict::interval::METHOD
             ),
-            limitations: limitations::limitations(judged),
+            limitations: limitations::limitations(evaluation),
             rendered_by: env!("CARGO_PKG_VERSION"),
         }
     }
@@ -248,11 +252,11 @@ impl Page {
 }
 
 /// The verdicts in a sentence, or the objective of a search.
-fn answer(judged: &Judged, claims: &[Card]) -> (Prose, Tone) {
-    if let Some(limit) = judged.thresholds.first() {
+fn answer(evaluation: &Evaluation, claims: &[Card]) -> (Prose, Tone) {
+    if let Some(limit) = evaluation.thresholds.first() {
         return (prose(&format!("Objective: {}", limit.objective)), Tone::Neutral);
     }
-    let record = &judged.record;
+    let record = &evaluation.record;
     let cells = record.cells.iter().flat_map(|cell| &cell.validity.invalid_because);
     let why = record.validity.invalid_because.iter().chain(cells).next();
     let why = why.map(|why| format!(" {why}")).unwrap_or_default();

@@ -10,7 +10,7 @@ use kab_verdict::distribution::Summary;
 use kab_verdict::latencies::{Direction, LatencyComparison};
 use kab_verdict::side_by_side::{Pair, SideBySide};
 use kab_verdict::value::{bytes, grouped, significant};
-use kab_verdict::{Judged, Nanos, StepMeasurements};
+use kab_verdict::{Evaluation, Nanos, StepMeasurements};
 
 use super::Figure;
 use crate::display::numbers::{NO_DATA, byte_size, nonzero_counts, or_no_data, percentile, signed};
@@ -51,14 +51,17 @@ pub struct SystemsSection {
 type Column<'a> = (&'a CellRecord, &'a StepMeasurements);
 
 /// A section for each step that several systems have.
-pub(super) fn systems(judged: &Judged) -> Vec<SystemsSection> {
-    judged.side_by_side.iter().map(|comparison| section(judged, comparison)).collect()
+pub(super) fn systems(evaluation: &Evaluation) -> Vec<SystemsSection> {
+    evaluation.side_by_side.iter().map(|comparison| section(evaluation, comparison)).collect()
 }
 
-fn section(judged: &Judged, comparison: &SideBySide) -> SystemsSection {
+fn section(evaluation: &Evaluation, comparison: &SideBySide) -> SystemsSection {
     let found = |cell: &str| {
-        let place = judged.record.cells.iter().position(|record| record.id == cell)?;
-        Some((judged.record.cells.get(place)?, judged.cells.get(place)?.step(&comparison.step)?))
+        let place = evaluation.record.cells.iter().position(|record| record.id == cell)?;
+        Some((
+            evaluation.record.cells.get(place)?,
+            evaluation.cells.get(place)?.step(&comparison.step)?,
+        ))
     };
     let columns: Vec<Column<'_>> =
         comparison.columns.iter().filter_map(|c| found(&c.cell)).collect();

@@ -10,9 +10,9 @@ use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES};
-use kab_scenario::{Loaded, Plan, load_text};
+use kab_scenario::{Loaded, Plan, Problems, load_stored, load_text};
 use kab_verdict::results::RunResults;
-use kab_verdict::{Judged, judge_again};
+use kab_verdict::{Evaluation, StoredRun};
 use serde::{Deserialize, Serialize};
 
 use super::redact::redact_paths;
@@ -97,7 +97,8 @@ impl RunData {
 
     fn plan(&self) -> Option<&Plan> {
         let recorded = &self.report.record.scenario;
-        self.plan.get_or_init(|| plan(&self.scenario, &recorded.set, recorded.seed)).as_ref()
+        let load = || load_stored(self.scenario.clone(), &recorded.set, &recorded.sha256);
+        self.plan.get_or_init(|| plan(load(), recorded.seed)).as_ref()
     }
 
     /// Adopts the texts and claims of `current`. Returns false, and changes nothing, if its steps or settings differ
@@ -108,7 +109,9 @@ impl RunData {
         let sets: Vec<_> = current.sets.iter().chain(added).cloned().collect();
         let now = match sets == current.sets {
             true => Plan::new(current, recorded.seed).ok(),
-            false => plan(&current.text, &sets, recorded.seed),
+            false => {
+                plan(load_text("scenario.yaml", current.text.clone(), None, &sets), recorded.seed)
+            }
         };
         let Some(now) = now else { return false };
         if self.scenario != current.text || recorded.set != sets {
@@ -128,19 +131,19 @@ impl RunData {
     }
 
     /// Converts the evaluation of this run into the results of the suite entry `name`.
-    pub(super) fn results(&self, name: &str, judged: Judged) -> RunResults {
+    pub(super) fn results(&self, name: &str, evaluation: Evaluation) -> RunResults {
         RunResults {
-            claims: judged.claims,
+            claims: evaluation.claims,
             headline: self.plan().and_then(|plan| plan.scenario.spec.headline.clone()),
-            thresholds: judged.thresholds,
-            ..RunResults::with_scenario(name, None, judged.record, judged.cells)
+            thresholds: evaluation.thresholds,
+            ..RunResults::with_scenario(name, None, evaluation.record, evaluation.cells)
         }
     }
 
-    /// Evaluates the claims of the scenario with the stored measurements.
-    pub fn judged(&self) -> Judged {
+    /// Returns the input of [`kab_verdict::reevaluate`].
+    pub fn stored(&self) -> StoredRun {
         let report = self.report.clone();
-        let stored = Judged {
+        let evaluation = Evaluation {
             record: report.record.into_owned(),
             cells: report.measurements.into_owned(),
             claims: report.claims.into_owned(),
@@ -152,15 +155,12 @@ impl RunData {
             side_by_side: report.side_by_side.into_owned(),
             thresholds: report.thresholds.into_owned(),
         };
-        match self.plan() {
-            Some(plan) => judge_again(stored, plan.clone()),
-            None => stored,
-        }
+        StoredRun { evaluation, plan: self.plan().cloned() }
     }
 }
 
-fn plan(scenario: &str, sets: &[String], seed: u64) -> Option<Plan> {
-    Plan::new(&load_text("scenario.yaml", scenario.to_owned(), None, sets).ok()?, seed).ok()
+fn plan(loaded: Result<Loaded, Problems>, seed: u64) -> Option<Plan> {
+    Plan::new(&loaded.ok()?, seed).ok()
 }
 
 /// Returns true if a run may have the override `set` in addition to `suite_sets`. The command line may choose the

@@ -24,7 +24,7 @@ use std::path::Path;
 use kab_evidence::folder::FolderError;
 use kab_evidence::suite::{SuiteFolder, SuiteRecord};
 use kab_scenario::LoadedSuite;
-use kab_verdict::Judged;
+use kab_verdict::{Evaluation, StoredRun};
 
 pub use data::RunData;
 
@@ -129,8 +129,12 @@ impl Publication {
     }
 
     /// Writes all pages to `to`, replacing an earlier publication but keeping its scaling limits for comparison.
-    /// Fails if `to` contains files that kab did not publish.
-    pub fn write(mut self, to: &Path) -> Result<Matrix, PublishError> {
+    /// The pages show the result of `evaluate` for each run. Fails if `to` contains files that kab did not publish.
+    pub fn write(
+        mut self,
+        to: &Path,
+        evaluate: impl Fn(StoredRun) -> Evaluation,
+    ) -> Result<Matrix, PublishError> {
         folder::check_replaceable(to)?;
         let replaced = self.replaced_in(to);
         let mut files = folder::Files::new();
@@ -141,20 +145,22 @@ impl Publication {
             let Some(mut data) = self.runs.remove(&entry.name) else { continue };
             entry.seed = data.report.record.scenario.seed;
             data.round_charts();
-            let (mut judged, folder) = (data.judged(), to.join(&entry.name));
+            let (mut evaluation, folder) = (evaluate(data.stored()), to.join(&entry.name));
             files.extend(
-                pages(&judged)?.into_iter().map(|(name, text)| (folder.join(name), text.into())),
+                pages(&evaluation)?
+                    .into_iter()
+                    .map(|(name, text)| (folder.join(name), text.into())),
             );
             files.insert(
                 folder.join(data::FILE),
                 data.compressed().map_err(io_error("writing", &folder))?,
             );
-            let (record, thresholds) = (judged.record.clone(), judged.thresholds.clone());
+            let (record, thresholds) = (evaluation.record.clone(), evaluation.thresholds.clone());
             reports.insert(
                 entry.name.clone(),
-                Report { record, risk: judged.risk.take(), thresholds },
+                Report { record, risk: evaluation.risk.take(), thresholds },
             );
-            results.push(data.results(&entry.name, judged));
+            results.push(data.results(&entry.name, evaluation));
         }
         let mut matrix = Matrix::of(&self.record, |name| reports.remove(name), &results);
         matrix.load_earlier_limits(to, &replaced);
@@ -182,8 +188,8 @@ impl Publication {
 }
 
 /// Renders the files of one run, as name and content.
-fn pages(judged: &Judged) -> Result<Vec<(String, String)>, ReportError> {
-    let mut page = Page { in_suite: true, ..Page::of(judged) };
+fn pages(evaluation: &Evaluation) -> Result<Vec<(String, String)>, ReportError> {
+    let mut page = Page { in_suite: true, ..Page::of(evaluation) };
     let omitted = details::shorten(&mut page)?;
     let mut text = markdown::markdown(&page);
     text.extend(omitted.iter().map(|omitted| format!("\n## More details\n\n{omitted}\n")));

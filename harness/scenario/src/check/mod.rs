@@ -86,14 +86,25 @@ pub fn problems(root: &Node) -> Vec<Problem> {
     problems
 }
 
+fn conditions(claim: &Node) -> impl Iterator<Item = &Node> {
+    let needs = claim.items_of("needs");
+    needs.iter().chain(["confirmed", "refuted"].into_iter().filter_map(|key| claim.get(key)))
+}
+
+/// Reports only the expressions that are too large to evaluate. A stored run may be a download.
+pub fn oversized_expressions(root: &Node) -> Vec<Problem> {
+    let numbers = root.get("spec").into_iter().flat_map(risk::numbers);
+    let all = spec_items(root, "claims").iter().flat_map(conditions).chain(numbers);
+    let steps = spec_items(root, "steps").iter();
+    let objectives = steps.filter_map(|step| step.get("search")?.get("hold"));
+    all.chain(objectives).filter_map(claim::oversized).collect()
+}
+
 /// Checks the CEL expressions in claims, headlines and search objectives.
 pub fn claims(root: &Node) -> Vec<Problem> {
     let (steps, claims) = (spec_items(root, "steps"), spec_items(root, "claims"));
     let facts = facts(steps);
-    let expressions = claims.iter().take(MAX_ITEMS).flat_map(|claim| {
-        let needs = claim.items_of("needs");
-        needs.iter().chain(["confirmed", "refuted"].into_iter().filter_map(|key| claim.get(key)))
-    });
+    let expressions = claims.iter().take(MAX_ITEMS).flat_map(conditions);
     let scope = Scope::Claim(&facts);
     let mut problems = claim::problems(&expressions.collect::<Vec<_>>(), scope, ResultType::Bool);
     let numbers = root.get("spec").into_iter().flat_map(risk::numbers);

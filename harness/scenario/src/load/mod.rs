@@ -101,6 +101,40 @@ pub fn load_text(
     path: Option<PathBuf>,
     sets: &[String],
 ) -> Result<Loaded, Problems> {
+    load_with(name, text, path, sets, Checks::All)
+}
+
+/// Loads the scenario of a stored run. If `text` still has the `recorded` SHA-256, the kab that ran it
+/// has accepted it, and today's checks do not apply: a stricter one must not cost the run its verdicts.
+///
+/// # Errors
+/// If `text` cannot be read as a scenario, or has changed and is invalid.
+pub fn load_stored(text: String, sets: &[String], recorded: &str) -> Result<Loaded, Problems> {
+    let has_run = sha256(&text) == recorded;
+    load_with(
+        "scenario.yaml",
+        text,
+        None,
+        sets,
+        if has_run { Checks::Readable } else { Checks::All },
+    )
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Checks {
+    All,
+    /// Only those without which kab would misread the file, or crash.
+    Readable,
+}
+
+fn load_with(
+    name: &str,
+    text: String,
+    path: Option<PathBuf>,
+    sets: &[String],
+    checks: Checks,
+) -> Result<Loaded, Problems> {
+    let is_strict = checks == Checks::All;
     // A byte order mark must not count as a column.
     let source = Source::new(name, text.trim_start_matches('\u{feff}'));
     let (root, mut problems) = yaml::parse(&source);
@@ -118,45 +152,57 @@ pub fn load_text(
     let mut text = text;
     let file_problems = files::embed(&mut root, &mut text, path.as_deref(), sets).into_iter();
     let (unread, mut warnings): (Vec<_>, Vec<_>) = file_problems.partition(Problem::is_error);
-    if !unread.is_empty() {
+    if is_strict && !unread.is_empty() {
         // The checks below need the content of these files.
         problems.extend(unread);
         return Err(into_problems(problems, &source));
     }
     // `--set` looks for the current names; its values may have old ones, too.
     renamed::normalize(&mut root);
-    problems.extend(optional::problems(&root));
+    // `problems` keep kab from reading the file; `rejected` are its reasons not to run it.
+    let mut rejected = optional::problems(&root);
     let current_sets = moved::translate(&root, sets);
     problems.extend(parameters::apply(&mut root, &current_sets));
-    problems.extend(files::names_from_set(&root));
+    rejected.extend(files::names_from_set(&root));
     normalize(&mut root);
-    problems.extend(schema::problems(&root, schema::Document::Scenario));
+    if is_strict {
+        rejected.extend(schema::problems(&root, schema::Document::Scenario));
+    }
     warnings.extend(optional::leave_out(&mut root));
-    problems.extend(check::problems(&root));
-    problems.extend(check::claims(&root));
-    let is_valid = problems.is_empty();
+    if is_strict {
+        rejected.extend(check::problems(&root));
+        rejected.extend(check::claims(&root));
+    } else {
+        problems.extend(check::oversized_expressions(&root));
+    }
+    let is_valid = problems.is_empty() && (rejected.is_empty() || !is_strict);
     let (mut axes, axis_problems) = axis::axes(&root);
-    problems.extend(axis_problems);
+    rejected.extend(axis_problems);
     if is_valid {
         let found = check_axis_values(&root, &mut axes).into_iter();
         let (errors, left_out): (Vec<_>, Vec<_>) = found.partition(Problem::is_error);
-        problems.extend(errors);
+        rejected.extend(errors);
         warnings.extend(left_out);
     }
+    problems.extend(rejected.into_iter().filter(|_| is_strict));
     Problems::check(problems)?;
     let scenario: Scenario = serde_json::from_value(root.to_json()).map_err(|why| {
         // A fallback: schema validation should have caught this.
         root.problem(format!("this is not a scenario: {why}"))
     })?;
     let (remedies, mut remaining) = remedy::runnable(&root, &scenario.spec);
-    remaining.extend(check::template::problems(&root, &scenario.spec));
-    remaining.extend(check::crd_references::problems(&root, &scenario.spec));
-    remaining.extend(check::requests::warnings(&root));
+    if is_strict {
+        remaining.extend(check::template::problems(&root, &scenario.spec));
+        remaining.extend(check::crd_references::problems(&root, &scenario.spec));
+        remaining.extend(check::requests::warnings(&root));
+    } else {
+        remaining.clear();
+    }
     let (errors, remaining): (Vec<_>, Vec<_>) = remaining.into_iter().partition(Problem::is_error);
     Problems::check(errors)?;
     warnings.extend(remaining);
     warnings.extend(misnamed(&root, path.as_deref()));
-    let sha256 = hex(&Sha256::digest(text.as_bytes()));
+    let sha256 = sha256(&text);
     Ok(Loaded { scenario, text, sha256, path, sets: sets.to_vec(), warnings, root, axes, remedies })
 }
 
@@ -239,6 +285,7 @@ fn misnamed(root: &Node, path: Option<&Path>) -> Option<Problem> {
     Some(name.problem(message).warning().help(help))
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+/// Returns the SHA-256 of a scenario's text in hex, as a run records it.
+pub fn sha256(text: &str) -> String {
+    Sha256::digest(text.as_bytes()).iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -67,6 +67,8 @@ pub(crate) fn runnable(root: &Node, spec: &Spec) -> (Vec<(System, Remedy)>, Vec<
         } else if found.iter().all(Problem::is_unsupported) {
             problems.extend(found.into_iter().map(|problem| problem.leaves_out(&name)));
         } else {
+            // A stored run ignores these problems, and has the remedy's cells.
+            remedies.push((system, remedy.clone()));
             problems.extend(found.into_iter().map(|problem| problem.when(format!("with {name}"))));
         }
     }

@@ -13,7 +13,7 @@ use kab_scenario::model::{Claim, Expectation};
 use crate::claims::run_length::times_until_decided;
 use crate::claims::wording::phrase;
 use crate::measure::measurements::CellMeasurements;
-use crate::measure::query::expression::{BadExpression, Evaluation, Expression};
+use crate::measure::query::expression::{BadExpression, Expression, Truth};
 use crate::measure::query::interval_end::IntervalEnd;
 use crate::measure::query::number::Number;
 use crate::measure::query::path::Paths;
@@ -50,7 +50,11 @@ impl CompiledClaim {
 
 /// Evaluates `claim` with the measurements of `cell`. Any of `problems` makes the verdict
 /// inconclusive.
-pub fn judge_claim(claim: &Claim, cell: &CellMeasurements, problems: &[String]) -> VerdictRecord {
+pub fn evaluate_claim(
+    claim: &Claim,
+    cell: &CellMeasurements,
+    problems: &[String],
+) -> VerdictRecord {
     let paths = Paths::of(cell);
     let (verdict, reason, measurements) = match CompiledClaim::new(claim) {
         Err(error) => (Verdict::Inconclusive, sentence(&error.to_string()), BTreeMap::new()),
@@ -128,8 +132,8 @@ fn decide(
     }
     for need in &claim.needs {
         match need.evaluate(paths) {
-            Evaluation::True => {}
-            Evaluation::False => {
+            Truth::True => {}
+            Truth::False => {
                 return inconclusive(format!(
                     "A precondition is not met: {}{}",
                     explain(need, "is false", cell, paths),
@@ -147,19 +151,19 @@ fn decide(
         }
     }
     match (evaluate_strictly(&claim.confirmed, paths), evaluate_strictly(&claim.refuted, paths)) {
-        (Evaluation::True, Evaluation::False) => {
+        (Truth::True, Truth::False) => {
             (Verdict::Confirmed, explain(&claim.confirmed, "is true", cell, paths))
         }
-        (Evaluation::False, Evaluation::True) => {
+        (Truth::False, Truth::True) => {
             (Verdict::Refuted, explain(&claim.refuted, "is true", cell, paths))
         }
-        (Evaluation::True, Evaluation::True) => inconclusive(format!(
+        (Truth::True, Truth::True) => inconclusive(format!(
             "The claim contradicts itself: `{}` (confirmed) and `{}` (refuted) are both true. {}",
             claim.confirmed.text(),
             claim.refuted.text(),
             values([&claim.confirmed, &claim.refuted], paths)
         )),
-        (Evaluation::False, Evaluation::False) => {
+        (Truth::False, Truth::False) => {
             inconclusive(explain_straddling(claim, cell, paths).unwrap_or_else(|| {
                 format!(
                     "The measurements neither confirm nor refute the claim: {}",
@@ -167,9 +171,13 @@ fn decide(
                 )
             }))
         }
-        (other @ (Evaluation::NoData(_) | Evaluation::Error(_)), _) => inconclusive(
-            explain_failure("The `confirmed` condition", &claim.confirmed, other, cell, paths),
-        ),
+        (other @ (Truth::NoData(_) | Truth::Error(_)), _) => inconclusive(explain_failure(
+            "The `confirmed` condition",
+            &claim.confirmed,
+            other,
+            cell,
+            paths,
+        )),
         (_, other) => inconclusive(explain_failure(
             "The `refuted` condition",
             &claim.refuted,
@@ -216,12 +224,12 @@ fn explain_straddling(
 }
 
 /// Evaluates `expression`, but does not accept `true` unless it used a measured value.
-fn evaluate_strictly(expression: &Expression, paths: &Paths) -> Evaluation {
+fn evaluate_strictly(expression: &Expression, paths: &Paths) -> Truth {
     match expression.evaluate(paths) {
-        Evaluation::True if !expression.uses_data(paths) => {
-            Evaluation::NoData(expression.reads().iter().cloned().collect())
+        Truth::True if !expression.uses_data(paths) => {
+            Truth::NoData(expression.reads().iter().cloned().collect())
         }
-        evaluation => evaluation,
+        truth => truth,
     }
 }
 
@@ -245,15 +253,15 @@ fn values<'a>(expressions: impl IntoIterator<Item = &'a Expression>, paths: &Pat
 fn explain_failure(
     what: &str,
     expression: &Expression,
-    evaluation: Evaluation,
+    truth: Truth,
     cell: &CellMeasurements,
     paths: &Paths,
 ) -> String {
-    let problem = match evaluation {
-        Evaluation::NoData(missing) if missing.is_empty() => {
+    let problem = match truth {
+        Truth::NoData(missing) if missing.is_empty() => {
             "it uses no measurement that has data".into()
         }
-        Evaluation::NoData(missing) => {
+        Truth::NoData(missing) => {
             missing.iter().find_map(|path| cell.why_unchecked(path)).unwrap_or_else(|| {
                 missing
                     .iter()
@@ -262,8 +270,8 @@ fn explain_failure(
                     .join(", ")
             })
         }
-        Evaluation::Error(problem) => problem,
-        Evaluation::True | Evaluation::False => String::new(),
+        Truth::Error(problem) => problem,
+        Truth::True | Truth::False => String::new(),
     };
     format!("{what} `{}` cannot be evaluated: {problem}.", expression.text())
 }

@@ -4,7 +4,7 @@
 use kab_stats::bound::times_until_bounded;
 use kab_stats::estimate::times_until_interval;
 
-use crate::measure::query::expression::{Evaluation, Expression};
+use crate::measure::query::expression::{Expression, Truth};
 use crate::measure::query::interval_end::{IntervalEnd, IntervalKind};
 use crate::measure::query::path::Paths;
 use crate::values::interval::BOUNDED;
@@ -43,7 +43,7 @@ pub(crate) fn times_until_decided(
 ) -> Option<String> {
     let decides = |times: &f64| {
         let paths = paths.as_if_longer(*times);
-        [confirmed, refuted].iter().any(|one| one.evaluate(&paths) == Evaluation::True)
+        [confirmed, refuted].iter().any(|one| one.evaluate(&paths) == Truth::True)
     };
     FACTORS.into_iter().find(decides).map(format_factor)
 }

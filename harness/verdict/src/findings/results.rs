@@ -3,7 +3,7 @@
 
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::{RunRecord, VerdictRecord};
-use kab_scenario::load_text;
+use kab_scenario::load_stored;
 use kab_scenario::model::{Claim, Headline};
 
 use crate::findings::threshold::{Threshold, thresholds};
@@ -57,7 +57,7 @@ impl RunResults {
         record: RunRecord,
         cells: Vec<CellMeasurements>,
     ) -> Self {
-        let load = |text| load_text("scenario.yaml", text, None, &record.scenario.set).ok();
+        let load = |text| load_stored(text, &record.scenario.set, &record.scenario.sha256).ok();
         let known = text.and_then(load).map_or_else(Default::default, |loaded| {
             let mut spec = loaded.scenario.spec;
             apply_problem_defaults(&mut spec);

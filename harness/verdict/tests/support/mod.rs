@@ -22,7 +22,7 @@ use kab_evidence::series::Sample;
 use kab_evidence::span::{Change, Span};
 use kab_evidence::store::StoredEntity;
 use kab_scenario::model::{Claim, Expectation, System};
-use kab_verdict::{CellMeasurements, Judged, StepMeasurements, judge_claims};
+use kab_verdict::{CellMeasurements, Evaluation, StepMeasurements, evaluate_claims};
 use serde::Serialize;
 
 pub const NONCE: u64 = 0x5eed;
@@ -165,8 +165,8 @@ impl Synthetic {
         run
     }
 
-    /// Adds [`SCENARIO`] as the run's scenario file, which `judge` needs.
-    pub fn judgeable(&mut self) {
+    /// Adds [`SCENARIO`] as the run's scenario file, which `evaluate` needs.
+    pub fn add_scenario(&mut self) {
         self.scenario = SCENARIO.into();
         self.record.scenario.set.clear();
         let loaded = kab_scenario::load_text("x", SCENARIO.into(), None, &[]).unwrap();
@@ -427,12 +427,12 @@ pub fn written(run: &Synthetic) -> StepMeasurements {
 }
 
 /// Saves `run`, and evaluates `claims` on it.
-pub fn judged(run: &Synthetic, claims: &[Claim]) -> Judged {
+pub fn evaluated(run: &Synthetic, claims: &[Claim]) -> Evaluation {
     let dir = tempfile::tempdir().unwrap();
-    judge_claims(&run.save(dir.path()), claims).unwrap()
+    evaluate_claims(&run.save(dir.path()), claims).unwrap()
 }
 
 /// Evaluates one claim with these conditions on `run`.
 pub fn verdict(run: &Synthetic, confirmed: &str, refuted: &str) -> VerdictRecord {
-    judged(run, &[claim(confirmed, refuted)]).record.verdicts.remove(0)
+    evaluated(run, &[claim(confirmed, refuted)]).record.verdicts.remove(0)
 }

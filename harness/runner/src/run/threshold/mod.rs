@@ -11,7 +11,7 @@ use kab_scenario::axis::AxisSearch;
 use kab_scenario::{Plan, plan};
 use kab_verdict::CellMeasurements;
 use kab_verdict::axes::plain;
-use kab_verdict::claim::judge_claim;
+use kab_verdict::claim::evaluate_claim;
 use kab_verdict::number::share_of_limit;
 
 use self::narrowing::Narrowing;
@@ -93,6 +93,6 @@ fn outcome(
     let (Some(claim), None) = (claim, &record.limit) else { return Ok((Verdict::Refuted, None)) };
     let folder = cx.recorder.folder().cell(&record.id);
     let measured = CellMeasurements::read(&folder, record).map_err(RecorderError::from)?;
-    let verdict = judge_claim(claim, &measured, &[]).verdict;
+    let verdict = evaluate_claim(claim, &measured, &[]).verdict;
     Ok((verdict, share_of_limit(claim, &measured)))
 }

@@ -77,6 +77,20 @@ pub fn problems(expressions: &[&Node], scope: Scope<'_>, result_type: ResultType
     })
 }
 
+/// Reports an expression that could exhaust the stack of CEL's parser.
+pub(super) fn oversized(node: &Node) -> Option<Problem> {
+    let text = node.text()?;
+    if text.len() > MAX_LENGTH {
+        let message =
+            format!("this expression has {} bytes; the maximum is {MAX_LENGTH}", text.len());
+        return Some(node.problem(message));
+    }
+    (complexity(text) > MAX_COMPLEXITY).then(|| {
+        node.problem("too many brackets and operators in one expression")
+            .help("split the expression into several `needs`")
+    })
+}
+
 /// Estimates the parser's recursion depth, in operators.
 fn complexity(text: &str) -> usize {
     let weight = |c: char| match c {
@@ -90,16 +104,8 @@ fn complexity(text: &str) -> usize {
 /// Checks the expression in `node`.
 fn expression(node: &Node, scope: Scope<'_>, result_type: ResultType) -> Vec<Problem> {
     let Some(text) = node.text() else { return Vec::new() };
-    if text.len() > MAX_LENGTH {
-        let message =
-            format!("this expression has {} bytes; the maximum is {MAX_LENGTH}", text.len());
-        return vec![node.problem(message)];
-    }
-    if complexity(text) > MAX_COMPLEXITY {
-        return vec![
-            node.problem("too many brackets and operators in one expression")
-                .help("split the expression into several `needs`"),
-        ];
+    if let Some(problem) = oversized(node) {
+        return vec![problem];
     }
     let expression = ExpressionChecker { node, text, scope };
     let program = match Program::compile(text) {

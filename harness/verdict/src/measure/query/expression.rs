@@ -2,7 +2,7 @@
 //!
 //! An absent measurement has no value in CEL, so reading it is an error, unless another operand
 //! decides the result: `lost == 0 && lag.p99 < x` is false after a loss, even without a latency.
-//! All other expressions that depend on an absent measurement evaluate to [`Evaluation::NoData`].
+//! All other expressions that depend on an absent measurement evaluate to [`Truth::NoData`].
 
 use std::collections::BTreeSet;
 
@@ -30,7 +30,7 @@ pub struct BadExpression {
 
 /// The result of evaluating an [`Expression`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Evaluation {
+pub enum Truth {
     True,
     False,
     /// It depends on these measurements, which are absent.
@@ -94,25 +94,25 @@ impl Expression {
     }
 
     /// Evaluates the expression with the measurements in `paths`.
-    pub fn evaluate(&self, paths: &Paths) -> Evaluation {
+    pub fn evaluate(&self, paths: &Paths) -> Truth {
         match self.program.execute(&self.context(paths)) {
-            Ok(Value::Bool(true)) => Evaluation::True,
-            Ok(Value::Bool(false)) => Evaluation::False,
-            Ok(other) => Evaluation::Error(format!("it is neither true nor false, but {other:?}")),
+            Ok(Value::Bool(true)) => Truth::True,
+            Ok(Value::Bool(false)) => Truth::False,
+            Ok(other) => Truth::Error(format!("it is neither true nor false, but {other:?}")),
             Err(error) => self.diagnose(paths, error.to_string()),
         }
     }
 
     /// Finds the cause of a CEL error: an unknown name, an absent measurement, or else `problem`
     /// itself.
-    fn diagnose(&self, paths: &Paths, problem: String) -> Evaluation {
+    fn diagnose(&self, paths: &Paths, problem: String) -> Truth {
         let named = |path: &&String| paths.is_measurement(path) || paths.is_group(path);
         if let Some(unknown) = self.reads.iter().find(|path| !named(path)) {
-            return Evaluation::Error(format!("there is no measurement `{unknown}`"));
+            return Truth::Error(format!("there is no measurement `{unknown}`"));
         }
         let absent = |path: &&String| paths.is_measurement(path) && paths.get(path).is_none();
         let missing: Vec<_> = self.reads.iter().filter(absent).cloned().collect();
-        if missing.is_empty() { Evaluation::Error(problem) } else { Evaluation::NoData(missing) }
+        if missing.is_empty() { Truth::Error(problem) } else { Truth::NoData(missing) }
     }
 }
 

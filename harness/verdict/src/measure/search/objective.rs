@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use crate::measure::measurements::StepMeasurements;
-use crate::measure::query::expression::{BadExpression, Evaluation, Expression};
+use crate::measure::query::expression::{BadExpression, Expression, Truth};
 use crate::measure::query::path::Paths;
 use crate::values::value::{Nanos, Value, grouped, percent};
 
@@ -77,17 +77,15 @@ impl Objective {
         }
         let paths = Paths::unprefixed(probe);
         match self.condition.evaluate(&paths) {
-            Evaluation::True if self.condition.uses_data(&paths) => ProbeOutcome::Passed,
-            Evaluation::True => {
+            Truth::True if self.condition.uses_data(&paths) => ProbeOutcome::Passed,
+            Truth::True => {
                 ProbeOutcome::Invalid("the objective uses no measurement that has data".into())
             }
-            Evaluation::False => {
-                ProbeOutcome::Failed(self.values(&paths) + &failures_by_class(probe))
-            }
-            Evaluation::NoData(missing) => {
+            Truth::False => ProbeOutcome::Failed(self.values(&paths) + &failures_by_class(probe)),
+            Truth::NoData(missing) => {
                 ProbeOutcome::Invalid(format!("no data for {}", missing.join(", ")))
             }
-            Evaluation::Error(problem) => ProbeOutcome::Invalid(problem),
+            Truth::Error(problem) => ProbeOutcome::Invalid(problem),
         }
     }
 

@@ -9,10 +9,10 @@ use kab_evidence::jsonl;
 use kab_evidence::record::{CellRecord, RunRecord, RunState, Validity, Verdict, VerdictRecord};
 use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES, REMEDY};
 use kab_scenario::model::{Claim, Curve, Scenario, Spec, remedy_of};
-use kab_scenario::{Plan, load_text};
+use kab_scenario::{Plan, load_stored};
 
 use crate::claims::caveats::caveats;
-use crate::claims::claim::{judge_claim, lacks_watchers, verdict_of, with_number};
+use crate::claims::claim::{evaluate_claim, lacks_watchers, verdict_of, with_number};
 use crate::claims::control;
 use crate::claims::resumed;
 use crate::claims::unfinished::{self, finished};
@@ -26,7 +26,7 @@ use crate::values::axes::plain;
 
 /// An evaluated run: the input of all reports.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Judged {
+pub struct Evaluation {
     /// The run record, with verdicts and validity problems filled in.
     pub record: RunRecord,
     /// Measurements of each cell, in the order of `record.cells`.
@@ -49,11 +49,12 @@ pub struct Judged {
     pub thresholds: Vec<Threshold>,
 }
 
-/// A run could not be evaluated.
-#[derive(Debug, thiserror::Error)]
-pub enum JudgeError {
-    #[error(transparent)]
-    Folder(#[from] FolderError),
+/// The evaluation that an earlier kab stored, without its evidence.
+#[derive(Debug, Clone)]
+pub struct StoredRun {
+    pub evaluation: Evaluation,
+    /// `None` if its scenario cannot be read.
+    pub plan: Option<Plan>,
 }
 
 /// Evaluates the run in `folder` with the claims of its own scenario. Does not change the folder.
@@ -63,12 +64,12 @@ pub enum JudgeError {
 ///
 /// # Errors
 /// If the run record cannot be read.
-pub fn judge(folder: &RunFolder) -> Result<Judged, JudgeError> {
+pub fn evaluate(folder: &RunFolder) -> Result<Evaluation, FolderError> {
     let record = folder.read_record()?;
     let loaded = std::fs::read_to_string(folder.scenario_path())
         .map_err(|error| error.to_string())
         .and_then(|text| {
-            load_text("scenario.yaml", text, None, &record.scenario.set)
+            load_stored(text, &record.scenario.set, &record.scenario.sha256)
                 .map_err(|problems| problems.to_string())
         });
     match loaded {
@@ -79,37 +80,49 @@ pub fn judge(folder: &RunFolder) -> Result<Judged, JudgeError> {
             let stopped = same && record.state != RunState::Complete;
             let plan = stopped.then(|| Plan::new(&loaded, record.scenario.seed).ok()).flatten();
             let scenario_problem = (!same).then(|| changed.to_owned());
-            let judged =
-                judge_with(folder, &loaded.scenario.spec.claims, scenario_problem, plan.as_ref())?;
-            Ok(interpret(judged, loaded.scenario))
+            let evaluation = evaluate_with(
+                folder,
+                &loaded.scenario.spec.claims,
+                scenario_problem,
+                plan.as_ref(),
+            )?;
+            Ok(interpret(evaluation, loaded.scenario))
         }
         Err(why) => {
             let problem = format!(
                 "kab cannot evaluate the claims, because it cannot read scenario.yaml: {why}"
             );
-            judge_with(folder, &[], Some(problem), None)
+            evaluate_with(folder, &[], Some(problem), None)
         }
     }
 }
 
-/// Evaluates the measurements of `stored` again, by the scenario of `plan`. It needs no evidence.
-pub fn judge_again(mut stored: Judged, plan: Plan) -> Judged {
+/// Evaluates the stored measurements again, by the claims of the plan. Without a plan, the run keeps
+/// its stored verdicts.
+pub fn reevaluate(StoredRun { evaluation: mut stored, plan }: StoredRun) -> Evaluation {
+    let Some(plan) = plan else { return stored };
     let finished = finished(&stored.record, Some(&plan));
     decide(&mut stored.record, &plan.scenario.spec.claims, &stored.cells, &finished);
     interpret(stored, plan.scenario)
 }
 
 /// Adds what the verdicts mean for the risk, the remedies and the limits of `scenario`.
-fn interpret(mut judged: Judged, Scenario { metadata, mut spec, .. }: Scenario) -> Judged {
+fn interpret(
+    mut evaluation: Evaluation,
+    Scenario { metadata, mut spec, .. }: Scenario,
+) -> Evaluation {
     tone::apply_problem_defaults(&mut spec);
-    expect_remedies(&mut judged.record, &spec);
-    Judged {
-        risk: Some(Risk { title: metadata.title, ..risk(&spec, &judged.record, &judged.cells) }),
+    expect_remedies(&mut evaluation.record, &spec);
+    Evaluation {
+        risk: Some(Risk {
+            title: metadata.title,
+            ..risk(&spec, &evaluation.record, &evaluation.cells)
+        }),
         tests_operator: spec.operator.is_some(),
-        thresholds: thresholds(&spec, &judged.record, &judged.cells),
+        thresholds: thresholds(&spec, &evaluation.record, &evaluation.cells),
         curves: spec.curves,
         claims: spec.claims,
-        ..judged
+        ..evaluation
     }
 }
 
@@ -129,22 +142,22 @@ fn expect_remedies(record: &mut RunRecord, spec: &Spec) {
     }
 }
 
-/// Like [`judge`], but with the given `claims`. Unreadable evidence makes its cell invalid.
+/// Like [`evaluate`], but with the given `claims`. Unreadable evidence makes its cell invalid.
 ///
 /// If the run stopped early, its last cell is inconclusive.
 ///
 /// # Errors
 /// If the run record cannot be read.
-pub fn judge_claims(folder: &RunFolder, claims: &[Claim]) -> Result<Judged, JudgeError> {
-    judge_with(folder, claims, None, None)
+pub fn evaluate_claims(folder: &RunFolder, claims: &[Claim]) -> Result<Evaluation, FolderError> {
+    evaluate_with(folder, claims, None, None)
 }
 
-fn judge_with(
+fn evaluate_with(
     folder: &RunFolder,
     claims: &[Claim],
     scenario_problem: Option<String>,
     plan: Option<&Plan>,
-) -> Result<Judged, JudgeError> {
+) -> Result<Evaluation, FolderError> {
     let mut record = folder.read_record()?;
     // Discard stored problems: an earlier evaluation may have seen a half-copied folder.
     record.validity = Validity::default();
@@ -195,7 +208,7 @@ fn judge_with(
     let side_by_side = side_by_side(folder, &record, &cells);
     let (claims, curves) = (claims.to_vec(), Vec::new());
     let (risk, tests_operator, thresholds) = (None, false, Vec::new());
-    Ok(Judged {
+    Ok(Evaluation {
         record,
         cells,
         claims,
@@ -219,7 +232,7 @@ fn decide(record: &mut RunRecord, claims: &[Claim], cells: &[CellMeasurements], 
         .filter(|(claim, (_, cell))| cell.limit.iter().all(|limit| limit.claim == claim.id))
         .map(|(claim, (measured, cell))| {
             let problems = [&record.validity, &cell.validity].map(|v| v.invalid_because.as_slice());
-            let verdict = judge_claim(claim, measured, &problems.concat());
+            let verdict = evaluate_claim(claim, measured, &problems.concat());
             match &cell.limit {
                 Some(limit) => refuted_by_failure(verdict, &limit.reason),
                 None => with_number(verdict, claim, &cell.axes, measured),
@@ -267,24 +280,34 @@ fn measure(folder: &RunFolder, cell: &CellRecord) -> (CellMeasurements, Option<S
     }
 }
 
-/// Returns the exit code of an evaluated run.
-///
-/// 1 means that a verdict differs from the expected one; this takes precedence. 3 means that a
-/// verdict is inconclusive, the run or a cell is invalid, the run stopped early, or there are no
-/// verdicts. Otherwise it is 0.
-pub fn exit_code(record: &RunRecord) -> u8 {
-    let is_decided = |verdict: Verdict| verdict != Verdict::Inconclusive;
-    let differs = |v: &VerdictRecord| is_decided(v.verdict) && !v.as_expected();
-    let valid = record.validity.is_valid() && record.cells.iter().all(|c| c.validity.is_valid());
-    let complete = valid && record.state == RunState::Complete;
-    if record.verdicts.iter().any(differs) {
-        1
-    } else if !complete
-        || record.verdicts.is_empty()
-        || !record.verdicts.iter().all(|v| is_decided(v.verdict))
-    {
-        3
-    } else {
-        0
+/// What the verdicts of a run mean for a script. The command line turns it into an exit code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RunOutcome {
+    AsExpected,
+    /// A verdict differs from the expected one. This takes precedence.
+    Unexpected,
+    /// A verdict is inconclusive, the run or a cell is invalid, the run stopped early, or there are no
+    /// verdicts.
+    Inconclusive,
+}
+
+impl RunOutcome {
+    /// Sums up the verdicts in an evaluated `record`.
+    pub fn of(record: &RunRecord) -> Self {
+        let is_decided = |verdict: Verdict| verdict != Verdict::Inconclusive;
+        let differs = |v: &VerdictRecord| is_decided(v.verdict) && !v.as_expected();
+        let valid =
+            record.validity.is_valid() && record.cells.iter().all(|c| c.validity.is_valid());
+        let complete = valid && record.state == RunState::Complete;
+        if record.verdicts.iter().any(differs) {
+            Self::Unexpected
+        } else if !complete
+            || record.verdicts.is_empty()
+            || !record.verdicts.iter().all(|v| is_decided(v.verdict))
+        {
+            Self::Inconclusive
+        } else {
+            Self::AsExpected
+        }
     }
 }

@@ -17,7 +17,7 @@ fn run(sandbox: &Sandbox, sets: &[&str]) -> (CellMeasurements, Vec<OpRecord>) {
     let folder = RunFolder::open(&sandbox.out()).unwrap();
     let ops = folder.cell(&sandbox.record().cells[0].id).ops_path();
     let ops = jsonl::read(&ops).unwrap().values;
-    (kab_verdict::judge(&folder).unwrap().cells.remove(0), ops)
+    (kab_verdict::evaluate(&folder).unwrap().cells.remove(0), ops)
 }
 
 /// Asserts that kab decoded the UID and resourceVersion from each successful response. Lists and deletes are exempt,

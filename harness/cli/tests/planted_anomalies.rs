@@ -268,8 +268,8 @@ fn each_planted_anomaly_is_found_and_named() {
     println!("{}{}", ended.stderr, ended.stdout);
     sandbox.completed_record(&ended);
 
-    let judged = kab_verdict::judge(&RunFolder::open(&sandbox.out()).unwrap()).unwrap();
-    let (history, planted) = (&judged.cells[0].histories[0], proxy.planted.lock().unwrap());
+    let evaluation = kab_verdict::evaluate(&RunFolder::open(&sandbox.out()).unwrap()).unwrap();
+    let (history, planted) = (&evaluation.cells[0].histories[0], proxy.planted.lock().unwrap());
     assert_eq!(planted.len(), SCHEDULE.len(), "{planted:?}");
     for (anomaly, name) in planted.iter() {
         let found = history.anomalies.iter().find(|found| found.anomaly == *anomaly);

@@ -87,7 +87,7 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
     for (suite, name) in SUITES {
         let mut publication = Publication::read(&folder(name)).unwrap().unwrap();
         publication.revise(&load_suite(suite, &[], &[]).unwrap()).unwrap();
-        let matrix = publication.write(&again.path().join(name)).unwrap();
+        let matrix = publication.write(&again.path().join(name), kab_verdict::reevaluate).unwrap();
         let runs = matrix.rows().map(|row| format!("{}/report.md", row.name));
         for page in runs.chain(["README.md".to_owned(), "index.html".to_owned()]) {
             assert!(

@@ -47,8 +47,8 @@ fn assert_measured(sandbox: &Sandbox, ended: &KabOutput, as_root: bool) {
     assert_eq!(conditions.settings["postgres fsync"], "on");
     assert_eq!(conditions.settings["nats-server jetstream.config.sync_always"], "true");
 
-    let judged = kab_verdict::judge(&RunFolder::open(&sandbox.out()).unwrap()).unwrap();
-    let cost = judged.cells[0].step("write").unwrap().cost.clone().unwrap();
+    let evaluation = kab_verdict::evaluate(&RunFolder::open(&sandbox.out()).unwrap()).unwrap();
+    let cost = evaluation.cells[0].step("write").unwrap().cost.clone().unwrap();
     assert_eq!(cost.written.is_some(), as_root, "{cost:?}");
     for server in ["postgres", "nats-server"] {
         let share = cost.processes.iter().find(|share| share.name == server).unwrap();

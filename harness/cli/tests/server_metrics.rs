@@ -15,7 +15,7 @@ const SHORT: [&str; 3] =
 
 fn measured(sandbox: &Sandbox) -> CellMeasurements {
     let folder = RunFolder::open(&sandbox.out()).unwrap();
-    kab_verdict::judge(&folder).unwrap().cells.remove(0)
+    kab_verdict::evaluate(&folder).unwrap().cells.remove(0)
 }
 
 fn series(sandbox: &Sandbox) -> Vec<Sample> {

@@ -29,9 +29,9 @@ fn two_systems_make_one_report_with_a_column_for_each() {
     assert_eq!(record.cells[1].defects, Vec::<String>::new());
     assert_eq!(record.cells[0].settings["etcd fsync"], "on");
 
-    let judged = kab_verdict::judge(&RunFolder::open(&sandbox.out()).unwrap()).unwrap();
-    assert_eq!(judged.side_by_side[0].columns.len(), 2);
-    for cell in &judged.cells {
+    let evaluation = kab_verdict::evaluate(&RunFolder::open(&sandbox.out()).unwrap()).unwrap();
+    assert_eq!(evaluation.side_by_side[0].columns.len(), 2);
+    for cell in &evaluation.cells {
         let step = cell.step("write").unwrap();
         let (ops, cost) = (step.ops.clone().unwrap(), step.cost.clone().unwrap());
         let has = |name: &str| cost.processes.iter().any(|share| share.name.starts_with(name));

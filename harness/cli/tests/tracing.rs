@@ -22,7 +22,7 @@ fn every_write_has_the_spans_of_its_request() {
     assert!(tracing.complete && tracing.refused == 0 && tracing.spans > 0, "{tracing:?}");
 
     let folder = RunFolder::open(&sandbox.out()).unwrap();
-    let cell = kab_verdict::judge(&folder).unwrap().cells.remove(0);
+    let cell = kab_verdict::evaluate(&folder).unwrap().cells.remove(0);
     let step = cell.step("write").unwrap();
     let (ops, breakdown) = (step.ops.clone().unwrap(), step.apiserver.clone().unwrap());
     // Each acknowledged write is matched with exactly one request.
@@ -48,7 +48,7 @@ fn tracing_is_off_by_default() {
     let folder = RunFolder::open(&sandbox.out()).unwrap();
     let cell = &record.cells[0].id;
     assert!(!folder.cell(cell).spans_dir().join("apiserver.jsonl").exists());
-    let cells = kab_verdict::judge(&folder).unwrap().cells;
+    let cells = kab_verdict::evaluate(&folder).unwrap().cells;
     assert!(cells[0].step("write").unwrap().apiserver.is_none());
     let report = sandbox.read("report.md");
     assert!(!report.contains("Inside the API server, by part"));

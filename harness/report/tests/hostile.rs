@@ -37,6 +37,7 @@ fn evaluated(text: &str) -> Evaluation {
     record.cells[0].validity.invalidate(payload());
     for verdict in &mut record.verdicts {
         (verdict.claim, verdict.statement, verdict.reason) = (payload(), payload(), payload());
+        verdict.summary = Some(payload());
         verdict.measurements = [(payload(), payload())].into();
     }
     for claim in &mut evaluation.claims {

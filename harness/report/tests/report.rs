@@ -1,7 +1,8 @@
 //! Tests the HTML, Markdown and JSON reports of synthetic runs, including failed and empty runs.
 
 use kab_evidence::oplog::{OpKind, Outcome};
-use kab_evidence::record::RunState;
+use kab_evidence::record::{RunState, StepRecord};
+use kab_evidence::results::WaitResults;
 
 use crate::files::{read, read_json, render_saved, report};
 use crate::support::*;
@@ -9,7 +10,7 @@ use crate::support::*;
 /// Returns a run of five writes: one is rejected, one is never delivered, and one is delivered twice.
 fn small() -> Synthetic {
     let mut run = Synthetic::flawless(4);
-    run.write(PLAIN, Outcome::Failed, kab_verdict::reevaluate);
+    run.write(PLAIN, Outcome::Failed);
     run.schedule(5);
     run.lose(op(1));
     run.deliver(op(2), 0, Some("1002"), at(1_000_000_000));
@@ -127,6 +128,35 @@ fn validity_problems_are_shown() {
 }
 
 #[test]
+fn a_failed_run_gives_its_reason_once_and_does_not_suggest_resuming() {
+    let mut run = small();
+    run.record.state = RunState::Failed { reason: "step write: no such resource".into() };
+    run.died("webhook", 5);
+    let (_dir, rendered) = render_saved(|dir| run.save(dir));
+    let printed = rendered.verdicts + &rendered.evaluation.notes.concat();
+    for text in [printed, read(&rendered.markdown)] {
+        assert!(!text.contains("kab resume"), "{text}");
+        let (_, claims) = text.split_once("not decided").unwrap();
+        assert!(!claims.contains("no such resource"), "{text}");
+        assert!(text.contains("no such resource") && text.contains("signal 9"), "{text}");
+    }
+}
+
+#[test]
+fn only_a_step_that_waits_for_something_can_miss_it() {
+    let has_row = |until: &str| {
+        let mut run = small();
+        let results = WaitResults { missing: 0, until: until.into() };
+        let steps = &mut run.record.cells[0].steps;
+        let lull = StepRecord { name: "lull".into(), verb: "wait".into(), ..steps[0].clone() };
+        steps.push(StepRecord { results: results.into(), ..lull });
+        let (_dir, rendered) = render_saved(|dir| run.save(dir));
+        read(&rendered.markdown).contains("| lull | missing | 0 |")
+    };
+    assert!(has_row("delivered") && !has_row("elapsed"));
+}
+
+#[test]
 fn a_run_without_evidence_has_a_report_that_says_so() {
     let mut run = Synthetic::new(1);
     run.record.cells.clear();
@@ -171,4 +201,12 @@ fn a_run_is_rendered_again_from_its_folder_alone() {
     assert_eq!(report(&folder).unwrap(), first);
     assert_eq!(read(&first.html), page);
     assert_eq!(read(&folder.record_path()), record);
+}
+
+#[test]
+fn a_successful_read_is_not_called_applied() {
+    let dir = crate::files::copy_fixture("cfd0910/suite/steps");
+    let folder = kab_evidence::folder::RunFolder::open(dir.path()).unwrap();
+    let text = read(&report(&folder).unwrap().markdown);
+    assert!(text.contains("| 200 (succeeded) |") && !text.contains("200, applied"), "{text}");
 }

@@ -12,7 +12,7 @@ use kab_scenario::model::{Claim, Curve, Scenario, Spec, remedy_of};
 use kab_scenario::{Plan, load_stored};
 
 use crate::claims::caveats::caveats;
-use crate::claims::claim::{evaluate_claim, lacks_watchers, verdict_of, with_number};
+use crate::claims::claim::{evaluate_at, lacks_watchers, verdict_of};
 use crate::claims::control;
 use crate::claims::resumed;
 use crate::claims::unfinished::{self, finished};
@@ -232,10 +232,10 @@ fn decide(record: &mut RunRecord, claims: &[Claim], cells: &[CellMeasurements], 
         .filter(|(claim, (_, cell))| cell.limit.iter().all(|limit| limit.claim == claim.id))
         .map(|(claim, (measured, cell))| {
             let problems = [&record.validity, &cell.validity].map(|v| v.invalid_because.as_slice());
-            let verdict = evaluate_claim(claim, measured, &problems.concat());
+            let verdict = evaluate_at(claim, &cell.axes, measured, &problems.concat());
             match &cell.limit {
                 Some(limit) => refuted_by_failure(verdict, &limit.reason),
-                None => with_number(verdict, claim, &cell.axes, measured),
+                None => verdict,
             }
         })
         .collect();
@@ -245,7 +245,7 @@ fn decide(record: &mut RunRecord, claims: &[Claim], cells: &[CellMeasurements], 
 /// Refutes the claim at an axis value where the steps failed, although they work with a lower one.
 fn refuted_by_failure(verdict: VerdictRecord, reason: &str) -> VerdictRecord {
     let reason = format!("The steps failed: {}.", reason.trim_end_matches('.'));
-    VerdictRecord { verdict: Verdict::Refuted, reason, ..verdict }
+    VerdictRecord { verdict: Verdict::Refuted, reason, summary: None, ..verdict }
 }
 
 /// Applies control checks within each group of comparable cells. Another version, database or

@@ -35,11 +35,16 @@ fn evaluated(runs: &[Synthetic]) -> Evaluation {
 
 #[test]
 fn finished_cells_keep_their_verdicts_however_the_run_stopped() {
+    const RESUME: &str = "2 of 3 cells are complete and evaluated; `kab resume` runs the rest.";
     let failed = RunState::Failed { reason: "etcd died".into() };
-    for (state, message) in [
-        (RunState::Interrupted, "The run was interrupted."),
-        (RunState::Running, "The run is incomplete"),
-        (failed, "The run failed: etcd died."),
+    for (state, message, note) in [
+        (RunState::Interrupted, "The run was interrupted.", RESUME),
+        (RunState::Running, "The run is incomplete", RESUME),
+        (
+            failed,
+            "The run failed: etcd died.",
+            "The run failed. 2 of 3 cells are complete and evaluated.",
+        ),
     ] {
         let Evaluation { record, notes, .. } = evaluated(&three_cells(state));
         let verdicts: Vec<_> = record.verdicts.iter().map(|verdict| verdict.verdict).collect();
@@ -47,8 +52,9 @@ fn finished_cells_keep_their_verdicts_however_the_run_stopped() {
         assert_eq!(verdicts, [yes, yes, undecided, yes, yes, undecided], "{:#?}", record.verdicts);
         assert!(record.verdicts[2].reason.contains(message), "{}", record.verdicts[2].reason);
         assert!(record.validity.is_valid() && record.cells[0].validity.is_valid());
-        assert!(notes[0].starts_with(message), "{notes:?}");
-        assert!(notes[0].contains("2 of 3 cells") && notes[0].contains("kab resume"), "{notes:?}");
+        assert!(record.cells[2].validity.invalid_because[0].starts_with(message));
+        assert!(notes[0].starts_with(message.split(':').next().unwrap()), "{notes:?}");
+        assert!(notes[0].ends_with(note), "{notes:?}");
         // The run as a whole is still incomplete.
         assert_eq!(RunOutcome::of(&record), RunOutcome::Inconclusive);
     }

@@ -88,6 +88,45 @@ fn an_unmet_precondition_is_inconclusive() {
 }
 
 #[test]
+fn a_short_reason_leads_with_its_sentence_or_its_cause() {
+    let run = Synthetic::flawless(50);
+    let short = |needs: &[&str], confirmed: &str| {
+        let needs = needs.iter().map(|need| (*need).to_owned()).collect();
+        let claims = [Claim { needs, ..claim(confirmed, "write.ops.ok == 0") }];
+        evaluated(&run, &claims).record.verdicts[0].short_reason().to_owned()
+    };
+    let stored = "write.stored.missing == 0";
+    let none_missing = "None of 50 acknowledged writes was missing from the store.";
+    assert_eq!(short(&[], stored), none_missing);
+    // A value that no sentence states keeps its name.
+    assert_eq!(
+        short(&[], "write.stored.missing == 0 && write.ops.sent > 0"),
+        format!("{none_missing} write.ops.sent = 50.")
+    );
+    assert_eq!(
+        short(&[], "write.response.p99 < duration('1s')"),
+        "The run has too few samples for write.response.p99 (n = 50)."
+    );
+    assert_eq!(
+        short(&["write.ops.ok >= 100"], stored),
+        "A precondition is not met. 50 of 50 operations were acknowledged. The claim needs \
+         `write.ops.ok >= 100`."
+    );
+    let busy = short(&["host.backgroundCores < 0.1"], stored);
+    assert!(busy.starts_with("Other programs or virtual machines used the processors"), "{busy}");
+}
+
+#[test]
+fn a_short_reason_does_not_repeat_the_number_that_the_claim_shows() {
+    let shows = serde_json::json!({ "what": "sent requests", "value": "write.ops.sent" });
+    let shows = serde_json::from_value(shows).unwrap();
+    let claims = [Claim { shows, ..claim("write.ops.sent > 0", "write.ops.sent == 0") }];
+    let verdict = evaluated(&Synthetic::flawless(50), &claims).record.verdicts.remove(0);
+    assert_eq!(verdict.short_reason(), "Sent requests: 50.");
+    assert!(verdict.reason.ends_with("`write.ops.sent > 0` is true: write.ops.sent = 50."));
+}
+
+#[test]
 fn both_or_neither_is_inconclusive() {
     let run = Synthetic::flawless(200);
     let both = verdict(&run, "write.ops.ok > 0", "write.ops.ok > 1");

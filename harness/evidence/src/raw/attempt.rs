@@ -58,6 +58,19 @@ impl Class {
         }
     }
 
+    /// Describes a response for readers: `200 (succeeded)`, `403 (denied)`.
+    pub fn with_status(self, status: Option<u16>) -> String {
+        let words = match self {
+            // A read applies nothing.
+            Self::Applied => "succeeded",
+            Self::TooLarge => "too large",
+            Self::Indeterminate => "unknown outcome",
+            other => other.name(),
+        };
+        let status = status.map_or_else(|| "no response".to_owned(), |status| status.to_string());
+        format!("{status} ({words})")
+    }
+
     /// Classifies an HTTP status literally (RFC 9110, section 15). If a gateway returns 400 for
     /// every error, all its errors count as `Invalid`.
     pub const fn of_status(status: u16) -> Self {

@@ -21,6 +21,7 @@ pub fn verdicts(page: &Page) -> String {
         None => plain_text(&page.answer.0),
     }];
     page.finding.iter().for_each(|found| summary(found, &mut lines));
+    validity_problems(page, &mut lines);
     lines.push(String::new());
     page.claims.iter().chain(&page.controls).for_each(|card| claim(card, &mut lines));
     operator_bugs(page, &mut lines);
@@ -41,6 +42,17 @@ pub fn problems(matrix: &Matrix) -> String {
         lines.extend(row.bugs.iter().map(|bug| format!("    {}\n", sanitize(bug))));
     }
     lines.concat()
+}
+
+/// Appends each reason why measurements are not valid, unless the first line has it.
+fn validity_problems(page: &Page, lines: &mut Vec<String>) {
+    for (item, reasons) in &page.validity_problems {
+        for reason in reasons.iter().map(|reason| plain_text(reason)) {
+            if !lines[0].ends_with(&reason) {
+                lines.push(format!("  Not valid ({}): {reason}", sanitize(item)));
+            }
+        }
+    }
 }
 
 fn operator_bugs(page: &Page, lines: &mut Vec<String>) {

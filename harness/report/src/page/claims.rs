@@ -167,9 +167,10 @@ fn outcomes(all: &[CellVerdict<'_>]) -> Vec<Outcome> {
     let outcome = |group: &Vec<&CellVerdict<'_>>| {
         let systems = ordered::unique(group.iter().map(|entry| entry.verdict.system.as_str()));
         let whole: usize = systems.iter().map(|system| of_system(system)).sum();
-        let same_reason = group.iter().all(|entry| entry.verdict.reason == group[0].verdict.reason);
+        let first = group[0].verdict.short_reason();
+        let same_reason = group.iter().all(|entry| entry.verdict.short_reason() == first);
         let reasons = group.iter().take(if same_reason { 1 } else { group.len() }).map(|entry| {
-            let reason = without_rule(&entry.verdict.reason);
+            let reason = entry.verdict.short_reason().to_owned();
             prose(&if same_reason { reason } else { format!("{}: {reason}", name(entry)) })
         });
         Outcome {
@@ -187,14 +188,6 @@ fn outcomes(all: &[CellVerdict<'_>]) -> Vec<Outcome> {
         }
     };
     groups.iter().map(|(_, group)| outcome(group)).collect()
-}
-
-/// Removes a true rule from `reason`, because the details show it. A false rule stays, to show what was required.
-fn without_rule(reason: &str) -> String {
-    let parts = reason.split_once("` is true: ");
-    let short =
-        parts.and_then(|(head, values)| Some(format!("{}{values}", head.rsplit_once('`')?.0)));
-    short.unwrap_or_else(|| reason.to_owned())
 }
 
 /// Arranges the cells as a table along the longest axis. Returns `None` for a single cell.
@@ -265,20 +258,4 @@ pub(super) fn validity_problems(record: &RunRecord) -> Vec<(String, Vec<Prose>)>
     let cells =
         record.cells.iter().map(|cell| (cell_name(cell), reasons(&cell.validity.invalid_because)));
     std::iter::once(run).chain(cells).filter(|(_, reasons)| !reasons.is_empty()).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_reason_keeps_its_values_and_what_was_needed() {
-        let unmet = "A precondition is not met: 3 were sent. `a.sent > 9` is false: a.sent = 3.";
-        assert_eq!(without_rule(unmet), unmet);
-        assert_eq!(
-            without_rule("None was lost. `a == 0` is true: a = 0."),
-            "None was lost. a = 0."
-        );
-        assert_eq!(without_rule("`a == 0` is true: a = 0."), "a = 0.");
-    }
 }

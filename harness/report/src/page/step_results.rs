@@ -15,7 +15,7 @@ pub(super) fn tables<'a>(cells: impl Iterator<Item = CellPair<'a>>) -> Vec<Table
             format!("What the steps measured: {}", cell_name(cell)),
             &["step", "measurement", "value"],
         );
-        for step in &measured.found {
+        for step in measured.found.iter().filter(|step| !step.is_sleep()) {
             for (name, value) in step.formatted() {
                 found.row(step.step.clone(), vec![name, value]);
             }
@@ -29,14 +29,12 @@ fn requests((cell, measured): (&CellRecord, &kab_verdict::CellMeasurements)) -> 
     let head = ["step", "last request", "last response", "requests", "p50", "p99", "longest"];
     let mut table = Table::new(format!("Single requests: {}", cell_name(cell)), &head);
     for request in &measured.attempts {
-        let status =
-            request.status.map_or_else(|| "no response".to_owned(), |status| status.to_string());
         let path: String = request.path.chars().take(90).collect();
         table.row(
             request.step.clone(),
             vec![
                 format!("{} {path}", request.method),
-                format!("{status}, {}", request.class),
+                request.class.with_status(request.status),
                 grouped(request.attempts),
                 percentile(request.response.p50, &request.response, 2),
                 percentile(request.response.p99, &request.response, 100),

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kab_evidence::record::{CellRecord, Verdict, VerdictRecord};
 use kab_evidence::results::SubscribeResults;
-use kab_scenario::model::{Claim, Expectation};
+use kab_scenario::model::{Claim, Expectation, remedy_of};
 
 use crate::claims::run_length::times_until_decided;
 use crate::claims::wording::phrase;
@@ -21,6 +21,9 @@ use crate::values::axes::{Axes, sentence};
 
 /// Placeholder for a measurement without a value.
 const NO_DATA: &str = "no data";
+const NEITHER: &str = "The measurements neither confirm nor refute the claim";
+const BUSY_HOST: &str = "Other programs or virtual machines used the processors during the \
+                         measurement: repeat the run while they use less.";
 const BOTH_FALSE: &str = "is false, and so is the `refuted` condition";
 
 /// The compiled CEL expressions of a claim.
@@ -48,6 +51,19 @@ impl CompiledClaim {
     }
 }
 
+/// A verdict with its reason in two lengths; see the fields of [`VerdictRecord`].
+struct Decision {
+    verdict: Verdict,
+    summary: String,
+    reason: String,
+}
+
+impl Decision {
+    fn inconclusive(summary: String, reason: String) -> Self {
+        Self { verdict: Verdict::Inconclusive, summary, reason }
+    }
+}
+
 /// Evaluates `claim` with the measurements of `cell`. Any of `problems` makes the verdict
 /// inconclusive.
 pub fn evaluate_claim(
@@ -55,16 +71,29 @@ pub fn evaluate_claim(
     cell: &CellMeasurements,
     problems: &[String],
 ) -> VerdictRecord {
+    evaluate_at(claim, &Axes::new(), cell, problems)
+}
+
+/// Like [`evaluate_claim`], for a cell whose `axes` can select the number that the claim shows.
+pub(crate) fn evaluate_at(
+    claim: &Claim,
+    axes: &Axes,
+    cell: &CellMeasurements,
+    problems: &[String],
+) -> VerdictRecord {
     let paths = Paths::of(cell);
-    let (verdict, reason, measurements) = match CompiledClaim::new(claim) {
-        Err(error) => (Verdict::Inconclusive, sentence(&error.to_string()), BTreeMap::new()),
+    let (Decision { verdict, summary, reason }, measurements) = match CompiledClaim::new(claim) {
+        Err(error) => {
+            let reason = sentence(&error.to_string());
+            (Decision::inconclusive(reason.clone(), reason), BTreeMap::new())
+        }
         Ok(mut compiled) => {
             let rules = [&mut compiled.confirmed, &mut compiled.refuted];
             for expression in compiled.needs.iter_mut().chain(rules) {
                 expression.drop_unused_branches(&paths);
             }
-            let (verdict, reason) = decide(&compiled, cell, &paths, problems);
-            (verdict, reason, measurements(&compiled, &paths))
+            let shown = ShownNumber::new(claim, axes, cell);
+            (decide(&compiled, &shown, cell, &paths, problems), measurements(&compiled, &paths))
         }
     };
     VerdictRecord {
@@ -73,6 +102,7 @@ pub fn evaluate_claim(
         system: cell.system.clone(),
         cell: cell.cell.clone(),
         verdict,
+        summary: (summary != reason).then_some(summary),
         reason,
         expected: expected(claim, &cell.system),
         measurements,
@@ -90,20 +120,25 @@ pub(crate) fn lacks_watchers(claim: &Claim, cell: &CellRecord) -> bool {
             .is_ok_and(|condition| condition.reads().iter().any(|path| path.starts_with("watch.")))
 }
 
-/// Prefixes the reason of a decided `verdict` with the number that the claim names in `shows`.
-pub(crate) fn with_number(
-    mut verdict: VerdictRecord,
-    claim: &Claim,
-    axes: &Axes,
-    cell: &CellMeasurements,
-) -> VerdictRecord {
-    if verdict.verdict != Verdict::Inconclusive
-        && let Some(shown) = &claim.shows
-        && let Some(number) = Number::headline(shown, axes, cell)
-    {
-        verdict.reason = format!("{}: {}. {}", sentence(&shown.what), number.text, verdict.reason);
+/// The number that a claim names in `shows`. It leads the reason of a decided verdict.
+#[derive(Default)]
+struct ShownNumber {
+    /// `Lost events: 3 of 200. `, or empty.
+    sentence: String,
+    /// The measurements whose values the sentence states.
+    paths: Vec<String>,
+}
+
+impl ShownNumber {
+    fn new(claim: &Claim, axes: &Axes, cell: &CellMeasurements) -> Self {
+        let Some(shown) = &claim.shows else { return Self::default() };
+        let Some(number) = Number::headline(shown, axes, cell) else { return Self::default() };
+        let value = shown.value_for(&cell.system, remedy_of(axes)).to_owned();
+        Self {
+            sentence: format!("{}: {}. ", sentence(&shown.what), number.text),
+            paths: [value].into_iter().chain(shown.of.clone()).collect(),
+        }
     }
-    verdict
 }
 
 /// The verdict that `claim` expects of `system`.
@@ -122,79 +157,74 @@ pub(crate) const fn verdict_of(expectation: Expectation) -> Verdict {
 
 fn decide(
     claim: &CompiledClaim,
+    shown: &ShownNumber,
     cell: &CellMeasurements,
     paths: &Paths,
     problems: &[String],
-) -> (Verdict, String) {
-    let inconclusive = |reason: String| (Verdict::Inconclusive, reason);
+) -> Decision {
     if !problems.is_empty() {
-        return inconclusive(format!("The measurements are not valid: {}", problems.join(" ")));
+        // Reports list the problems once, above all claims.
+        let reason = format!("The measurements are not valid: {}", problems.join(" "));
+        return Decision::inconclusive("The measurements are not valid.".to_owned(), reason);
     }
     for need in &claim.needs {
         match need.evaluate(paths) {
             Truth::True => {}
-            Truth::False => {
-                return inconclusive(format!(
-                    "A precondition is not met: {}{}",
-                    explain(need, "is false", cell, paths),
-                    if need.reads().iter().any(|path| path.starts_with("host.")) {
-                        " Other programs or virtual machines used the processors during the measurement: \
-                         repeat the run while they use less."
-                    } else {
-                        ""
-                    }
-                ));
-            }
-            other => {
-                return inconclusive(explain_failure("The precondition", need, other, cell, paths));
-            }
+            Truth::False => return unmet_precondition(need, cell, paths),
+            other => return not_evaluated("The precondition", need, other, cell, paths),
         }
     }
-    match (evaluate_strictly(&claim.confirmed, paths), evaluate_strictly(&claim.refuted, paths)) {
-        (Truth::True, Truth::False) => {
-            (Verdict::Confirmed, explain(&claim.confirmed, "is true", cell, paths))
+    let decided = |verdict: Verdict, rule: &Expression| Decision {
+        verdict,
+        summary: (shown.sentence.clone() + &facts(rule, &shown.paths, cell, paths)).trim().into(),
+        reason: shown.sentence.clone() + &explain(rule, "is true", cell, paths),
+    };
+    let CompiledClaim { confirmed, refuted, .. } = claim;
+    match (evaluate_strictly(confirmed, paths), evaluate_strictly(refuted, paths)) {
+        (Truth::True, Truth::False) => decided(Verdict::Confirmed, confirmed),
+        (Truth::False, Truth::True) => decided(Verdict::Refuted, refuted),
+        (Truth::True, Truth::True) => {
+            let reason = format!(
+                "The claim contradicts itself: `{}` (confirmed) and `{}` (refuted) are both true. {}",
+                confirmed.text(),
+                refuted.text(),
+                values([confirmed, refuted], paths)
+            );
+            Decision::inconclusive(reason.clone(), reason)
         }
-        (Truth::False, Truth::True) => {
-            (Verdict::Refuted, explain(&claim.refuted, "is true", cell, paths))
-        }
-        (Truth::True, Truth::True) => inconclusive(format!(
-            "The claim contradicts itself: `{}` (confirmed) and `{}` (refuted) are both true. {}",
-            claim.confirmed.text(),
-            claim.refuted.text(),
-            values([&claim.confirmed, &claim.refuted], paths)
-        )),
         (Truth::False, Truth::False) => {
-            inconclusive(explain_straddling(claim, cell, paths).unwrap_or_else(|| {
-                format!(
-                    "The measurements neither confirm nor refute the claim: {}",
-                    explain(&claim.confirmed, BOTH_FALSE, cell, paths)
-                )
-            }))
+            let rule = explain(confirmed, BOTH_FALSE, cell, paths);
+            match explain_straddling(claim, paths) {
+                Some(cause) => Decision::inconclusive(cause.clone(), format!("{cause} {rule}")),
+                None => Decision::inconclusive(
+                    format!("{NEITHER}. {}", facts(confirmed, &[], cell, paths)),
+                    format!("{NEITHER}: {rule}"),
+                ),
+            }
         }
-        (other @ (Truth::NoData(_) | Truth::Error(_)), _) => inconclusive(explain_failure(
-            "The `confirmed` condition",
-            &claim.confirmed,
-            other,
-            cell,
-            paths,
-        )),
-        (_, other) => inconclusive(explain_failure(
-            "The `refuted` condition",
-            &claim.refuted,
-            other,
-            cell,
-            paths,
-        )),
+        (other @ (Truth::NoData(_) | Truth::Error(_)), _) => {
+            not_evaluated("The `confirmed` condition", confirmed, other, cell, paths)
+        }
+        (_, other) => not_evaluated("The `refuted` condition", refuted, other, cell, paths),
     }
+}
+
+fn unmet_precondition(need: &Expression, cell: &CellMeasurements, paths: &Paths) -> Decision {
+    // Without the expression, the reader would not know how far off the run was.
+    let shortfall = format!("{} The claim needs `{}`.", facts(need, &[], cell, paths), need.text());
+    let reason = format!("A precondition is not met: {}", explain(need, "is false", cell, paths));
+    if need.reads().iter().any(|path| path.starts_with("host.")) {
+        return Decision::inconclusive(
+            format!("{BUSY_HOST} {shortfall}"),
+            format!("{reason} {BUSY_HOST}"),
+        );
+    }
+    Decision::inconclusive(format!("A precondition is not met. {shortfall}"), reason)
 }
 
 /// Explains an undecided claim whose threshold lies inside a confidence interval. Returns `None`
 /// unless the two conditions read opposite ends of the same interval.
-fn explain_straddling(
-    claim: &CompiledClaim,
-    cell: &CellMeasurements,
-    paths: &Paths,
-) -> Option<String> {
+fn explain_straddling(claim: &CompiledClaim, paths: &Paths) -> Option<String> {
     let (confirmed, refuted) = (claim.confirmed.reads(), claim.refuted.reads());
     let has_other = |end: &IntervalEnd<'_>| {
         let other = if end.end == "low" { "high" } else { "low" };
@@ -217,9 +247,8 @@ fn explain_straddling(
     };
     Some(format!(
         "The threshold is inside the {} of {group}.{statistic}, {low} to {high} (n = {n}), so this \
-         run cannot decide the claim; {longer}. {}",
-        kind.title(),
-        explain(&claim.confirmed, BOTH_FALSE, cell, paths)
+         run cannot decide the claim; {longer}.",
+        kind.title()
     ))
 }
 
@@ -242,6 +271,27 @@ fn explain(expression: &Expression, how: &str, cell: &CellMeasurements, paths: &
         .replace(".. ", ". ")
 }
 
+/// States each input of `expression` once: in words if there is a wording, or else by its name.
+/// An earlier sentence has `stated` some inputs.
+fn facts(
+    expression: &Expression,
+    stated: &[String],
+    cell: &CellMeasurements,
+    paths: &Paths,
+) -> String {
+    let (mut phrases, mut others) = (Vec::new(), Vec::new());
+    for path in expression.reads() {
+        match phrase(cell, path) {
+            Some(phrase) => phrases.push(phrase.trim_end_matches('.').to_owned()),
+            None if stated.contains(path) => {}
+            None => others.push(format!("{path} = {}", shown(path, paths))),
+        }
+    }
+    let parts = [sentence(&phrases.join("; ")), others.join(", ")];
+    let parts = parts.iter().filter(|part| !part.is_empty()).map(|part| format!("{part}."));
+    parts.collect::<Vec<_>>().join(" ")
+}
+
 /// Lists the inputs of expressions: `write.delivery.lost = 1, write.ops.ok = 800.`
 fn values<'a>(expressions: impl IntoIterator<Item = &'a Expression>, paths: &Paths) -> String {
     let reads: BTreeSet<_> = expressions.into_iter().flat_map(|e| e.reads()).collect();
@@ -250,30 +300,30 @@ fn values<'a>(expressions: impl IntoIterator<Item = &'a Expression>, paths: &Pat
     format!("{}.", listed.join(", "))
 }
 
-fn explain_failure(
+/// Explains why `expression`, which is `what` of the claim, is neither true nor false.
+fn not_evaluated(
     what: &str,
     expression: &Expression,
     truth: Truth,
     cell: &CellMeasurements,
     paths: &Paths,
-) -> String {
-    let problem = match truth {
+) -> Decision {
+    let cause = match truth {
         Truth::NoData(missing) if missing.is_empty() => {
-            "it uses no measurement that has data".into()
+            "The claim uses no measurement that has data".into()
         }
         Truth::NoData(missing) => {
             missing.iter().find_map(|path| cell.why_unchecked(path)).unwrap_or_else(|| {
-                missing
-                    .iter()
-                    .map(|path| explain_absence(path, paths))
-                    .collect::<Vec<_>>()
-                    .join(", ")
+                let absent: Vec<_> =
+                    missing.iter().map(|path| explain_absence(path, paths)).collect();
+                format!("The run has {}", absent.join(", "))
             })
         }
-        Truth::Error(problem) => problem,
+        Truth::Error(problem) => format!("The claim has an error: {problem}"),
         Truth::True | Truth::False => String::new(),
     };
-    format!("{what} `{}` cannot be evaluated: {problem}.", expression.text())
+    let reason = format!("{cause}. {what} `{}` cannot be evaluated.", expression.text());
+    Decision::inconclusive(format!("{cause}."), reason)
 }
 
 /// Explains why `path` has no value: no data, or too few samples.

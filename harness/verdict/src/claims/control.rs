@@ -12,25 +12,27 @@ pub(crate) fn apply_controls(verdicts: &mut [VerdictRecord], claims: &[Claim]) {
     let is_control = |verdict: &VerdictRecord| {
         claims.iter().any(|claim| claim.id == verdict.claim && claim.control)
     };
-    let failed: Vec<(String, String)> = verdicts
+    let failed: Vec<VerdictRecord> = verdicts
         .iter_mut()
         .filter(|verdict| is_control(verdict))
         .filter_map(|control| {
             let expected = *control.expected.get_or_insert(Verdict::Confirmed);
-            let failure = format!(
-                "`{}` is {} instead of {expected}. {}",
-                control.claim, control.verdict, control.reason
-            );
-            (control.verdict != expected).then(|| (control.system.clone(), failure))
+            (control.verdict != expected).then(|| control.clone())
         })
         .collect();
     for verdict in verdicts.iter_mut().filter(|verdict| !is_control(verdict)) {
-        let failure = failed.iter().find(|(system, _)| *system == verdict.system);
-        if let Some((_, why)) = failure.filter(|_| verdict.verdict != Verdict::Inconclusive) {
-            verdict.reason = format!(
-                "A control check failed, so this verdict ({}) does not count: {why}",
-                verdict.verdict
+        let control = failed.iter().find(|control| control.system == verdict.system);
+        if let Some(control) = control.filter(|_| verdict.verdict != Verdict::Inconclusive) {
+            let cause = format!(
+                "A control check failed, so this verdict ({}) does not count: `{}` is {} instead of {}.",
+                verdict.verdict,
+                control.claim,
+                control.verdict,
+                control.expected.unwrap_or(Verdict::Confirmed)
             );
+            verdict.reason = format!("{cause} {}", control.reason);
+            // Reports show the reason of the control check beside the check itself.
+            verdict.summary = Some(cause);
             verdict.verdict = Verdict::Inconclusive;
         }
     }
@@ -58,6 +60,7 @@ mod tests {
             cell: system.into(),
             verdict,
             reason: "Because.".into(),
+            summary: None,
             expected: None,
             measurements: BTreeMap::new(),
         }

@@ -45,6 +45,11 @@ pub(crate) fn finished(record: &RunRecord, plan: Option<&Plan>) -> Vec<bool> {
 pub(crate) fn note(record: &RunRecord, finished: &[bool], plan: Option<&Plan>) -> Option<String> {
     let done = finished.iter().filter(|finished| **finished).count();
     let all = plan.map_or(finished.len(), |plan| plan.cells.len()).max(finished.len());
-    let rest = if done < all { "; `kab resume` runs the rest" } else { "" };
-    Some(format!("{} {done} of {all} cells are complete and evaluated{rest}.", why(record)?))
+    let (how, rest) = match &record.state {
+        // The unfinished cell has the reason. If resuming can help, the reason says so.
+        RunState::Failed { .. } if done < finished.len() => ("The run failed.".to_owned(), ""),
+        RunState::Failed { .. } => (why(record)?, ""),
+        _ => (why(record)?, if done < all { "; `kab resume` runs the rest" } else { "" }),
+    };
+    Some(format!("{how} {done} of {all} cells are complete and evaluated{rest}."))
 }

@@ -383,8 +383,11 @@ pub struct VerdictRecord {
     pub cell: String,
     /// The result of the evaluation.
     pub verdict: Verdict,
-    /// The reason for the verdict, with the measured values.
+    /// The reason for the verdict, with the expression and the measured values.
     pub reason: String,
+    /// A shorter reason, which starts with the result or its cause; none if `reason` is as short.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub summary: Option<String>,
     /// What the scenario expects, if set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected: Option<Verdict>,
@@ -394,6 +397,11 @@ pub struct VerdictRecord {
 }
 
 impl VerdictRecord {
+    /// Returns the shortest form of the reason.
+    pub fn short_reason(&self) -> &str {
+        self.summary.as_deref().unwrap_or(&self.reason)
+    }
+
     /// Returns true if the scenario expects this verdict, or expects none.
     pub fn as_expected(&self) -> bool {
         self.expected.is_none_or(|expected| expected == self.verdict)

@@ -160,7 +160,7 @@ pub struct CellRecorder<'a> {
 }
 
 impl CellRecorder<'_> {
-    /// Prints a progress message.
+    /// Prints what kab is doing now. The message is repeated during a silence, so results are notices.
     pub fn status(&self, message: &str) {
         self.progress.status(message);
     }

@@ -27,6 +27,16 @@ pub struct LoadedSuite {
     pub left_out: Vec<Problem>,
 }
 
+impl LoadedSuite {
+    /// Returns one line for each thing that kab leaves out, with the place of its cause.
+    pub fn left_out_lines(&self) -> Vec<String> {
+        let mut warnings: Vec<_> = self.left_out.iter().collect();
+        // Several settings can rule out the same remedy or axis value.
+        warnings.dedup_by_key(|one| (one.place().source().name().to_owned(), one.to_string()));
+        warnings.iter().map(|one| format!("{:?}: {one}", one.place())).collect()
+    }
+}
+
 /// One run of a suite.
 #[derive(Debug, Clone)]
 pub struct SuiteRun {
@@ -85,7 +95,8 @@ pub fn load_suite(
                     runs.push(SuiteRun { part: part.title.clone(), name, loaded });
                 }
                 Err(errors) if errors.iter().all(Problem::is_unsupported) => {
-                    let unsupported = errors.iter().cloned();
+                    // One reason is enough.
+                    let unsupported = errors.iter().take(1).cloned();
                     left_out.extend(unsupported.map(|one| one.leaves_out(format!("`{name}`"))));
                 }
                 Err(errors) => {

@@ -114,7 +114,23 @@ fn a_suite_runs_what_the_provider_can_do() {
         "{left_out:?}"
     );
     assert!(whole.left_out.is_empty());
+    let lines = suite.left_out_lines();
+    let omitted = |line: &&String| line.ends_with("leaves out `threshold-restart`");
+    assert_eq!(lines.iter().filter(omitted).count(), 1, "{lines:#?}");
+    assert!(lines.iter().all(|line| line.lines().count() == 1), "{lines:#?}");
     // Without `--allow-disruptive`, the suite fails instead of skipping steps: the user must
     // decide.
     assert!(load_suite("thresholds", &sets("existing")[..2], &[]).is_err());
+}
+
+#[test]
+fn only_some_requests_of_a_history_are_writes() {
+    let cost = |requests: &str| {
+        let sets =
+            ["systems=[hardened]".into(), format!("steps.record.history.requests={requests}")];
+        let loaded = kab_scenario::load("consistency", &sets).unwrap();
+        let cost = Plan::new(&loaded, 1).unwrap().cost();
+        cost.writes * 100 / cost.requests
+    };
+    assert_eq!((cost("all"), cost("creates")), (60, 100));
 }

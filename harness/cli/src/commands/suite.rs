@@ -18,7 +18,7 @@ use kab_scenario::{LoadedSuite, Plan, Problems, SuiteRun, load_suite};
 use super::one_run::{default_out, report_run, resume_run, start_run, suggest_resume};
 use super::requirements::Requirements;
 use super::scenario_args::{seed, source, with_workers};
-use super::{print, print_problems, problem_style};
+use super::{print, print_problems};
 use crate::args::{AssetArgs, Resume, Run};
 use crate::exit::{Exit, Failure, OrExit};
 
@@ -26,7 +26,9 @@ use crate::exit::{Exit, Failure, OrExit};
 pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     let started = ClockAnchor::now();
     let Ok(suite) = load(name, args).inspect_err(print_problems) else { return Ok(Exit::Usage) };
-    anstream::eprint!("{}", kab_scenario::problem::render(&suite.left_out, problem_style()));
+    for line in suite.left_out_lines() {
+        anstream::eprintln!("{line}");
+    }
     let seed = seed(args);
     // Plan all runs first, so that an invalid one is reported before anything starts.
     let plans = suite.runs.iter().map(|run| Plan::new(&run.loaded, seed));

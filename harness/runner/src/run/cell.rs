@@ -134,6 +134,7 @@ async fn lifecycle(
             () = restart::keep_running(&cluster, &recorder, tolerated) => Ok(unreachable_end()),
         }
     };
+    progress.status("collecting the evidence and cleaning up");
     steps.revert_faults().boxed_local().await;
 
     // 5. Collect the evidence, which each component writes when it stops. Watchers go first: the

@@ -12,6 +12,7 @@ use kab_evidence::attempt::{AttemptRecord, Class};
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::{ApplyResults, ReadyTimes};
+use kab_scenario::describe::counted;
 use kab_scenario::model::{Apply, Ready, fill_placeholders};
 use kube::Client;
 use serde_json::Value;
@@ -99,9 +100,9 @@ pub async fn run(
     let took = Mono::now().since(began);
     file.finish()?;
     let what = if step.delete { "deleted" } else { "applied" };
-    recorder.status(&format!(
-        "{name}: {} objects {what} in {:.1} s",
-        step.objects(),
+    recorder.notice(&format!(
+        "{name}: {} {what} in {:.1} s",
+        counted(step.objects(), "object"),
         took.as_secs_f64()
     ));
     ready.sort_unstable();

@@ -43,7 +43,7 @@ pub async fn run(
     }
     let took = Mono::now().since(began);
     let after = local.etcd_status().await.map_err(LabError::from)?;
-    recorder.status(&format!(
+    recorder.notice(&format!(
         "etcd: {} took {:.3} s; {} kB, {} kB in use",
         task.name(),
         took.as_secs_f64(),

@@ -7,6 +7,7 @@ use kab_evidence::id::OpId;
 use kab_evidence::results::{LoadResults, Media};
 use kab_load::workers::{Lost, Report};
 use kab_load::{Arrivals, EncodingCounts, run_load};
+use kab_scenario::describe::counted;
 use kab_scenario::model::{Encoding, Load, Traffic};
 
 use super::StepError;
@@ -59,7 +60,7 @@ async fn run_in_process(
     if let Some(failure) = &summary.first_failure {
         let message = failure.detail.as_deref().unwrap_or("no details");
         recorder
-            .status(&format!("the first operation that was not ok: {}: {message}", failure.class));
+            .notice(&format!("the first operation that was not ok: {}: {message}", failure.class));
     }
     expect_delivery(&summary.acked, &job.load.traffic, workload);
     let waited = (summary.waited.count() > 0).then(|| {
@@ -110,10 +111,10 @@ fn expect_delivery(acked: &[OpId], traffic: &Traffic, workload: &Workload) {
 /// Prints a summary of the load, and returns its results.
 fn summarize(report: &Report, job: &Job, recorder: &CellRecorder<'_>) -> LoadResults {
     let Report { ok, failed, indeterminate, missed, .. } = report;
-    recorder.status(&format!(
-        "{} operations: {ok} ok, {failed} failed, {indeterminate} with an unknown outcome, \
+    recorder.notice(&format!(
+        "{}: {ok} ok, {failed} failed, {indeterminate} with an unknown outcome, \
          {missed} dropped",
-        report.reached
+        counted(report.reached, "operation")
     ));
     if let Some(warning) = encoding_warning(job.load.traffic.encoding, report.media) {
         recorder.warn(format!("step {}: {warning}", job.step));

@@ -30,6 +30,7 @@ mod transfer;
 mod wait;
 mod webhook;
 
+use std::cell::RefCell;
 use std::time::Duration;
 
 use futures::TryFutureExt;
@@ -87,8 +88,15 @@ impl<'a> Steps<'a> {
             if self.stop.requested() {
                 return RunState::Interrupted;
             }
+            let names: Vec<_> = group.iter().map(|step| step.name.as_str()).collect();
+            let running = &RefCell::new(names);
             let parallel = group.iter().map(|step| async move {
                 let result = self.run_step(step, metrics).await;
+                // The status is repeated during a silence, so it must not name a finished step.
+                let status = still_running(&mut running.borrow_mut(), &step.name);
+                if let Some(status) = status.filter(|_| result.is_ok() && !self.stop.requested()) {
+                    self.recorder.status(&status);
+                }
                 result.map_err(|error| format!("step {}: {error}", step.name))
             });
             if let Err(reason) = try_join_all(parallel).await {
@@ -204,6 +212,13 @@ impl<'a> Steps<'a> {
             self.stop.interrupt(verb).await.unwrap_or_else(|| Ok(StepResults::default()))
         })
     }
+}
+
+/// Removes the step that `ended` from the `running` steps of its group, and names the others.
+fn still_running(running: &mut Vec<&str>, ended: &str) -> Option<String> {
+    running.retain(|name| *name != ended);
+    let steps = if running.len() == 1 { "step" } else { "steps" };
+    (!running.is_empty()).then(|| format!("waiting for {steps} {}", running.join(", ")))
 }
 
 fn boxed<'a, T: Into<StepResults> + 'a>(
@@ -335,5 +350,18 @@ impl StepError {
     pub(crate) fn api(action: &str) -> impl FnOnce(kube::Error) -> Self + use<> {
         let action = action.to_owned();
         move |source| Self::Api { action, source: Box::new(source) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_status_names_only_steps_that_still_run() {
+        let mut running = vec!["a", "b", "c"];
+        let statuses = ["b", "c", "a"].map(|ended| still_running(&mut running, ended));
+        let expected = [Some("waiting for steps a, c"), Some("waiting for step a"), None];
+        assert_eq!(statuses.each_ref().map(Option::as_deref), expected);
     }
 }

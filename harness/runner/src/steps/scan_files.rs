@@ -80,7 +80,7 @@ pub async fn run(
     let (matches, results) = scanned?;
     let counts: Vec<_> =
         results.iter().map(|(place, found)| format!("{place} {}", found.found)).collect();
-    recorder.status(&format!("{name}: found in {}", counts.join(", ")));
+    recorder.notice(&format!("{name}: found in {}", counts.join(", ")));
     let file = JsonlWriter::append_to(&recorder.folder.scan_matches_path())?;
     matches.into_iter().for_each(|find| file.append(find));
     file.finish()?;

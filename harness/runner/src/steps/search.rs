@@ -49,7 +49,7 @@ pub async fn run(
         probes.push(tested);
     }
     let capacity = search.capacity();
-    recorder.status(&format!("{name}: {capacity}"));
+    recorder.notice(&format!("{name}: {capacity}"));
     Ok(SearchResults { capacity: Some(record(step, &capacity, probes)) })
 }
 
@@ -111,7 +111,7 @@ impl Prober<'_> {
                 objective::ProbeOutcome::Failed(reason) => (ProbeResult::Broke, reason),
                 objective::ProbeOutcome::Invalid(reason) => (ProbeResult::Invalid, reason),
             };
-        recorder.status(&describe(&step_name, outcome, &reason));
+        recorder.notice(&describe(&step_name, outcome, &reason));
         // All requests have completed, but their notifications may still be in flight.
         if let Some(settle) = &step.settle {
             stop.interrupt(wait::run(settle, cluster, system, workload, recorder))

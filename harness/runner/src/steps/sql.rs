@@ -7,6 +7,7 @@ use futures::future::try_join_all;
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::SqlResults;
+use kab_scenario::describe::counted;
 use kab_scenario::model::{Sql, SqlRole, fill_placeholders};
 use serde::Serialize;
 use tokio_postgres::{Client, Config, NoTls, SimpleQueryMessage};
@@ -68,8 +69,8 @@ pub async fn run(
     drop(client);
     connection.abort();
     (line.step, line.role, line.statement) = (name.to_owned(), role, statement);
-    let summary = if line.ok { format!("{} rows", line.rows) } else { line.message.clone() };
-    recorder.status(&format!("{name}: PostgreSQL as {role}: {summary}"));
+    let summary = if line.ok { counted(line.rows, "row") } else { line.message.clone() };
+    recorder.notice(&format!("{name}: PostgreSQL as {role}: {summary}"));
     let number = line.value.as_ref().and_then(|value| value.parse::<f64>().ok());
     let mut found = SqlResults {
         ok: line.ok,

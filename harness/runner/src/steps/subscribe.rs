@@ -17,6 +17,7 @@ use kab_evidence::results::SubscribeResults;
 use kab_lab::kind::Kind;
 use kab_load::Subscriber;
 use kab_scenario::condition::Condition;
+use kab_scenario::describe::counted;
 use kab_scenario::model::{Resource, Subscribe, SubscribeClient};
 use kab_watch::{Stall, WatchSpec, Watchers, nats, raw, runtime};
 use kab_wire::Protocol;
@@ -165,7 +166,7 @@ async fn opened(group: &Watchers, count: u32, recorder: &CellRecorder<'_>, stop:
     if opened < count {
         recorder.warn(format!("only {opened} of {count} watchers are connected"));
     }
-    recorder.status(&format!("{opened} watchers are connected"));
+    recorder.notice(&format!("{} connected", counted(opened.into(), "watcher")));
     opened
 }
 

@@ -117,7 +117,7 @@ pub async fn run(
         complete(&client, one).await?;
     }
     let found = TransferResults { half_done, ..tally(&ended) };
-    recorder.status(&format!(
+    recorder.notice(&format!(
         "{name}: {} of {} clients stopped during a transfer; {} sums are wrong",
         found.interrupted,
         step.clients,

@@ -158,7 +158,7 @@ pub async fn run(
         .await?;
     file.finish()?;
     let found = evaluate::count(&outcomes, step, apis.unavailable.len());
-    recorder.status(&format!(
+    recorder.notice(&format!(
         "{name}: {} requests; leaks: {}, proven by a marker value: {}; different from \
          SubjectAccessReview: {}; see access.jsonl",
         found.requests, found.leaks, found.proven, found.disagreements

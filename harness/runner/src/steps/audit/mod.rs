@@ -120,7 +120,7 @@ fn write_role(
         format!("# The smallest role for the counted requests.\n# {state}\n{}", role.yaml()),
     )
     .map_err(|source| StepError::Unreadable { path: path.clone(), source })?;
-    recorder.status(&format!(
+    recorder.notice(&format!(
         "{step}: the smallest role for these requests is in {}. {state}",
         path.display()
     ));

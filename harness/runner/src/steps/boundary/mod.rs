@@ -70,7 +70,7 @@ pub async fn run(
     .await?;
     sender.file.finish()?;
     for range in &found {
-        recorder.status(&format!("{name}: {}", describe(range, copy)));
+        recorder.notice(&format!("{name}: {}", describe(range, copy)));
     }
     Ok(results(&found, &tried))
 }

@@ -20,6 +20,7 @@ use kab_evidence::results::{ContendResults, CurveFit, SimulationFit};
 use kab_load::draw::Draws;
 use kab_load::keys::Keys;
 use kab_load::payload::resource_name;
+use kab_scenario::describe::counted;
 use kab_scenario::model::Contend;
 use kab_stats::contention::{Curve, Point};
 use serde_json::json;
@@ -193,7 +194,7 @@ async fn round(
     state.file.finish()?;
     let optimistic = step.strategy.is_optimistic();
     let round = count(writers, step.attempts, optimistic, workload.seed, &attempts, &finals);
-    recorder.status(&summary(name, &round));
+    recorder.notice(&summary(name, &round));
     let file = JsonlWriter::append_to(&recorder.folder.counters_path())?;
     finals.into_iter().for_each(|counter| file.append(counter));
     file.finish()?;
@@ -204,9 +205,11 @@ fn summary(name: &str, round: &Round) -> String {
     let percent = round.conflict_rate.map_or(0.0, |rate| rate * 100.0);
     let lost = round.balance.map_or("an unknown number".to_owned(), |h| h.lost.to_string());
     format!(
-        "{name}, {} writers: {} increments acknowledged, {lost} of them lost; {percent:.0} % of {} \
+        "{name}, {}: {} increments acknowledged, {lost} of them lost; {percent:.0} % of {} \
          attempts had a conflict",
-        round.writers, round.acknowledged, round.attempts
+        counted(round.writers.into(), "writer"),
+        round.acknowledged,
+        round.attempts
     )
 }
 

@@ -97,9 +97,10 @@ pub async fn run(
     await_visible(names.renamed(&path, last), &client).await?;
     *locked(&workload.copies) = Some(step.from..=last);
     let took = Mono::now().since(began);
-    recorder.status(&format!(
-        "{} copies, {} kB, in {:.1} s",
+    recorder.notice(&format!(
+        "{} {}, {} kB, in {:.1} s",
         step.count,
+        if step.count == 1 { "copy" } else { "copies" },
         bytes / 1000,
         took.as_secs_f64()
     ));

@@ -67,7 +67,7 @@ impl Injector<'_> {
             ActiveFault { target: name.to_owned(), node: node.name.clone(), state: *becomes };
         // Registered first, so that a fault that fails halfway is reverted too.
         locked(&self.node_faults).push(active);
-        self.recorder.status(&format!("node {} is {}", node.name, becomes.name()));
+        self.recorder.notice(&format!("node {} is {}", node.name, becomes.name()));
         let node = &node.name;
         match becomes {
             NodeState::Frozen => block_in_place(|| kind.freeze(node))?,

@@ -63,7 +63,7 @@ impl Faults<'_> {
                 None => self.hold(&[], async { None }).await,
             };
             let effect = window.effect.as_deref().unwrap_or("no effect");
-            self.recorder.status(&format!("fault {}: {effect}", fault.name()));
+            self.recorder.notice(&format!("fault {}: {effect}", fault.name()));
             windows.push(FaultWindow { fault: fault.name(), ..window });
             is_working = self.await_writes(session).await;
         }

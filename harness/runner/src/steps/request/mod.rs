@@ -153,8 +153,9 @@ fn keep_last(last: &mut Option<(u32, AttemptRecord)>, finished: (u32, AttemptRec
 }
 
 fn print_outcome(name: &str, last: &AttemptRecord, recorder: &CellRecorder<'_>) {
-    let status = last.status.map_or_else(|| last.excerpt.clone(), |status| status.to_string());
-    recorder.status(&format!("{name}: {} {}: {status}, {}", last.method, last.path, last.class));
+    let outcome = last.class.with_status(last.status);
+    let why = if last.status.is_none() { format!(": {}", last.excerpt) } else { String::new() };
+    recorder.notice(&format!("{name}: {} {}: {outcome}{why}", last.method, last.path));
 }
 
 /// Sends the request, and repeats it until the step's `until` is met or times out.

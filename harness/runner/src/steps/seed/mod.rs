@@ -6,6 +6,7 @@ use std::num::NonZeroU32;
 
 use kab_evidence::results::SeedResults;
 use kab_load::{SeedSpec, seed};
+use kab_scenario::describe::counted;
 use kab_scenario::model::Seed;
 use serde_json::json;
 
@@ -58,7 +59,7 @@ pub async fn run(
             }
         }
     }
-    recorder.status(&format!("{created} objects created"));
+    recorder.notice(&format!("{} created", counted(created, "object")));
     // The cost model covers only Kubernetes.
     let has_shape = step.bulk && system.read().await.database().is_none();
     if step.resource.is_entity() {

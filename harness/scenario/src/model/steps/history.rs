@@ -16,6 +16,9 @@ use crate::parse::tree::Node;
 /// Expected time from the end of a fault to the start of the next.
 const RECOVERY_TIME: Duration = Duration::from_secs(3);
 
+/// About this share of mixed requests are writes; see the `Generator` of the runner.
+const WRITE_SHARE: f64 = 0.6;
+
 /// Sends random requests to all API servers, injects faults in a random order, and records every
 /// response. kab then checks whether a correct database could have returned these responses.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -94,7 +97,8 @@ impl Action for History {
         let faults = each.saturating_mul(kinds.saturating_mul(self.rounds));
         let time = faults.max(REQUEST_TIME.saturating_mul(self.operations / self.clients.max(1)));
         let cost = Cost::between(time, time.saturating_add(Self::WAIT_TIMEOUT));
-        cost.sending(self.operations.into(), 1.0, &Bytes::from(0).into())
+        let writes = if self.requests == HistoryRequests::Creates { 1.0 } else { WRITE_SHARE };
+        cost.sending(self.operations.into(), writes, &Bytes::from(0).into())
     }
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {

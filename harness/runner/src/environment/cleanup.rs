@@ -66,11 +66,17 @@ pub async fn clean_up(kubeconfig: &Path, progress: &dyn Progress) -> Result<(), 
     let swept = tokio::time::timeout(CLEANUP_TIMEOUT, swept).await;
     let what = || "all objects of kab are deleted from the cluster".to_owned();
     let gone = swept.unwrap_or_else(|_| Err(DeployError::Timeout { what: what() }))?;
-    let more = gone.len().saturating_sub(MAX_LISTED);
-    let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-    let listed = gone.iter().take(MAX_LISTED).map(String::as_str).collect::<Vec<_>>().join(", ");
-    progress.status(&format!("deleted from the cluster: {listed}{more}"));
+    progress.status(&describe_deleted(&gone));
     Ok(())
+}
+
+fn describe_deleted(names: &[String]) -> String {
+    let listed = names[..names.len().min(MAX_LISTED)].join(", ");
+    match names.len().saturating_sub(MAX_LISTED) {
+        _ if names.is_empty() => "no objects of kab were left in the cluster".to_owned(),
+        0 => format!("deleted from the cluster: {listed}"),
+        more => format!("deleted from the cluster: {listed} and {more} more"),
+    }
 }
 
 /// Detects a controller manager by the `default` service account that it creates in `namespace`.
@@ -157,4 +163,15 @@ async fn empty(client: &Client, namespace: &str) -> Result<(), DeployError> {
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_empty_list_of_deleted_objects_is_a_sentence() {
+        assert_eq!(describe_deleted(&[]), "no objects of kab were left in the cluster");
+        assert_eq!(describe_deleted(&["a".into(), "b".into()]), "deleted from the cluster: a, b");
+    }
 }

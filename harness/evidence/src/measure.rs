@@ -12,8 +12,12 @@
 //! `UPDATE=1 cargo test -p kab-verdict --lib names` then adds the name to the table against which
 //! scenarios are checked, and to `docs/measurements.md`.
 
-use schemars::Schema;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
 use schemars::transform::Transform;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 /// A note on a field, which becomes a keyword of its JSON schema. A unit on a struct or a map applies
@@ -59,5 +63,31 @@ impl Transform for Measure<'_> {
             Self::Without(fields) => ("x-without", json!(fields)),
         };
         schema.insert(keyword.to_owned(), value);
+    }
+}
+
+/// A map with one measurement for each variant of the enum `K`. The schema of a plain map would not
+/// name the variants.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct ByVariant<K: Ord, V>(pub BTreeMap<K, V>);
+
+impl<K: Ord, V> Default for ByVariant<K, V> {
+    fn default() -> Self {
+        Self(BTreeMap::new())
+    }
+}
+
+impl<K: Ord + JsonSchema, V: JsonSchema> JsonSchema for ByVariant<K, V> {
+    fn schema_name() -> Cow<'static, str> {
+        format!("{}_by_{}", V::schema_name(), K::schema_name()).into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        json_schema!({
+            "type": "object",
+            "propertyNames": generator.subschema_for::<K>(),
+            "additionalProperties": generator.subschema_for::<V>(),
+        })
     }
 }

@@ -1,14 +1,12 @@
 //! Results of the steps that send individual requests or SQL statements.
 
-use std::collections::BTreeMap;
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::Layer;
 use crate::attempt::Selected;
-use crate::measure::Measure;
+use crate::measure::{ByVariant, Measure};
 
 /// Results of a `request` step. All fields but `attempts` describe its last request.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -69,7 +67,7 @@ pub struct BoundaryResults {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refused: Option<SmallestRejected>,
     /// The smallest body that each component rejected, in bytes, in ascending order.
-    #[schemars(with = "BTreeMap<Layer, u64>", transform = Measure::Bytes)]
+    #[schemars(with = "ByVariant<Layer, u64>", transform = Measure::Bytes)]
     pub layers: Map<String, Value>,
 }
 

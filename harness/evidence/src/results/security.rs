@@ -1,12 +1,11 @@
 //! Results of the steps that examine permissions and exposed data.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::measure::Measure;
+use crate::measure::{ByVariant, Measure};
 
 /// Results of an `access` step, which tries every request as every identity.
 ///
@@ -106,7 +105,7 @@ pub struct AuditResults {
 }
 
 /// Results of a `scanFiles` step by location. Each system has only some of them.
-pub type ScanFilesResults = BTreeMap<Location, ScanCounts>;
+pub type ScanFilesResults = ByVariant<Location, ScanCounts>;
 
 /// Files that a `scanFiles` step searches.
 #[derive(

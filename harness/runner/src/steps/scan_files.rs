@@ -79,7 +79,7 @@ pub async fn run(
     let _ = fs::remove_file(&backup);
     let (matches, results) = scanned?;
     let counts: Vec<_> =
-        results.iter().map(|(place, found)| format!("{place} {}", found.found)).collect();
+        results.0.iter().map(|(place, found)| format!("{place} {}", found.found)).collect();
     recorder.notice(&format!("{name}: found in {}", counts.join(", ")));
     let file = JsonlWriter::append_to(&recorder.folder.scan_matches_path())?;
     matches.into_iter().for_each(|find| file.append(find));
@@ -123,7 +123,7 @@ fn scan(
             })
             .map_err(failed)?;
         }
-        results.insert(*place, ScanCounts { found, searched });
+        results.0.insert(*place, ScanCounts { found, searched });
     }
     Ok((all, results))
 }
@@ -239,7 +239,7 @@ mod tests {
             .map(|place| (place, folder.path().to_owned()))
             .to_vec();
         let (matches, results) = scan("s", TEXT, &places).unwrap();
-        assert_eq!((results[&Location::Audit].found, results[&Location::Logs].found), (2, 1));
+        assert_eq!((results.0[&Location::Audit].found, results.0[&Location::Logs].found), (2, 1));
         assert!(matches.iter().any(|find| find.place == Location::Audit && find.file == rotated));
     }
 

@@ -82,7 +82,7 @@ fn texts(list: &Json) -> Vec<&str> {
     list.as_array().into_iter().flatten().map(|text| text.as_str().unwrap()).collect()
 }
 
-/// The keys of a map, if they are known: from [`Measure::Keys`], or from an enum as the key's type.
+/// The keys of a map, if they are known: from [`Measure::Keys`], or those of a `ByVariant`.
 fn keys(schema: &Json) -> Vec<&str> {
     let of_enum = &schema["propertyNames"];
     let variants = of_enum["oneOf"].as_array().into_iter().flatten().chain([of_enum]);

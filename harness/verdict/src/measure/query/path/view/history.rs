@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kab_evidence::measure::ByVariant;
 use kab_history::{Anomaly, Validity};
 use kab_scenario::measure::Kind;
 use kab_scenario::measured;
@@ -21,7 +22,7 @@ pub struct History<'a> {
     #[serde(flatten)]
     stored: &'a CheckedHistory,
     /// Includes the anomalies that did not occur.
-    #[schemars(with = "BTreeMap<Anomaly, u64>")]
+    #[schemars(with = "ByVariant<Anomaly, u64>")]
     anomalies: Option<BTreeMap<&'static str, u64>>,
     // These four are absent if operations are missing in the file.
     ops: Option<HistoryOps>,

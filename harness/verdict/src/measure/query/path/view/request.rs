@@ -1,8 +1,7 @@
 //! The `request` step: its last response, and totals over all its requests.
 
-use std::collections::BTreeMap;
-
 use kab_evidence::attempt::{Class, Selected};
+use kab_evidence::measure::ByVariant;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -21,7 +20,7 @@ pub struct Request<'a> {
     /// The length of the selected list or map.
     count: Option<u64>,
     /// Includes the outcomes that did not occur.
-    outcomes: BTreeMap<Class, u64>,
+    outcomes: ByVariant<Class, u64>,
 }
 
 impl<'a> Request<'a> {
@@ -36,6 +35,13 @@ impl<'a> Request<'a> {
         let found = stored.selected.as_ref().map(|selected| *selected != Selected::Absent);
         let outcome =
             |class: Class| (class, stored.outcomes.get(class.name()).copied().unwrap_or(0));
-        Self { stored, found, value, number, count, outcomes: Class::ALL.map(outcome).into() }
+        Self {
+            stored,
+            found,
+            value,
+            number,
+            count,
+            outcomes: ByVariant(Class::ALL.map(outcome).into()),
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use kab_evidence::measure::Measure;
+use kab_evidence::measure::{ByVariant, Measure};
 use kab_evidence::oplog::OpKind;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -23,7 +23,7 @@ pub struct Step<'a> {
     stored: StepMeasurements,
     ops: Option<Counts<'a>>,
     rate: Option<Rates>,
-    kinds: BTreeMap<OpKind, OneKind<'a>>,
+    kinds: ByVariant<OpKind, OneKind<'a>>,
     phases: BTreeMap<&'a str, &'a Phase>,
     watched: Option<Events<'a>>,
     waterfall: Option<Chains<'a>>,
@@ -100,7 +100,7 @@ impl<'a> Step<'a> {
                 stored,
                 intended: (!stored.closed).then_some(stored.intended),
             }),
-            kinds: step.kinds.iter().map(kind).collect(),
+            kinds: ByVariant(step.kinds.iter().map(kind).collect()),
             phases: step.phases.iter().map(|phase| (phase.name.as_str(), phase)).collect(),
             watched: step
                 .watched

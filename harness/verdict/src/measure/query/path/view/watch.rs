@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use kab_evidence::measure::Measure;
+use kab_evidence::measure::{ByVariant, Measure};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -18,7 +18,7 @@ pub struct AllWatches<'a> {
     stored: &'a Watch,
     /// Whether each guarantee was kept; absent if nothing tested it.
     #[serde(flatten)]
-    kept: BTreeMap<Guarantee, bool>,
+    kept: ByVariant<Guarantee, bool>,
     /// Absent if nothing was checked.
     violations: Option<u64>,
     #[schemars(transform = Measure::Share)]
@@ -57,7 +57,7 @@ impl<'a> AllWatches<'a> {
         Self {
             counts: Counts::new(stored, &stored.account, &stored.streams),
             stored,
-            kept,
+            kept: ByVariant(kept),
             violations: is_checked.then(|| stored.guarantees.iter().map(|one| one.broken).sum()),
             coverage: stored.coverage(),
             across: stored.across.as_ref().filter(|across| across.received > 0),

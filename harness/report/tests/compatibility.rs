@@ -6,11 +6,28 @@ use std::fs;
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::{SchemaVersion, Verdict, VerdictRecord};
 use kab_evidence::suite::SuiteFolder;
+use kab_report::publish::RunData;
 
-use crate::files::copy_fixture;
+use crate::files::{copy_fixture, read, read_json};
 
 fn verdicts(of: &[VerdictRecord]) -> Vec<(String, String, Verdict)> {
     of.iter().map(|v| (v.claim.clone(), v.cell.clone(), v.verdict)).collect()
+}
+
+/// Collects the paths of all fields in `value`.
+fn names(value: &serde_json::Value, at: &str, into: &mut Vec<String>) {
+    match value {
+        serde_json::Value::Object(fields) => {
+            for (name, value) in fields {
+                into.push(format!("{at}/{name}"));
+                names(value, &format!("{at}/{name}"), into);
+            }
+        }
+        serde_json::Value::Array(items) => {
+            items.iter().for_each(|item| names(item, &format!("{at}/*"), into));
+        }
+        _ => {}
+    }
 }
 
 #[test]
@@ -34,23 +51,9 @@ fn old_runs_keep_their_verdicts_and_render() {
 
 #[test]
 fn fields_of_a_report_keep_their_names() {
-    fn names(value: &serde_json::Value, at: &str, into: &mut Vec<String>) {
-        match value {
-            serde_json::Value::Object(fields) => {
-                for (name, value) in fields {
-                    into.push(format!("{at}/{name}"));
-                    names(value, &format!("{at}/{name}"), into);
-                }
-            }
-            serde_json::Value::Array(items) => {
-                items.iter().for_each(|item| names(item, &format!("{at}/*"), into));
-            }
-            _ => {}
-        }
-    }
     let dir = copy_fixture("version-2/quickstart");
     let folder = RunFolder::open(dir.path()).unwrap();
-    let read = || serde_json::from_slice(&fs::read(folder.report_path("json")).unwrap()).unwrap();
+    let read = || read_json(&folder.report_path("json"));
     let (mut stored, mut current) = (Vec::new(), Vec::new());
     names(&read(), "", &mut stored);
     crate::files::report(&folder).unwrap();
@@ -98,4 +101,55 @@ fn an_old_suite_renders() {
     }
     let evaluation = rendered.matrix.rows().filter(|row| !row.cells.is_empty()).count();
     assert_eq!(evaluation, 4, "two of the six have no report");
+}
+
+/// Each run of the fixture `cfd0910`, and a text of the part of its report that only this run has.
+const RUNS_OF_CFD0910: [(&str, &str); 3] = [
+    ("history", "compact"),
+    ("operator", "2 ConfigMaps instead of 1"),
+    ("steps", "| traces | wal.found |"),
+];
+
+/// Asserts that two evaluations have the same verdicts, from the same values.
+fn assert_same_verdicts(current: &[VerdictRecord], stored: &[VerdictRecord]) {
+    assert_eq!(verdicts(current), verdicts(stored));
+    assert!(stored.len() == 2 && stored.iter().all(|one| one.verdict != Verdict::Inconclusive));
+    for (current, stored) in current.iter().zip(stored) {
+        assert_eq!(current.measurements, stored.measurements);
+    }
+}
+
+#[test]
+fn runs_of_cfd0910_keep_their_verdicts_and_their_fields() {
+    let dir = copy_fixture("cfd0910/suite");
+    let (suite, record) = SuiteFolder::open(dir.path()).unwrap();
+    for (name, text) in RUNS_OF_CFD0910 {
+        let folder = RunFolder::open(&suite.run(name)).unwrap();
+        let (mut stored, mut current) = (Vec::new(), Vec::new());
+        names(&read_json(&folder.report_path("json")), "", &mut stored);
+        let rendered = crate::files::report(&folder).unwrap();
+        names(&read_json(&rendered.json), "", &mut current);
+        stored.retain(|field| !current.contains(field));
+        assert_eq!(stored, [""; 0], "{name}");
+        let verdicts = folder.read_record().unwrap().verdicts;
+        assert_same_verdicts(&rendered.evaluation.record.verdicts, &verdicts);
+        assert!(read(&rendered.markdown).contains(text), "{name}");
+    }
+    let matrix = kab_report::matrix::render_matrix(&suite, &record).unwrap().matrix;
+    assert_eq!(matrix.rows().filter(|row| !row.cells.is_empty()).count(), 3);
+}
+
+#[test]
+fn published_runs_of_cfd0910_keep_their_verdicts() {
+    let (dir, again) = (copy_fixture("cfd0910/published"), tempfile::tempdir().unwrap());
+    crate::suite::publish(dir.path(), again.path()).unwrap();
+    for (name, text) in RUNS_OF_CFD0910 {
+        let data = RunData::read_published(&dir.path().join(name)).unwrap().unwrap();
+        let stored = data.stored();
+        // Without a plan, the verdicts would only be copied.
+        assert!(stored.plan.is_some(), "{name}");
+        let current = kab_verdict::reevaluate(stored).record.verdicts;
+        assert_same_verdicts(&current, &data.report.record.verdicts);
+        assert!(read(&again.path().join(name).join("report.md")).contains(text), "{name}");
+    }
 }

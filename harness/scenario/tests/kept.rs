@@ -10,7 +10,8 @@ use kab_scenario::{Plan, Style, load, load_suite, load_text};
 fn old_scenarios_can_be_planned() {
     let kept = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept"));
     let mut planned = 0;
-    for folder in [kept.clone(), kept.join("must-find"), kept.join("e29a8d0")] {
+    for folder in [kept.clone(), kept.join("must-find"), kept.join("e29a8d0"), kept.join("cfd0910")]
+    {
         for file in std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
             if file.extension().is_none_or(|extension| extension != "yaml") {
                 continue;
@@ -22,14 +23,22 @@ fn old_scenarios_can_be_planned() {
             planned += 1;
         }
     }
-    assert_eq!(planned, 62);
+    assert_eq!(planned, 68);
 }
 
 #[test]
 fn old_suites_can_be_planned() {
-    for name in
-        ["nightly", "nodes", "quick", "nightly-e29a8d0", "thresholds", "datastores", "upgrade"]
-    {
+    for name in [
+        "nightly",
+        "nodes",
+        "quick",
+        "nightly-e29a8d0",
+        "thresholds",
+        "datastores",
+        "upgrade",
+        "consistency",
+        "operator",
+    ] {
         let file = format!("{}/tests/kept/suites/{name}.yaml", env!("CARGO_MANIFEST_DIR"));
         let suite = load_suite(&file, &[], &[]);
         let suite = suite.unwrap_or_else(|errors| panic!("{}", errors.render(Style::Plain)));
@@ -40,9 +49,9 @@ fn old_suites_can_be_planned() {
     }
 }
 
-/// Each line of this file in `kept/e29a8d0` is a built-in scenario and its `--set` arguments.
+/// Each line of this file in `kept` is a built-in scenario and its `--set` arguments.
 fn assert_planned(file: &str) {
-    let path = format!("{}/tests/kept/e29a8d0/{file}", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/tests/kept/{file}", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(path).unwrap();
     let lines = text.lines().filter(|line| !line.starts_with('#'));
     let errors: String = lines.filter_map(why_not_planned).collect();
@@ -60,13 +69,14 @@ fn why_not_planned(line: &str) -> Option<String> {
 
 #[test]
 fn old_documented_arguments_can_be_planned() {
-    assert_planned("arguments.txt");
+    assert_planned("e29a8d0/arguments.txt");
+    assert_planned("cfd0910/arguments.txt");
     assert!(why_not_planned("quickstart steps.fill3.seed.count=1").is_some());
 }
 
 #[test]
 fn scenarios_still_support_their_providers() {
-    assert_planned("providers.txt");
+    assert_planned("e29a8d0/providers.txt");
 }
 
 #[test]

@@ -110,7 +110,7 @@ fn every_format_shows_three_numbers_the_cost_and_the_deciding_values() {
             "Cost: Duplicates.",
             "Writes: 200 of 200 with it",
             "On a managed cluster: not available.",
-            "write.delivery.lost = 8",
+            "8 of 200 notifications were lost",
         ] {
             assert!(page.contains(text), "{text}: {page}");
         }

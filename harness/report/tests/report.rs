@@ -137,6 +137,8 @@ fn a_failed_run_gives_its_reason_once_and_does_not_suggest_resuming() {
     for text in [printed, read(&rendered.markdown)] {
         assert!(!text.contains("kab resume"), "{text}");
         let (_, claims) = text.split_once("not decided").unwrap();
+        // The table of conditions has the run's state.
+        let claims = claims.split("## Conditions").next().unwrap();
         assert!(!claims.contains("no such resource"), "{text}");
         assert!(text.contains("no such resource") && text.contains("signal 9"), "{text}");
     }

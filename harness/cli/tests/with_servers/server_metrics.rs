@@ -11,7 +11,7 @@ use crate::common::Sandbox;
 
 fn measured(sandbox: &Sandbox) -> CellMeasurements {
     let folder = RunFolder::open(&sandbox.out()).unwrap();
-    kab_verdict::judge(&folder).unwrap().cells.remove(0)
+    kab_verdict::evaluate(&folder).unwrap().cells.remove(0)
 }
 
 fn series(sandbox: &Sandbox) -> Vec<Sample> {

@@ -11,9 +11,9 @@ use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES};
 use kab_scenario::model::Claim;
-use kab_scenario::{Loaded, Plan, load_text};
+use kab_scenario::{Loaded, Plan, Problems, load_stored, load_text};
 use kab_verdict::results::RunResults;
-use kab_verdict::{Judged, judge_again};
+use kab_verdict::{Evaluation, StoredRun};
 use serde::{Deserialize, Serialize};
 
 use super::redact::redact_paths;
@@ -99,7 +99,8 @@ impl RunData {
 
     fn plan(&self) -> Option<&Plan> {
         let recorded = &self.report.record.scenario;
-        self.plan.get_or_init(|| plan(&self.scenario, &recorded.set, recorded.seed)).as_ref()
+        let load = || load_stored(self.scenario.clone(), &recorded.set, &recorded.sha256);
+        self.plan.get_or_init(|| plan(load(), recorded.seed)).as_ref()
     }
 
     /// Adopts the texts and claims of `current`. Returns false, and changes nothing, if its steps or settings differ
@@ -110,7 +111,9 @@ impl RunData {
         let sets: Vec<_> = current.sets.iter().chain(added).cloned().collect();
         let now = match sets == current.sets {
             true => Plan::new(current, recorded.seed).ok(),
-            false => plan(&current.text, &sets, recorded.seed),
+            false => {
+                plan(load_text("scenario.yaml", current.text.clone(), None, &sets), recorded.seed)
+            }
         };
         let Some(now) = now else { return false };
         if self.scenario != current.text || recorded.set != sets {
@@ -130,19 +133,19 @@ impl RunData {
     }
 
     /// Converts the evaluation of this run into the results of the suite entry `name`.
-    pub(super) fn results(&self, name: &str, judged: Judged) -> RunResults {
+    pub(super) fn results(&self, name: &str, evaluation: Evaluation) -> RunResults {
         RunResults {
-            claims: judged.claims,
+            claims: evaluation.claims,
             headline: self.plan().and_then(|plan| plan.scenario.spec.headline.clone()),
-            thresholds: judged.thresholds,
-            ..RunResults::with_scenario(name, None, judged.record, judged.cells)
+            thresholds: evaluation.thresholds,
+            ..RunResults::with_scenario(name, None, evaluation.record, evaluation.cells)
         }
     }
 
-    /// Evaluates the claims of the scenario with the stored measurements.
-    pub fn judged(&self) -> Judged {
+    /// Returns the input of [`kab_verdict::reevaluate`].
+    pub fn stored(&self) -> StoredRun {
         let report = self.report.clone();
-        let stored = Judged {
+        let mut evaluation = Evaluation {
             record: report.record.into_owned(),
             cells: report.measurements.into_owned(),
             claims: report.claims.into_owned(),
@@ -154,16 +157,13 @@ impl RunData {
             side_by_side: report.side_by_side.into_owned(),
             thresholds: report.thresholds.into_owned(),
         };
-        match self.plan() {
-            Some(plan) => {
-                let mut judged = judge_again(stored, plan.clone());
-                if let Some(note) = judged.notes.iter_mut().find(|note| *note == REVISION_NOTE) {
-                    *note = revision_note(&self.report.claims, &judged.claims);
-                }
-                judged
-            }
-            None => stored,
+        let plan = self.plan().cloned();
+        if let Some(plan) = &plan
+            && let Some(note) = evaluation.notes.iter_mut().find(|note| *note == REVISION_NOTE)
+        {
+            *note = revision_note(&self.report.claims, &plan.scenario.spec.claims);
         }
+        StoredRun { evaluation, plan }
     }
 }
 
@@ -192,8 +192,8 @@ fn revision_note(then: &[Claim], now: &[Claim]) -> String {
     )
 }
 
-fn plan(scenario: &str, sets: &[String], seed: u64) -> Option<Plan> {
-    Plan::new(&load_text("scenario.yaml", scenario.to_owned(), None, sets).ok()?, seed).ok()
+fn plan(loaded: Result<Loaded, Problems>, seed: u64) -> Option<Plan> {
+    Plan::new(&loaded.ok()?, seed).ok()
 }
 
 /// Returns true if a run may have the override `set` in addition to `suite_sets`. The command line may choose the

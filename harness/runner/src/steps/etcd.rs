@@ -25,7 +25,7 @@ pub async fn run(
         Maintenance::Defragment => local.defragment().await.map_err(LabError::from)?,
         Maintenance::Disarm => local.disarm().await.map_err(LabError::from)?,
         Maintenance::Snapshot => {
-            local.snapshot(&recorder.folder.path().join(format!("{name}.db"))).await?;
+            local.snapshot(&recorder.folder.snapshot_path(name)).await?;
         }
         Maintenance::Backup => local.back_up().await?,
         Maintenance::Restore => {
@@ -43,7 +43,7 @@ pub async fn run(
     }
     let took = Mono::now().since(began);
     let after = local.etcd_status().await.map_err(LabError::from)?;
-    recorder.status(&format!(
+    recorder.notice(&format!(
         "etcd: {} took {:.3} s; {} kB, {} kB in use",
         task.name(),
         took.as_secs_f64(),

@@ -8,6 +8,7 @@ use kab_evidence::clock::Mono;
 use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::SqlResults;
+use kab_scenario::describe::counted;
 use kab_scenario::model::{Sql, SqlRole, fill_placeholders};
 use serde::Serialize;
 use tokio_postgres::{Client, Config, NoTls, SimpleQueryMessage};
@@ -69,8 +70,8 @@ pub async fn run(
     drop(client);
     connection.abort();
     (line.step, line.role, line.statement) = (name.to_owned(), role, statement);
-    let summary = if line.ok { format!("{} rows", line.rows) } else { line.message.clone() };
-    recorder.status(&format!("{name}: PostgreSQL as {role}: {summary}"));
+    let summary = if line.ok { counted(line.rows, "row") } else { line.message.clone() };
+    recorder.notice(&format!("{name}: PostgreSQL as {role}: {summary}"));
     let number = line.value.as_ref().and_then(|value| value.parse::<f64>().ok());
     let mut found = SqlResults {
         ok: line.ok,
@@ -86,7 +87,7 @@ pub async fn run(
         let counts = try_join_all((0..repeat.clients).map(client)).await.map_err(failed)?;
         found.repeated = Some(counts.iter().sum());
     }
-    let file = JsonlWriter::append_to(&recorder.folder.path().join("sql.jsonl"))?;
+    let file = JsonlWriter::append_to(&recorder.folder.sql_path())?;
     file.append(line);
     file.finish()?;
     Ok(found)

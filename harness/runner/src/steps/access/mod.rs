@@ -138,7 +138,7 @@ pub async fn run(
         }
         all.extend(more.iter().map(|probe| (identity, probe, None)));
     }
-    let file = JsonlWriter::append_to(&recorder.folder.path().join("access.jsonl"))?;
+    let file = JsonlWriter::append_to(&recorder.folder.access_path())?;
     let permitted = [step.intent.as_slice(), &common].concat();
     let known = Expectations {
         step: name,
@@ -159,7 +159,7 @@ pub async fn run(
         .await?;
     file.finish()?;
     let found = evaluate::count(&outcomes, step, apis.unavailable.len());
-    recorder.status(&format!(
+    recorder.notice(&format!(
         "{name}: {} requests; leaks: {}, proven by a marker value: {}; different from \
          SubjectAccessReview: {}; see access.jsonl",
         found.requests, found.leaks, found.proven, found.disagreements

@@ -114,13 +114,13 @@ fn write_role(
             "With it, the operator restarted, and handled an object from creation to deletion. Not tested: {untested}."
         ),
     };
-    let path = recorder.folder.path().join(format!("{step}-role.yaml"));
+    let path = recorder.folder.role_path(step);
     fs::write(
         &path,
         format!("# The smallest role for the counted requests.\n# {state}\n{}", role.yaml()),
     )
     .map_err(|source| StepError::Unreadable { path: path.clone(), source })?;
-    recorder.status(&format!(
+    recorder.notice(&format!(
         "{step}: the smallest role for these requests is in {}. {state}",
         path.display()
     ));

@@ -2,13 +2,12 @@
 //! The request grows by copies of a filler text.
 
 mod bisect;
-mod layer;
 
 use std::collections::BTreeMap;
 
 use kab_evidence::attempt::{AttemptRecord, Selected};
 use kab_evidence::jsonl::JsonlWriter;
-use kab_evidence::results::{BoundaryResults, LargestAccepted, SmallestRejected};
+use kab_evidence::results::{BoundaryResults, LargestAccepted, Layer, SmallestRejected};
 use kab_scenario::model::{Boundary, SingleRequest};
 use kube::Client;
 use serde::Serialize;
@@ -21,7 +20,6 @@ use crate::recorder::CellRecorder;
 use crate::system::System;
 use crate::workload::Workload;
 use bisect::{SizeRange, bisect};
-use layer::Layer;
 
 /// One line of `boundaries.jsonl`: a sized request, or the request that prepared it.
 #[derive(Clone, Serialize)]
@@ -55,7 +53,7 @@ pub async fn run(
         workload,
         client: client(&request, cluster, system).await?,
         namespace: system.namespace().await,
-        file: JsonlWriter::append_to(&recorder.folder.path().join("boundaries.jsonl"))?,
+        file: JsonlWriter::append_to(&recorder.folder.boundaries_path())?,
         preparation: step.preparation(),
         request,
     };
@@ -72,7 +70,7 @@ pub async fn run(
     .await?;
     sender.file.finish()?;
     for range in &found {
-        recorder.status(&format!("{name}: {}", describe(range, copy)));
+        recorder.notice(&format!("{name}: {}", describe(range, copy)));
     }
     Ok(results(&found, &tried))
 }

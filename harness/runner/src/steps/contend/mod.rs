@@ -15,10 +15,12 @@ use futures::future::try_join_all;
 use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
+use kab_evidence::results::round::{Balance, Round};
 use kab_evidence::results::{ContendResults, CurveFit, SimulationFit};
 use kab_load::draw::Draws;
 use kab_load::keys::Keys;
 use kab_load::payload::resource_name;
+use kab_scenario::describe::counted;
 use kab_scenario::model::Contend;
 use kab_stats::contention::{Curve, Point};
 use serde_json::json;
@@ -26,7 +28,7 @@ use serde_json::json;
 use self::objects::Objects;
 use self::records::{Attempt, Exchange, FinalValue};
 use self::rows::Rows;
-use self::tally::{Round, count};
+use self::tally::count;
 use super::StepError;
 use crate::load::{InvalidLoad, popularity};
 use crate::recorder::CellRecorder;
@@ -192,7 +194,7 @@ async fn round(
     state.file.finish()?;
     let optimistic = step.strategy.is_optimistic();
     let round = count(writers, step.attempts, optimistic, workload.seed, &attempts, &finals);
-    recorder.status(&summary(name, &round));
+    recorder.notice(&summary(name, &round));
     let file = JsonlWriter::append_to(&recorder.folder.counters_path())?;
     finals.into_iter().for_each(|counter| file.append(counter));
     file.finish()?;
@@ -203,16 +205,18 @@ fn summary(name: &str, round: &Round) -> String {
     let percent = round.conflict_rate.map_or(0.0, |rate| rate * 100.0);
     let lost = round.balance.map_or("an unknown number".to_owned(), |h| h.lost.to_string());
     format!(
-        "{name}, {} writers: {} increments acknowledged, {lost} of them lost; {percent:.0} % of {} \
+        "{name}, {}: {} increments acknowledged, {lost} of them lost; {percent:.0} % of {} \
          attempts had a conflict",
-        round.writers, round.acknowledged, round.attempts
+        counted(round.writers.into(), "writer"),
+        round.acknowledged,
+        round.attempts
     )
 }
 
 /// Sums up all rounds, and fits a curve to their conflict rates.
 fn results(rounds: &[Round]) -> ContendResults {
     let sum = |of: fn(&Round) -> u64| rounds.iter().map(of).sum::<u64>();
-    let balance = |of: fn(&tally::Balance) -> u64| {
+    let balance = |of: fn(&Balance) -> u64| {
         rounds.iter().map(|round| round.balance.as_ref().map(of)).sum::<Option<u64>>()
     };
     let each = rounds.iter().map(|round| (format!("w{}", round.writers), json!(round)));

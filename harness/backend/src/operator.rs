@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kab_evidence::error::with_causes;
 use kab_cluster::client::connect;
+use kab_evidence::error::with_causes;
 use kab_lab::process::{Child, Supervisor};
 use kab_scenario::model::Admission;
 use kube::api::{Api, Patch, PatchParams};

@@ -1,10 +1,12 @@
-//! Tests `kab inspect`. Only `files` starts no server.
+//! Tests `kab inspect`.
 
-mod change;
-mod cluster;
 mod files;
-mod plane;
-mod story;
+mod with_servers {
+    mod change;
+    mod cluster;
+    mod plane;
+    mod story;
+}
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -3,14 +3,15 @@
 use kab_lab::local::{Client, ComponentSpec};
 use serde_json::json;
 
-use crate::common::{Sandbox, assert_exit};
 use super::existing::Cluster;
+use crate::common::{Sandbox, assert_exit};
 
 const CRDS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 
 /// Installs the CRD of `installed-crd.yaml` with a second version, which no webhook converts to.
 fn install_crd_with_dead_conversion(cluster: &Cluster) {
-    let scenario = kab_scenario::parse_yaml("", include_str!("../installed-crd.yaml").into()).unwrap();
+    let scenario =
+        kab_scenario::parse_yaml("", include_str!("../installed-crd.yaml").into()).unwrap();
     let mut crd = scenario["spec"]["entity"]["manifest"].clone();
     let mut second = crd["spec"]["versions"][0].clone();
     (second["name"], second["storage"]) = (json!("v2"), json!(false));

@@ -10,9 +10,9 @@ use std::time::Duration;
 
 use http::Uri;
 use kab_backend::deploy::access::client_of;
-use kab_evidence::error::with_causes;
 use kab_cluster::client::{ClientError, config, connect};
 use kab_cluster::route::Route;
+use kab_evidence::error::with_causes;
 use kube::Client;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsConnector;

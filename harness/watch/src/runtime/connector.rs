@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use hyper_rustls::HttpsConnector;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
-use kab_evidence::error::with_causes;
 use kab_cluster::route::{Dialer, Route};
+use kab_evidence::error::with_causes;
 use kab_evidence::watch::Watcher;
 use kube::Client;
 use kube::client::{Body, ConfigExt};

@@ -19,8 +19,8 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
-use kab_evidence::error::with_causes;
 use kab_cluster::discovery::discover;
+use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::AccessResults;
 use kab_scenario::model::{Access, Permission, Subject, fill_placeholders};

@@ -12,8 +12,8 @@ use kab_lab::process::Supervisor;
 use kab_lab::progress::Silent;
 use serde_json::{Value, json};
 
-use super::yaml;
 use crate::common::Sandbox;
+use crate::inspect::yaml;
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);

@@ -14,8 +14,9 @@ use kab_backend::system::System;
 use kab_lab::certificate::for_hosts;
 use serde_json::{Value, json};
 
+use super::change;
 use super::plane::Plane;
-use super::{CONTENT, Inspected, change, command, crd, inspect, object, yaml};
+use crate::inspect::{CONTENT, Inspected, command, crd, inspect, object, yaml};
 
 /// RBAC allows any name for a group.
 pub const ODD_GROUP: &str = "<script>alert(1)</script>\u{1b}[31m";

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 
 use super::plane::Plane;
 use super::story::story;
-use super::{CONTENT, Inspected, command, crd, files_below, inspect, object, write};
 use crate::common::{KabProcess, Sandbox};
+use crate::inspect::{CONTENT, Inspected, command, crd, files_below, inspect, object, write};
 
 const OLD: &str = "
 type: object

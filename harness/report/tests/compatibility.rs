@@ -145,10 +145,12 @@ fn published_runs_of_cfd0910_keep_their_verdicts() {
     crate::suite::publish(dir.path(), again.path()).unwrap();
     for (name, text) in RUNS_OF_CFD0910 {
         let data = RunData::read_published(&dir.path().join(name)).unwrap().unwrap();
-        let stored = data.stored();
-        // Without a plan, the verdicts would only be copied.
-        assert!(stored.plan.is_some(), "{name}");
-        let current = kab_verdict::reevaluate(stored).record.verdicts;
+        let reevaluate = |stored: kab_verdict::StoredRun| {
+            // Without a plan, the verdicts would only be copied.
+            assert!(stored.plan.is_some(), "{name}");
+            kab_verdict::reevaluate(stored)
+        };
+        let current = data.evaluated_by(reevaluate).record.verdicts;
         assert_same_verdicts(&current, &data.report.record.verdicts);
         assert!(read(&again.path().join(name).join("report.md")).contains(text), "{name}");
     }

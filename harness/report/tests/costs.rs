@@ -18,7 +18,7 @@ fn published(name: &str) -> RunData {
 fn the_embedded_model_is_the_fit_of_the_published_runs_and_needs_valid_ones() {
     let mut runs = ["cost-of-objects", "cost-of-requests", "crd-count-cost"].map(|name| {
         let data = published(name);
-        let evaluation = kab_verdict::reevaluate(data.stored());
+        let evaluation = data.evaluated_by(kab_verdict::reevaluate);
         RunResults::with_scenario(name, Some(data.scenario), evaluation.record, evaluation.cells)
     });
     let model = CostModel::fit(&runs).unwrap();
@@ -41,11 +41,13 @@ fn only_runs_that_fit_or_check_the_model_show_costs() {
         ("cost-of-requests", "CPU time per listed object"),
         ("workload", "Predicted after 10 min"),
     ] {
-        let page = Page::of(&kab_verdict::reevaluate(published(name).stored()));
+        let page = Page::of(&published(name).evaluated_by(kab_verdict::reevaluate));
         assert!(markdown(&page).contains(text) && html(&page).unwrap().contains(text), "{name}");
     }
     assert!(
-        Page::of(&kab_verdict::reevaluate(published("crd-count-cost").stored())).costs.is_empty()
+        Page::of(&published("crd-count-cost").evaluated_by(kab_verdict::reevaluate))
+            .costs
+            .is_empty()
     );
 }
 

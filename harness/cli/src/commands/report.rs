@@ -40,7 +40,7 @@ fn report_published(data: &RunData) -> Result<Exit, Failure> {
     let name = Path::new(&data.report.record.scenario.name).file_name().unwrap_or_default();
     let out = default_out(&name.to_string_lossy(), &ClockAnchor::now());
     let folder = RunFolder::create(&out).or_exit(Exit::Environment)?;
-    let evaluation = kab_verdict::reevaluate(data.stored());
+    let evaluation = data.evaluated_by(kab_verdict::reevaluate);
     let exit = print_summary(&kab_report::render(&folder, evaluation).or_exit(Exit::Environment)?);
     print(&folder.path().display().to_string())?;
     Ok(exit)

@@ -142,10 +142,10 @@ impl RunData {
         }
     }
 
-    /// Returns the input of [`kab_verdict::reevaluate`].
-    pub fn stored(&self) -> StoredRun {
+    /// Passes the stored run to `evaluate`, and notes in the result which claims were revised after the run.
+    pub fn evaluated_by(&self, evaluate: impl Fn(StoredRun) -> Evaluation) -> Evaluation {
         let report = self.report.clone();
-        let mut evaluation = Evaluation {
+        let evaluation = Evaluation {
             record: report.record.into_owned(),
             cells: report.measurements.into_owned(),
             claims: report.claims.into_owned(),
@@ -157,13 +157,11 @@ impl RunData {
             side_by_side: report.side_by_side.into_owned(),
             thresholds: report.thresholds.into_owned(),
         };
-        let plan = self.plan().cloned();
-        if let Some(plan) = &plan
-            && let Some(note) = evaluation.notes.iter_mut().find(|note| *note == REVISION_NOTE)
-        {
-            *note = revision_note(&self.report.claims, &plan.scenario.spec.claims);
+        let mut evaluation = evaluate(StoredRun { evaluation, plan: self.plan().cloned() });
+        if let Some(note) = evaluation.notes.iter_mut().find(|note| *note == REVISION_NOTE) {
+            *note = revision_note(&self.report.claims, &evaluation.claims);
         }
-        StoredRun { evaluation, plan }
+        evaluation
     }
 }
 

@@ -145,7 +145,7 @@ impl Publication {
             let Some(mut data) = self.runs.remove(&entry.name) else { continue };
             entry.seed = data.report.record.scenario.seed;
             data.round_charts();
-            let (mut evaluation, folder) = (evaluate(data.stored()), to.join(&entry.name));
+            let (mut evaluation, folder) = (data.evaluated_by(&evaluate), to.join(&entry.name));
             files.extend(
                 pages(&evaluation)?
                     .into_iter()

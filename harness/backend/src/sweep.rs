@@ -15,7 +15,7 @@ use k8s_openapi::api::flowcontrol::v1::{FlowSchema, PriorityLevelConfiguration};
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{Api, ListParams, Patch, PatchParams};
-use kube::{Client, Resource, ResourceExt};
+use kube::{Client, CustomResourceExt, Resource, ResourceExt};
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
@@ -31,6 +31,7 @@ pub async fn sweep(client: &Client) -> Result<Vec<String>, DeployError> {
     let mut deleted = Vec::new();
     uncordon(client).await?;
     stop_operator(client).await?;
+    release_instances(client).await?;
     // Admission goes first, because it could block the other deletions.
     delete_all::<ValidatingWebhookConfiguration>(client, &mut deleted).await?;
     delete_all::<ValidatingAdmissionPolicyBinding>(client, &mut deleted).await?;
@@ -51,7 +52,7 @@ pub fn is_owned_by_kab(object: &serde_json::Value) -> bool {
     managed || !labels[LAB_LABEL].is_null()
 }
 
-/// Stops the operator, which would recreate objects, and removes the finalizers of its instances.
+/// Stops the operator if it runs in a pod, because it would recreate objects.
 async fn stop_operator(client: &Client) -> Result<(), DeployError> {
     let namespaces: Api<Namespace> = Api::all(client.clone());
     let existing = namespaces.get_metadata_opt(OPERATOR_NAMESPACE).await;
@@ -66,9 +67,19 @@ async fn stop_operator(client: &Client) -> Result<(), DeployError> {
     poll_until("kab's operator has exited".to_owned(), async || {
         pods.list_metadata(&all).await.is_ok_and(|pods| pods.items.is_empty())
     })
-    .await?;
+    .await
+}
+
+/// Removes the finalizers of the operator's instances, which no operator is left to remove.
+async fn release_instances(client: &Client) -> Result<(), DeployError> {
+    let crds: Api<CustomResourceDefinition> = Api::all(client.clone());
+    // A CRD of this name that kab did not install belongs to the user's own operator.
+    let is_own = |crd| serde_json::to_value(crd).is_ok_and(|crd| is_owned_by_kab(&crd));
+    if !crds.get_metadata(K8sAsBackend::crd_name()).await.is_ok_and(is_own) {
+        return Ok(());
+    }
     let instances: Api<K8sAsBackend> = Api::all(client.clone());
-    // The list fails if the CRD was never installed.
+    // The list fails if the CRD was never established.
     let Ok(instances) = instances.list(&ListParams::default()).await else { return Ok(()) };
     let no_finalizers = Patch::Merge(json!({ "metadata": { "finalizers": null } }));
     for instance in instances {

@@ -31,7 +31,8 @@ spec:
       what: Forbid the deletion of the CRD with a ValidatingAdmissionPolicy.
       cost: >-
         You must remove the policy to uninstall. It does not stop an account that may delete policies, and
-        it does not cover the deletion of a namespace or of an owner.
+        it does not cover the deletion of a namespace or of an owner. A policy with `resourceNames`, as here, also
+        misses a `deletecollection` of CRDs; the manifest that `kab inspect` writes covers that request.
       managed: true
       set: { steps.gone.request.until.atMost: 2s }
       expect: refuted

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares `kab inspect` with `kubectl get -A -o json` of the same kinds, on one local cluster.
 
-Usage: benches/inspect.py KAB [COUNT...]    (default: 10000 100000; KUBECTL names another kubectl)
+Usage: benches/inspect_vs_kubectl.py KAB [COUNT...]    (default: 10000 100000; KUBECTL names another kubectl)
 
 Use a release build and an idle machine. Each command runs three times, in turns; the table has the
 median time and the highest peak memory (RSS). `kab inspect` with its defaults runs once.
@@ -19,6 +19,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -28,11 +29,16 @@ NAMESPACES = 10
 GROUP = "bench.example.com"
 UNLIMITED = ["--max-objects", "0", "--list-rate", "0", "--observe", "0s"]
 
+# The path and the body of a POST.
+Request = tuple[str, dict[str, object]]
+# Seconds, and peak memory in MiB.
+Usage = tuple[float, float]
+
 
 class Cluster:
     """Sends requests as the administrator of a kubeconfig from `kab up`."""
 
-    def __init__(self, kubeconfig, folder):
+    def __init__(self, kubeconfig: str, folder: Path) -> None:
         config = json.loads(Path(kubeconfig).read_text())
         cluster, user = config["clusters"][0]["cluster"], config["users"][0]["user"]
         identity = folder / "identity.pem"
@@ -42,17 +48,17 @@ class Cluster:
         self.tls.load_cert_chain(identity)
         self.address = cluster["server"].removeprefix("https://")
 
-    def create(self, requests):
+    def create(self, requests: Iterable[Request]) -> None:
         connection = http.client.HTTPSConnection(self.address, context=self.tls)
         for path, body in requests:
             connection.request("POST", path, json.dumps(body), {"Content-Type": "application/json"})
             response = connection.getresponse()
             text = response.read()
             if response.status != 201:
-                sys.exit(f"POST {path} returned {response.status}: {text[:300]}")
+                sys.exit(f"POST {path} returned {response.status}: {text[:300]!r}")
 
 
-def definitions():
+def definitions() -> Iterator[Request]:
     for index in range(NAMESPACES):
         yield "/api/v1/namespaces", {"metadata": {"name": f"tenant-{index}"}}
     spec = {"type": "object", "properties": {"user": {"type": "string"}, "text": {"type": "string"}}}
@@ -68,7 +74,7 @@ def definitions():
     }
 
 
-def login(index):
+def login(index: int) -> Request:
     return f"/apis/{GROUP}/v1/namespaces/tenant-{index % NAMESPACES}/logins", {
         "apiVersion": f"{GROUP}/v1",
         "kind": "Login",
@@ -77,22 +83,27 @@ def login(index):
     }
 
 
-def measure(command, env, folder, exit_codes):
-    """Returns the seconds and the peak MiB of a command. GNU time starts it, because a child of this
-    process would inherit its peak memory."""
+def measure(command: list[str], env: dict[str, str], folder: Path, exit_codes: tuple[int, ...]) -> Usage:
+    """GNU time starts the command, because a child of this process would inherit its peak memory."""
     usage, start = folder / "usage", time.monotonic()
     timed = ["time", "--quiet", "--format=%M", f"--output={usage}", *command]
-    result = subprocess.run(timed, env=env, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+    result = subprocess.run(timed, env=env, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, check=False)
     if result.returncode not in exit_codes:
         sys.exit(f"{command} exited with {result.returncode}: {result.stderr}")
     return time.monotonic() - start, int(usage.read_text()) / 1024
 
 
-def compare(kab, kubectl, count, env, folder):
-    def inspect(options):
+def summary(runs: list[Usage]) -> Usage:
+    return statistics.median(run[0] for run in runs), max(run[1] for run in runs)
+
+
+def compare(kab: str, kubectl: str, count: int, env: dict[str, str], folder: Path) -> float:
+    """Prints the rows for `count` objects, and returns the peak memory of kab."""
+
+    def inspect(options: list[str]) -> Usage:
         out = folder / "out"
         # 3 means that kab omitted something: the watches, or objects after a sample.
-        result = measure([kab, "inspect", "--context", "kab", "--out", out, *options], env, folder, (0, 3))
+        result = measure([kab, "inspect", "--context", "kab", "--out", str(out), *options], env, folder, (0, 3))
         kinds = json.loads((out / "inspection.json").read_text())["storage"]["kinds"]
         logins = next(kind for kind in kinds if kind["name"] == f"logins.{GROUP}")
         if options and (logins["objects"], logins["isEstimate"]) != (count, False):
@@ -105,7 +116,7 @@ def compare(kab, kubectl, count, env, folder):
     kinds = ",".join([f"logins.{GROUP}", "customresourcedefinitions", *built_in]).replace(" ", "")
     get = [kubectl, "get", kinds, "-A", "-o", "json", f"--cache-dir={folder / 'cache'}"]
     rounds = [(inspect(UNLIMITED), measure(get, env, folder, (0,))) for _ in range(ROUNDS)]
-    ours, theirs = ((statistics.median(r[0] for r in runs), max(r[1] for r in runs)) for runs in zip(*rounds))
+    ours, theirs = summary([pair[0] for pair in rounds]), summary([pair[1] for pair in rounds])
     rows = {"kubectl get -A -o json": theirs, "kab inspect, unlimited": ours, "kab inspect": inspect([])}
     for name, (seconds, memory) in rows.items():
         ratios = f"{seconds / theirs[0]:.2f} | {memory / theirs[1]:.2f}"
@@ -113,7 +124,7 @@ def compare(kab, kubectl, count, env, folder):
     return ours[1]
 
 
-def main():
+def main() -> None:
     kubectl = shutil.which(os.environ.get("KUBECTL", "kubectl"))
     if len(sys.argv) < 2 or not kubectl or not shutil.which("time"):
         sys.exit(f"{__doc__}\nIt needs kubectl and GNU time.")

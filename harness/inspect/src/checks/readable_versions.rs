@@ -55,7 +55,7 @@ fn check_reads(snapshot: &Snapshot, crd: &Crd, custom: &Custom, out: &mut Findin
         match read {
             Ok(()) => {}
             Err(why @ (Failure::Conversion(_) | Failure::Undecodable)) => {
-                broken.push((version, why))
+                broken.push((version, why));
             }
             Err(why @ Failure::NotFound) if crd.has_conflicting_names() => {
                 broken.push((version, why));

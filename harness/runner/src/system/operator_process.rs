@@ -94,7 +94,7 @@ pub async fn keep_running(cluster: &Cluster<'_>, system: &System, recorder: &Cel
         match started {
             Ok(()) => recorder.notice("operator started again"),
             Err(error) => {
-                recorder.warn(format!("cannot start the operator again: {}", with_causes(&error)))
+                recorder.warn(format!("cannot start the operator again: {}", with_causes(&error)));
             }
         }
     }

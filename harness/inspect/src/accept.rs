@@ -4,6 +4,7 @@ use std::path::Path;
 
 use serde::Deserialize;
 
+use crate::inspection::Severity;
 use crate::{InspectError, Inspection};
 
 #[derive(Debug, Default)]
@@ -15,6 +16,9 @@ struct Entry {
     /// The id of a finding or a gap. A final `*` matches any rest.
     id: String,
     reason: String,
+    /// Without it, an accepted warning would still be accepted once it has become a problem.
+    #[serde(default)]
+    problem: bool,
 }
 
 impl Entry {
@@ -38,7 +42,7 @@ impl Accepted {
         }
         let entries: Vec<Entry> = serde_json::from_value(kab_scenario::parse_yaml(&name, text)?)
             .map_err(|error| invalid(error.to_string()))?;
-        for Entry { id, reason } in &entries {
+        for Entry { id, reason, .. } in &entries {
             let check = id.split_once('/').map(|(check, _)| check);
             if !check.is_some_and(|check| check == "not-seen" || crate::checks::exists(check)) {
                 return Err(invalid(format!("{id:?} does not start with the name of a check")));
@@ -53,16 +57,27 @@ impl Accepted {
     /// Marks what the user accepts, and notes the entries that match nothing.
     pub fn apply(&self, inspection: &mut Inspection) {
         for entry in &self.0 {
-            let findings = inspection.findings.iter_mut().map(|one| (&one.id, &mut one.accepted));
+            let mut too_severe = Vec::new();
+            let findings = inspection.findings.iter_mut().filter_map(|one| {
+                if one.severity == Severity::Problem && !entry.problem && entry.matches(&one.id) {
+                    too_severe.push(format!(
+                        "`{}` is a problem; to accept it, add `problem: true`.",
+                        one.id
+                    ));
+                    return None;
+                }
+                Some((&one.id, &mut one.accepted))
+            });
             let gaps = inspection.not_seen.iter_mut().map(|one| (&one.id, &mut one.accepted));
             let mut is_used = false;
             for (_, accepted) in findings.chain(gaps).filter(|(id, _)| entry.matches(id)) {
                 accepted.get_or_insert_with(|| entry.reason.clone());
                 is_used = true;
             }
-            if !is_used {
+            if !is_used && too_severe.is_empty() {
                 inspection.notes.push(format!("The accepted id `{}` matches nothing.", entry.id));
             }
+            inspection.notes.extend(too_severe);
         }
     }
 }

@@ -29,6 +29,9 @@ pub struct Spec {
     /// Not serialized, because no webhook runs beside the local API server.
     #[serde(skip_serializing)]
     pub conversion: Option<Conversion>,
+    /// Only a CRD that was created as `v1beta1` can have it, so the local API server would reject it.
+    #[serde(default, rename = "preserveUnknownFields", skip_serializing)]
+    pub preserve_unknown_fields: bool,
 }
 
 #[derive(Debug, Clone, Deserialize, Serialize)]
@@ -78,6 +81,13 @@ pub struct ClientConfig {
     pub ca_bundle: Option<ByteString>,
 }
 
+impl ClientConfig {
+    /// Returns the namespace, name and port of the Service.
+    pub fn address(&self) -> Option<(&str, &str, i32)> {
+        self.service.as_ref().map(|service| (&*service.namespace, &*service.name, service.port()))
+    }
+}
+
 /// Files often have a placeholder that a tool replaces.
 fn base64_or_placeholder<'de, D: serde::Deserializer<'de>>(
     deserializer: D,
@@ -91,7 +101,13 @@ pub struct ServiceRef {
     pub namespace: String,
     #[serde(default)]
     pub name: String,
-    pub port: Option<i32>,
+    port: Option<i32>,
+}
+
+impl ServiceRef {
+    pub fn port(&self) -> i32 {
+        self.port.unwrap_or(443)
+    }
 }
 
 impl std::fmt::Display for ServiceRef {

@@ -134,7 +134,7 @@ fn check_related(
     match objects {
         Some(files) if common.iter().all(|crd| files.of(crd).next().is_none()) => {
             Err(InspectError::Input(format!(
-                "{} has no object of the compared CRDs; export some with `kubectl get {} -A -o yaml`",
+                "{} has no object of the compared CRDs; export some with `kubectl get {} -A -o yaml --show-managed-fields`",
                 files.path,
                 common[0].name()
             )))

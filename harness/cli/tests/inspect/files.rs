@@ -43,6 +43,44 @@ fn a_new_rule_is_undecided_without_objects() {
 }
 
 #[test]
+fn a_field_that_is_declared_where_any_was_allowed_is_not_safe() {
+    let keeps = "x-kubernetes-preserve-unknown-fields: true";
+    let declared = |schema: &str| {
+        let new = format!("a: {{ type: object, {keeps}, properties: {{ b: {schema} }} }}");
+        compare(shop(&format!("a: {{ type: object, {keeps} }}")), shop(&new), "")
+    };
+    declared("{ type: string }").assert_finding(
+        &format!("{ID}/spec.a.b"),
+        "warning",
+        &["must match"],
+    );
+    let pruning = declared("{ type: array, items: { type: object } }");
+    pruning.assert_exit(3);
+    assert!(pruning.text.contains("drops the fields"), "{}", pruning.text);
+}
+
+#[test]
+fn another_address_of_the_conversion_webhook_is_undecided() {
+    let at = |service: Value| {
+        let mut crd = shop("a: { type: string }");
+        crd["spec"]["conversion"] =
+            json!({ "strategy": "Webhook", "webhook": { "clientConfig": { "service": service } } });
+        crd
+    };
+    let old = || at(json!({ "namespace": "shop", "name": "convert", "port": 443 }));
+    compare(old(), at(json!({ "namespace": "shop", "name": "convert" })), "").assert_exit(0);
+    compare(old(), at(json!({ "namespace": "system", "name": "convert" })), "").assert_exit(3);
+}
+
+#[test]
+fn a_crd_that_starts_to_prune_loses_data() {
+    let (mut old, new) = (shop("a: { type: string }"), shop("a: { type: string }"));
+    old["spec"]["preserveUnknownFields"] = true.into();
+    compare(old.clone(), old.clone(), "").assert_exit(0);
+    compare(old, new, "").assert_finding(&format!("{ID}/preserveUnknownFields"), "problem", &[]);
+}
+
+#[test]
 fn changes_outside_the_schema_are_found() {
     let old = || shop("a: { type: string }");
     for (pointer, value, subject) in [
@@ -111,11 +149,14 @@ fn an_accepted_finding_keeps_its_reason_and_does_not_fail() {
             accepted,
         )
     };
-    let accepted = with(&format!("- {{ id: {ID}/spec.a, reason: never used }}"));
+    let accepted = with(&format!("- {{ id: {ID}/spec.a, reason: never used, problem: true }}"));
     accepted.assert_exit(0);
     assert!(accepted.files["report.html"].contains("never used"));
     assert_eq!(accepted.get("checks", "change")["status"], "found");
-    with("- { id: 'change/shops*', reason: rebuilt }").assert_exit(0);
+    with("- { id: 'change/shops*', reason: rebuilt, problem: true }").assert_exit(0);
+    let only_as_warning = with(&format!("- {{ id: {ID}/spec.a, reason: never used }}"));
+    only_as_warning.assert_exit(1);
+    assert!(only_as_warning.text.contains("add `problem: true`"), "{}", only_as_warning.text);
     let other = with(&format!("- {{ id: {ID}/spec.b, reason: never used }}"));
     other.assert_exit(1);
     assert!(other.text.contains("matches nothing"), "{}", other.text);

@@ -112,6 +112,14 @@ impl<'a> Report<'a, '_> {
                 .evidence(evidence::APPLY_AFTER_VERSION_REMOVAL);
             return;
         }
+        let lacks_managers = |trial: &Trial| trial.tried > 0 && trial.managed_versions.is_empty();
+        let was_version =
+            self.upgrade.old.iter().flatten().any(|old| old.version(&change.path).is_some());
+        if was_version && is_removed && self.trial.is_some_and(lacks_managers) {
+            let why =
+                "the objects have no `managedFields`; export them with `--show-managed-fields`";
+            self.out.not_seen(&Unseen::new(&subject, why));
+        }
         match change.harm {
             Harm::None | Harm::Declares => self.out.safe_change(title),
             Harm::Unknown => {
@@ -125,7 +133,12 @@ impl<'a> Report<'a, '_> {
                     .warning(&subject, title)
                     .remedy("Check first that all clients are ready for it.");
             }
-            Harm::Rejects | Harm::Loses => {
+            Harm::Loses => {
+                self.out
+                    .problem(&subject, title)
+                    .remedy("Declare all fields that objects have first.");
+            }
+            Harm::Rejects => {
                 self.out
                     .problem(&subject, title)
                     .detail("Requests that depend on the old CRD will fail, or the API server rejects the new one.")
@@ -159,14 +172,12 @@ impl<'a> Report<'a, '_> {
         let (severity, outlook) = match harm {
             _ if affected.is_some() => (Severity::Problem, None),
             Harm::None => return self.out.safe_change(title),
-            Harm::Declares if is_cleared || self.trial.is_none() => {
-                return self.out.safe_change(title);
-            }
+            Harm::Declares if is_cleared => return self.out.safe_change(title),
             Harm::Declares => (Severity::Warning, Some("Objects that already have it must match.")),
             Harm::Meaning => (Severity::Warning, None),
             _ if is_cleared => (Severity::Warning, Some(unaffected)),
             Harm::Unknown => {
-                let why = format!("{title}. Only objects can show whether that rejects any");
+                let why = format!("{title}. Only objects can show whether that harms any");
                 return self.out.not_seen(&Unseen::new(&subject, why));
             }
             Harm::Rejects => {
@@ -185,6 +196,11 @@ impl<'a> Report<'a, '_> {
             .details
             .extend(effects.iter().map(|(at, effect, objects)| describe(at, *effect, objects)));
         finding.details.extend(outlook.map(str::to_owned));
+        if changes.iter().any(|change| change.sentence.contains("oldSelf")) {
+            finding.detail(
+                "A rule with `oldSelf` restricts changes of the value, and kab tried none.",
+            );
+        }
         finding.objects(affected.cloned().unwrap_or_default()).remedy(match harm {
             Harm::Loses => "Keep the field until you have moved its data.",
             Harm::Meaning if affected.is_none() => "Check that your controllers and clients expect it.",

@@ -249,6 +249,13 @@ impl Node<'_> {
             match other_fields(old) {
                 Some(before) if *before != *ANYTHING => self.descend(before, after, path),
                 _ if becomes_required(&name) => {}
+                Some(_) if prunes(after) => {
+                    self.add_at(
+                        path,
+                        Harm::Unknown,
+                        "is new, and drops the fields that it does not name",
+                    );
+                }
                 Some(_) => self.add_at(path, Harm::Declares, "is new, where any field was allowed"),
                 None if after.get("default").is_some() => {
                     self.add_at(path, Harm::None, "is new and has a default");
@@ -264,6 +271,14 @@ impl Node<'_> {
             _ => {}
         }
     }
+}
+
+/// Returns true if `schema` has an object, at any depth, from which the API server drops unknown fields.
+fn prunes(schema: &Value) -> bool {
+    let fields = schema["properties"].as_object().into_iter().flat_map(|all| all.values());
+    let mut below =
+        fields.chain(["items", "additionalProperties"].iter().filter_map(|key| schema.get(key)));
+    (schema["type"] == "object" && !keeps_unknown_fields(schema)) || below.any(prunes)
 }
 
 fn preserving(schema: &Value) -> Value {

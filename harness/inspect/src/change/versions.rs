@@ -23,6 +23,15 @@ pub fn compare(old: &Crd, new: &Crd) -> Vec<Change> {
     if old.conversion_webhook().is_none() && new.conversion_webhook().is_some() {
         add("conversion", Harm::Meaning, "Versions are now converted by a webhook".to_owned());
     }
+    if let Some((before, after)) = old.conversion_webhook().zip(new.conversion_webhook())
+        && before.address() != after.address()
+    {
+        add("conversion", Harm::Unknown, "The conversion webhook has another address".to_owned());
+    }
+    if old.spec.preserve_unknown_fields && !new.spec.preserve_unknown_fields {
+        let sentence = "Without `preserveUnknownFields`, objects lose the fields that the schema does not name";
+        add("preserveUnknownFields", Harm::Loses, sentence.to_owned());
+    }
     for before in &old.spec.versions {
         let name = &before.name;
         let is_stored = before.storage || old.stored_versions().contains(name);

@@ -17,7 +17,8 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     let mut dead = BTreeMap::<_, (String, Vec<&Webhook>)>::new();
     for (owner, webhook) in all(snapshot, out) {
         let client = &webhook.client_config;
-        let calls = snapshot.webhooks.calls.get(&webhook.name).copied().unwrap_or_default();
+        let calls = out.seen(&snapshot.webhooks.calls).and_then(|calls| calls.get(&webhook.name));
+        let calls = calls.copied().unwrap_or_default();
         let cause = match (out.seen(snapshot.webhooks.backend(client)), &client.service) {
             (Some(Backend::Dead(why)), Some(service)) => format!("The Service {service} {why}."),
             _ if calls.failed > 0 && calls.failed >= calls.all => {

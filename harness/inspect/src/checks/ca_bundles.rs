@@ -11,6 +11,7 @@ use super::{all_webhooks, roughly};
 use crate::evidence;
 use crate::inspection::{About, Findings, Severity};
 use crate::read::Snapshot;
+use crate::read::webhooks::Backend;
 
 pub const ABOUT: About = About {
     id: "ca-bundles",
@@ -28,11 +29,17 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     webhooks.sort_by_key(|webhook| !webhook.is_required);
     let mut reported = BTreeSet::new();
     for webhook in webhooks {
-        // Without a bundle, the API server uses the system's CAs.
-        let bundle = webhook.client.ca_bundle.as_ref().filter(|bundle| !bundle.0.is_empty());
-        let (owner, Some(bundle)) = (webhook.owner, bundle) else { continue };
+        let (owner, client) = (webhook.owner, webhook.client);
         let broken = Severity::problem_if(webhook.is_required);
-        let (severity, title) = match state(&bundle.0, snapshot.taken.as_second()) {
+        let is_running = matches!(snapshot.webhooks.backend(client), Ok(Backend::Ready { .. }));
+        let state = match client.ca_bundle.as_ref().filter(|bundle| !bundle.0.is_empty()) {
+            Some(bundle) => state(&bundle.0, snapshot.taken.as_second()),
+            // The API server then uses the system's CAs, which rarely sign the name of a Service.
+            None if webhook.is_required && is_running => State::Missing,
+            None => continue,
+        };
+        let (severity, title) = match state {
+            State::Missing => (Severity::Warning, format!("The webhook {owner} has no `caBundle`")),
             State::Valid => continue,
             State::Invalid => (broken, format!("The `caBundle` of {owner} has no certificate")),
             State::Expired(since) => {
@@ -55,6 +62,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
 #[derive(Debug, PartialEq, Eq)]
 enum State {
     Valid,
+    Missing,
     Invalid,
     Expired(u64),
     Expiring(u64),

@@ -14,6 +14,9 @@ pub const ABOUT: About = About {
 };
 
 pub fn check(crd: &Crd, out: &mut Findings<'_>) {
+    if crd.spec.preserve_unknown_fields {
+        return;
+    }
     for version in crd.served() {
         let (name, version, schema) = (crd.name(), &version.name, version.schema());
         let subject = format!("{name}/{version}");

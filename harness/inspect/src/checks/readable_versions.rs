@@ -26,6 +26,9 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         let kind = snapshot.kinds.iter().find(|kind| kind.name == crd.name());
         let Some(custom) = kind.and_then(|kind| kind.custom.as_ref()) else { continue };
         if !check_reads(snapshot, crd, custom, out) {
+            // A webhook can fail for an object that kab did not read.
+            let gap = crd.conversion_webhook().and(kind).and_then(|kind| kind.gap.as_ref());
+            gap.into_iter().for_each(|gap| out.not_seen(gap));
             check_webhook(snapshot, crd, custom, out);
         }
     }

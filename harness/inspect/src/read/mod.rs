@@ -140,7 +140,7 @@ impl Snapshot {
         kinds::read_objects(cluster, &mut kinds).await;
         let orphans = owners::find_orphans(cluster, &apis, &kinds).await;
         progress.status("reading webhooks, quotas and RBAC");
-        let changes = earlier_metrics.as_ref().ok().zip(metrics.as_ref().ok());
+        let changes = [&earlier_metrics, &metrics];
         let webhooks = webhooks::read(cluster, crds.as_deref().unwrap_or(&[]), changes).await;
         let policies = format!("{ADMISSION}/validatingadmissionpolicies");
         let policy_bindings = format!("{ADMISSION}/validatingadmissionpolicybindings");

@@ -14,14 +14,12 @@ use super::metrics::{Calls, Metrics};
 use super::{ADMISSION, Cluster, Seen, Unseen};
 use crate::crd::{self, ClientConfig, Crd, ServiceRef};
 
-const DEFAULT_PORT: i32 = 443;
-
 pub struct Webhooks {
     /// The validating ones, and the mutating ones.
     pub admission: [Seen<Vec<Configuration>>; 2],
     services: BTreeMap<ServiceRef, Seen<Backend>>,
     /// The calls of each admission webhook while kab watched.
-    pub calls: BTreeMap<String, Calls>,
+    pub calls: Seen<BTreeMap<String, Calls>>,
 }
 
 #[derive(Deserialize)]
@@ -70,11 +68,7 @@ impl Webhooks {
 }
 
 /// `metrics` are from before and after kab watched.
-pub async fn read(
-    cluster: &Cluster,
-    crds: &[Crd],
-    metrics: Option<(&Metrics, &Metrics)>,
-) -> Webhooks {
+pub async fn read(cluster: &Cluster, crds: &[Crd], metrics: [&Seen<Metrics>; 2]) -> Webhooks {
     let admission: [Seen<Vec<Configuration>>; 2] = [
         cluster.list_all(&format!("{ADMISSION}/validatingwebhookconfigurations")).await,
         cluster.list_all(&format!("{ADMISSION}/mutatingwebhookconfigurations")).await,
@@ -88,16 +82,25 @@ pub async fn read(
         let backend = read_backend(cluster, &service).await;
         services.insert(service, backend);
     }
-    let mut calls = BTreeMap::new();
-    if let Some((before, after)) = metrics.filter(|(a, b)| a.process_start == b.process_start) {
-        for (name, now) in &after.calls {
-            let earlier = before.calls.get(name).copied().unwrap_or_default();
-            let all = now.all.saturating_sub(earlier.all);
-            let failed = now.failed.saturating_sub(earlier.failed);
-            calls.insert(name.clone(), Calls { all, failed });
-        }
+    Webhooks { admission, services, calls: calls(metrics) }
+}
+
+fn calls(metrics: [&Seen<Metrics>; 2]) -> Seen<BTreeMap<String, Calls>> {
+    let [before, after] = metrics.map(|metrics| metrics.as_ref().map_err(Unseen::clone));
+    let (before, after) = (before?, after?);
+    if before.process_start != after.process_start {
+        return Err(Unseen::new(
+            "webhooks/calls",
+            "kab's two reads of the metrics reached different API servers",
+        ));
     }
-    Webhooks { admission, services, calls }
+    let since_before = |(name, now): (&String, &Calls)| {
+        let earlier = before.calls.get(name).copied().unwrap_or_default();
+        let (all, failed) =
+            (now.all.saturating_sub(earlier.all), now.failed.saturating_sub(earlier.failed));
+        (name.clone(), Calls { all, failed })
+    };
+    Ok(after.calls.iter().map(since_before).collect())
 }
 
 async fn read_backend(cluster: &Cluster, service: &ServiceRef) -> Seen<Backend> {
@@ -111,7 +114,7 @@ async fn read_backend(cluster: &Cluster, service: &ServiceRef) -> Seen<Backend> 
     if spec.type_.as_deref() == Some("ExternalName") {
         return Ok(Backend::External);
     }
-    let port = service.port.unwrap_or(DEFAULT_PORT);
+    let port = service.port();
     if spec.ports.iter().flatten().all(|offered| offered.port != port) {
         return Ok(Backend::Dead("does not have the webhook's port"));
     }

@@ -63,7 +63,7 @@ pub struct Trial {
     pub managed_versions: BTreeMap<String, VersionUse>,
     /// Why kab did not try all objects.
     pub gaps: Vec<String>,
-    tried: u64,
+    pub tried: u64,
     kubernetes: String,
 }
 
@@ -243,8 +243,12 @@ impl<'a> Plan<'a> {
         self.api.send(Method::POST, &path, JSON, &object).await
     }
 
+    /// Stores an object with the defaults of the old schema, as its cluster would have.
     async fn store(&self, object: &Value) -> Result<bool, String> {
-        Ok(self.create(&self.old.spec.group, object, "").await?.is_success())
+        let defaulted = self.create(&self.reference_group("old"), object, "&dryRun=All").await?;
+        let mut copy = if defaulted.is_success() { defaulted.body } else { object.clone() };
+        copy["metadata"] = object["metadata"].clone();
+        Ok(self.create(&self.old.spec.group, &copy, "").await?.is_success())
     }
 
     /// Returns the object's name and the effects on it, or `None` if it has no copy.

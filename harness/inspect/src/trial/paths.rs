@@ -36,9 +36,13 @@ fn collect_missing(
                 if path.is_empty() && OBJECT_HEADER.contains(&key.as_str()) {
                     continue;
                 }
-                let (name, schema) = match schema["properties"].get(key) {
-                    Some(field) => (key.as_str(), field),
-                    None => ("*", other_fields(schema).unwrap_or(&Value::Null)),
+                let (name, schema) = match (schema["properties"].get(key), other_fields(schema)) {
+                    (Some(field), _) => (key.as_str(), field),
+                    (None, Some(other)) => ("*", other),
+                    // An embedded object keeps its header.
+                    (None, None) if OBJECT_HEADER.contains(&key.as_str()) => ("*", &Value::Null),
+                    // The schema of `from` drops this field, too.
+                    (None, None) => continue,
                 };
                 match to.get(key) {
                     Some(other) => collect_missing(value, other, schema, &child(path, name), found),

@@ -109,12 +109,47 @@ fn files(objects: &[Value]) -> (Sandbox, [&'static str; 5]) {
 fn a_change_is_no_problem_once_the_objects_fit() {
     // The old schema would have pruned `typo`, so it is not lost now.
     let spec = json!({ "users": { "ann": { "role": "guest" } }, "size": 1, "typo": CONTENT });
-    let (sandbox, args) = files(&[object("Shop", "default", "migrated", spec)]);
+    // The old CRD already rejects this object, and would have pruned its `typo`, too.
+    let invalid = json!({ "code": CONTENT.repeat(2), "typo": CONTENT });
+    let (sandbox, args) = files(&[
+        object("Shop", "default", "migrated", spec),
+        object("Shop", "default", "invalid", invalid),
+    ]);
     let inspected = inspect(&sandbox, &args);
     inspected.assert_exit(0);
-    inspected.assert_finding(&format!("{ID}.size"), "warning", &["none of the tried objects"]);
-    assert!(inspected.json["scope"].to_string().contains("with 1 object on"), "{}", inspected.text);
+    inspected.assert_finding(
+        &format!("{ID}.size"),
+        "warning",
+        &["none of the tried objects", "kab tried none"],
+    );
+    assert!(
+        inspected.json["scope"].to_string().contains("with 2 objects on"),
+        "{}",
+        inspected.text
+    );
     inspected.assert_no_content();
+}
+
+#[test]
+fn objects_from_a_file_get_the_old_defaults_and_need_their_managed_fields() {
+    let mode = |default| {
+        crd(
+            "Shop",
+            &format!("{{ type: object, properties: {{ mode: {{ type: string{default} }} }} }}"),
+        )
+    };
+    let mut old = mode(", default: fast");
+    let mut deprecated = old["spec"]["versions"][0].clone();
+    (deprecated["name"], deprecated["storage"], deprecated["deprecated"]) =
+        ("v1beta1".into(), false.into(), true.into());
+    old["spec"]["versions"].as_array_mut().unwrap().push(deprecated);
+    let (sandbox, args) = files(&[object("Shop", "default", "plain", json!({}))]);
+    write(&sandbox, "old.yaml", &[old]);
+    write(&sandbox, "next.yaml", &[mode("")]);
+    let inspected = inspect(&sandbox, &args);
+    inspected.assert_exit(3);
+    inspected.assert_finding(&format!("{ID}.mode"), "warning", &["default"]);
+    assert!(inspected.text.contains("--show-managed-fields"), "{}", inspected.text);
 }
 
 #[test]

@@ -96,6 +96,12 @@ fn an_expired_ca_bundle() {
 }
 
 #[test]
+fn a_running_webhook_without_a_ca_bundle() {
+    story().broken.assert_finding("ca-bundles/single", "warning", &["has no `caBundle`"]);
+    assert!(!story().broken.ids("findings").contains(&"ca-bundles/dead"));
+}
+
+#[test]
 fn stuck_deletes() {
     let parts = ["orphaned/archive", "stuck.example.com/cleanup"];
     assert_found_and_repaired("stuck-deletes/buckets.stuck.example.com", "problem", &parts);

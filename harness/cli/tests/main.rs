@@ -21,7 +21,7 @@ mod publish;
 mod published;
 mod repetition;
 mod terminal;
-mod with_downloads {
+mod slow {
     mod duckdb;
 }
 mod with_servers;

@@ -6,6 +6,6 @@
 mod anomalies;
 mod generated;
 mod support;
-mod with_downloads {
+mod slow {
     mod agreement;
 }

@@ -19,7 +19,7 @@ fn a_slow_test_runs_only_on_request() {
     let expected = "needs a container engine that runs as root; set KAB_REQUIRE=kind to run it";
     assert!(reason.contains(expected), "{reason}");
     assert_eq!(ignored("root,kind", &[("KAB_REQUIRE", "kind,root")]), None);
-    assert_eq!(ignored("k3s-image", &[("KAB_REQUIRE_K3S_IMAGE", "1")]), None);
+    assert_eq!(ignored("kind", &[("KAB_REQUIRE_KIND", "1")]), None);
     assert!(ignored("kind", &[("KAB_REQUIRE_KIND", "0")]).is_some());
 }
 

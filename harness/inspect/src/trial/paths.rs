@@ -39,10 +39,13 @@ fn collect_missing(
                 let (name, schema) = match (schema["properties"].get(key), other_fields(schema)) {
                     (Some(field), _) => (key.as_str(), field),
                     (None, Some(other)) => ("*", other),
-                    // An embedded object keeps its header.
-                    (None, None) if OBJECT_HEADER.contains(&key.as_str()) => ("*", &Value::Null),
-                    // The schema of `from` drops this field, too.
-                    (None, None) => continue,
+                    // The schema of `from` drops this field, too. Only an embedded object keeps its header.
+                    (None, None)
+                        if schema["type"] == "object" && !OBJECT_HEADER.contains(&key.as_str()) =>
+                    {
+                        continue;
+                    }
+                    (None, None) => ("*", &Value::Null),
                 };
                 match to.get(key) {
                     Some(other) => collect_missing(value, other, schema, &child(path, name), found),

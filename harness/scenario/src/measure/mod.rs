@@ -85,8 +85,9 @@ impl Kind {
         }
     }
 
-    /// Returns a sample value for type-checking expressions.
-    fn sample(self) -> Value {
+    /// Returns a sample value for type-checking `expression`. A step has hundreds of measurements, so a group has only
+    /// those that the expression mentions, unless it mentions none.
+    fn sample(self, expression: &str) -> Value {
         match self {
             Int | Samples | Bytes => Value::Int(1),
             Double | Share | Rate | Cores => Value::Float(1.0),
@@ -94,8 +95,12 @@ impl Kind {
             Text => Value::String(Arc::new("text".to_owned())),
             Duration => SECOND.clone(),
             Group(fields) => {
-                let sample = |name: &str| self.get(name).map_or(Value::Null, Self::sample);
-                let fields = fields.iter().map(|(name, _)| ((*name).to_owned(), sample(name)));
+                let sample =
+                    |name: &str| self.get(name).map_or(Value::Null, |kind| kind.sample(expression));
+                let names = || fields.iter().map(|(name, _)| *name);
+                let is_whole = !names().any(|name| expression.contains(name));
+                let needed = names().filter(|name| is_whole || expression.contains(name));
+                let fields = needed.map(|name| (name.to_owned(), sample(name)));
                 fields.collect::<HashMap<_, _>>().into()
             }
             Open | Each(_) => HashMap::<String, Value>::new().into(),
@@ -116,11 +121,15 @@ pub fn context<'a, 'b>() -> Context<'a, 'b> {
     Context::with_env(Arc::clone(&FUNCTIONS))
 }
 
-/// Returns a CEL context with sample values for [`ROOTS`] and for the named `steps`.
-pub fn sample<'a>(steps: impl IntoIterator<Item = (&'a str, Kind)>) -> Context<'static, 'static> {
+/// Returns a CEL context with sample values for those of [`ROOTS`] and `steps` that `expression` mentions.
+pub fn sample<'a>(
+    steps: impl IntoIterator<Item = (&'a str, Kind)>,
+    expression: &str,
+) -> Context<'static, 'static> {
     let mut context = context();
-    for (name, kind) in steps.into_iter().chain(ROOTS) {
-        context.add_variable_from_value(name.to_owned(), kind.sample());
+    for (name, kind) in steps.into_iter().chain(ROOTS).filter(|(name, _)| expression.contains(name))
+    {
+        context.add_variable_from_value(name.to_owned(), kind.sample(expression));
     }
     context
 }

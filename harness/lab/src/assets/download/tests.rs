@@ -75,15 +75,21 @@ fn serve(mut stream: TcpStream, body: &[u8], behavior: Behavior, offsets: &Mutex
     let start = if ranged { from } else { 0 };
     let head = match behavior {
         Behavior::HangUp => return,
-        Behavior::Status(status) => format!("HTTP/1.1 {status} No\r\ncontent-length: 0\r\n\r\n"),
-        _ if start >= length => "HTTP/1.1 416 No\r\ncontent-length: 0\r\n\r\n".into(),
+        Behavior::Status(status) => {
+            format!("HTTP/1.1 {status} No\r\nconnection: close\r\ncontent-length: 0\r\n\r\n")
+        }
+        _ if start >= length => {
+            "HTTP/1.1 416 No\r\nconnection: close\r\ncontent-length: 0\r\n\r\n".into()
+        }
         _ => {
             let rest = length - start;
             let last = length - 1;
             let status = if ranged { "206 Partial Content" } else { "200 OK" };
             let range = format!("content-range: bytes {start}-{last}/{length}\r\n");
             let range = if ranged { range } else { String::new() };
-            format!("HTTP/1.1 {status}\r\ncontent-length: {rest}\r\n{range}\r\n")
+            format!(
+                "HTTP/1.1 {status}\r\nconnection: close\r\ncontent-length: {rest}\r\n{range}\r\n"
+            )
         }
     };
     // The client may have disconnected.

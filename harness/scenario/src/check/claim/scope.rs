@@ -74,15 +74,16 @@ impl<'a> Scope<'a> {
         }
     }
 
-    /// Returns a CEL context with a sample value for each measurement.
-    pub(super) fn sample(self) -> Context<'static, 'static> {
+    /// Returns a CEL context with a sample value for each measurement in `expression`.
+    pub(super) fn sample(self, expression: &str) -> Context<'static, 'static> {
         match self {
-            Self::Claim(_) => measure::sample(self.steps_measured()),
+            Self::Claim(_) => measure::sample(self.steps_measured(), expression),
             Self::Probe => measure::sample(
                 measure::PROBE
                     .names()
                     .into_iter()
                     .filter_map(|name| Some((name, measure::PROBE.get(name)?))),
+                expression,
             ),
         }
     }

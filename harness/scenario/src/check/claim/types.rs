@@ -33,7 +33,7 @@ const FUNCTIONS: [&str; 16] = [
 impl ExpressionChecker<'_> {
     /// Checks that the expression evaluates to a boolean.
     pub(super) fn types(&self, program: &Program) -> Option<Problem> {
-        let context = self.scope.sample();
+        let context = self.scope.sample(self.text);
         let whole = program.expression();
         if let Some((id, error)) = type_error(whole, &context) {
             return Some(self.type_error(program, id, &error));

@@ -4,7 +4,7 @@
 run-scenario NAME *ARGS:
     cargo kab run {{NAME}} {{ARGS}}
 
-# Run the tests that need no server and no download.
+# Run the quick tests, which need no server and no download.
 test-fast *ARGS:
     cargo test-fast {{ARGS}}
 

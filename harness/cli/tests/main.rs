@@ -21,7 +21,7 @@ mod publish;
 mod published;
 mod repetition;
 mod terminal;
-mod slow {
+mod with_downloads {
     mod duckdb;
 }
 mod with_servers;

@@ -6,6 +6,6 @@
 mod anomalies;
 mod generated;
 mod support;
-mod slow {
+mod with_downloads {
     mod agreement;
 }

@@ -56,7 +56,7 @@ impl<'a> Series<'a> {
     /// Like [`Self::new`], but avoids sorting. `sorted` must contain the same samples in ascending
     /// order.
     pub fn with_sorted(ordered: &'a [i64], sorted: &'a [i64]) -> Self {
-        debug_assert_eq!(ordered.len(), sorted.len());
+        assert_eq!(ordered.len(), sorted.len());
         Self { ordered, sorted: sorted.into() }
     }
 

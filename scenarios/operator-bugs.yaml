@@ -4,11 +4,12 @@ kind: Scenario
 metadata:
   name: operator-bugs
   title: The operator reaches the same state after each tested fault
-  summary: Does a crash, a lost response or a stale cache leave your operator's objects in a wrong state?
+  summary: Does a crash, a stale cache or another object leave your operator's objects in a wrong state?
 spec:
   question: >-
     kab creates, updates, deletes and recreates an object. It repeats that with a fault at each write
-    of the operator. Are the resulting objects the same as without the fault?
+    of the operator, with a late garbage collector, and beside other objects. Are the resulting objects
+    the same as without the fault?
   headline: { what: "cases that ended in a wrong state", value: life.undisturbedBugs + life.failed }
   tier: quick
   systems: [bare]

@@ -25,7 +25,7 @@ spec:
     - name: busy
       audit: {}
     - name: idle
-      audit: { for: 60s }
+      audit: { for: 60s, afterQuiet: 5s }
 
   claims:
     - id: idle-operators-are-quiet
@@ -36,12 +36,25 @@ spec:
       needs: [busy.writes > 0]
       confirmed: idle.perMinute <= 60.0
       refuted: idle.perMinute > 60.0
+      shows: { what: most frequent request, value: idle.most }
       threshold: Leader election alone takes one request every two seconds.
+
+    - id: no-object-keeps-changing
+      statement: An idle operator changes no object more than six times per minute.
+      otherwise: An idle operator keeps changing an object.
+      problem: refuted
+      needs: [busy.writes > 0]
+      confirmed: idle.changesPerMinute <= 6.0
+      refuted: idle.changesPerMinute > 6.0
+      shows: { what: most frequent change, value: idle.mostChanged }
+      threshold: >-
+        A periodic check may record its time every 10 s. An operator whose own write triggers the
+        next reconciliation is faster.
 
     - id: all-objects-are-reconciled
       control: true
       statement: The operator has reconciled all objects before the measurement.
       otherwise: The operator has not reconciled all objects before the measurement.
-      needs: [fill.delivery.expected == 100]
+      needs: [fill.delivery.expected > 0]
       confirmed: fill.delivery.lost == 0
       refuted: fill.delivery.lost > 0

@@ -9,7 +9,7 @@ spec:
   question: >-
     The operator works with the permissions in its manifests. Are any denied, and which ones does it
     never use? Does it work with the smallest role, which kab writes to the run folder?
-  headline: { what: "permissions that the operator did not use", value: requests.unusedPermissions }
+  headline: { what: "requests that the API server denied", value: requests.denied }
   tier: quick
   systems: [bare]
   # A small example. Yours: kab run operator-permissions --operator FILE
@@ -52,6 +52,7 @@ spec:
       needs: [requests.writes > 0, requests.unrestricted == false]
       confirmed: requests.unusedPermissions == 0
       refuted: requests.unusedPermissions > 0
+      shows: { what: permissions that the operator did not use, value: requests.unusedPermissions }
       threshold: >-
         Creating, changing and deleting objects. Your operator may need the others in cases that
         this scenario does not have.

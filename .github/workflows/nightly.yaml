@@ -84,6 +84,24 @@ jobs:
         if: always() && steps.keep.outcome == 'success'
         with: { path: earlier/bench.json, key: "bench-${{ github.run_id }}" }
 
+  operators:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with: { go-version: "1.26", cache: false }
+      - uses: actions/setup-java@v5
+        with: { distribution: temurin, java-version: "17" }
+      - run: nightly/operators.sh night
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: operators
+          path: |
+            night
+            !night/build
+
   tests:
     runs-on: ubuntu-24.04
     timeout-minutes: 180

@@ -10,8 +10,9 @@ spec:
   cluster: { etcd: { fsync: false }, controllerManager: {} }
   operator: { env: { FAULT: children }, manifests: [] }
   steps:
-    - name: good
-      disturb: { quiet: 300ms, startWithin: 1h, only: [kill-1, conflict-1, lost-2, stale-2] }
+    - name: replace
+      disturb:
+        { quiet: 300ms, startWithin: 1h, only: [kill-1, conflict-1, lost-2, stale-2, conflict-4, bounds-1], except: [bounds-1] }
     - name: dup
       disturb: { quiet: 250ms, startWithin: 1h, only: [kill-2, lost-2, kill-3], maxCases: 2 }
     - name: leak
@@ -21,27 +22,42 @@ spec:
     - name: noupdate
       disturb: { quiet: 250ms, retriesWithin: 2s, only: [undisturbed] }
     - name: crash
-      disturb: { quiet: 250ms, startWithin: 1h, only: [kill-1] }
+      disturb: { quiet: 250ms, retriesWithin: 3s, startWithin: 1h, only: [kill-1, edit-ConfigMap], repairsChildren: true }
     - name: stale
       disturb: { quiet: 500ms, startWithin: 1h, only: [stale-2] }
     - name: once
       disturb: { quiet: 250ms, retriesWithin: 2s, startWithin: 1h, only: [kill-1, lost-3] }
-    - name: replace
-      disturb: { quiet: 300ms, startWithin: 1h, only: [conflict-4] }
     - name: erratic
       disturb: { quiet: 250ms, only: [undisturbed] }
+    - name: looper
+      disturb: { quiet: 400ms, only: [undisturbed] }
     - name: requests
       audit: {}
     # Last, because the garbage collector needs up to 30 s to notice the CRD.
     - name: owner
-      disturb: { quiet: 300ms, startWithin: 1h, only: [skip-delete] }
+      disturb:
+        quiet: 300ms
+        retriesWithin: 10s
+        startWithin: 1h
+        repairsChildren: true
+        only: [skip-delete, late-gc, same-namespace, same-name, delete-ConfigMap, edit-ConfigMap, bounds-1]
+    - name: careless
+      disturb:
+        quiet: 250ms
+        retriesWithin: 3s
+        startWithin: 1h
+        only: [late-gc, same-namespace, same-name, delete-ConfigMap, bounds-1, bounds-2]
   claims:
     - id: correct-variants-pass
       statement: The correct variants pass all their cases.
-      needs: [good.cases == 4, owner.cases == 1, requests.unrestricted]
-      confirmed: good.failed + owner.failed + replace.cases + replace.leftOut == 0
-      refuted: good.failed + owner.failed > 0
+      needs: [replace.cases == 4, owner.cases == 7, requests.unrestricted]
+      confirmed: replace.failed + owner.failed + replace.leftOut == 0
+      refuted: replace.failed + owner.failed > 0
     - id: varying-kinds-are-counted
       statement: Only the erratic variant has a varying number of children.
-      confirmed: erratic.varyingKinds == 1 && good.varyingKinds == 0
-      refuted: erratic.varyingKinds != 1 || good.varyingKinds > 0
+      confirmed: erratic.varyingKinds == 1 && replace.varyingKinds == 0
+      refuted: erratic.varyingKinds != 1 || replace.varyingKinds > 0
+    - id: a-note-is-not-a-bug
+      statement: A child that is not repaired counts as a bug only with `repairsChildren`.
+      confirmed: careless.unrepaired == 1 && crash.unrepaired == 0
+      refuted: careless.unrepaired != 1 || crash.unrepaired > 0

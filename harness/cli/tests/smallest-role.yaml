@@ -15,6 +15,7 @@ spec:
       - sh
       - -c
       - |
+        [ -z "$all_proxy" ] || exit 1
         echo >> "$STARTS"
         case $(wc -l < "$STARTS") in
           1) cp "$KUBECONFIG" "$STARTS.first" ;;

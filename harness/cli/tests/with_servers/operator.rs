@@ -72,17 +72,18 @@ fn planted_faults_of_an_operator_are_found_and_no_others() {
     let ended = sandbox.run(&[SCENARIO], &[]).wait();
     let record = sandbox.completed_record(&ended);
     let refuted = record.verdicts.iter().filter(|one| one.verdict != Verdict::Confirmed);
-    let refuted: Vec<_> =
-        refuted.map(|one| (one.cell.as_str(), one.claim.as_str(), one.verdict)).collect();
+    let refuted: Vec<_> = refuted.map(|one| (one.claim.as_str(), one.verdict)).collect();
     let expected = [
-        ("bare-fault=loop", "idle-without-writes", Verdict::Refuted),
-        ("bare-fault=secrets", "permissions-are-enough", Verdict::Refuted),
+        ("idle-without-writes-with-the-fault", Verdict::Refuted),
+        ("permissions-are-enough-with-the-fault", Verdict::Refuted),
     ];
     assert_eq!(refuted, expected, "{:#?}\n{}", record.verdicts, ended.stderr);
     let reconciled = &record.verdicts[0].reason;
     assert!(reconciled.contains("was true after each of 20 writes"), "{reconciled}");
+    let changed = &record.verdicts[2].reason;
+    assert!(changed.contains(" x status.turn of Coupon looper-"), "{changed}");
     assert!(ended.stderr.contains("lacks permissions: list secrets"), "{}", ended.stderr);
-    let role = sandbox.read("cells/bare-fault=none/requests-role.yaml");
+    let role = sandbox.read("cells/bare/requests-role.yaml");
     assert!(role.contains("resources: [\"coupons/status\"], verbs: [patch]"), "{role}");
 }
 
@@ -139,7 +140,10 @@ fn init_selects_a_crd_of_a_project_and_copies_its_sample() {
 fn the_smallest_role_is_completed_by_its_test_and_fails_if_the_operator_does() {
     let sandbox = Sandbox::new();
     let starts = format!("operator.env.STARTS={}", sandbox.path().join("starts").display());
-    let ended = sandbox.run(&[SMALLEST_ROLE], &[&starts]).wait();
+    let mut kab = sandbox.kab(&["run", SMALLEST_ROLE, "--set", &starts, "--out"]);
+    // The operator exits if it inherits this variable. kab's own downloads skip a SOCKS proxy.
+    kab.arg(sandbox.out()).env("all_proxy", "socks5://127.0.0.1:9");
+    let ended = KabProcess::start(kab).wait();
     let record = sandbox.record();
     let confirmed = record.verdicts.iter().filter(|one| one.verdict == Verdict::Confirmed);
     assert_eq!(confirmed.count(), 3, "{:#?}\n{}", record.verdicts, ended.stderr);

@@ -2,7 +2,7 @@
 
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::Verdict;
-use kab_evidence::results::DisturbResults;
+use kab_evidence::results::{DisturbResults, OperatorBug};
 
 use crate::common::Sandbox;
 
@@ -16,7 +16,9 @@ fn planted_bugs_are_named_and_correct_operators_pass() {
         RunFolder::open(&sandbox.out().join("operator-bugs")).unwrap().read_record().unwrap();
     let found = record.cells[0].steps.iter().flat_map(|step| {
         let bugs = step.results_of::<DisturbResults>().unwrap_or_default().bugs;
-        bugs.into_iter().map(|bug| format!("{}: {}", step.name, bug.title))
+        // The text of the Coupon is random.
+        let title = |bug: OperatorBug| bug.title.split(" instead of \"").next().unwrap().to_owned();
+        bugs.into_iter().map(move |bug| format!("{}: {}", step.name, title(bug)))
     });
     let expected = [
         "dup: Killed after write 2 (create ConfigMap): 2 ConfigMaps instead of 1",
@@ -24,17 +26,26 @@ fn planted_bugs_are_named_and_correct_operators_pass() {
         "leak: Without a fault: the delete leaves 1 ConfigMap behind",
         "stuck: Without a fault: the delete is stuck: the finalizer \"shop.example.com/config-map\" is not removed",
         "noupdate: Without a fault: the update is ignored: it does not change ConfigMap.data.text",
-        "crash: Killed after write 1 (patch Coupon): 0 ConfigMaps instead of 1",
+        "crash: Killed after write 1 (patch Coupon, added the finalizer): 0 ConfigMaps instead of 1",
+        "crash: Another client edited the ConfigMap: data.text of the ConfigMap is \"a2Fi\"",
         "stale: Stale cache after write 2 (create ConfigMap): 2 ConfigMaps instead of 1",
-        "once: Killed after write 1 (patch Coupon): status.phase of the Coupon is missing",
+        "once: Killed after write 1 (patch Coupon, added the finalizer): status.phase of the Coupon is missing",
+        "looper: Without a fault: the operator keeps changing status.turn of the Coupon",
+        "careless: Two objects in one namespace: 1 ConfigMap instead of 2",
+        "careless: Two objects with one name in two namespaces: 1 ConfigMap instead of 2",
+        "careless: Beside an object whose spec.text is empty: the operator keeps exiting",
+        "careless: Created again while its old children exist: 0 ConfigMaps instead of 1",
+        "careless: Beside an object whose spec is missing: the operator no longer reconciles other objects",
     ];
     assert_eq!(found.collect::<Vec<_>>(), expected, "{}", ended.stderr);
     let verdicts: Vec<_> = record.verdicts.iter().map(|one| one.verdict).collect();
-    assert_eq!(verdicts, [Verdict::Confirmed; 2], "{}", ended.stderr);
+    assert_eq!(verdicts, [Verdict::Confirmed; 3], "{}", ended.stderr);
     assert!(ended.stderr.contains("the limit `maxCases`: kill-3."), "{}", ended.stderr);
     assert!(ended.stderr.contains("conflict-4 does not apply"), "{}", ended.stderr);
 
-    // Only `once` needs the long wait for retries, which comes after its other case.
+    assert!(ended.stderr.contains("patch Coupon, removed the finalizer"), "{}", ended.stderr);
+
+    // The long wait for retries comes after the other case of `once`.
     let repeated: Vec<_> = ended.stderr.split(" again, with 2 s for retries").collect();
     assert!(repeated.len() == 2 && repeated[0].contains("case 2 of 2, lost-3"), "{repeated:?}");
 
@@ -44,7 +55,12 @@ fn planted_bugs_are_named_and_correct_operators_pass() {
     }
     let report = |format: &str| sandbox.read(&format!("operator-bugs/report.{format}"));
     for output in [ended.stderr, report("md"), report("html")] {
-        for text in ["0 ConfigMaps instead of 1", "steps.crash.disturb.only=[kill-1]"] {
+        for text in [
+            "0 ConfigMaps instead of 1",
+            "steps.crash.disturb.only=[kill-1]",
+            "It changed Coupon kab-test-looper-",
+            "steps.careless.disturb.repairsChildren=true",
+        ] {
             assert!(output.contains(text), "{text} is not in {output}");
         }
     }

@@ -16,20 +16,24 @@ pub struct DisturbResults {
     pub undisturbed_bugs: usize,
     /// Kinds whose number of objects differs between undisturbed lives. They are not compared.
     pub varying_kinds: usize,
-    /// Cases that passed or failed.
+    /// Cases that have a result.
     pub cases: usize,
     /// Cases that ended in a wrong state.
     pub failed: usize,
+    /// Cases in which the operator did not repair a child, and did not have to.
+    pub unrepaired: usize,
     /// Cases that ran without a result.
     pub undecided: usize,
     /// Cases that did not run, were not repeated after a wrong state, or whose write did not occur.
     pub left_out: usize,
     pub bugs: Vec<OperatorBug>,
+    /// One for each case in `unrepaired`.
+    pub notes: Vec<OperatorBug>,
     /// Sentences about what was not tested or not compared.
     pub gaps: Vec<String>,
 }
 
-/// A wrong state that occurred twice in a row.
+/// A wrong state. That of a bug occurred twice in a row.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct OperatorBug {

@@ -77,6 +77,12 @@ pub struct AuditResults {
     /// The most frequent request with its count, as text.
     #[serde(rename = "most")]
     pub most_frequent: Option<String>,
+    /// With `for`: how often the account changed the object that it changed most often.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub changes_per_minute: Option<f64>,
+    /// That object, and its fields that changed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub most_changed: Option<String>,
     /// Requests rejected for a stale version.
     pub conflicts: u64,
     /// Requests rejected by a rate limit.

@@ -164,6 +164,14 @@ impl Finding {
         })
     }
 
+    /// Removes the system `bare` from the headline. A finding about an operator is not about that system.
+    pub fn omit_system(&mut self) {
+        if let Some(Headline { measured_in, .. }) = &mut self.number {
+            let rest = measured_in.trim_start_matches(labels::system(System::Bare.name()));
+            *measured_in = rest.trim_start_matches("; ").trim_start_matches(", but ").to_owned();
+        }
+    }
+
     /// Returns true if the problem affects applications that store personal data.
     pub const fn is_personal(&self) -> bool {
         matches!(self.affects, Some(Affects::PersonalData(_)))

@@ -82,13 +82,14 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
 }
 
 fn operator_bugs(out: &mut String, page: &Page) -> std::fmt::Result {
-    if !page.operator.bugs.is_empty() {
-        writeln!(out, "\n## Bugs in the operator")?;
-    }
-    for bug in &page.operator.bugs {
-        writeln!(out, "\n### {}\n", escape(&bug.title))?;
-        bug.details.iter().try_for_each(|line| writeln!(out, "- {}", escape(line)))?;
-        writeln!(out, "\nRepeat only this case:\n\n```sh\n{}\n```", bug.command.replace('`', "'"))?;
+    for (heading, bugs) in page.operator.sections() {
+        writeln!(out, "\n## {heading}")?;
+        for bug in bugs {
+            writeln!(out, "\n### {}\n", escape(&bug.title))?;
+            bug.details.iter().try_for_each(|line| writeln!(out, "- {}", escape(line)))?;
+            let command = bug.command.replace('`', "'");
+            writeln!(out, "\nRepeat only this case:\n\n```sh\n{command}\n```")?;
+        }
     }
     page.operator.gaps.iter().try_for_each(|gap| writeln!(out, "\n> {}", escape(gap)))
 }
@@ -114,7 +115,8 @@ fn finding(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
     if let Some(number) = &found.number {
         let contrast = number.contrast.as_ref().map(|text| format!("; {text}")).unwrap_or_default();
         let (what, cell) = (escape(&number.what), escape(&number.measured_in));
-        writeln!(out, "\n{what}: **{}** ({cell}){}.", escape(&number.text), escape(&contrast))?;
+        let cell = if cell.is_empty() { cell } else { format!(" ({cell})") };
+        writeln!(out, "\n{what}: **{}**{cell}{}.", escape(&number.text), escape(&contrast))?;
     }
     if found.status.tone == Tone::Neutral {
         writeln!(out, "\n{}", escape_prose(&page.answer.0))?;

@@ -20,10 +20,22 @@ pub fn verdicts(page: &Page) -> String {
         }
         None => plain_text(&page.answer.0),
     }];
-    page.finding.iter().for_each(|found| summary(found, &mut lines));
+    // The bugs of an operator say more than their number, or a claim that repeats the first line.
+    let title = page.finding.as_ref().map(|found| plain_text(&found.title));
+    let has_bugs = !page.operator.bugs.is_empty();
+    let is_repeated = |card: &Card| match &card.outcomes[..] {
+        [only] if has_bugs && only.status.tone == Tone::Bad => {
+            let sentence = plain_text(&only.sentence);
+            title.as_ref().is_some_and(|title| sentence.starts_with(title))
+        }
+        _ => false,
+    };
+    page.finding.iter().filter(|_| !has_bugs).for_each(|found| summary(found, &mut lines));
     validity_problems(page, &mut lines);
-    lines.push(String::new());
-    page.claims.iter().chain(&page.controls).for_each(|card| claim(card, &mut lines));
+    let cards: Vec<_> =
+        page.claims.iter().chain(&page.controls).filter(|card| !is_repeated(card)).collect();
+    lines.extend((!has_bugs || !cards.is_empty()).then(String::new));
+    cards.iter().for_each(|card| claim(card, &mut lines));
     operator_bugs(page, &mut lines);
     page.histories.iter().for_each(|section| history(section, &mut lines));
     if page.histories.iter().any(|section| !section.examples.is_empty()) {
@@ -56,8 +68,11 @@ fn validity_problems(page: &Page, lines: &mut Vec<String>) {
 }
 
 fn operator_bugs(page: &Page, lines: &mut Vec<String>) {
-    for bug in &page.operator.bugs {
-        lines.push(format!("\n{}", coloured(Status::of(Tone::Bad), &sanitize(&bug.title))));
+    let note = Status { sign: "•", ..Status::of(Tone::Neutral) };
+    let bugs = page.operator.bugs.iter().map(|bug| (Status::of(Tone::Bad), "", bug));
+    let notes = page.operator.notes.iter().map(|bug| (note, "note: ", bug));
+    for (status, label, bug) in bugs.chain(notes) {
+        lines.push(format!("\n{}", coloured(status, &format!("{label}{}", sanitize(&bug.title)))));
         lines.extend(bug.details.iter().map(|line| format!("  {}", sanitize(line))));
         lines.push(format!("  Repeat: {}", sanitize(&bug.command)));
     }
@@ -68,6 +83,9 @@ fn operator_bugs(page: &Page, lines: &mut Vec<String>) {
 fn summary(found: &Finding, lines: &mut Vec<String>) {
     lines.extend(found.class_words().map(|(name, meaning)| format!("  Class: {name} ({meaning})")));
     lines.extend(found.number.iter().map(|number| match found.arms.is_empty() {
+        true if number.measured_in.is_empty() => {
+            sanitize(&format!("  {}: {}", number.what, number.text))
+        }
         true => sanitize(&format!("  {}: {} ({})", number.what, number.text, number.measured_in)),
         false => sanitize(&format!("  {}:", number.what)),
     }));

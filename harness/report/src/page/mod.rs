@@ -157,7 +157,10 @@ impl Page {
             cell.steps.first().map(|step| windows(cell, step.started)).unwrap_or_default()
         };
         let finding = evaluation.risk.as_ref();
-        let finding = finding.and_then(|risk| Finding::of(risk, &evaluation.thresholds));
+        let mut finding = finding.and_then(|risk| Finding::of(risk, &evaluation.thresholds));
+        if evaluation.tests_operator {
+            finding.iter_mut().for_each(Finding::omit_system);
+        }
         let known_cases = evaluation.risk.iter().flat_map(|risk| &risk.evidence);
         Self {
             scenario: record.scenario.name.clone(),

@@ -3,7 +3,7 @@
 //! A `disturb` step injects faults while the user's operator reconciles objects.
 
 use kab_evidence::record::RunRecord;
-use kab_evidence::results::DisturbResults;
+use kab_evidence::results::{DisturbResults, OperatorBug};
 
 use super::reproduce;
 use crate::display::labels::cell_name;
@@ -11,6 +11,8 @@ use crate::display::labels::cell_name;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct OperatorBugs {
     pub bugs: Vec<Bug>,
+    /// Children that the operator did not repair, and did not have to.
+    pub notes: Vec<Bug>,
     /// Sentences about what the steps did not test.
     pub gaps: Vec<String>,
 }
@@ -39,7 +41,7 @@ impl OperatorBugs {
                 _ => format!(" [{}, step {step}]", cell_name(cell)),
             };
             all.gaps.extend(results.gaps.iter().map(|gap| format!("{gap}{place}")));
-            all.bugs.extend(results.bugs.iter().map(|bug| {
+            let with_command = |bug: &OperatorBug| {
                 let (only, mut record) = (format!("steps.{step}.disturb.only="), record.clone());
                 record.scenario.set.retain(|set| !set.starts_with(&only));
                 record.scenario.set.push(format!("{only}[{}]", bug.case));
@@ -48,8 +50,16 @@ impl OperatorBugs {
                     details: bug.details.clone(),
                     command: reproduce::command(&record),
                 }
-            }));
+            };
+            all.bugs.extend(results.bugs.iter().map(with_command));
+            all.notes.extend(results.notes.iter().map(with_command));
         }
         all
+    }
+
+    /// Returns the bugs and the notes with their headings, unless there are none.
+    pub fn sections(&self) -> Vec<(&'static str, &[Bug])> {
+        let all = [("Bugs in the operator", &self.bugs[..]), ("Notes", &self.notes[..])];
+        all.into_iter().filter(|(_, found)| !found.is_empty()).collect()
     }
 }

@@ -18,7 +18,9 @@ use kab_backend::deploy::access::write_kubeconfig;
 use kab_cluster::client::connect;
 use kab_evidence::clock::Mono;
 use kab_lab::process::{Child, ChildSpec, ProcessError};
-use kab_scenario::model::{Apply, Entity, Manifest, Operator, Outline, ProcessKind, Spec};
+use kab_scenario::model::{
+    Apply, Entity, Manifest, Operator, Outline, ProcessKind, Provider, Spec,
+};
 use serde_json::Value;
 
 use crate::cluster::Cluster;
@@ -44,6 +46,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The item of `operator.command` that stands for the arguments in the Deployment.
 const ARGS: &str = "{args}";
+
+/// kube-rs and fabric8 apply these to each server, even on loopback. They exist in lower case, too.
+const PROXY_VARIABLES: [&str; 3] = ["HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY"];
 
 /// The operator could not be started.
 #[derive(Debug, thiserror::Error)]
@@ -136,7 +141,10 @@ pub async fn start(
     }
     let folder = mounts.first().map_or_else(default_folder, |mount| mount.folder.clone());
     report_differences(operator, &container, recorder);
-    let process = process(operator, &container, cluster, recorder, &kubeconfig, &folder);
+    let mut process = process(operator, &container, cluster, recorder, &kubeconfig, &folder);
+    if spec.cluster.provider != Provider::Existing {
+        process = without_proxy(process, operator, recorder);
+    }
     let child = cluster.supervisor.spawn(process.clone())?;
     cluster.track_processes();
     recorder.status(&format!("operator started; its log is {}", child.log().display()));
@@ -212,6 +220,22 @@ fn process(
     let spec = spec.args(words).env("KUBECONFIG", kubeconfig.display().to_string());
     let spec = container.env.iter().fold(spec, |spec, (name, value)| spec.env(name, value));
     operator.env.iter().fold(spec, |spec, (name, value)| spec.env(name, filled(value)))
+}
+
+/// Removes the proxy variables that the process would inherit, because no proxy reaches a cluster on
+/// this machine.
+fn without_proxy(spec: ChildSpec, operator: &Operator, recorder: &CellRecorder<'_>) -> ChildSpec {
+    let names = PROXY_VARIABLES.into_iter().flat_map(|name| [name.to_owned(), name.to_lowercase()]);
+    let is_inherited =
+        |name: &String| std::env::var_os(name).is_some() && !operator.env.contains_key(name);
+    let names: Vec<_> = names.filter(is_inherited).collect();
+    if !names.is_empty() {
+        recorder.notice(&format!(
+            "operator: it starts without {}; if it needs a proxy, set one in `operator.env`",
+            names.join(", ")
+        ));
+    }
+    names.into_iter().fold(spec, ChildSpec::env_remove)
 }
 
 /// Applies `objects`, and retries while the operator's webhooks are not ready.

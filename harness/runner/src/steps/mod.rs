@@ -9,6 +9,7 @@ mod access;
 pub(crate) mod apply;
 mod audit;
 mod boundary;
+mod changed_fields;
 mod check;
 mod contend;
 mod copy;

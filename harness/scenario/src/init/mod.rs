@@ -1,6 +1,7 @@
 //! `kab init`: generates a first scenario from a user's CRD, optionally with a test of its
 //! operator.
 
+mod bounds;
 mod pattern;
 mod repair;
 mod sample;
@@ -20,6 +21,7 @@ use crate::parse::crd::{choose, clean, definitions};
 use crate::parse::kustomize;
 use crate::parse::objects::{ObjectInFile, sources};
 use crate::parse::tree::{Data, Node};
+pub use bounds::{ObjectAtBound, objects_at_bounds};
 pub use sample::Sample;
 use template::Template;
 
@@ -94,7 +96,7 @@ pub fn draft(
     let sample = sample.map(|found| Sample::new(found, schema, &object));
     let mut templates = indented(&object);
     let patch = operator.and_then(|_| template::patch(schema, &object));
-    let changes_spec = patch.is_some() || template::has_changing_text(&object);
+    let changes_spec = patch.is_some() || template::varies(&object);
     if let Some(patch) = patch {
         templates += &format!(
             "    patch: # a change that the operator must reconcile\n{}",
@@ -264,7 +266,7 @@ const WITH_OPERATOR: &str = r#"  operator:
     - name: requests
       audit: {}
     - name: idle
-      audit: { for: 20s }
+      audit: { for: 20s, afterQuiet: 5s }
     - name: crash
       fault: { kill: operator }
     - name: missed

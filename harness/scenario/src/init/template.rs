@@ -2,10 +2,11 @@
 
 use serde_json::{Map, Value, json};
 
+use super::bounds::limits;
 use super::repair::{repair, words};
 use super::values::{example, fits};
 use crate::condition::rules::rules_of;
-use crate::model::placeholder::escaped;
+use crate::model::placeholder::{Piece, escaped, pieces};
 
 /// Names of free-text fields, which can hold the payload.
 const TEXT_FIELDS: [&str; 6] = ["description", "message", "note", "text", "comment", "content"];
@@ -18,6 +19,9 @@ const MIN_TEXT_LENGTH: u64 = 64;
 
 /// A `spec` with at most this many fields counts as small.
 const SMALL_SPEC: usize = 5;
+
+/// A wider range is rather that of a data type than one that users need.
+const MAX_RANGE: i32 = 65_535;
 
 /// The object that a generated scenario writes, and what the user must still correct in it.
 #[derive(Debug, Default)]
@@ -32,7 +36,7 @@ pub struct Template {
     pub broken_rules: Vec<String>,
 }
 
-/// Generates the required fields, each with the simplest valid value.
+/// Generates the required fields, each with its range or the simplest valid value.
 pub fn generate(schema: &Value) -> Template {
     let mut unknown = Vec::new();
     let mut object = match schema["properties"].get("spec") {
@@ -46,8 +50,37 @@ pub fn generate(schema: &Value) -> Template {
         None => content(&example(schema, "", &mut unknown)),
     };
     let broken_rules = repair(&mut object, schema);
+    keep_ranges(&mut object, schema);
     let max_text = text_field(schema, &mut object);
     Template { object, max_text, unknown, broken_rules }
+}
+
+/// Replaces each integer with its range, unless a rule can forbid some of the values.
+fn keep_ranges(value: &mut Value, schema: &Value) {
+    match value {
+        Value::Object(fields) => {
+            let is_free = |name: &str| rules_about(schema, name).next().is_none();
+            for (name, field) in fields.iter_mut().filter(|(name, _)| is_free(name)) {
+                keep_ranges(field, &schema["properties"][name]);
+            }
+        }
+        Value::Array(items) => items.iter_mut().for_each(|one| keep_ranges(one, &schema["items"])),
+        _ => {
+            if let Some(range) = range(schema) {
+                *value = range.into();
+            }
+        }
+    }
+}
+
+fn range(schema: &Value) -> Option<String> {
+    let small = |limit: Option<Value>| i32::try_from(limit?.as_i64()?).ok();
+    let (low, high) = limits(schema);
+    let (low, high) = (small(low)?, small(high)?);
+    let gaps = ["enum", "multipleOf", "allOf", "anyOf", "oneOf", "not", "x-kubernetes-validations"];
+    let is_whole = schema["type"] == "integer" && gaps.iter().all(|key| schema.get(key).is_none());
+    (is_whole && (1..=MAX_RANGE).contains(&high.checked_sub(low)?))
+        .then(|| format!("{{number:{low}..{high}}}"))
 }
 
 /// Copies the content, labels and annotations of `sample`.
@@ -72,20 +105,21 @@ pub fn from_sample(schema: &Value, sample: &Value) -> Template {
     Template { object, max_text, ..Template::default() }
 }
 
-/// Returns a patch that increases a number in `spec`, if no text in `spec` changes with each
+/// Returns a patch that increases a number in `spec`, if nothing in `spec` changes with each
 /// write. Otherwise an update would give an operator nothing to do.
 pub fn patch(schema: &Value, template: &Value) -> Option<Value> {
     let (schema, fields) = (&schema["properties"]["spec"], template["spec"].as_object()?);
-    if has_changing_text(template) {
+    if varies(template) {
         return None;
     }
     let (name, value) = increased_field(schema, fields)?;
     Some(json!({ "spec": { name: value } }))
 }
 
-/// Whether a field of `spec` has another text in each write.
-pub fn has_changing_text(template: &Value) -> bool {
-    template["spec"].as_object().is_some_and(|spec| spec.values().any(|value| value == "{text}"))
+/// Whether a field of `spec` gets a new text or number in each write.
+pub fn varies(template: &Value) -> bool {
+    let spec = template["spec"].to_string();
+    pieces(&spec).0.iter().any(|piece| matches!(piece, Piece::Text | Piece::Number(_)))
 }
 
 /// Returns one of `fields` with a higher number in it. A number at the top is the likeliest to
@@ -213,7 +247,7 @@ mod tests {
         let Template { object: template, max_text: max, unknown, .. } = generate(&schema);
         assert_eq!((max, unknown), (Some(300), Vec::new()));
         let spec = &template["spec"];
-        assert_eq!((&spec["a"], &spec["b"]), (&json!("1h"), &json!(5)));
+        assert_eq!((&spec["a"], &spec["b"]), (&json!("1h"), &json!("{number:5..10}")));
         assert_eq!((&spec["c"], &spec["d"]), (&json!(["x", "x"]), &json!(1)));
         assert_eq!((&spec["e"], &spec["f"]), (&json!({ "key-0": "a" }), &json!("{time}")));
         assert_eq!(spec["description"], "{text}");
@@ -230,9 +264,29 @@ mod tests {
         let replicas = json!({ "type": "integer", "minimum": 1, "maximum": 10 });
         let small =
             json!({ "deploymentName": name, "replicas": replicas, "parts": { "type": "array" } });
-        assert_eq!(of(&small), json!({ "deploymentName": "{name}", "replicas": 1 }));
+        assert_eq!(of(&small), json!({ "deploymentName": "{name}", "replicas": "{number:1..10}" }));
         let large: Map<_, _> = (0..6).map(|at| (format!("name{at}"), name.clone())).collect();
         assert_eq!(of(&large.into()), json!({}));
+    }
+
+    #[test]
+    fn a_number_keeps_its_range_if_all_of_it_is_valid() {
+        let with = |key: &str, value: Value, rules: Value| {
+            let mut size = json!({ "type": "integer", "minimum": 0, "maximum": 9 });
+            size[key] = value;
+            let spec = json!({
+                "type": "object", "required": ["size"], "properties": { "size": size },
+                "x-kubernetes-validations": rules,
+            });
+            let schema = json!({ "properties": { "spec": spec } });
+            let object = generate(&schema).object;
+            (object["spec"]["size"].clone(), patch(&schema, &object).is_some(), varies(&object))
+        };
+        let ranged = (json!("{number:1..9}"), false, true);
+        assert_eq!(with("exclusiveMinimum", json!(true), json!([])), ranged);
+        assert_eq!(with("maximum", json!(i32::MAX), json!([])), (json!(1), true, false));
+        assert_eq!(with("multipleOf", json!(3), json!([])).0, 3);
+        assert_eq!(with("maximum", json!(9), json!([{ "rule": "self.size != 5" }])).0, 1);
     }
 
     #[test]
@@ -312,8 +366,8 @@ mod tests {
         };
         assert_eq!(patch(json!({})), Some(json!({ "spec": { "size": 2 } })));
         assert_eq!(patch(json!({ "maximum": 1 })), None);
-        assert!(!has_changing_text(&found));
-        assert!(has_changing_text(&json!({ "spec": { "note": "{text}" } })));
+        assert!(!varies(&found));
+        assert!(varies(&json!({ "spec": { "note": "{text}" } })));
         assert_eq!(
             patch(json!({ "x-kubernetes-validations": [{ "rule": "self == oldSelf" }] })),
             None

@@ -280,7 +280,7 @@ const ACCESS: Kind = Group(&[
 ]);
 const AUDIT: Kind = Group(&[
     ("cpu", Duration), ("memory", Bytes), ("requests", Int), ("perMinute", Double), ("reads", Int),
-    ("writes", Int), ("renewals", Int), ("unchanged", Int), ("most", Text), ("conflicts", Int),
+    ("writes", Int), ("renewals", Int), ("unchanged", Int), ("most", Text), ("conflicts", Int), ("changesPerMinute", Double), ("mostChanged", Text),
     ("throttled", Int), ("denied", Int), ("unrestricted", Bool), ("unusedPermissions", Int),
     ("unused", Text), ("roleWorks", Bool), ("roleLacks", Int), ("untested", Text),
 ]);
@@ -333,7 +333,7 @@ const COPY: Kind = Group(&[
 ]);
 const DISTURB: Kind = Group(&[
     ("writes", Int), ("updated", Bool), ("undisturbedBugs", Int), ("varyingKinds", Int),
-    ("cases", Int), ("failed", Int), ("undecided", Int), ("leftOut", Int),
+    ("cases", Int), ("failed", Int), ("unrepaired", Int), ("undecided", Int), ("leftOut", Int),
 ]);
 const ETCD_BEFORE: Kind = Group(&[
     ("size", Bytes), ("inUse", Bytes),

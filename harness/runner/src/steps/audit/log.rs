@@ -10,6 +10,7 @@ use kab_lab::local::is_audit_log;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
+use super::changes::Changes;
 use super::role::{Permission, describe};
 use crate::cluster::Cluster;
 use crate::steps::StepError;
@@ -31,6 +32,16 @@ struct AuditEvent {
     request_object: Option<Body>,
     #[serde(default)]
     response_object: Option<Body>,
+}
+
+impl AuditEvent {
+    /// Whether it is a successful update or patch of anything but an Event or a Lease.
+    fn is_update(&self) -> bool {
+        let is_state = |object: &Object| !["events", "leases"].contains(&object.resource.as_str());
+        ["update", "patch"].contains(&self.verb.as_str())
+            && self.response_status.code == 200
+            && self.object_ref.as_ref().is_some_and(is_state)
+    }
 }
 
 /// A body: an object, or something else, such as the list of a JSON patch.
@@ -109,24 +120,31 @@ pub struct Counts {
     pub refused: BTreeSet<Permission>,
     /// `create` permissions that an update or a server-side apply needed for a new object.
     pub implied: BTreeSet<Permission>,
+    /// Empty unless the [`Window`] asks for it.
+    pub changes: Changes,
     /// The last resourceVersion in a response, by uid.
     versions: HashMap<String, String>,
 }
 
-/// Counts the requests of `user` between `since` and `until`.
-pub async fn read(
-    cluster: &Cluster<'_>,
-    user: &str,
-    since: Mono,
-    until: Mono,
-) -> Result<Counts, StepError> {
+/// The time in which requests count.
+#[derive(Debug, Clone, Copy)]
+pub struct Window {
+    pub since: Mono,
+    pub until: Mono,
+    /// Whether to fill [`Counts::changes`], which keeps each written object in memory.
+    pub tracks_changes: bool,
+}
+
+/// Counts the requests of `user`.
+pub async fn read(cluster: &Cluster<'_>, user: &str, window: Window) -> Result<Counts, StepError> {
     let logs = cluster.local().and_then(|local| local.audit_logs()).ok_or(StepError::NotAudited)?;
     let (logs, user) = (logs.to_owned(), user.to_owned());
-    let counted = tokio::task::spawn_blocking(move || count(&logs, &user, since, until));
+    let counted = tokio::task::spawn_blocking(move || count(&logs, &user, window));
     counted.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
 }
 
-fn count(logs: &Path, user: &str, since: Mono, until: Mono) -> Result<Counts, StepError> {
+fn count(logs: &Path, user: &str, window: Window) -> Result<Counts, StepError> {
+    let Window { since, until, tracks_changes } = window;
     let clock = WallOffset::measure();
     let mut counts = Counts::default();
     let entries = fs::read_dir(logs).into_iter().flatten().flatten().map(|entry| entry.path());
@@ -142,6 +160,9 @@ fn count(logs: &Path, user: &str, since: Mono, until: Mono) -> Result<Counts, St
             let Ok(request) = serde_json::from_str::<AuditEvent>(&line) else { continue };
             let at = clock.monotonic_of(&request.request_received_timestamp);
             if request.user.username == user && at.is_some_and(|at| since <= at && at <= until) {
+                if tracks_changes && request.is_update() {
+                    counts.changes.add(&line);
+                }
                 counts.add(request);
             }
         }
@@ -249,12 +270,13 @@ mod tests {
         fs::write(folder.path().join("etcd.log"), &lines[0]).unwrap();
         let later = Mono::now().plus(std::time::Duration::from_secs(60));
         let before = began.minus(std::time::Duration::from_secs(60));
-        let found = count(folder.path(), USER, before, later).unwrap();
+        let from = |since| Window { since, until: later, tracks_changes: false };
+        let found = count(folder.path(), USER, from(before)).unwrap();
         let Counts { reads, writes, conflicts, denied, .. } = found;
         assert_eq!([reads, writes, conflicts, denied], [2, 2, 1, 1]);
         assert_eq!(found.used.len(), 2);
         assert_eq!(describe(&found.refused).unwrap(), "get secrets.shop.example.com");
-        assert_eq!(count(folder.path(), USER, later, later).unwrap(), Counts::default());
+        assert_eq!(count(folder.path(), USER, from(later)).unwrap(), Counts::default());
     }
 
     #[test]

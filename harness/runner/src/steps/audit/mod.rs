@@ -1,7 +1,9 @@
 //! `audit`: counts the requests of an account in the API server's audit log, and writes the
 //! smallest role that allows them. By default, the account is that of the operator under test.
 
+mod changes;
 mod log;
+mod quiet;
 mod role;
 mod role_test;
 
@@ -20,6 +22,7 @@ use crate::recorder::CellRecorder;
 use crate::sync::locked;
 use crate::system::System;
 use crate::workload::Workload;
+use log::Window;
 use role::{SmallestRole, describe};
 use role_test::{Outcome, Tester};
 
@@ -35,8 +38,20 @@ pub async fn run(
     let started = operator.as_ref().map(|operator| operator.started);
     let operator = operator.as_ref().filter(|_| step.user.is_none());
     let pid = operator.filter(|_| step.since.is_none()).map(|operator| operator.child.pid());
-    let before = pid.filter(|_| step.time.is_some()).and_then(usage);
     let user = step.user.clone().or_else(|| Some(operator?.account.user())).unwrap_or_default();
+    let tracks_changes = step.time.is_some();
+    if let Some(quiet) = step.after_quiet {
+        let since = Mono::now();
+        let window = || Window { since, until: Mono::now(), tracks_changes };
+        let count = async || log::read(cluster, &user, window()).await;
+        if !quiet::await_quiet(quiet.duration(), AuditCount::QUIET_TIMEOUT, count).await? {
+            let seconds = Mono::now().since(since).as_secs();
+            recorder.notice(&format!(
+                "{name}: the requests did not pause for {quiet} within {seconds} s; kab counts them now"
+            ));
+        }
+    }
+    let before = pid.filter(|_| step.time.is_some()).and_then(usage);
     let since = match (&step.since, step.time) {
         (_, Some(time)) => {
             let begun = Mono::now();
@@ -48,7 +63,7 @@ pub async fn run(
     };
     let until = Mono::now();
     let used = pid.and_then(usage);
-    let found = log::read(cluster, &user, since, until).await?;
+    let found = log::read(cluster, &user, Window { since, until, tracks_changes }).await?;
     if let Some(needed) = describe(&found.refused) {
         recorder.warn(format!("{user} lacks permissions: {needed}"));
     }
@@ -75,6 +90,7 @@ pub async fn run(
     let minutes = until.since(since).as_secs_f64() / 60.0;
     let cpu =
         used.map(|(cpu, _)| cpu.saturating_sub(before.map_or(Duration::ZERO, |(cpu, _)| cpu)));
+    let changes = found.changes.most().filter(|_| tracks_changes);
     Ok(AuditResults {
         cpu: cpu.map(nanoseconds),
         memory: used.map(|(_, memory)| memory),
@@ -85,6 +101,8 @@ pub async fn run(
         renewals: found.renewals,
         unchanged: found.unchanged,
         most_frequent: found.most_frequent(),
+        changes_per_minute: changes.map(|changes| f64::from(changes) / minutes),
+        most_changed: found.changes.describe_most(),
         conflicts: found.conflicts,
         throttled: found.throttled,
         denied: found.denied,

@@ -79,7 +79,8 @@ impl Tester<'_> {
             let since = Mono::now();
             self.restart_as(NAME).await?;
             let life = self.life(&self.object(attempt).await?).await;
-            let found = log::read(self.cluster, &user, since, Mono::now()).await?;
+            let window = log::Window { since, until: Mono::now(), tracks_changes: false };
+            let found = log::read(self.cluster, &user, window).await?;
             role.add(&found.used, &found.implied);
             saw_update = matches!(life, Ok(true));
             outcome.lacks = &found.refused - denied;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use kab_evidence::results::OperatorBug;
 use kab_scenario::model::Disturb;
 
-use super::bug::bug;
+use super::bug::{bug, seen_twice};
 use super::case::{Phase, Write};
 use super::compare::{Ignored, count, differences};
 use super::error::DisturbError;
@@ -16,6 +16,7 @@ use super::state::{CURRENT, OBSERVED_GENERATION, State};
 
 const MAX_LIVES: usize = 5;
 
+#[derive(Default)]
 pub struct Baseline {
     /// The state after each phase before the first bug. A wrong state is nothing to compare with.
     pub states: BTreeMap<Phase, State>,
@@ -45,9 +46,9 @@ struct Flaw {
     is_unfinished: bool,
 }
 
-/// Runs lives without faults until two agree. `by_user` is what the user excluded from comparisons.
-/// Fails if no two in a row agree within `MAX_LIVES`.
-pub async fn record(lives: &mut Lives<'_>, by_user: &Ignored) -> Result<Baseline, DisturbError> {
+/// Runs lives without faults until two agree. Fails if no two in a row agree within `MAX_LIVES`.
+pub async fn record(lives: &mut Lives<'_>) -> Result<Baseline, DisturbError> {
+    let by_user = &lives.ignored.clone();
     let mut earlier = live(lives, None, by_user, false).await?;
     let rejected_update = earlier.rejected_update.take();
     let mut suspects_update = false;
@@ -70,9 +71,13 @@ pub async fn record(lives: &mut Lives<'_>, by_user: &Ignored) -> Result<Baseline
         let name = lives.name();
         let bugs = flaws.iter().map(|(phase, texts)| {
             let case = (Disturb::UNDISTURBED, "Without a fault");
-            bug(case, texts, *phase, waited[phase], &states[phase], &name)
+            let seen = seen_twice(phase.action(), waited[phase], &states[phase]);
+            bug(case, texts, seen, &states[phase], &name)
         });
         let bugs = bugs.collect();
+        // One round of a loop is enough.
+        let is_endless = |phase| states.get(&phase).is_some_and(|state| state.endless.is_some());
+        writes.retain(|write| write.id.repeats == 0 || !is_endless(write.id.phase));
         states.retain(|phase, _| flaws.keys().all(|flawed| phase < flawed));
         writes.retain(|write| earlier.writes.iter().any(|other| other.id == write.id));
         return Ok(Baseline { states, writes, ignored, bugs, rejected_update });
@@ -80,7 +85,7 @@ pub async fn record(lives: &mut Lives<'_>, by_user: &Ignored) -> Result<Baseline
     Err(DisturbError::Erratic)
 }
 
-/// Runs one life. It ends early if the object cannot be deleted.
+/// Runs one life. It ends early if the object cannot be deleted, or the operator is in a loop.
 async fn live(
     lives: &mut Lives<'_>,
     earlier: Option<&Life>,
@@ -109,10 +114,12 @@ async fn live(
             _ => waits.quiet,
         };
         let state = lives.settle(&wait).await?;
-        if phase == Phase::Create && !state.is_reconciled {
-            return Err(DisturbError::NotReconciled);
+        if phase == Phase::Create {
+            check_start(lives, &state)?;
         }
-        let (waited, is_stuck) = (wait(&state), phase == Phase::Delete && state.parent.is_some());
+        let waited = wait(&state);
+        let is_stuck =
+            state.endless.is_some() || (phase == Phase::Delete && state.parent.is_some());
         life.waited.insert(phase, waited);
         life.states.insert(phase, state);
         if is_stuck {
@@ -121,6 +128,20 @@ async fn live(
     }
     life.writes.clone_from(&lives.proxy().traffic().life.writes);
     Ok(life)
+}
+
+/// Fails if the operator does not handle a new object. It did so before the step, so the cause may
+/// be the proxy, and this is not a finding.
+fn check_start(lives: &Lives<'_>, state: &State) -> Result<(), DisturbError> {
+    let traffic = lives.proxy().traffic();
+    let resource = &lives.operator.resource;
+    let error = match &state.endless {
+        Some(endless) if endless.is_crash => DisturbError::Exits,
+        None if !state.is_reconciled => DisturbError::NotReconciled,
+        _ => return Ok(()),
+    };
+    let is_blind = traffic.declined.contains(resource) && !traffic.watched.contains(resource);
+    Err(if is_blind { DisturbError::OnlyWebSockets } else { error })
 }
 
 impl Life {
@@ -136,6 +157,9 @@ impl Life {
     }
 
     fn flaw(&self, phase: Phase, state: &State, ignored: &Ignored) -> Option<Flaw> {
+        if let Some(endless) = &state.endless {
+            return Some(Flaw { text: endless.text.clone(), is_unfinished: false });
+        }
         let is_current = |state: &State| state.field(OBSERVED_GENERATION) == Some(CURRENT);
         let was_current = self.states.get(&Phase::Create).is_some_and(is_current);
         let text = match phase {
@@ -189,7 +213,7 @@ mod tests {
             let object = json!({
                 "metadata": { "generation": generation }, "status": { "observedGeneration": observed },
             });
-            State { is_reconciled: true, ..State::of(Some(&object), &[], "-", &[].into()) }
+            State { is_reconciled: true, ..State::of(Some(&object), &[], "-", &[].into(), &[]) }
         };
         let life = Life { states: [(Phase::Create, state(1, 1))].into(), ..Life::default() };
         let flaw = |observed| life.flaw(Phase::Update, &state(2, observed), &Ignored::default());

@@ -23,6 +23,11 @@ impl Call {
             ["apis", group, _, rest @ ..] => (format!(".{group}"), rest),
             _ => return None,
         };
+        // The deprecated form of a watch, which some clients still use.
+        let (is_watch_path, rest) = match rest {
+            ["watch", rest @ ..] => (true, rest),
+            _ => (false, rest),
+        };
         let rest = match rest {
             ["namespaces", _] | ["namespaces", _, "status" | "finalize"] => rest,
             ["namespaces", _, within @ ..] => within,
@@ -33,7 +38,7 @@ impl Call {
         let has = |pair: &str| query().any(|found| found.eq_ignore_ascii_case(pair));
         let verb = match method.as_str() {
             _ if has("dryRun=All") => return None,
-            "GET" if has("watch=true") || has("watch=1") => "watch",
+            "GET" if is_watch_path || has("watch=true") || has("watch=1") => "watch",
             "GET" if below.is_empty() => "list",
             "GET" => "get",
             "POST" => "create",
@@ -93,5 +98,7 @@ mod tests {
         assert!(!changes("POST", "/api/v1/namespaces/a/events"));
         assert!(!changes("GET", "/apis/apps/v1"));
         assert_eq!(call("GET", "/api/v1/pods?a=b&watch=True").unwrap().verb, "watch");
+        let old = call("GET", "/api/v1/watch/namespaces/a/pods").unwrap();
+        assert_eq!((old.verb, old.resource.as_str()), ("watch", "pods"));
     }
 }

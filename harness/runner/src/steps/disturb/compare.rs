@@ -63,7 +63,7 @@ pub fn differences(found: &State, expected: &State, ignored: &Ignored) -> Vec<Di
     all
 }
 
-fn fields(found: &Object, expected: &Object, ignored: &Ignored) -> Vec<Difference> {
+pub fn fields(found: &Object, expected: &Object, ignored: &Ignored) -> Vec<Difference> {
     let kind = &found.kind;
     let paths: BTreeSet<_> = found.fields.keys().chain(expected.fields.keys()).collect();
     let different = paths.into_iter().filter_map(|path| {
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     fn state(name: &str, children: &[Value]) -> State {
-        State::of(None, children, name, &BTreeSet::new())
+        State::of(None, children, name, &BTreeSet::new(), &[])
     }
 
     fn texts(found: &State, expected: &State, ignored: &[&str]) -> Vec<String> {

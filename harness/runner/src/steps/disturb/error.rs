@@ -12,8 +12,10 @@ pub enum DisturbError {
     #[error("cannot start the proxy for the operator: {0}")]
     Proxy(BoxError),
     #[error("the API server rejected {request}: {message}")]
-    Rejected { request: String, message: String },
-    #[error("timed out after {seconds} s because {cause}; see logs/operator.log")]
+    Rejected { request: String, message: String, status: Option<u16> },
+    #[error(
+        "timed out after {seconds} s because {cause}; see logs/operator.log, or raise `busyTimeout`"
+    )]
     Unsettled { seconds: u64, cause: String },
     #[error(
         "the operator did not reconcile a new object, although there was no fault; see \
@@ -21,11 +23,21 @@ pub enum DisturbError {
     )]
     NotReconciled,
     #[error(
+        "the operator watches only with WebSockets, which kab's proxy does not support; let its \
+         client use HTTP for watches"
+    )]
+    OnlyWebSockets,
+    #[error(
+        "the operator keeps exiting behind kab's proxy, which supports neither `exec` nor port \
+         forwarding; see logs/operator.log"
+    )]
+    Exits,
+    #[error(
         "the operator behaves differently in each undisturbed life, so kab has nothing to compare \
          with; raise `quiet`"
     )]
     Erratic,
-    #[error("this operator has no case `{name}`; set `only` to some of: {known}")]
+    #[error("this operator has no case `{name}`; its cases are: {known}")]
     UnknownCase { name: String, known: String },
     #[error(transparent)]
     Request(#[from] crate::api::RequestError),

@@ -15,19 +15,19 @@ use serde_json::{Value, json};
 use super::bodies::{Bodies, PLACEHOLDER};
 use super::case::Phase;
 use super::compare::{Ignored, differences};
+use super::endless::{Endless, LOOP_EXITS, Streak};
 use super::error::DisturbError;
 use super::process::{ProxiedOperator, REQUEST_TIMEOUT};
 use super::proxy::Proxy;
 use super::state::State;
-use super::traffic::{LifeTraffic, NAME_PREFIX};
+use super::traffic::{LifeTraffic, NAME_PREFIX, RecentWrites};
 use crate::api::{HttpRequest, send};
 
 const MIN_POLL_INTERVAL: Duration = Duration::from_millis(50);
 const MAX_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The wall time that a wait may take in addition to twice its idle time. The garbage collector
-/// needs up to 30 s to notice a new CRD.
-const BUSY_TIMEOUT: Duration = Duration::from_secs(120);
+/// An operator that sends a request this often cannot get further while a fault lasts.
+const MAX_REPEATS: usize = 25;
 
 /// The idle times that end a wait, from short to long.
 #[derive(Debug, Clone, Copy)]
@@ -42,6 +42,8 @@ pub struct Waits {
     pub confirmation: Duration,
     /// In a wrong state for the second time, if the operator may still retry.
     pub retry: Duration,
+    /// The wall time that a wait may take in addition to twice its idle time.
+    pub busy_timeout: Duration,
 }
 
 impl Waits {
@@ -54,6 +56,7 @@ impl Waits {
             quiet,
             confirmation,
             retry: step.retries_within.duration().max(confirmation),
+            busy_timeout: step.busy_timeout.duration(),
         }
     }
 }
@@ -67,8 +70,18 @@ pub struct Lives<'a> {
     /// The CEL condition that a reconciled object meets.
     pub reconciled: Condition,
     pub waits: Waits,
+    /// What the user excluded from comparisons.
+    pub ignored: Ignored,
     /// The number of lives started so far.
     pub begun: usize,
+    /// The namespace of the objects, and one for cases that need a second.
+    pub namespaces: [String; 2],
+    /// The path of the collection that has the object of this life.
+    pub collection: String,
+    /// The path of a second object that kab created in this life.
+    pub second: Option<String>,
+    /// Whether garbage stays, because kab has paused its collector.
+    pub keeps_garbage: bool,
 }
 
 impl Lives<'_> {
@@ -82,13 +95,20 @@ impl Lives<'_> {
     }
 
     fn path(&self) -> String {
-        format!("{}/{}", self.bodies.collection, self.name())
+        format!("{}/{}", self.collection, self.name())
+    }
+
+    /// The name of a second object in the same collection. It contains that of the first, so the
+    /// proxy records the writes for both.
+    pub fn second_name(&self) -> String {
+        format!("{}z", self.name())
     }
 
     /// Removes the objects of the last life, and starts the next.
     pub async fn begin(&mut self) -> Result<(), DisturbError> {
         self.clean_up().await?;
         self.begun += 1;
+        (self.collection, self.second) = (self.bodies.collection.clone(), None);
         self.proxy().traffic().life = LifeTraffic { name: self.name(), ..LifeTraffic::default() };
         Ok(())
     }
@@ -96,37 +116,44 @@ impl Lives<'_> {
     /// Lets the operator delete the objects, and then deletes what is left by force.
     pub async fn clean_up(&mut self) -> Result<(), DisturbError> {
         let waits = self.waits;
+        self.keeps_garbage = false;
         self.proxy().traffic().life.fault = None;
         self.proxy().release_events();
         if self.begun == 0 {
             return self.settle(|_| waits.reaction).await.map(drop);
         }
-        self.request("DELETE", &self.path(), None).await?;
-        let wait =
-            |state: &State| if state.parent.is_none() { waits.expected } else { waits.reaction };
-        match self.settle(wait).await {
-            Ok(state) if state == State::default() => return Ok(()),
+        let own: Vec<_> = [self.path()].into_iter().chain(self.second.clone()).collect();
+        for path in &own {
+            self.request("DELETE", path, None).await?;
+        }
+        let is_empty = |state: &State| *state == State::default();
+        match self.settle(|now| if is_empty(now) { waits.expected } else { waits.reaction }).await {
+            Ok(state) if is_empty(&state) => return Ok(()),
             Ok(_) | Err(DisturbError::Unsettled { .. }) => {}
             Err(error) => return Err(error),
         }
         let children = self.proxy().traffic().life.children.clone();
-        let no_finalizers = json!({ "metadata": { "finalizers": null } });
-        for path in [self.path()].into_iter().chain(children) {
-            self.request("DELETE", &path, None).await?;
-            self.request("PATCH", &path, Some(&no_finalizers)).await?;
+        for path in own.into_iter().chain(children) {
+            self.delete_by_force(&path).await?;
         }
         Ok(())
+    }
+
+    pub async fn delete_by_force(&mut self, path: &str) -> Result<(), DisturbError> {
+        self.request("DELETE", path, None).await?;
+        let no_finalizers = json!({ "metadata": { "finalizers": null } });
+        self.request("PATCH", path, Some(&no_finalizers)).await.map(drop)
     }
 
     /// Sends the request that starts `phase`.
     pub async fn enter(&mut self, phase: Phase) -> Result<(), DisturbError> {
         self.proxy().traffic().life.phase = phase;
-        let Bodies { collection, original, patch } = &self.bodies;
+        let Bodies { original, patch, .. } = &self.bodies;
         let (method, path, body) = match phase {
-            Phase::Create => ("POST", collection.clone(), Some(original.clone())),
+            Phase::Create => ("POST", self.collection.clone(), Some(original.clone())),
             Phase::Update => ("PATCH", self.path(), patch.clone()),
             Phase::Delete => ("DELETE", self.path(), None),
-            Phase::Recreate => ("POST", collection.clone(), Some(self.bodies.updated())),
+            Phase::Recreate => ("POST", self.collection.clone(), Some(self.bodies.updated())),
         };
         if let Some(object) = self.request(method, &path, body.as_ref()).await? {
             let status = if method == "POST" { StatusCode::CREATED } else { StatusCode::OK };
@@ -135,60 +162,124 @@ impl Lives<'_> {
         Ok(())
     }
 
-    /// Returns the state once it has lasted for the idle time that `wait` asks for it.
+    /// Creates a second object. It retries only briefly, because a webhook may fail at this object.
+    pub async fn create_second(
+        &mut self,
+        collection: &str,
+        name: &str,
+        body: &Value,
+    ) -> Result<(), DisturbError> {
+        let request = HttpRequest::new("POST", collection)
+            .with_body("application/json", body.to_string().replace(PLACEHOLDER, name));
+        self.second = Some(format!("{collection}/{name}"));
+        if let Some(object) = self.send(&request, self.waits.quiet).await? {
+            self.proxy().traffic().life.note(&object, StatusCode::CREATED);
+        }
+        Ok(())
+    }
+
+    /// Returns the state once it has lasted for the idle time that `wait` asks for it, or once the
+    /// operator turns out to be in a loop.
     pub async fn settle(
         &mut self,
         wait: impl Fn(&State) -> Duration,
     ) -> Result<State, DisturbError> {
-        let started = Mono::now();
-        let (mut last, mut idle) = (State::default(), Duration::ZERO);
+        self.settle_or_repeat(wait, |_| false).await
+    }
+
+    /// Like [`Self::settle`], but also returns a state that `is_enough` if the operator repeats a
+    /// request. A correct operator may do that for as long as a fault lasts: with a stale cache, it
+    /// repairs each child that the garbage collector deletes.
+    pub async fn settle_or_repeat(
+        &mut self,
+        wait: impl Fn(&State) -> Duration,
+        is_enough: impl Fn(&State) -> bool,
+    ) -> Result<State, DisturbError> {
+        let (started, waits) = (Mono::now(), self.waits);
+        self.proxy().traffic().life.recent = RecentWrites::default();
+        let (mut last, mut streak) = (State::default(), Streak::new(started));
+        // The idle times since the state changed, and since the operator changed anything.
+        let (mut idle, mut silence) = (Duration::ZERO, Duration::ZERO);
+        let mut exits_at_change = self.operator.exits;
         let mut cause = "the API server responded slowly".to_owned();
         loop {
-            let pause = (idle / 4).clamp(MIN_POLL_INTERVAL, MAX_POLL_INTERVAL);
+            let pause = (idle.min(silence) / 4).clamp(MIN_POLL_INTERVAL, MAX_POLL_INTERVAL);
             tokio::time::sleep(pause).await;
-            let before = self.operator.activity();
+            let (before, exits) = (self.operator.activity(), self.operator.exits);
             let state = self.read().await?;
-            let garbage = state.has_garbage.then_some("the garbage collector did not finish");
+            let has_garbage = state.has_garbage && !self.keeps_garbage;
+            let garbage = has_garbage.then_some("the garbage collector did not finish");
             if state != last {
-                idle = Duration::ZERO;
+                (idle, exits_at_change) = (Duration::ZERO, self.operator.exits);
                 if let Some(change) = differences(&state, &last, &Ignored::default()).first() {
                     cause = format!("{} kept changing", change.place);
                 }
+            } else if self.operator.exits > exits {
+                idle = Duration::ZERO;
             } else if let Some(activity) = before.or(garbage).or_else(|| self.operator.activity()) {
                 activity.clone_into(&mut cause);
             } else {
                 idle += pause;
-                if idle >= wait(&state) {
-                    return Ok(state);
-                }
+                silence += pause;
             }
-            let elapsed = Mono::now().since(started);
-            if elapsed.saturating_sub(BUSY_TIMEOUT) / 2 > wait(&state) {
+            let (changes, repeats) = {
+                let recent = &mut self.proxy().traffic().life.recent;
+                (std::mem::take(&mut recent.changes), recent.requests.values().max().copied())
+            };
+            let now = Mono::now();
+            if silence >= waits.quiet {
+                streak = Streak::new(now);
+            }
+            if streak.add(changes, &self.ignored) {
+                silence = Duration::ZERO;
+            }
+            let is_idle = idle >= wait(&state) && silence >= wait(&state).min(waits.quiet);
+            if is_idle || (repeats >= Some(MAX_REPEATS) && is_enough(&state)) {
+                return Ok(state);
+            }
+            // Until it is done, an operator may report its progress in many steps.
+            let longest = if state.is_reconciled { waits.confirmation } else { waits.retry };
+            let crashes = self.operator.exits - exits_at_change >= LOOP_EXITS;
+            let endless = crashes.then(Endless::crash).or_else(|| streak.endless(now, longest));
+            if endless.is_some() {
+                return Ok(State { endless, ..state });
+            }
+            let elapsed = now.since(started);
+            if elapsed.saturating_sub(waits.busy_timeout) / 2 > wait(&state) {
                 return Err(DisturbError::Unsettled { seconds: elapsed.as_secs(), cause });
             }
             last = state;
         }
     }
 
-    async fn read(&mut self) -> Result<State, DisturbError> {
-        let (mut paths, uids) = {
-            let life = &self.proxy().traffic().life;
-            (life.children.clone(), life.uids.clone())
-        };
+    /// Returns the children that exist, and the second object, with their paths.
+    pub async fn children(&mut self) -> Result<Vec<(String, Value)>, DisturbError> {
+        let mut paths = self.proxy().traffic().life.children.clone();
+        paths.extend(self.second.clone());
         paths.remove(&self.path());
-        let parent = self.request("GET", &self.path(), None).await?;
         let mut children = Vec::new();
         for path in paths {
-            children.extend(self.request("GET", &path, None).await?);
+            let child = self.request("GET", &path, None).await?;
+            children.extend(child.map(|child| (path, child)));
         }
+        Ok(children)
+    }
+
+    async fn read(&mut self) -> Result<State, DisturbError> {
+        let parent = self.request("GET", &self.path(), None).await?;
+        let children = Vec::from_iter(self.children().await?.into_iter().map(|(_, child)| child));
+        let uids = self.proxy().traffic().life.uids.clone();
         let is_reconciled =
             parent.as_ref().is_some_and(|one| self.reconciled.holds(&one.to_string()));
-        Ok(State { is_reconciled, ..State::of(parent.as_ref(), &children, &self.name(), &uids) })
+        let (name, second_name) = (self.name(), self.second_name());
+        let mut renamed = vec![(self.namespaces[1].as_str(), self.namespaces[0].as_str())];
+        renamed.extend(self.second.is_some().then_some((second_name.as_str(), name.as_str())));
+        Ok(State { is_reconciled, ..State::of(parent.as_ref(), &children, &name, &uids, &renamed) })
     }
 
     /// Returns `None` if the object does not exist. Retries server errors, because the webhooks of
     /// an operator that has just started may not respond yet.
-    async fn request(
+    pub async fn request(
         &mut self,
         method: &str,
         path: &str,
@@ -200,22 +291,28 @@ impl Lives<'_> {
                 if method == "PATCH" { "application/merge-patch+json" } else { "application/json" };
             request = request.with_body(media, body.to_string().replace(PLACEHOLDER, &self.name()));
         }
-        let until = Mono::now().plus(REQUEST_TIMEOUT);
+        self.send(&request, REQUEST_TIMEOUT).await
+    }
+
+    async fn send(
+        &mut self,
+        request: &HttpRequest,
+        retry_for: Duration,
+    ) -> Result<Option<Value>, DisturbError> {
+        let until = Mono::now().plus(retry_for);
         loop {
             self.operator.ensure_running().await?;
-            let response = send(&self.operator.admin, &request, REQUEST_TIMEOUT).await?;
+            let response = send(&self.operator.admin, request, REQUEST_TIMEOUT).await?;
             let object: Value = serde_json::from_slice(&response.body).unwrap_or_default();
             match response.status {
                 Some(200..300) => return Ok(Some(object)),
-                Some(404) if method != "POST" => return Ok(None),
+                Some(404) if request.method != "POST" => return Ok(None),
                 None | Some(429 | 500..) if Mono::now() < until => {}
-                _ => {
+                status => {
                     let message =
                         object["message"].as_str().map_or(response.excerpt, str::to_owned);
-                    return Err(DisturbError::Rejected {
-                        request: format!("{method} {path}"),
-                        message,
-                    });
+                    let request = format!("{} {}", request.method, request.path);
+                    return Err(DisturbError::Rejected { request, message, status });
                 }
             }
             tokio::time::sleep(MIN_POLL_INTERVAL).await;

@@ -8,16 +8,26 @@
 //! [`baseline`] records undisturbed lives, [`case`] derives the faults from their writes, and
 //! [`queue`] runs a [`trial`] of each. A correct operator reaches the same states with and without a
 //! fault, so the step needs no knowledge of what the operator does.
+//!
+//! Each life of a trial is an [`attempt`]. What kab does in it is in [`faults`], [`late_gc`],
+//! [`neighbour`], [`drift`] or [`bounds`].
 
+mod attempt;
 mod baseline;
 mod bodies;
+mod bounds;
 mod bug;
 mod call;
 mod case;
 mod compare;
+mod drift;
+mod endless;
 mod error;
+mod faults;
+mod late_gc;
 mod life;
 mod listener;
+mod neighbour;
 mod process;
 mod proxy;
 mod queue;
@@ -33,18 +43,17 @@ use kab_cluster::client::{connect, connect_anonymously};
 use kab_evidence::clock::Mono;
 use kab_evidence::results::DisturbResults;
 use kab_scenario::condition::Condition;
-use kab_scenario::model::Disturb;
+use kab_scenario::model::{Disturb, Outline};
 
 use self::baseline::Baseline;
 use self::bodies::Bodies;
-use self::case::{Case, Phase, Write};
+use self::case::{Case, Write};
 use self::compare::{Ignored, count};
 pub use self::error::DisturbError;
 use self::life::{Lives, Waits};
 use self::listener::Listener;
 use self::process::ProxiedOperator;
 use self::proxy::Proxy;
-use self::queue::Limits;
 use self::state::State;
 use super::StepError;
 use crate::cluster::Cluster;
@@ -75,16 +84,25 @@ pub async fn run(
     let listener =
         Listener::start(Arc::clone(&proxy), &kubeconfig).await.map_err(DisturbError::Proxy)?;
     let resource = format!("{}.{}", entity.plural, entity.group);
+    let namespace = system.namespace().await;
+    let second_namespace = format!("kab-second-{}", name.to_lowercase());
     let mut lives = Lives {
         step: name,
         operator: ProxiedOperator { cluster, command, proxy, admin, resource, exits: 0 },
-        bodies: Bodies::generate(name, &step.payload, entity, &system.namespace().await, workload)?,
+        bodies: Bodies::generate(name, &step.payload, entity, &namespace, workload)?,
         reconciled: Condition::compile(&reconciled).map_err(StepError::Condition)?,
         waits: Waits::of(step),
+        ignored: Ignored(step.ignore.iter().cloned().collect()),
         begun: 0,
+        namespaces: [namespace, second_namespace.clone()],
+        collection: String::new(),
+        second: None,
+        keeps_garbage: false,
     };
-    let results = test(step, &mut lives, recorder).boxed_local().await?;
+    lives.collection = lives.bodies.collection.clone();
+    let results = test(step, entity, &mut lives, recorder).boxed_local().await?;
     lives.clean_up().await?;
+    lives.request("DELETE", &format!("/api/v1/namespaces/{second_namespace}"), None).await?;
     lives.operator.stop().await?;
     drop(listener);
     if let Some(operator) = &mut *locked(&system.operator) {
@@ -95,11 +113,12 @@ pub async fn run(
 
 async fn test(
     step: &Disturb,
+    entity: &Outline,
     lives: &mut Lives<'_>,
     recorder: &CellRecorder<'_>,
 ) -> Result<DisturbResults, DisturbError> {
     let started = Mono::now();
-    let baseline = baseline::record(lives, &Ignored(step.ignore.iter().cloned().collect())).await?;
+    let baseline = baseline::record(lives).await?;
     print_writes(&baseline.writes, recorder);
     baseline.bugs.iter().for_each(|bug| recorder.notice(&format!("bug: {}", bug.title)));
     let mut results = DisturbResults {
@@ -110,13 +129,17 @@ async fn test(
         ..DisturbResults::default()
     };
     note_gaps(lives.step, step, &baseline, &mut results);
-    let cases = selected_cases(step, &baseline, lives)?;
+    let bounds = bounds::objects(lives, entity).await?;
+    let cases =
+        selected(step, case::cases(&baseline, &lives.operator.resource, results.updated, &bounds))?;
     if !step.only.is_empty() {
         results.gaps.push(format!("kab ran only these cases: {}.", step.only.join(", ")));
     }
+    if !step.except.is_empty() {
+        results.gaps.push(format!("Not run, because of `except`: {}.", step.except.join(", ")));
+    }
     let until = started.plus(step.time_limit(results.writes));
-    let limits = Limits { max_cases: step.max_cases, until };
-    queue::run(&cases, &limits, lives, &baseline, &mut results, recorder).await?;
+    queue::run(&cases, step, until, lives, &baseline, &mut results, recorder).await?;
     if lives.operator.exits > 0 {
         let times = count(lives.operator.exits, "time");
         recorder.warn(format!("the operator exited {times} on its own, and kab started it again"));
@@ -131,26 +154,14 @@ fn print_writes(writes: &[Write], recorder: &CellRecorder<'_>) {
     }
 }
 
-fn selected_cases(
-    step: &Disturb,
-    baseline: &Baseline,
-    lives: &Lives<'_>,
-) -> Result<Vec<Case>, DisturbError> {
-    let mut skippable = Vec::new();
-    if lives.proxy().traffic().watched.contains(&lives.operator.resource) {
-        skippable.extend(lives.bodies.patch.is_some().then_some(Phase::Update));
-        // With a finalizer, the object cannot disappear unless the operator sees the delete.
-        let is_free =
-            baseline.states.values().all(|state| state.field("metadata.finalizers").is_none());
-        skippable.extend(is_free.then_some(Phase::Delete));
-    }
-    let mut cases = case::cases(&baseline.writes, &skippable);
+fn selected(step: &Disturb, mut cases: Vec<Case>) -> Result<Vec<Case>, DisturbError> {
     let names = cases.iter().map(|case| case.name.as_str());
     let known: Vec<_> = names.chain([Disturb::UNDISTURBED]).collect();
     if let Some(name) = step.only.iter().find(|name| !known.contains(&name.as_str())) {
         return Err(DisturbError::UnknownCase { name: name.clone(), known: known.join(", ") });
     }
     cases.retain(|case| step.only.is_empty() || step.only.contains(&case.name));
+    cases.retain(|case| !step.except.contains(&case.name));
     Ok(cases)
 }
 

@@ -8,7 +8,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::{Bytes, BytesMut};
 use futures::stream;
-use http::header::{ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, CONTENT_TYPE, HOST, TRANSFER_ENCODING};
+use http::header::{
+    ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, CONTENT_TYPE, HOST, TRANSFER_ENCODING, UPGRADE,
+};
+use http::request::Parts;
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
 use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt, Full, StreamBody};
@@ -84,20 +87,29 @@ impl Proxy {
     ) -> Result<Response<ProxyBody>, BoxError> {
         let task = tokio::spawn(async move {
             self.traffic().in_flight += 1;
-            let response = self.forward(request).await;
+            let (head, body) = request.into_parts();
+            let response = match body.collect().await {
+                Ok(body) => self.forward(head, body.to_bytes()).await,
+                Err(error) => Err(error.into()),
+            };
             self.traffic().in_flight -= 1;
             response
         });
         task.await?
     }
 
-    async fn forward(&self, request: Request<Incoming>) -> Result<Response<ProxyBody>, BoxError> {
-        let (mut head, body) = request.into_parts();
-        let body = body.collect().await?.to_bytes();
+    async fn forward(&self, mut head: Parts, body: Bytes) -> Result<Response<ProxyBody>, BoxError> {
         for name in [HOST, ACCEPT_ENCODING, TRANSFER_ENCODING] {
             head.headers.remove(name);
         }
         let call = Call::parse(&head.method, &head.uri);
+        if let Some(call) = call.as_ref().filter(|call| call.verb == "watch")
+            && head.headers.contains_key(UPGRADE)
+        {
+            // A server without WebSockets responds like this, and fabric8 then watches with HTTP.
+            self.traffic().declined.insert(call.resource.clone());
+            return Ok(Response::new(whole(Bytes::new())));
+        }
         if call.as_ref().is_some_and(|call| call.changes_state() || call.verb == "watch") {
             accept_only_json(&mut head.headers)?;
         }
@@ -245,6 +257,21 @@ mod tests {
             std::future::ready(Ok::<_, Infallible>(response))
         };
         Client::new(tower::service_fn(respond), "default")
+    }
+
+    #[tokio::test]
+    async fn a_watch_must_use_http() {
+        let forwarded = Arc::default();
+        let upstream = client(StatusCode::OK, Arc::clone(&forwarded));
+        let proxy = Proxy::new(upstream.clone(), "own", upstream);
+        let watch = || Request::get("/api/v1/secrets?watch=true");
+        for (request, expected) in [(watch().header(UPGRADE, "websocket"), 0), (watch(), 1)] {
+            let (head, ()) = request.body(()).unwrap().into_parts();
+            assert_eq!(proxy.forward(head, Bytes::new()).await.unwrap().status(), StatusCode::OK);
+            let traffic = proxy.traffic();
+            let counts = (*locked(&forwarded), traffic.watched.len(), traffic.declined.len());
+            assert_eq!(counts, (expected, expected, 1));
+        }
     }
 
     #[tokio::test]

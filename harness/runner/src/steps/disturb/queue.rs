@@ -3,39 +3,37 @@
 //! A repetition that must wait for the operator's retries takes as long as twenty other cases. It
 //! moves to the end of the queue, so that two bugs cannot use up the time for all other cases.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use kab_evidence::clock::Mono;
 use kab_evidence::results::DisturbResults;
+use kab_scenario::model::Disturb;
 
 use super::baseline::Baseline;
-use super::case::{Case, Fault};
+use super::case::{Case, Fault, Phase, WriteFault};
 use super::error::DisturbError;
 use super::life::Lives;
 use super::trial::{Outcome, Trial};
 use crate::recorder::CellRecorder;
 
-pub struct Limits {
-    pub max_cases: u32,
-    /// No case starts after this time.
-    pub until: Mono,
-}
-
-/// Runs `cases`, and adds their outcomes to `results`.
+/// Runs `cases`, and adds their outcomes to `results`. No case starts after `until`.
 pub async fn run(
     cases: &[Case],
-    limits: &Limits,
+    step: &Disturb,
+    until: Mono,
     lives: &mut Lives<'_>,
     baseline: &Baseline,
     results: &mut DisturbResults,
     recorder: &CellRecorder<'_>,
 ) -> Result<(), DisturbError> {
-    let mut queue: VecDeque<_> = cases.iter().map(Trial::new).zip(1..).collect();
+    let trials = cases.iter().map(|case| Trial::new(case, step.repairs_children));
+    let mut queue: VecDeque<_> = trials.zip(1..).collect();
+    let mut not_applicable: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     let mut left_out: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     let (mut started, mut has_repeated) = (0, false);
     while let Some((mut trial, number)) = queue.pop_front() {
         let Case { name, title, fault } = trial.case;
-        let is_late = Mono::now() > limits.until;
+        let is_late = Mono::now() > until;
         if let Some(seen) = trial.suspicion() {
             // A run that saw a wrong state should not end without checking one.
             if is_late && (has_repeated || results.failed > 0) {
@@ -50,9 +48,14 @@ pub async fn run(
             let seconds = lives.waits.retry.as_secs();
             recorder.notice(&format!("case {name} again, with {seconds} s for retries: {title}"));
         } else {
+            let watched = lives.proxy().traffic().watched.clone();
             let obstacles = [
                 (!is_comparable(fault, baseline), "until the bug without a fault is fixed"),
-                (started >= limits.max_cases, "because of the limit `maxCases`"),
+                (
+                    lacks_watch(fault, &lives.operator.resource, &watched),
+                    "because kab saw no watch of the operator whose events it could hold back",
+                ),
+                (started >= step.max_cases, "because of the limit `maxCases`"),
                 (is_late, "because of the time limit `startWithin`"),
             ];
             if let Some((_, why)) = obstacles.into_iter().find(|(applies, _)| *applies) {
@@ -77,11 +80,14 @@ pub async fn run(
                 results.failed += 1;
                 results.bugs.push(bug);
             }
+            Outcome::Unrepaired(note) => {
+                recorder.notice(&format!("note: {}", note.title));
+                results.cases += 1;
+                results.unrepaired += 1;
+                results.notes.push(note);
+            }
             Outcome::Postponed => queue.push_back((trial, number)),
-            Outcome::CannotConflict => results.gaps.push(format!(
-                "Case {name} does not apply: the write has no resourceVersion, so it succeeds \
-                 after a change by another client."
-            )),
+            Outcome::NotApplicable(why) => not_applicable.entry(why).or_default().push(name),
             Outcome::NotInjected => {
                 left_out.entry("because the write did not occur").or_default().push(name);
             }
@@ -91,6 +97,10 @@ pub async fn run(
             }
         }
     }
+    results.gaps.extend(not_applicable.iter().map(|(why, names)| match names[..] {
+        [name] => format!("Case {name} does not apply: {why}."),
+        _ => format!("Cases {} do not apply: {why}.", names.join(", ")),
+    }));
     for (why, names) in left_out {
         results.left_out += names.len();
         results.gaps.push(format!("Left out {why}: {}.", names.join(", ")));
@@ -103,5 +113,34 @@ fn is_comparable(fault: &Fault, baseline: &Baseline) -> bool {
     baseline.states.keys().any(|phase| match fault {
         Fault::At(write, _) => *phase == write.phase,
         Fault::Skip(skipped) => phase > skipped,
+        Fault::LateCollector | Fault::Neighbour { .. } => *phase == Phase::Recreate,
+        Fault::Drift { .. } | Fault::Bound(_) => *phase == Phase::Create,
     })
+}
+
+/// Whether `fault` holds back the events of a resource that is not `watched` through the proxy.
+fn lacks_watch(fault: &Fault, own_resource: &str, watched: &BTreeSet<String>) -> bool {
+    match fault {
+        Fault::Skip(_) => !watched.contains(own_resource),
+        Fault::At(write, WriteFault::StaleCache) => !watched.contains(&write.resource),
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::case::cases;
+    use super::*;
+
+    #[test]
+    fn an_operator_without_a_watch_has_cases_that_cannot_run() {
+        let all = cases(&Baseline::default(), "lamps", true, &[]);
+        let left_out = |watched: &str| {
+            let watched = [watched.to_owned()].into();
+            let lacking = all.iter().filter(|case| lacks_watch(&case.fault, "lamps", &watched));
+            Vec::from_iter(lacking.map(|case| case.name.as_str()))
+        };
+        assert_eq!(left_out("secrets"), ["skip-update", "skip-delete"]);
+        assert!(left_out("lamps").is_empty());
+    }
 }

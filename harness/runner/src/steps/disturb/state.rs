@@ -5,6 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::endless::Endless;
+use crate::steps::changed_fields::item_key;
+
 /// The proxy sets and removes it to cause a conflict.
 pub const CONFLICT_ANNOTATION: &str = "kab.dev/conflict";
 
@@ -29,27 +32,32 @@ pub struct Object {
 pub struct State {
     /// The object that kab created.
     pub parent: Option<Object>,
-    /// The objects that the operator created.
+    /// The objects that the operator created, and kab's second object if there is one.
     pub children: Vec<Object>,
     /// Whether the parent meets the scenario's condition.
     pub is_reconciled: bool,
     /// Whether the garbage collector or the namespace controller has yet to delete a child.
     pub has_garbage: bool,
+    /// What the operator still did when the wait for this state ended.
+    pub endless: Option<Endless>,
 }
 
 impl State {
-    /// `uids` are those of all objects of the life, including deleted ones.
+    /// `uids` are those of all objects of the life, including deleted ones. `renamed` are texts to
+    /// replace in all fields, so that a second object looks like the first.
     pub fn of(
         parent: Option<&Value>,
         children: &[Value],
         name: &str,
         uids: &BTreeSet<String>,
+        renamed: &[(&str, &str)],
     ) -> Self {
         let children = || children.iter().filter(|child| !is_kept_by_kubernetes(child));
         let exists = |uid: &str| children().chain(parent).any(|one| one["metadata"]["uid"] == uid);
         let alias = |uid: &str| if exists(uid) { "UID" } else { "UID of a deleted object" };
         let aliases = uids.iter().map(|uid| (uid.as_str(), alias(uid)));
-        let aliases: Vec<_> = aliases.chain([(name, NAME)]).collect();
+        let aliases: Vec<_> =
+            aliases.chain(renamed.iter().copied()).chain([(name, NAME)]).collect();
         let is_garbage = |child: &Value| {
             let metadata = &child["metadata"];
             if metadata["deletionTimestamp"].is_string() {
@@ -61,10 +69,11 @@ impl State {
             metadata["ownerReferences"].as_array().is_some_and(|all| all.iter().any(is_deleted))
         };
         Self {
-            parent: parent.map(|parent| Object::of(parent, &aliases)),
-            children: children().map(|child| Object::of(child, &aliases)).collect(),
+            parent: parent.map(|parent| Object::of(parent, name, &aliases)),
+            children: children().map(|child| Object::of(child, name, &aliases)).collect(),
             is_reconciled: false,
             has_garbage: children().any(is_garbage),
+            endless: None,
         }
     }
 
@@ -80,7 +89,7 @@ impl State {
 
 /// Whether a deleted object waits only for a controller that a test cluster may lack, as with
 /// `kubernetes.io/pvc-protection`.
-fn is_kept_by_kubernetes(object: &Value) -> bool {
+pub fn is_kept_by_kubernetes(object: &Value) -> bool {
     let metadata = &object["metadata"];
     let is_built_in =
         |name: &Value| name.as_str().is_some_and(|name| name.starts_with("kubernetes.io/"));
@@ -89,7 +98,7 @@ fn is_kept_by_kubernetes(object: &Value) -> bool {
 }
 
 impl Object {
-    fn of(object: &Value, aliases: &[(&str, &str)]) -> Self {
+    fn of(object: &Value, name: &str, aliases: &[(&str, &str)]) -> Self {
         let mut fields = Fields::new();
         flatten("", object, &mut fields);
         if let Some(observed) = object.pointer("/status/observedGeneration") {
@@ -102,7 +111,7 @@ impl Object {
         };
         Self {
             kind: object["kind"].as_str().unwrap_or_default().to_owned(),
-            name: general(object["metadata"]["name"].as_str().unwrap_or_default()),
+            name: object["metadata"]["name"].as_str().unwrap_or_default().replace(name, NAME),
             fields: fields.iter().map(|(path, value)| (general(path), general(value))).collect(),
         }
     }
@@ -136,9 +145,7 @@ fn flatten(path: &str, value: &Value, fields: &mut Fields) {
         }
         Value::Array(items) => {
             for (index, item) in items.iter().enumerate() {
-                let condition = item["type"].as_str().filter(|_| path.ends_with("conditions"));
-                let key = condition.map_or_else(|| index.to_string(), str::to_owned);
-                flatten(&format!("{path}[{key}]"), item, fields);
+                flatten(&format!("{path}[{}]", item_key(path, index, item)), item, fields);
             }
             return;
         }

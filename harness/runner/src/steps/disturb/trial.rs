@@ -5,19 +5,21 @@
 //!
 //! The baseline has the state after each phase of a life without faults.
 
-use std::time::Duration;
+use std::collections::BTreeSet;
 
 use kab_evidence::error::with_causes;
 use kab_evidence::results::OperatorBug;
 
+use super::attempt::{Attempt, Stop, WrongState};
 use super::baseline::Baseline;
-use super::bug::bug;
-use super::case::{Case, Fault, Phase};
-use super::compare::{Difference, differences};
+use super::bug::{bug, seen_twice};
+use super::case::{Case, Fault};
+use super::compare::{Difference, count};
 use super::error::DisturbError;
 use super::life::Lives;
-use super::state::State;
+use super::state::{Object, State};
 use super::traffic::Injection;
+use super::{bounds, drift, faults, late_gc, neighbour};
 
 /// The third life repeats the second, if the first ended too early to show the same.
 const MAX_LIVES: usize = 3;
@@ -27,33 +29,31 @@ pub enum Outcome {
     /// Only the repetition, with its longer wait, passed. With the difference before it.
     PassedOnRepetition(String),
     Failed(OperatorBug),
+    /// The operator did not repair a child, and did not have to.
+    Unrepaired(OperatorBug),
     /// The first life was wrong, and its repetition must wait for retries. Run the trial again.
     Postponed,
-    /// The API server accepted the write after the conflicting change.
-    CannotConflict,
+    /// With the reason.
+    NotApplicable(String),
     /// The operator did not send the write.
     NotInjected,
     /// With the reason.
     Undecided(String),
 }
 
-struct WrongState {
-    phase: Phase,
-    state: State,
-    differences: Vec<Difference>,
-    idle: Duration,
-}
-
 pub struct Trial<'a> {
     pub case: &'a Case,
+    /// Whether a wrong state is only a note, which needs no repetition.
+    is_optional: bool,
     /// The number of lives so far.
     lives: usize,
-    suspicion: Option<WrongState>,
+    suspicion: Option<Box<WrongState>>,
 }
 
 impl<'a> Trial<'a> {
-    pub const fn new(case: &'a Case) -> Self {
-        Self { case, lives: 0, suspicion: None }
+    pub const fn new(case: &'a Case, repairs_children: bool) -> Self {
+        let is_optional = !repairs_children && matches!(case.fault, Fault::Drift { .. });
+        Self { case, is_optional, lives: 0, suspicion: None }
     }
 
     /// Returns the first difference of the wrong state that is yet to be repeated.
@@ -83,33 +83,64 @@ impl<'a> Trial<'a> {
         while self.lives < MAX_LIVES {
             let is_repetition = self.lives > 0;
             self.lives += 1;
-            let wrong = live(lives, baseline, fault, is_repetition).await?;
-            let injection = lives.proxy().traffic().life.injection;
-            let wrong = match (wrong, injection, self.suspicion()) {
-                (None, Injection::Pending, None) => return Ok(Outcome::NotInjected),
-                (None, Injection::Overwritten, None) => return Ok(Outcome::CannotConflict),
-                (None, Injection::Done, None) => return Ok(Outcome::Passed),
-                (None, Injection::Pending, Some(_)) => continue,
-                (None, _, Some(seen)) => return Ok(Outcome::PassedOnRepetition(seen.to_owned())),
-                (Some(wrong), Injection::Pending, _) if is_repetition => {
+            let wrong = match live(Attempt { lives, baseline, fault, is_repetition }).await {
+                Ok(()) => None,
+                Err(Stop::Wrong(wrong)) => Some(wrong),
+                Err(Stop::NotApplicable(why)) if self.suspicion.is_none() => {
+                    return Ok(Outcome::NotApplicable(why));
+                }
+                Err(Stop::NotApplicable(_)) => continue,
+                Err(Stop::Error(error)) => return Err(error),
+            };
+            let is_injected = lives.proxy().traffic().life.injection != Injection::Pending;
+            let wrong = match (wrong, is_injected, self.suspicion()) {
+                (None, false, None) => return Ok(Outcome::NotInjected),
+                (None, true, None) => return Ok(Outcome::Passed),
+                (None, true, Some(seen)) => {
+                    return Ok(Outcome::PassedOnRepetition(seen.to_owned()));
+                }
+                (Some(wrong), false, _) if is_repetition => {
                     let text = &wrong.differences[0].text;
                     return Ok(Outcome::Undecided(format!("{text}, even before the fault")));
                 }
-                (Some(_), Injection::Pending, _) => continue,
-                (Some(wrong), ..) => wrong,
+                (_, false, _) => continue,
+                (Some(wrong), true, _) => wrong,
             };
-            let before = self.suspicion.take().filter(|before| before.phase == wrong.phase);
+            let WrongState { action, state, differences, idle, is_unfinished } = &*wrong;
+            if self.is_optional && state.endless.is_none() {
+                let seen = format!(
+                    "The operator did not repair it within {} s of idle time. If it should, add \
+                     `--set steps.{}.disturb.repairsChildren=true`.",
+                    idle.as_secs_f64(),
+                    lives.step
+                );
+                let texts = [differences[0].text.clone()];
+                return Ok(Outcome::Unrepaired(bug(
+                    (name, title),
+                    &texts,
+                    seen,
+                    state,
+                    &lives.name(),
+                )));
+            }
+            let before = self.suspicion.take().filter(|before| before.action == *action);
             let before = before.map(|before| before.differences).unwrap_or_default();
             let is_repeated =
                 |one: &&Difference| before.iter().any(|other| other.place == one.place);
-            let texts: Vec<_> =
-                wrong.differences.iter().filter(is_repeated).map(|one| one.text.clone()).collect();
+            let mut states =
+                baseline.states.iter().filter(|_| matches!(fault, Fault::At(..) | Fault::Skip(_)));
+            let expected = states.find(|(phase, _)| phase.action() == *action);
+            let text = |one: &Difference| {
+                let reversed =
+                    expected.and_then(|(_, it)| duplicates_without_fault(one, state, it));
+                reversed.unwrap_or_else(|| one.text.clone())
+            };
+            let texts: Vec<_> = differences.iter().filter(is_repeated).map(text).collect();
             if !texts.is_empty() {
-                let WrongState { phase, state, idle, .. } = &wrong;
-                let found = bug((name, title), &texts, *phase, *idle, state, &lives.name());
-                return Ok(Outcome::Failed(found));
+                let seen = seen_twice(action, *idle, state);
+                return Ok(Outcome::Failed(bug((name, title), &texts, seen, state, &lives.name())));
             }
-            let is_slow = !is_repetition && is_unfinished(&wrong.state, &wrong.differences);
+            let is_slow = !is_repetition && *is_unfinished;
             self.suspicion = Some(wrong);
             if is_slow {
                 return Ok(Outcome::Postponed);
@@ -119,64 +150,61 @@ impl<'a> Trial<'a> {
     }
 }
 
-/// Whether the object itself is not as expected, so that the operator may still retry.
-fn is_unfinished(state: &State, differences: &[Difference]) -> bool {
-    let kind = state.parent.as_ref().map(|parent| parent.kind.as_str());
-    differences.iter().any(|one| one.place.split('.').next() == kind)
+async fn live(mut attempt: Attempt<'_, '_>) -> Result<(), Stop> {
+    let attempt = &mut attempt;
+    match attempt.fault {
+        Fault::At(write, _) => faults::live(attempt, write.phase).await,
+        Fault::Skip(phase) => faults::live(attempt, *phase).await,
+        Fault::LateCollector => late_gc::live(attempt).await,
+        Fault::Neighbour { has_same_name } => neighbour::live(attempt, *has_same_name).await,
+        Fault::Drift { kind, field } => drift::live(attempt, kind, field.as_deref()).await,
+        Fault::Bound(object) => bounds::live(attempt, object).await,
+    }
 }
 
-/// Runs a life until its first wrong state.
-async fn live(
-    lives: &mut Lives<'_>,
-    baseline: &Baseline,
-    fault: &Fault,
-    is_repetition: bool,
-) -> Result<Option<WrongState>, DisturbError> {
-    let (waits, resource) = (lives.waits, lives.operator.resource.clone());
-    lives.begin().await?;
-    if let Fault::At(write, fault) = fault {
-        lives.proxy().traffic().life.fault = Some((write.clone(), *fault));
-    }
-    let last = baseline.states.keys().next_back();
-    for (&phase, expected) in &baseline.states {
-        let compare = |state: &State| differences(state, expected, &baseline.ignored);
-        let (has_fault, skips) = (phase == fault.phase(), matches!(fault, Fault::Skip(_)));
-        if skips && has_fault {
-            lives.proxy().hold_events(&resource);
-        }
-        lives.enter(phase).await?;
-        let proxy = std::sync::Arc::clone(&lives.operator.proxy);
-        let wait = |state: &State, is_disturbed: bool| {
-            let different = compare(state);
-            match different.is_empty() {
-                _ if proxy.held_resource().is_some() => waits.reaction,
-                true if is_disturbed => waits.reaction,
-                true => waits.expected,
-                false if !is_repetition => waits.quiet,
-                false if is_unfinished(state, &different) => waits.retry,
-                false => waits.confirmation,
-            }
+/// Describes a difference in which the undisturbed life is the likelier to be wrong: a race has
+/// created a child twice there, and the fault has prevented that.
+fn duplicates_without_fault(one: &Difference, found: &State, expected: &State) -> Option<String> {
+    let contents = |state: &State| {
+        let content = |child: &Object| {
+            let mut fields = child.fields.clone();
+            fields.remove("metadata.name");
+            fields
         };
-        let mut state = lives.settle(|state| wait(state, has_fault)).await?;
-        if let Some(held) = proxy.held_resource() {
-            // If the operator finished without the events of its children, it must also handle the
-            // next change of the object without them.
-            let lasts = skips || (held != resource && compare(&state).is_empty());
-            if has_fault && lasts && Some(&phase) != last {
-                continue;
-            }
-            if skips {
-                proxy.traffic().life.injection = Injection::Done;
-                proxy.traffic().listed.remove(&resource);
-                proxy.expire_watches();
-            }
-            proxy.release_events();
-            state = lives.settle(|state| wait(state, true)).await?;
-        }
-        let differences = compare(&state);
-        if !differences.is_empty() {
-            return Ok(Some(WrongState { phase, idle: wait(&state, true), state, differences }));
-        }
+        Vec::from_iter(state.children.iter().filter(|child| child.kind == one.place).map(content))
+    };
+    let (found, all) = (contents(found).len(), contents(expected));
+    let distinct = BTreeSet::from_iter(&all).len();
+    (found < all.len() && found >= distinct).then(|| {
+        format!(
+            "{}, but {} without the fault. Those differ only in their names, so a race may have \
+             created a duplicate in the undisturbed life",
+            count(found, &one.place),
+            all.len()
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn duplicates_of_the_undisturbed_life_are_not_called_expected() {
+        let state = |texts: &[&str]| {
+            let map =
+                |(at, text)| json!({ "kind": "Map", "metadata": { "name": at }, "text": text });
+            let maps = Vec::from_iter(texts.iter().enumerate().map(map));
+            State::of(None, &maps, "-", &[].into(), &[])
+        };
+        let number = Difference { place: "Map".to_owned(), text: String::new() };
+        let text = |found: &[&str], expected: &[&str]| {
+            duplicates_without_fault(&number, &state(found), &state(expected))
+        };
+        assert!(text(&["a"], &["a", "a"]).unwrap().starts_with("1 Map, but 2 without the fault"));
+        assert_eq!(text(&["a"], &["a", "b"]), None);
+        assert_eq!(text(&[], &["a", "a"]), None);
     }
-    Ok(None)
 }

@@ -2,6 +2,8 @@
 //!
 //! The *smallest role* is an RBAC role that kab derives from the operator's recorded requests.
 
+use std::time::Duration;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +27,11 @@ pub struct AuditCount {
     #[serde(default, rename = "for", skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Span")]
     pub time: Option<Span>,
+    /// With `for`: first waits until the account sends no request for this time, so that the rest of
+    /// its work queue is not counted. Waits at most 3 min.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Span")]
+    pub after_quiet: Option<Span>,
     /// Account to count [default: your operator], such as
     /// `system:serviceaccount:kube-system:generic-garbage-collector`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -46,9 +53,17 @@ pub struct RoleTest {
     pub payload: Payload,
 }
 
+impl AuditCount {
+    /// The longest wait for `after_quiet`.
+    pub const QUIET_TIMEOUT: Duration = Duration::from_secs(180);
+}
+
 impl Action for AuditCount {
     const ALWAYS_NEEDS_API_SERVER: bool = true;
-    const NONZERO: NonZeroRules = &[("/for", "remove `for` to count past requests")];
+    const NONZERO: NonZeroRules = &[
+        ("/for", "remove `for` to count past requests"),
+        ("/afterQuiet", "remove `afterQuiet` to count at once"),
+    ];
 
     fn summary(&self) -> String {
         let who = self.user.as_deref().unwrap_or("the operator");
@@ -62,9 +77,13 @@ impl Action for AuditCount {
     }
 
     fn cost(&self) -> Cost {
-        match self.time {
-            Some(time) => Cost::between(time.duration(), time.duration()),
-            None => Cost::trivial(),
+        let Some(time) = self.time.map(Span::duration) else { return Cost::trivial() };
+        match self.after_quiet {
+            Some(quiet) => {
+                let least = time.saturating_add(quiet.duration());
+                Cost::between(least, least.saturating_add(Self::QUIET_TIMEOUT))
+            }
+            None => Cost::between(time, time),
         }
     }
 
@@ -77,6 +96,10 @@ impl Action for AuditCount {
                     .also(time.head(), "the other")
                     .help("remove one of the two"),
             );
+        }
+        if let (Some(quiet), None) = (step.get("afterQuiet"), step.get("for")) {
+            let help = "add `for` with the time to count, such as 60s";
+            problems.push(quiet.problem("a count of past requests cannot wait").help(help));
         }
         if let Some(since) = step.get("since") {
             let name = since.text().unwrap_or_default();

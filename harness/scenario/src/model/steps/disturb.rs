@@ -1,7 +1,7 @@
 //! The `disturb` step: looks for bugs in an operator, with a fault at each of its writes.
 //!
 //! A *life* is create, update, delete and create again of one object. A *case* is a life with one
-//! fault.
+//! fault. The objects that the operator creates are *children*.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::model::unit::Span;
 use crate::parse::tree::Node;
 
 /// Creates, updates, deletes and recreates an object. Repeats that with a fault at each write of
-/// your operator, and compares the resulting objects.
+/// your operator, beside other objects and with changed children, and compares the resulting objects.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 pub struct Disturb {
@@ -24,10 +24,13 @@ pub struct Disturb {
     /// `undisturbed` is the life without a fault; docs/operator-bugs.md lists all cases.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub only: Vec<String>,
+    /// Cases that do not apply to your operator, such as `same-name`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub except: Vec<String>,
     /// Maximum number of cases.
     pub max_cases: u32,
-    /// No case starts after this time [default: 20 s for each write of the operator, from 200 s to
-    /// 15 min].
+    /// No case starts after this time [default: 60 s, and 20 s for each write of the operator; from
+    /// 260 s to 15 min].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_within: Option<Span>,
     /// The operator has finished when it is idle and no object changes for this time.
@@ -35,6 +38,12 @@ pub struct Disturb {
     /// The longest pause of the operator before it retries. kab waits this long before it reports
     /// that an object is not reconciled or not deleted.
     pub retries_within: Span,
+    /// A case has no result if the operator is busy for this long. Each wait adds twice its idle
+    /// time.
+    pub busy_timeout: Span,
+    /// Makes it a bug if the operator does not repair a child that another client deletes or edits.
+    /// Otherwise that is only a note.
+    pub repairs_children: bool,
     /// Kinds and fields that may differ, such as `ControllerRevision` or `Coupon.status.attempts`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ignore: Vec<String>,
@@ -46,11 +55,15 @@ impl Default for Disturb {
     fn default() -> Self {
         Self {
             only: Vec::new(),
-            max_cases: 100,
+            except: Vec::new(),
+            max_cases: 150,
             start_within: None,
             quiet: Duration::from_secs(4).into(),
             // kopf retries a failed handler after 60 s.
             retries_within: Duration::from_secs(65).into(),
+            // The garbage collector needs up to 30 s to notice a new CRD.
+            busy_timeout: Duration::from_secs(120).into(),
+            repairs_children: false,
             ignore: Vec::new(),
             payload: Payload::default(),
         }
@@ -63,19 +76,20 @@ impl Disturb {
 
     /// Returns the time after which no case starts, for an operator with this many `writes`.
     pub fn time_limit(&self, writes: usize) -> Duration {
-        // A write has up to four cases, which take about 3 s each.
-        let default = Duration::from_secs((writes as u64).saturating_mul(20).clamp(200, 900));
+        // A write has up to four cases, which take about 3 s each. The other cases take a minute.
+        let default = Duration::from_secs((writes as u64).saturating_mul(20).clamp(200, 840) + 60);
         self.start_within.map_or(default, Span::duration)
     }
 }
 
 fn is_case(name: &str) -> bool {
     match name.split_once('-') {
-        Some(("kill" | "lost" | "conflict" | "stale", write)) => {
-            write.parse::<u32>().is_ok_and(|write| write > 0)
+        Some(("kill" | "lost" | "conflict" | "stale" | "bounds", number)) => {
+            number.parse::<u32>().is_ok_and(|number| number > 0)
         }
+        Some(("delete" | "edit", kind)) => kind.starts_with(|c: char| c.is_ascii_uppercase()),
         Some(("skip", change)) => ["update", "delete"].contains(&change),
-        _ => name == Disturb::UNDISTURBED,
+        _ => ["late-gc", "same-namespace", "same-name", Disturb::UNDISTURBED].contains(&name),
     }
 }
 
@@ -87,6 +101,7 @@ impl Action for Disturb {
         ("/startWithin", "to run no case, write `only: [undisturbed]`"),
         ("/quiet", "the operator needs time to react; write a duration such as 4s"),
         ("/retriesWithin", "the operator needs time to retry; write a duration such as 65s"),
+        ("/busyTimeout", "the operator needs time to work; write a duration such as 2m"),
     ];
 
     fn summary(&self) -> String {
@@ -107,10 +122,11 @@ impl Action for Disturb {
     }
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
-        let names = step.items_of("only").iter();
+        let names = step.items_of("only").iter().chain(step.items_of("except"));
         let unknown = names.filter(|name| name.text().is_some_and(|name| !is_case(name)));
-        let help = "write `kill-N`, `lost-N`, `conflict-N` or `stale-N` for write N, or \
-                    `skip-update`, `skip-delete` or `undisturbed`";
+        let help = "write `kill-N`, `lost-N`, `conflict-N` or `stale-N` for write N, \
+                    `delete-KIND` or `edit-KIND` for a child, or `bounds-N`, `skip-update`, \
+                    `skip-delete`, `late-gc`, `same-namespace`, `same-name` or `undisturbed`";
         let mut problems: Vec<_> =
             unknown.map(|name| name.problem("this is not a case").help(help)).collect();
         match context.spec.get("operator").map(|operator| operator.get("inCluster")) {

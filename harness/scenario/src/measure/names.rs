@@ -280,9 +280,10 @@ const ACCESS: Kind = Group(&[
 ]);
 const AUDIT: Kind = Group(&[
     ("cpu", Duration), ("memory", Bytes), ("requests", Int), ("perMinute", Double), ("reads", Int),
-    ("writes", Int), ("renewals", Int), ("unchanged", Int), ("most", Text), ("conflicts", Int), ("changesPerMinute", Double), ("mostChanged", Text),
-    ("throttled", Int), ("denied", Int), ("unrestricted", Bool), ("unusedPermissions", Int),
-    ("unused", Text), ("roleWorks", Bool), ("roleLacks", Int), ("untested", Text),
+    ("writes", Int), ("renewals", Int), ("unchanged", Int), ("most", Text),
+    ("changesPerMinute", Double), ("mostChanged", Text), ("conflicts", Int), ("throttled", Int),
+    ("denied", Int), ("unrestricted", Bool), ("unusedPermissions", Int), ("unused", Text),
+    ("roleWorks", Bool), ("roleLacks", Int), ("untested", Text),
 ]);
 const BOUNDARY_ACCEPTED: Kind = Group(&[
     ("filler", Bytes), ("body", Bytes), ("found", Bool), ("count", Int),

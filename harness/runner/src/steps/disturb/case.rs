@@ -59,7 +59,7 @@ pub struct Write {
     pub kind: String,
     /// The object's name or `generateName`, with [`NAME`] for that of the life.
     pub name: String,
-    /// What it changed in an existing object: `added the finalizer`.
+    /// What it did, unless its verb says that: `added the finalizer`.
     pub effect: Option<String>,
     /// Whether it may carry a resourceVersion. Other writes cannot conflict.
     pub is_conditional: bool,

@@ -150,7 +150,7 @@ async fn test(
 fn print_writes(writes: &[Write], recorder: &CellRecorder<'_>) {
     for (write, number) in writes.iter().zip(1..) {
         let (label, action) = (write.label(), write.id.phase.action());
-        recorder.notice(&format!("write {number}: {label}, after kab {action}"));
+        recorder.notice(&format!("write {number}, after kab {action}: {label}"));
     }
 }
 

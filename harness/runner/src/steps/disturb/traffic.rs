@@ -150,6 +150,7 @@ impl Traffic {
         if let Some(kind) = object["kind"].as_str().filter(|_| metadata["uid"].is_string()) {
             self.kinds.entry(call.resource.clone()).or_insert_with(|| kind.to_owned());
         }
+        let effect = effect.or((creates && call.verb != "create").then(|| "created it".to_owned()));
         let kind = self.kinds.get(&call.resource).unwrap_or(&call.resource);
         let change = |field| Change { kind: kind.clone(), name: name.to_owned(), field };
         let changes = fields.into_iter().map(Some).chain(creates.then_some(None));
@@ -207,7 +208,7 @@ mod tests {
             assert!(traffic.record(&call.unwrap(), false, status, &object.to_string()));
         }
         let expected = [
-            "patch Map NAME-data",
+            "patch Map NAME-data, created it",
             "patch Map NAME-data, added the finalizer",
             "patch Map NAME-data, changed size",
             "patch Map NAME-data, removed the finalizer and changed size",

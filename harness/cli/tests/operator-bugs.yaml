@@ -37,7 +37,7 @@ spec:
     - name: owner
       disturb:
         quiet: 300ms
-        retriesWithin: 10s
+        retriesWithin: 30s
         startWithin: 1h
         repairsChildren: true
         only: [skip-delete, late-gc, same-namespace, same-name, delete-ConfigMap, edit-ConfigMap, bounds-1]

@@ -43,37 +43,36 @@ impl Endless {
     }
 }
 
-/// The operator's changes since its last pause.
-pub struct Streak {
-    started: Mono,
-    changes: BTreeMap<Change, usize>,
-}
+/// The times of the operator's changes since its last pause.
+#[derive(Default)]
+pub struct Streak(BTreeMap<Change, Vec<Mono>>);
 
 impl Streak {
-    pub const fn new(started: Mono) -> Self {
-        Self { started, changes: BTreeMap::new() }
-    }
-
     /// Returns false if all of `changes` are `ignored`.
-    pub fn add(&mut self, changes: Vec<Change>, ignored: &Ignored) -> bool {
+    pub fn add(&mut self, changes: Vec<Change>, now: Mono, ignored: &Ignored) -> bool {
         let mut counts = false;
         for change in changes {
             let field = change.field.as_deref().unwrap_or_default();
             if !ignored.covers(&format!("{}.{field}", change.kind)) {
-                *self.changes.entry(change).or_default() += 1;
+                self.0.entry(change).or_default().push(now);
                 counts = true;
             }
         }
         counts
     }
 
-    /// Returns the loop, if there is one, and the streak has lasted for `at_least`.
-    pub fn endless(&self, now: Mono, at_least: Duration) -> Option<Endless> {
-        let lasted = Some(now.since(self.started)).filter(|lasted| *lasted >= at_least)?.as_secs();
-        let loops = || self.changes.iter().filter(|(_, times)| **times >= LOOP_CHANGES);
-        let (Change { kind, name, field }, times) = loops().max_by_key(|(_, times)| **times)?;
-        let own = loops().filter(|(other, _)| other.kind == *kind && other.name == *name);
-        let fields: Vec<_> = own.filter_map(|(other, _)| other.field.clone()).collect();
+    /// Returns a loop that has lasted for `at_least`.
+    pub fn endless(&self, at_least: Duration) -> Option<Endless> {
+        let loops = || {
+            self.0.iter().filter_map(move |(change, times)| {
+                let lasted = times.last()?.since(*times.first()?);
+                let is_loop = times.len() >= LOOP_CHANGES && lasted >= at_least;
+                is_loop.then_some((change, times.len(), lasted.as_secs()))
+            })
+        };
+        let (Change { kind, name, field }, times, lasted) = loops().max_by_key(|one| one.1)?;
+        let own = loops().filter(|(other, ..)| other.kind == *kind && other.name == *name);
+        let fields: Vec<_> = own.filter_map(|(other, ..)| other.field.clone()).collect();
         let (text, evidence) = match field {
             Some(_) => (
                 format!("the operator keeps changing {} of the {kind}", listed(&fields)),
@@ -94,23 +93,22 @@ mod tests {
 
     #[test]
     fn a_loop_has_many_changes_of_one_field_for_a_long_time() {
-        let (start, long) = (Mono::from_nanos(0), Duration::from_secs(16));
-        let found = |names: &[&str], ignored: &str, lasted| {
-            let mut streak = Streak::new(start);
-            let field = Some("status.at".to_owned());
-            let change = |name: &&str| Change {
-                kind: "Lamp".into(),
-                name: (*name).into(),
-                field: field.clone(),
-            };
-            streak.add(names.iter().map(change).collect(), &Ignored([ignored.to_owned()].into()));
-            streak.endless(start.plus(lasted), long)
+        // Each letter is a change of the object with this name, two seconds after the last.
+        let found = |names: &str, ignored: &str, at_least| {
+            let mut streak = Streak::default();
+            for (name, index) in names.chars().zip(0..) {
+                let field = Some("status.at".to_owned());
+                let change = Change { kind: "Lamp".into(), name: name.into(), field };
+                let now = Mono::from_nanos(0).plus(Duration::from_secs(2 * index));
+                streak.add(vec![change], now, &Ignored([ignored.to_owned()].into()));
+            }
+            streak.endless(Duration::from_secs(at_least))
         };
-        let Endless { text, evidence, .. } = found(&["a"; 10], "Lamp.spec", long).unwrap();
+        let Endless { text, evidence, .. } = found("aaaaaaaaaa", "Lamp.spec", 16).unwrap();
         assert_eq!(text, "the operator keeps changing status.at of the Lamp");
-        assert_eq!(evidence, "It changed Lamp a 10 times in 16 s.");
-        assert_eq!(found(&["a"; 10], "Lamp.status", long), None);
-        assert_eq!(found(&["a"; 10], "Lamp.spec", long / 2), None);
-        assert_eq!(found(&[["a"; 9], ["b"; 9]].concat(), "Lamp.spec", long), None);
+        assert_eq!(evidence, "It changed Lamp a 10 times in 18 s.");
+        assert_eq!(found("aaaaaaaaaa", "Lamp.status", 16), None);
+        assert_eq!(found("aaaaaaaaaabbb", "Lamp.spec", 20), None);
+        assert_eq!(found("ababababababababab", "Lamp.spec", 16), None);
     }
 }

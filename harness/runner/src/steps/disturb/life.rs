@@ -197,7 +197,8 @@ impl Lives<'_> {
     ) -> Result<State, DisturbError> {
         let (started, waits) = (Mono::now(), self.waits);
         self.proxy().traffic().life.recent = RecentWrites::default();
-        let (mut last, mut streak) = (State::default(), Streak::new(started));
+        let (mut last, mut streak) = (State::default(), Streak::default());
+        let mut was_reconciled = false;
         // The idle times since the state changed, and since the operator changed anything.
         let (mut idle, mut silence) = (Duration::ZERO, Duration::ZERO);
         let mut exits_at_change = self.operator.exits;
@@ -227,20 +228,21 @@ impl Lives<'_> {
                 (std::mem::take(&mut recent.changes), recent.requests.values().max().copied())
             };
             let now = Mono::now();
-            if silence >= waits.quiet {
-                streak = Streak::new(now);
+            // Until it is done, an operator may report its progress in many steps.
+            if silence >= waits.quiet || (state.is_reconciled && !was_reconciled) {
+                streak = Streak::default();
             }
-            if streak.add(changes, &self.ignored) {
+            was_reconciled |= state.is_reconciled;
+            if streak.add(changes, now, &self.ignored) {
                 silence = Duration::ZERO;
             }
             let is_idle = idle >= wait(&state) && silence >= wait(&state).min(waits.quiet);
             if is_idle || (repeats >= Some(MAX_REPEATS) && is_enough(&state)) {
                 return Ok(state);
             }
-            // Until it is done, an operator may report its progress in many steps.
-            let longest = if state.is_reconciled { waits.confirmation } else { waits.retry };
+            let longest = if was_reconciled { waits.confirmation } else { waits.retry };
             let crashes = self.operator.exits - exits_at_change >= LOOP_EXITS;
-            let endless = crashes.then(Endless::crash).or_else(|| streak.endless(now, longest));
+            let endless = crashes.then(Endless::crash).or_else(|| streak.endless(longest));
             if endless.is_some() {
                 return Ok(State { endless, ..state });
             }

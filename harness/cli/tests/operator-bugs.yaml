@@ -1,4 +1,4 @@
-# The name of each step is part of its objects' names, and selects a variant of kab's small operator.
+# The name of each step is part of its objects' names, and selects variants of kab's small operator.
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
@@ -15,17 +15,13 @@ spec:
         { quiet: 300ms, startWithin: 1h, only: [kill-1, conflict-1, lost-2, stale-2, conflict-4, bounds-1], except: [bounds-1] }
     - name: dup
       disturb: { quiet: 250ms, startWithin: 1h, only: [kill-2, lost-2, kill-3], maxCases: 2 }
-    - name: leak
-      disturb: { quiet: 250ms, only: [undisturbed] }
-    - name: stuck
-      disturb: { quiet: 250ms, retriesWithin: 2s, only: [undisturbed] }
     - name: noupdate
       disturb: { quiet: 250ms, retriesWithin: 2s, only: [undisturbed] }
-    - name: crash
-      disturb: { quiet: 250ms, retriesWithin: 3s, startWithin: 1h, only: [kill-1, edit-ConfigMap], repairsChildren: true }
+    - name: leakCrash
+      disturb: { quiet: 250ms, retriesWithin: 1500ms, startWithin: 1h, only: [kill-1, edit-ConfigMap], repairsChildren: true }
     - name: stale
       disturb: { quiet: 500ms, startWithin: 1h, only: [stale-2] }
-    - name: once
+    - name: stuckOnce
       disturb: { quiet: 250ms, retriesWithin: 2s, startWithin: 1h, only: [kill-1, lost-3] }
     - name: erratic
       disturb: { quiet: 250ms, only: [undisturbed] }
@@ -44,7 +40,7 @@ spec:
     - name: careless
       disturb:
         quiet: 250ms
-        retriesWithin: 3s
+        retriesWithin: 1500ms
         startWithin: 1h
         only: [late-gc, same-namespace, same-name, delete-ConfigMap, bounds-1, bounds-2]
   claims:
@@ -59,5 +55,5 @@ spec:
       refuted: erratic.varyingKinds != 1 || replace.varyingKinds > 0
     - id: a-note-is-not-a-bug
       statement: A child that is not repaired counts as a bug only with `repairsChildren`.
-      confirmed: careless.unrepaired == 1 && crash.unrepaired == 0
-      refuted: careless.unrepaired != 1 || crash.unrepaired > 0
+      confirmed: careless.unrepaired == 1 && leakCrash.unrepaired == 0
+      refuted: careless.unrepaired != 1 || leakCrash.unrepaired > 0

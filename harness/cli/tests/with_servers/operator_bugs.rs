@@ -23,13 +23,13 @@ fn planted_bugs_are_named_and_correct_operators_pass() {
     let expected = [
         "dup: Killed after write 2 (create ConfigMap): 2 ConfigMaps instead of 1",
         "dup: Lost the response to write 2 (create ConfigMap): 2 ConfigMaps instead of 1",
-        "leak: Without a fault: the delete leaves 1 ConfigMap behind",
-        "stuck: Without a fault: the delete is stuck: the finalizer \"shop.example.com/config-map\" is not removed",
         "noupdate: Without a fault: the update is ignored: it does not change ConfigMap.data.text",
-        "crash: Killed after write 1 (patch Coupon, added the finalizer): 0 ConfigMaps instead of 1",
-        "crash: Another client edited the ConfigMap: data.text of the ConfigMap is \"a2Fi\"",
+        "leakCrash: Without a fault: the delete leaves 1 ConfigMap behind",
+        "leakCrash: Killed after write 1 (patch Coupon, added the finalizer): 0 ConfigMaps instead of 1",
+        "leakCrash: Another client edited the ConfigMap: data.text of the ConfigMap is \"a2Fi\"",
         "stale: Stale cache after write 2 (create ConfigMap): 2 ConfigMaps instead of 1",
-        "once: Killed after write 1 (patch Coupon, added the finalizer): status.phase of the Coupon is missing",
+        "stuckOnce: Without a fault: the delete is stuck: the finalizer \"shop.example.com/config-map\" is not removed",
+        "stuckOnce: Killed after write 1 (patch Coupon, added the finalizer): status.phase of the Coupon is missing",
         "looper: Without a fault: the operator keeps changing status.turn of the Coupon",
         "careless: Two objects in one namespace: 1 ConfigMap instead of 2",
         "careless: Two objects with one name in two namespaces: 1 ConfigMap instead of 2",
@@ -45,7 +45,7 @@ fn planted_bugs_are_named_and_correct_operators_pass() {
 
     assert!(ended.stderr.contains("patch Coupon, removed the finalizer"), "{}", ended.stderr);
 
-    // The long wait for retries comes after the other case of `once`.
+    // The long wait for retries comes after the other case of `stuckOnce`.
     let repeated: Vec<_> = ended.stderr.split(" again, with 2 s for retries").collect();
     assert!(repeated.len() == 2 && repeated[0].contains("case 2 of 2, lost-3"), "{repeated:?}");
 
@@ -57,7 +57,7 @@ fn planted_bugs_are_named_and_correct_operators_pass() {
     for output in [ended.stderr, report("md"), report("html")] {
         for text in [
             "0 ConfigMaps instead of 1",
-            "steps.crash.disturb.only=[kill-1]",
+            "steps.leakCrash.disturb.only=[kill-1]",
             "It changed Coupon kab-test-looper-",
             "steps.careless.disturb.repairsChildren=true",
         ] {

@@ -206,6 +206,9 @@ impl Row {
         row.risk_group = row.risk.as_ref().map(|_| RiskGroup::of(verdicts));
         row.impact = risk.impact;
         row.finding = Finding::of(risk, thresholds);
+        if !row.bugs.is_empty() {
+            row.finding.iter_mut().for_each(Finding::omit_system);
+        }
         row.tone = row.finding.as_ref().map_or(Tone::Neutral, |found| found.status.tone);
         row.title = row.finding.as_ref().map(|found| text(&found.title));
         row.certainty = caveats::certainty(risk);

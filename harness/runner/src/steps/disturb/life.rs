@@ -256,13 +256,21 @@ impl Lives<'_> {
 
     /// Returns the children that exist, and the second object, with their paths.
     pub async fn children(&mut self) -> Result<Vec<(String, Value)>, DisturbError> {
-        let mut paths = self.proxy().traffic().life.children.clone();
+        let (mut paths, writes) = {
+            let life = &self.proxy().traffic().life;
+            (life.children.clone(), life.writes.len())
+        };
         paths.extend(self.second.clone());
         paths.remove(&self.path());
         let mut children = Vec::new();
         for path in paths {
             let child = self.request("GET", &path, None).await?;
             children.extend(child.map(|child| (path, child)));
+        }
+        // Forget deleted children, unless the operator may have created one of them again.
+        let life = &mut self.proxy().traffic().life;
+        if life.writes.len() == writes {
+            life.children.retain(|path| children.iter().any(|(found, _)| found == path));
         }
         Ok(children)
     }

@@ -86,12 +86,22 @@ pub async fn run(
     let resource = format!("{}.{}", entity.plural, entity.group);
     let namespace = system.namespace().await;
     let second_namespace = format!("kab-second-{}", name.to_lowercase());
+    let waits = Waits::of(step);
+    let restart_delay = waits.reaction;
     let mut lives = Lives {
         step: name,
-        operator: ProxiedOperator { cluster, command, proxy, admin, resource, exits: 0 },
+        operator: ProxiedOperator {
+            cluster,
+            command,
+            proxy,
+            admin,
+            resource,
+            exits: 0,
+            restart_delay,
+        },
         bodies: Bodies::generate(name, &step.payload, entity, &namespace, workload)?,
         reconciled: Condition::compile(&reconciled).map_err(StepError::Condition)?,
-        waits: Waits::of(step),
+        waits,
         ignored: Ignored(step.ignore.iter().cloned().collect()),
         begun: 0,
         namespaces: [namespace, second_namespace.clone()],

@@ -12,9 +12,6 @@ use super::proxy::Proxy;
 use crate::api::{HttpRequest, send};
 use crate::cluster::Cluster;
 
-/// The pause before an operator that exited on its own starts again.
-const RESTART_DELAY: Duration = Duration::from_secs(1);
-
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Dropping it kills the process.
@@ -28,6 +25,8 @@ pub struct ProxiedOperator<'a> {
     pub resource: String,
     /// How often it exited on its own. That is a valid reaction to an error.
     pub exits: usize,
+    /// The pause before it starts again after such an exit.
+    pub restart_delay: Duration,
 }
 
 impl ProxiedOperator<'_> {
@@ -41,7 +40,7 @@ impl ProxiedOperator<'_> {
                 return Ok(());
             }
             self.exits += 1;
-            tokio::time::sleep(RESTART_DELAY).await;
+            tokio::time::sleep(self.restart_delay).await;
         }
         self.stop().await?;
         self.proxy.traffic().listed.clear();

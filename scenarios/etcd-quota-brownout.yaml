@@ -52,6 +52,13 @@ spec:
   # For etcd's default:
   # --set cluster.etcd.quota=2GiB --set steps.more.load.arrivals.closed.until.operations=60000
   cluster: { etcd: { quota: 32MiB } }
+  optional:
+    - providers: [kind]
+      parts:
+        [steps.node, steps.scaled, steps.heartbeat, steps.grace, steps.heartbeatLater, steps.nodeStatus,
+         steps.scaledAgain, steps.podsStarted, steps.heartbeatAgain, claims.nodes-look-ready,
+         claims.no-scaling, claims.the-cluster-recovers]
+      without: This cluster has no nodes; with `--provider kind`, kab also tests what happens to them.
 
   steps:
     # 300 objects of 50 kB use about half of etcd's quota.
@@ -75,7 +82,7 @@ spec:
         method: PATCH
         path: "/api/v1/namespaces/{namespace}/resourcequotas/todos"
         body: { spec: { hard: { count/todos.k8sasbackend.com: "300" } } }
-    # The controller manager would copy the limit to the status; this cluster has none.
+    # A controller manager would copy the limit to the status, but `local` runs none here.
     - name: countLimitActive
       arms: [count-and-size-limits]
       request:
@@ -103,6 +110,9 @@ spec:
         method: PATCH
         path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
         body: { spec: { renewTime: "2030-01-01T00:00:01.000000Z" } }
+    - name: node
+      arms: [problem]
+      request: { via: apiserver, as: admin, path: /api/v1/nodes, select: /items/0/metadata/name }
     - name: first
       seed: { count: 200, payload: { size: 50kB } }
     - name: oversized
@@ -146,6 +156,37 @@ spec:
         as: admin
         method: DELETE
         path: "/api/v1/namespaces/{namespace}/configmaps/held"
+    - name: scaled
+      arms: [problem]
+      request: &scale
+        via: apiserver
+        as: admin
+        method: PATCH
+        path: /apis/apps/v1/namespaces/kube-system/deployments/coredns/scale
+        body: { spec: { replicas: 3 } }
+    - name: heartbeat
+      arms: [problem]
+      request: &heartbeat
+        via: apiserver
+        as: admin
+        path: "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/{node}"
+        select: /spec/renewTime
+    # Kubernetes marks a node NotReady after 50 s without a heartbeat.
+    - name: grace
+      arms: [problem]
+      wait: { until: elapsed, atMost: 60s }
+    - name: heartbeatLater
+      arms: [problem]
+      request: *heartbeat
+    # The column STATUS of `kubectl get nodes`.
+    - name: nodeStatus
+      arms: [problem]
+      request:
+        via: apiserver
+        as: admin
+        path: /api/v1/nodes
+        headers: { accept: "application/json;as=Table;g=meta.k8s.io;v=v1" }
+        select: /rows/0/cells/1
     # Find rejected writes that were stored nevertheless.
     - name: stored
       arms: [problem]
@@ -200,6 +241,21 @@ spec:
         path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
         body: { spec: { renewTime: "2030-01-01T00:00:06.000000Z" } }
 
+    - name: scaledAgain
+      arms: [problem]
+      request: *scale
+    - name: podsStarted
+      arms: [problem]
+      request:
+        via: apiserver
+        as: admin
+        path: /apis/apps/v1/namespaces/kube-system/deployments/coredns
+        select: /status/readyReplicas
+        until: { status: 200, value: "3", atMost: 5m }
+    - name: heartbeatAgain
+      arms: [problem]
+      request: *heartbeat
+
     # What the limits do not cover: each update leaves an old version until the next compaction.
     - name: updates
       arms: [count-and-size-limits]
@@ -229,7 +285,7 @@ spec:
       confirmed: full.alarms > 0 && renewed.outcomes.applied == 0 && renewed.status >= 500
       refuted: full.alarms == 0 && renewed.outcomes.applied == renewed.attempts
       threshold: >-
-        All renewals or none. This cluster has no nodes; kab renews a Lease in their place.
+        All renewals or none. kab renews a Lease of its own, as a node does.
       expect: { hardened: confirmed }
 
     - id: updates-bypass-the-limits
@@ -304,6 +360,42 @@ spec:
         && afterDisarm.status == 200
       refuted: afterDeletes.status == 200 || afterCompact.status == 200 || afterDefragment.status == 200
       threshold: One write after each step decides. The order is that of etcd's maintenance guide.
+      expect: { hardened: confirmed }
+
+    - id: nodes-look-ready
+      arms: [problem]
+      statement: >-
+        When etcd is full, the node's heartbeats stop, but it still shows as Ready after 60 s, because its
+        status cannot be written either.
+      otherwise: When etcd is full, the node's heartbeats continue, or it shows as NotReady.
+      problem: confirmed
+      needs: [full.alarms > 0, heartbeat.status == 200, heartbeatLater.status == 200, nodeStatus.status == 200]
+      confirmed: heartbeat.value == heartbeatLater.value && nodeStatus.value == "Ready"
+      refuted: heartbeat.value != heartbeatLater.value || nodeStatus.value != "Ready"
+      threshold: The node's Lease has the same time after 60 s. Kubernetes would mark the node after 50 s.
+      expect: { hardened: confirmed }
+
+    - id: no-scaling
+      arms: [problem]
+      statement: When etcd is full, you cannot scale a Deployment.
+      otherwise: When etcd is full, you can still scale a Deployment.
+      problem: confirmed
+      needs: [full.alarms > 0, scaledAgain.status == 200]
+      confirmed: scaled.status >= 500
+      refuted: scaled.status == 200
+      threshold: One request decides. The same request must work after the recovery.
+      expect: { hardened: confirmed }
+
+    - id: the-cluster-recovers
+      arms: [problem]
+      statement: After you disarm the alarm, heartbeats resume and new pods start, without any other action.
+      otherwise: After you disarm the alarm, heartbeats do not resume, or no new pod starts within 5 minutes.
+      problem: refuted
+      needs: [full.alarms > 0, scaledAgain.status == 200, heartbeatAgain.status == 200]
+      confirmed: podsStarted.value == "3" && heartbeatAgain.value != heartbeatLater.value
+      refuted: podsStarted.value != "3" || heartbeatAgain.value == heartbeatLater.value
+      shows: { what: time until a new pod is ready, value: podsStarted.response.max }
+      threshold: One new pod decides.
       expect: { hardened: confirmed }
 
     # etcd's documentation says that a write with this error may have been stored.

@@ -3,24 +3,29 @@ apiVersion: kab.dev/v1alpha1
 kind: Suite
 metadata:
   name: quick
-  summary: Tests one scenario of each group of risks, in less than 15 minutes.
+  summary: Shows one risk of each of five families, in a few minutes.
+# Counts and CPU time decide these scenarios, and no load has a schedule, so a busy machine only makes them slower.
 spec:
+  baselineIsOptional: true
   parts:
-    - title: Basic checks
-      run:
-        - { scenario: quickstart }
     - title: Load
       run:
-        - { scenario: write-anatomy }
-    - title: Size
+        - { scenario: quick-queries }
+    - title: Size of etcd
       run:
-        - { scenario: object-size-ceiling }
-    - title: Watches and events
+        # With its own name, this one run would make a table of needs with one row.
+        - { scenario: etcd-quota-brownout, as: full-etcd }
+    - title: Watch storms
       run:
-        - { scenario: watch-is-not-a-log }
-    - title: Permissions and data protection
+        - { scenario: quick-watches }
+    - title: RBAC leaks
       run:
-        - { scenario: cluster-admin-operator }
-    - title: Consistency
+        - scenario: cluster-admin-operator
+          as: stolen-token
+          set:
+            - >-
+              headline={what: "dangerous permissions of the stolen token, such as reading Secrets and binding roles",
+              value: stolen.planted.found, of: stolen.planted.expected}
+    - title: Conflicts
       run:
-        - { scenario: no-transactions }
+        - { scenario: quick-conflicts }

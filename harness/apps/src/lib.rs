@@ -29,7 +29,7 @@ pub mod webhook;
 
 pub use error::AppError;
 use error::io_error;
-pub use fixtures::{hook, transfer};
+pub use fixtures::{hook, probe, transfer};
 pub use model::{defect, entity, rules};
 pub use net::{broker, outbound};
 pub use outbox::{consumer, relay};
@@ -56,6 +56,7 @@ pub async fn run(name: &str, config: &Path) -> Result<(), AppError> {
             with_spans(&process, consumer::run, config).await
         }
         "hook" => hook::run(read(config)?).boxed_local().await,
+        "probe" => probe::run(read(config)?).boxed_local().await,
         // No spans, because the scenario kills this client.
         "transfer" => transfer::run(read(config)?).boxed_local().await,
         // Its configuration file is a kubeconfig, as for any operator under test.

@@ -70,6 +70,7 @@ pub fn instance_spec(spec: &DeploySpec) -> BackendSpec {
         image: None,
         variant: spec.variant,
         defects: Some(spec.defects.clone()),
+        no_informer: false,
         subscriber_url: None,
     }
 }
@@ -239,7 +240,8 @@ impl LocalOperator {
     pub fn containers(&self, instance: &str, name: &str) -> Vec<Container> {
         let mut all = self.standin.containers();
         let of = |container: &Container| {
-            let deployments = [format!("{instance}-app"), format!("{instance}-webhook")];
+            let deployments =
+                ["app", "informer", "webhook"].map(|suffix| format!("{instance}-{suffix}"));
             deployments.contains(&container.deployment)
                 && container.name == name
                 && container.namespace == self.spec.namespace

@@ -95,3 +95,14 @@ fn missing_binaries_are_an_environment_error() {
     let report = sandbox.read("report.md");
     assert!(report.contains("nowhere"), "{report}");
 }
+
+#[test]
+fn a_scenario_that_the_provider_cannot_run_is_rejected_in_one_line() {
+    let message =
+        assert_exit(&Sandbox::new().output(&["run", "stale-reads", "--provider=kind"]), 2);
+    assert_eq!(message.lines().count(), 1, "{message}");
+    assert!(
+        message.contains("does not support `cluster.") && message.contains("`local`"),
+        "{message}"
+    );
+}

@@ -1,5 +1,5 @@
 # Exercises a kind cluster: the operator deploys two instances and upgrades one, two pods send
-# a load, a process is killed, and a subscriber receives a change.
+# a load, processes are killed, a subscriber receives a change, and kab works with etcd and its files.
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata: { name: kind, summary: A real cluster. }
@@ -7,7 +7,8 @@ spec:
   question: Does everything work in a cluster with nodes?
   systems: [hardened]
   instances: 2
-  cluster: { provider: kind, workers: 1, disk: 512MiB, etcd: { fsync: false } }
+  cluster:
+    { provider: kind, workers: 1, disk: 512MiB, etcd: { fsync: false }, apiserver: { encryption: true, audit: request } }
   toleratedExits: [gateway, webhook, informer, operator]
   steps:
     - name: listen
@@ -30,6 +31,37 @@ spec:
       fault: { restart: gateway }
     - name: after
       request: { path: /api/todo, rate: 10/s, repeat: 20 }
+    # It stays down until its restart, although the kubelet would replace it within a second or two.
+    - name: killed
+      fault: { kill: gateway }
+    - name: down
+      request: { path: /api/todo, rate: 2/s, repeat: 8, deadline: 1s }
+    - name: revived
+      fault: { restart: gateway }
+    - name: secret
+      request:
+        via: apiserver
+        as: admin
+        method: POST
+        path: "/api/v1/namespaces/{namespace}/configmaps"
+        body: { metadata: { name: key-in-plain-text }, data: { a: value-to-be-encrypted } }
+    - name: keys
+      scanFiles: { find: key-in-plain-text }
+    - name: values
+      scanFiles: { find: value-to-be-encrypted }
+    - name: compacted
+      etcd: compact
+    - name: hook
+      webhook: { behaves: garbage, fail: [default], timeout: 30s }
+    - name: hooked
+      request:
+        via: apiserver
+        as: admin
+        method: POST
+        path: /api/v1/namespaces/default/configmaps
+        body: { metadata: { name: rejected } }
+        select: /message
+        deadline: 60s
     - name: upgrade
       apply:
         manifests:
@@ -43,8 +75,7 @@ spec:
         as: admin
         path: /apis/k8s-as-backend.example.com/v1alpha1/namespaces/kab02/k8sasbackends/kab02
         select: /status/productVersion
-        rate: 2/s
-        repeat: 40
+        until: { status: 200, value: 1.1.0, atMost: 5m }
     - name: beside
       request:
         via: apiserver
@@ -72,7 +103,7 @@ spec:
     - id: writes-are-stored-and-heard
       statement: Every write is stored, and heard of.
       # Not all of them: on a busy machine, webhook timeouts reject some writes.
-      needs: [write.ops.ok > 50, write.stored.expected == write.ops.ok]
+      needs: [write.ops.ok > 50, write.stored.expected == write.ops.ok, watch.opened > 0]
       confirmed: write.stored.missing == 0 && write.delivery.delivered == write.ops.ok
       refuted: write.stored.missing > 0 || write.delivery.lost > 0
       expect: { hardened: confirmed }
@@ -88,6 +119,24 @@ spec:
       needs: [after.attempts == 20]
       confirmed: after.answered == 20
       refuted: after.answered < 20
+      expect: { hardened: confirmed }
+    - id: it-stays-down
+      statement: A killed gateway stays down until its restart.
+      needs: [down.attempts == 8]
+      confirmed: down.answered == 0
+      refuted: down.answered > 0
+      expect: { hardened: confirmed }
+    - id: files-are-read
+      statement: etcd's files have the key but not the encrypted value, which is in the audit log.
+      needs: [secret.status == 201, compacted.after.size > 0, values.logs.searched > 0]
+      confirmed: keys.data.found > 0 && keys.wal.found > 0 && values.data.found + values.wal.found == 0 && values.audit.found > 0
+      refuted: keys.data.found == 0 || keys.wal.found == 0 || values.data.found + values.wal.found > 0 || values.audit.found == 0
+      expect: { hardened: confirmed }
+    - id: the-webhook-is-called
+      statement: The API server gets the response of a webhook on this machine.
+      needs: [hooked.status == 500]
+      confirmed: hooked.value.contains("json parse error")
+      refuted: '!hooked.value.contains("json parse error")'
       expect: { hardened: confirmed }
     - id: one-is-upgraded
       statement: One instance is upgraded, and the one beside it is not.

@@ -148,12 +148,15 @@ fn cpu_time(clock: rustix::time::ClockId) -> Duration {
     Duration::new(u64::try_from(used.tv_sec).unwrap_or(0), u32::try_from(used.tv_nsec).unwrap_or(0))
 }
 
-/// Identifies this process's monotonic clock by boot id and time namespace. Timestamps of two
-/// processes are comparable only if this value is equal.
+/// Identifies this process's monotonic clock by boot id and the offset of its time namespace.
+/// Timestamps of two processes are comparable only if this value is equal. The namespace itself may
+/// differ: since Docker 29.5, each container has its own, with an offset of zero.
 pub fn origin() -> String {
     let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
-    let namespace = std::fs::read_link("/proc/self/ns/time").unwrap_or_default();
-    format!("boot {} {}", boot.trim(), namespace.display()).trim().to_owned()
+    let offsets = std::fs::read_to_string("/proc/self/timens_offsets").unwrap_or_default();
+    let monotonic = offsets.lines().find_map(|line| line.strip_prefix("monotonic"));
+    let offset: Vec<_> = monotonic.unwrap_or("0 0").split_whitespace().collect();
+    format!("boot {} offset {}", boot.trim(), offset.join(" s + ") + " ns")
 }
 
 /// Returns the wall-clock time. Use it for display, never for measuring.

@@ -9,11 +9,13 @@
 //!    and NATS.
 //! 4. [`process`] supervises the child processes, and [`engine`] controls the containers.
 
+pub mod apiserver;
 pub mod assets;
 pub mod certificate;
 pub mod container;
 mod digest;
 pub mod engine;
+pub mod etcd;
 mod host;
 pub mod image;
 pub mod k3s;

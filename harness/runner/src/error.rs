@@ -42,11 +42,6 @@ pub enum CellError {
     Lab(#[from] LabError),
     #[error(transparent)]
     Kind(#[from] kab_lab::kind::KindError),
-    #[error(
-        "test cluster {lab:?} does not fit the scenario: it lacks {lacks}; omit --lab or --keep, \
-         and kab creates a new one"
-    )]
-    Unfit { lab: String, lacks: String },
     #[error(transparent)]
     Container(#[from] kab_lab::container::ContainerError),
     #[error(transparent)]

@@ -34,11 +34,13 @@ mod sync;
 mod system;
 mod workload;
 
+pub use environment::binaries::get_servers;
 pub use environment::check_cluster;
 pub use environment::cleanup::{CleanupError, clean_up};
 pub use environment::kind::spec as kind_spec;
 pub use environment::leftovers::{PendingCleanup, given_servers, server_of};
 pub use environment::requirements::{Machine, Requirement};
+pub use environment::shared::SharedCluster;
 pub use error::{CellError, RunError};
 pub use load::workers::{WorkerError, run_pod_worker, run_worker};
 pub use request::Request;

@@ -69,7 +69,7 @@ fn a_remedy_does_not_run_where_the_cluster_lacks_it() {
 fn a_step_that_the_provider_cannot_run_leaves_out_only_its_remedy() {
     let step = "steps.pause={name: pause, arms: [wait], systems: [naive], etcd: compact}";
     let cells = |provider| plan(&[step, provider]).unwrap().cells.len();
-    assert_eq!((cells("cluster.provider=local"), cells("cluster.provider=kind")), (7, 6));
+    assert_eq!((cells("cluster.provider=local"), cells("cluster.provider=k3s")), (7, 6));
 }
 
 #[test]

@@ -20,11 +20,13 @@ fn every_risk_has_its_evidence_its_arms_and_a_control() {
     // Scenarios that need containers or an operator, take hours, or compare databases have their
     // own suites.
     let suites =
-        ["nightly", "nodes", "operator", "thresholds", "datastores", "consistency"].map(|name| {
-            load_suite(name, &[], &[]).unwrap_or_else(|errors| {
-                panic!("{}", errors.render(kab_scenario::Style::Plain));
-            })
-        });
+        ["nightly", "nodes", "operator", "thresholds", "datastores", "consistency", "quick"].map(
+            |name| {
+                load_suite(name, &[], &[]).unwrap_or_else(|errors| {
+                    panic!("{}", errors.render(kab_scenario::Style::Plain));
+                })
+            },
+        );
     let runs = || suites.iter().flat_map(|suite| &suite.runs);
     let mut errors = Vec::new();
     for run in runs() {
@@ -78,7 +80,12 @@ fn every_suite_can_be_run() {
 
 #[test]
 fn a_suite_leaves_out_what_servers_in_containers_cannot_do() {
-    let suite = load_suite("quick", &["servers.in=containers".to_owned()], &[]).unwrap();
+    let file = tempfile::NamedTempFile::with_suffix(".yaml").unwrap();
+    let text = "{apiVersion: kab.dev/v1alpha1, kind: Suite, metadata: {name: a, summary: b}, \
+                spec: {parts: [{title: c, run: [{scenario: watch-is-not-a-log}]}]}}";
+    std::fs::write(&file, text).unwrap();
+    let sets = ["servers.in=containers".to_owned()];
+    let suite = load_suite(file.path().to_str().unwrap(), &sets, &[]).unwrap();
     assert!(suite.left_out[0].to_string().contains("leaves out `steps.databaseRestarted`"));
     assert!(suite.runs.iter().any(|run| run.name == "watch-is-not-a-log"));
 }
@@ -133,4 +140,23 @@ fn only_some_requests_of_a_history_are_writes() {
         cost.writes * 100 / cost.requests
     };
     assert_eq!((cost("all"), cost("creates")), (60, 100));
+}
+
+#[test]
+fn kind_runs_every_nightly_scenario_with_one_etcd_and_one_api_server() {
+    let names = |sets: &[String]| -> BTreeSet<String> {
+        load_suite("nightly", sets, &[]).unwrap().runs.into_iter().map(|run| run.name).collect()
+    };
+    let (local, kind) = (names(&[]), names(&["cluster.provider=kind".to_owned()]));
+    let several = [
+        "consistency",
+        "crash-durability-of-three",
+        "defrag-stall",
+        "no-multi-region",
+        "quota-write-cost",
+        "stale-cache-delete",
+        "stale-reads",
+    ];
+    let only_local: Vec<_> = local.difference(&kind).collect();
+    assert!(only_local.iter().all(|name| several.contains(&name.as_str())), "{only_local:?}");
 }

@@ -52,6 +52,11 @@ const NEEDS: &[Need] = {
             OnRequest,
         ),
         need("k3s-image", "an image of k3s (`kind-config/k3s-stand-in/build.sh`)", OnRequest),
+        need(
+            "long-kind",
+            "an engine that runs as root, and time for several kind clusters",
+            OnRequest,
+        ),
         need("oldest", "time to download or build the oldest supported Kubernetes", OnRequest),
         need("kine", "time to download or build kine", OnRequest),
         need("both-systems", "time to look for each known defect in a second system", OnRequest),

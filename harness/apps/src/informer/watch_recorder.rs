@@ -18,10 +18,17 @@ pub(super) struct WatchRecorder(Option<WatchLog>);
 impl WatchRecorder {
     /// Opens `watch/informer-<subscriber>-<pid>.jsonl` next to `$KAB_SPANS_DIR`. Each further term
     /// as leader gets a new file, with the suffix `-1`, `-2` and so on.
+    ///
+    /// A pod mounts only that folder, so `watch` is inside it. Its pid is always 1, so the time
+    /// replaces it.
     pub fn open(subscriber: u32, namespace: &str) -> Result<Self, JsonlError> {
         let Some(spans) = std::env::var_os(SPANS_DIR_ENV) else { return Ok(Self(None)) };
         static OPENED: AtomicU32 = AtomicU32::new(0);
-        let mut step = format!("informer-{subscriber}-{}", std::process::id());
+        let (folder, unique) = match std::process::id() {
+            1 => (Path::new(&spans).join("watch"), Mono::now().nanos()),
+            pid => (Path::new(&spans).with_file_name("watch"), pid.into()),
+        };
+        let mut step = format!("informer-{subscriber}-{unique}");
         let before = OPENED.fetch_add(1, Relaxed);
         if before > 0 {
             step = format!("{step}-{before}");
@@ -33,7 +40,7 @@ impl WatchRecorder {
             path: format!("/apis/{GROUP}/{VERSION}/namespaces/{namespace}/{PLURAL}"),
             bookmarks: true,
         };
-        WatchLog::open(&Path::new(&spans).with_file_name("watch"), group).map(Some).map(Self)
+        WatchLog::open(&folder, group).map(Some).map(Self)
     }
 
     fn write(&mut self, append: impl FnOnce(&mut WatchLog)) {

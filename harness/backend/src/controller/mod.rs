@@ -35,6 +35,7 @@ mod status;
 mod tls;
 
 pub use manifest::{OPERATOR, manifest};
+pub(crate) use names::short_name;
 pub use names::{ADDRESS_ANNOTATION, INSTANCE_LABEL, MANAGED_SELECTOR, NAMESPACE_LABEL};
 pub use resource::{BackendSpec, BackendStatus, DEFINITION, GROUP, K8sAsBackend, definition};
 

@@ -23,6 +23,13 @@ pub const MANAGED_SELECTOR: &str = "app.kubernetes.io/managed-by=kab-operator";
 /// Maximum length of an instance name. Service names derive from it and are limited to 63.
 const MAX_NAME_LEN: usize = 40;
 
+/// Returns the name of an instance's account or quota. The instance that is named after its
+/// namespace uses the plain `suffix`, as a system without an operator does, so that scenarios can
+/// address both in the same way.
+pub(crate) fn short_name(namespace: &str, instance: &str, suffix: &str) -> String {
+    if instance == namespace { suffix.to_owned() } else { format!("{instance}-{suffix}") }
+}
+
 /// Derives object names and labels from an instance's namespace and name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Names {
@@ -54,6 +61,11 @@ impl Names {
     /// Returns the name of a namespaced object, such as `kab01-app`.
     pub(super) fn local(&self, suffix: &str) -> String {
         format!("{}-{suffix}", self.instance)
+    }
+
+    /// See [`short_name`].
+    pub(super) fn short(&self, suffix: &str) -> String {
+        short_name(&self.namespace, &self.instance, suffix)
     }
 
     /// Returns the name for cluster-scoped objects. It is unique, because namespaces contain no
@@ -114,6 +126,8 @@ mod tests {
     fn names_identify_the_instance() {
         let names = named("kab01").unwrap();
         assert_eq!(names.local("app"), "kab01-app");
+        assert_eq!(names.short("gateway"), "kab01-gateway");
+        assert_eq!(named("shop").unwrap().short("gateway"), "gateway");
         assert_eq!(names.global(), "shop.kab01.k8s-as-backend.example.com");
         assert_eq!(names.host("webhook"), "kab01-webhook.shop.svc");
     }

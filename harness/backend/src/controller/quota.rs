@@ -19,7 +19,7 @@ pub(super) async fn initialize_status(
     context: &Context,
     plan: &InstancePlan<'_>,
 ) -> Result<(), Failure> {
-    let (namespace, name) = (&plan.names.namespace, plan.names.local("todos"));
+    let (namespace, name) = (&plan.names.namespace, plan.names.short("todos"));
     let title = format!("ResourceQuota {name}");
     let quotas: Api<ResourceQuota> = Api::namespaced(context.client.clone(), namespace);
     let quota = quotas.get_opt(&name).await.map_err(Failure::of("reading", &title))?;

@@ -53,6 +53,9 @@ pub struct BackendSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "defects")]
     pub defects: Option<Defects>,
+    /// Leaves out the informer that notifies the app itself.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_informer: bool,
     /// Whom the informers notify; the app itself, unless this says otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subscriber_url: Option<String>,

@@ -33,6 +33,8 @@ pub enum DeployError {
          `--system hardenedPolicy`, which has no webhook"
     )]
     WebhookUnreachable(String),
+    #[error("the network of the test cluster is broken: {0}")]
+    Network(#[from] crate::pods::BrokenNetwork),
     #[error("{action} {} failed: {source}", path.display())]
     File { action: &'static str, path: PathBuf, source: std::io::Error },
     #[error("kubeconfig {} has no cluster in its current context", .0.display())]

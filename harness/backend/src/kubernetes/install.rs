@@ -14,10 +14,11 @@ use kube::Client;
 
 use super::objects::roles;
 use super::{KubernetesSystem, admission, manager, prerequisites};
+use crate::controller::short_name;
 use crate::defect::Defect;
 use crate::deploy::access::{Rule, grant, grant_namespace_admin, kubeconfig, token};
 use crate::deploy::process::{Processes, Running, start};
-use crate::deploy::{DeployError, DeploySpec, await_served, write_json, write_private};
+use crate::deploy::{DeployError, DeploySpec, FIRST, await_served, write_json, write_private};
 
 impl KubernetesSystem {
     /// Deploys the gateway and the webhook or policy, and waits until writes are validated.
@@ -38,7 +39,8 @@ impl KubernetesSystem {
             await_served(&client, &spec.namespace),
         )?;
         if prerequisites::has_limits(spec.variant) {
-            prerequisites::apply_priority_level(spec, &client, &manager).await?;
+            prerequisites::apply_priority_level(spec, &client, &manager, &gateway_kubeconfig)
+                .await?;
             prerequisites::apply_quota(spec, &client, &manager).await?;
         }
         let gateway = start_gateway(spec, supervisor, gateway_kubeconfig).await?;
@@ -62,19 +64,15 @@ impl KubernetesSystem {
         Ok(Self { spec, client, informer_kubeconfig, gateway: gateway_address, processes, created })
     }
 
-    /// Attaches to a running system, so that kab can add accounts and informers to it.
-    /// `account` is the service account of its apps, which added informers also use.
+    /// Attaches to the operator's first instance, so that kab can add accounts and informers to it.
     #[boxed]
-    pub async fn attach(
-        spec: &DeploySpec,
-        gateway: SocketAddr,
-        account: &str,
-    ) -> Result<Self, DeployError> {
+    pub async fn attach(spec: &DeploySpec, gateway: SocketAddr) -> Result<Self, DeployError> {
         let client = connect(&spec.kubeconfig).await?;
         let accounts = kube::Api::namespaced(client.clone(), &spec.namespace);
-        let token = token(&accounts, account).await?;
-        let kubeconfig = kubeconfig(&spec.kubeconfig, &spec.namespace, account, &token)?;
         for app in ["gateway", "informer"] {
+            let account = short_name(&spec.namespace, FIRST, app);
+            let token = token(&accounts, &account).await?;
+            let kubeconfig = kubeconfig(&spec.kubeconfig, &spec.namespace, &account, &token)?;
             write_json(&spec.work_dir.join(format!("{app}.kubeconfig")), &kubeconfig)?;
         }
         Ok(Self {

@@ -1,22 +1,29 @@
 //! Creates the objects that an instance needs before its apps start: namespace, CRD,
 //! API Priority and Fairness configuration, and quota.
 
+use std::path::Path;
+
 use k8s_openapi::api::core::v1::{Namespace, ResourceQuota};
 use k8s_openapi::api::flowcontrol::v1::{FlowSchema, PriorityLevelConfiguration};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kab_cluster::client::connect;
 use kab_scenario::model::System;
 use kube::Client;
 use kube::api::{Api, Patch, PatchParams, PostParams};
+use kube::client::Body;
 use serde_json::json;
 
 use super::admission;
 use super::objects::definition::definition;
 use super::objects::{cluster_name, fairness, quota};
 use crate::deploy::{DeployError, DeploySpec, all_metadata, apply, poll_until};
-use crate::entity::{CRD_NAME, Todo};
+use crate::entity::{CRD_NAME, GROUP, PLURAL, Todo, VERSION};
 
 /// The service accounts that use the instance's priority level.
 const ACCOUNTS: &[&str] = &["gateway", "informer"];
+
+/// The response header that names the FlowSchema of a request.
+const FLOW_SCHEMA_UID: &str = "x-kubernetes-pf-flowschema-uid";
 
 /// Which objects did not exist before the deployment. Teardown deletes only those.
 #[derive(Debug, Clone, Copy)]
@@ -55,11 +62,13 @@ pub(super) fn has_limits(variant: System) -> bool {
     variant != System::Naive
 }
 
-/// Applies the priority level and FlowSchema, and waits until the API server uses them.
+/// Applies the priority level and FlowSchema, and waits until the API server uses them for the
+/// account of the kubeconfig `gateway`.
 pub(super) async fn apply_priority_level(
     spec: &DeploySpec,
     client: &Client,
     manager: &str,
+    gateway: &Path,
 ) -> Result<(), DeployError> {
     let levels: Api<PriorityLevelConfiguration> = Api::all(client.clone());
     let schemas: Api<FlowSchema> = Api::all(client.clone());
@@ -67,13 +76,17 @@ pub(super) async fn apply_priority_level(
     apply(&levels, manager, &name, &fairness::priority_level(namespace)).await?;
     let schema = fairness::flow_schema(namespace, namespace, ACCOUNTS);
     apply(&schemas, manager, &name, &schema).await?;
+    // Not by its status: the API server writes that of one name at most five times a minute.
+    let applied = schemas.get_metadata(&name).await;
+    let uid = applied.map_err(DeployError::api("reading the FlowSchema"))?.metadata.uid;
+    let gateway = connect(gateway).await?;
+    let path = format!("/apis/{GROUP}/{VERSION}/namespaces/{namespace}/{PLURAL}?limit=1");
     poll_until(format!("FlowSchema {name} is in use"), async || {
-        let status = schemas.get(&name).await.ok().and_then(|schema| schema.status);
-        status.and_then(|status| status.conditions).is_some_and(|conditions| {
-            conditions.iter().any(|condition| {
-                condition.type_.as_deref() == Some("Dangling")
-                    && condition.status.as_deref() == Some("False")
-            })
+        let Ok(request) = http::Request::get(&path).body(Body::empty()) else { return false };
+        // Without API Priority and Fairness, responses have no such header.
+        gateway.send(request).await.is_ok_and(|response| {
+            let used = response.headers().get(FLOW_SCHEMA_UID);
+            used.is_none_or(|used| used.to_str().ok() == uid.as_deref())
         })
     })
     .await

@@ -4,6 +4,7 @@ use kab_apps::informer::InformerConfig;
 
 use super::KubernetesPods;
 use super::run::{App, run};
+use crate::controller::short_name;
 use crate::deploy::DeployError;
 use crate::operator::FIRST;
 
@@ -34,7 +35,7 @@ impl KubernetesPods {
             config: &config,
             replicas,
             // The operator has created this account.
-            account: Some(format!("{FIRST}-app")),
+            account: Some(short_name(&deploy.namespace, FIRST, "informer")),
         };
         run(&informer, &self.spec, &self.client).await
     }

@@ -44,8 +44,7 @@ impl KubernetesPods {
             Some(Admission::Policy) => await_policy_active(deploy, &client).await?,
             None => {}
         }
-        let system =
-            kubernetes::KubernetesSystem::attach(deploy, gateway, &format!("{FIRST}-app")).await?;
+        let system = kubernetes::KubernetesSystem::attach(deploy, gateway).await?;
         Ok(Self { spec: spec.clone(), client, system })
     }
 }
@@ -82,9 +81,14 @@ async fn install_operator(
     }
 }
 
-/// Returns the default instance spec, with the image of `spec`.
+/// Returns the default instance spec, with the image of `spec`. As with processes, only `subscribe`
+/// starts informers: the app's own would add a status write to each change.
 pub fn instance_spec(spec: &PodsSpec) -> BackendSpec {
-    BackendSpec { image: Some(spec.image.clone()), ..crate::operator::instance_spec(&spec.deploy) }
+    BackendSpec {
+        image: Some(spec.image.clone()),
+        no_informer: true,
+        ..crate::operator::instance_spec(&spec.deploy)
+    }
 }
 
 /// Creates or updates an instance, and waits until it is ready.

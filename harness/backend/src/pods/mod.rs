@@ -4,6 +4,7 @@ mod conventional;
 mod health;
 mod informer;
 mod install;
+mod network_check;
 mod node_port;
 mod run;
 
@@ -20,11 +21,12 @@ use kube::Client;
 use kube::api::{Api, ListParams};
 
 use crate::controller::{BackendSpec, K8sAsBackend};
-use crate::deploy::{DeployError, DeploySpec};
+use crate::deploy::{DeployError, DeploySpec, TIMEOUT};
 use crate::kubernetes;
 
 pub use conventional::ConventionalPods;
 pub use install::instance_spec;
+pub use network_check::{BrokenNetwork, check_network};
 use run::stop_all;
 
 pub const OPERATOR_NAMESPACE: &str = "kab-system";
@@ -90,6 +92,12 @@ impl KubernetesPods {
         })
         .await?;
         node_port::await_routing(self.spec.node, self.system.namespace(), &self.client).await
+    }
+
+    /// Stops the operator, so that it does not undo changes to the objects that it created.
+    #[boxed]
+    pub async fn stop_operator(&self) -> Result<(), DeployError> {
+        stop_all(OPERATOR_NAMESPACE, &self.spec, &self.client, TIMEOUT).await
     }
 
     /// Saves the logs and stops the operator, then the apps, allowing each `grace` to exit.

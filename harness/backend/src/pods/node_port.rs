@@ -10,7 +10,7 @@ use tokio::net::TcpStream;
 
 use crate::deploy::{DeployError, MANAGER, apply, retry_until_ok};
 
-const SERVICE_NAME: &str = "entry";
+pub(super) const SERVICE_NAME: &str = "entry";
 
 /// Exposes port `target` of the pods that match `selector`, and returns the node port.
 pub(super) async fn expose(

@@ -6,7 +6,7 @@
 //!
 //! Pods have no IP addresses. All replicas of a Deployment share one loopback port, published in
 //! [`crate::controller::ADDRESS_ANNOTATION`], and the kernel balances connections as a Service
-//! would. So a sidecar that calls the app in its own pod can reach any replica.
+//! would.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::SocketAddr;

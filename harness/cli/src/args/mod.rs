@@ -27,10 +27,10 @@ pub use self_test::{Bench, Calibrate};
     after_help = "\
 Examples:
   kab list
+  kab run suite:quick
   kab run quickstart
   kab run quickstart --dry-run
   kab run quickstart --system naive,hardened,conventional
-  kab run suite:quick
   kab run quickstart --set steps.write.load.rate=80/s --out reports/fast
   kab report reports/fast
   kab compare reports/slow reports/fast

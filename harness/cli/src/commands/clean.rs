@@ -131,7 +131,7 @@ pub async fn clean_before_run(request: &Request, progress: &dyn Progress) {
 /// comes after the results.
 pub fn clean_after_run(request: &Request) -> Result<(), Failure> {
     if request.cleanup.is_pending() {
-        block_on(async { Ok(request.cleanup.run(&StderrProgress::new()).await) })?;
+        block_on(async { Ok(request.clean_up(&StderrProgress::new()).await) })?;
     }
     Ok(())
 }

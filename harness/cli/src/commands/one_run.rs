@@ -2,13 +2,14 @@
 //! and suites share this code.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use kab_evidence::clock::ClockAnchor;
 use kab_evidence::folder::{FolderError, RunFolder};
 use kab_evidence::record::RunState;
 use kab_lab::state::Labs;
 use kab_report::Rendered;
-use kab_runner::{PendingCleanup, Reopened, Request, RunError};
+use kab_runner::{PendingCleanup, Reopened, Request, RunError, SharedCluster};
 use kab_scenario::{Loaded, Plan};
 use kab_verdict::RunOutcome;
 
@@ -33,15 +34,30 @@ pub fn suggest_resume(outcome: &Result<Exit, Failure>, folder: &Path) {
     }
 }
 
-/// Runs `plan`, and writes evidence and report to `out`. `lab` names a cluster of `kab up` to reuse.
+/// The clusters that a run uses instead of new ones, where they fit.
+#[derive(Debug, Clone, Default)]
+pub struct Reuse {
+    /// The name of a cluster of `kab up`.
+    pub lab: Option<String>,
+    pub shared: Option<Arc<SharedCluster>>,
+}
+
+impl Reuse {
+    /// The runs of a suite share a kind cluster, unless the user has given them one.
+    pub fn for_suite(lab: Option<String>) -> Self {
+        Self { shared: lab.is_none().then(Arc::default), lab }
+    }
+}
+
+/// Runs `plan`, and writes evidence and report to `out`.
 pub fn start_run(
     loaded: Loaded,
     plan: Plan,
     out: PathBuf,
-    lab: Option<String>,
+    reuse: &Reuse,
     assets: &AssetArgs,
 ) -> Result<Exit, Failure> {
-    execute(&Request { lab, ..request(loaded, plan, out, assets)? }, None)
+    execute(&request(loaded, plan, out, reuse, assets)?, None)
 }
 
 /// Completes a request with the environment: kab's own path, the state folder and the latest calibration.
@@ -49,10 +65,12 @@ fn request(
     loaded: Loaded,
     plan: Plan,
     out: PathBuf,
+    reuse: &Reuse,
     assets: &AssetArgs,
 ) -> Result<Request, Failure> {
     Ok(Request {
-        lab: None,
+        lab: reuse.lab.clone(),
+        shared: reuse.shared.clone(),
         cleanup: PendingCleanup::default(),
         out,
         program: std::env::current_exe().or_exit(Exit::Environment)?,
@@ -66,11 +84,12 @@ fn request(
 }
 
 /// Runs the unfinished matrix cells of a single run.
-pub fn resume_run(args: &Resume) -> Result<Exit, Failure> {
+pub fn resume_run(args: &Resume, reuse: &Reuse) -> Result<Exit, Failure> {
     let asked = ClockAnchor::now();
     let reopened = Reopened::open(&args.run, args.force).or_exit(Exit::Usage)?;
     let out = reopened.folder.path().to_owned();
-    let request = request(reopened.loaded.clone(), reopened.plan.clone(), out, &args.assets)?;
+    let request =
+        request(reopened.loaded.clone(), reopened.plan.clone(), out, reuse, &args.assets)?;
     execute(&Request { asked, ..request }, Some(reopened))
 }
 
@@ -86,6 +105,10 @@ fn execute(request: &Request, reopened: Option<Reopened>) -> Result<Exit, Failur
         })
     })?;
     let exit = finish(request, outcome);
+    // Deleting the cluster is quicker than cleaning it, and it may be the cause of an error.
+    if matches!(exit, Err(_) | Ok(Exit::Interrupted)) {
+        request.release_shared_cluster();
+    }
     clean_after_run(request)?;
     exit
 }

@@ -2,7 +2,7 @@
 
 use kab_evidence::suite::SuiteFolder;
 
-use super::one_run::{resume_run, suggest_resume};
+use super::one_run::{Reuse, resume_run, suggest_resume};
 use super::suite;
 use crate::args::Resume;
 use crate::exit::{Exit, Failure};
@@ -11,7 +11,7 @@ pub fn run(args: &Resume) -> Result<Exit, Failure> {
     if SuiteFolder::exists(&args.run) {
         return suite::resume(args);
     }
-    let outcome = resume_run(args);
+    let outcome = resume_run(args, &Reuse::default());
     suggest_resume(&outcome, &args.run);
     outcome
 }

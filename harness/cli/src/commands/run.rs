@@ -5,11 +5,12 @@ use std::path::Path;
 
 use kab_evidence::clock::ClockAnchor;
 use kab_lab::assets::{is_executable, on_path};
+use kab_scenario::problem::Problem;
 use kab_scenario::suite::PREFIX;
 use kab_scenario::{Loaded, Plan};
 use serde_json::json;
 
-use super::one_run::{default_out, start_run, suggest_resume};
+use super::one_run::{Reuse, default_out, start_run, suggest_resume};
 use super::requirements::Requirements;
 use super::scenario_args::{load, seed};
 use super::{print, print_problems, problem_style, suite};
@@ -44,7 +45,8 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     }
     requirements.announce();
     let out = args.out.clone().unwrap_or_else(|| default_out(name, &started));
-    let outcome = start_run(loaded, plan, out.clone(), args.cluster.lab()?, &args.assets);
+    let reuse = Reuse { lab: args.cluster.lab()?, shared: None };
+    let outcome = start_run(loaded, plan, out.clone(), &reuse, &args.assets);
     suggest_resume(&outcome, &out);
     outcome
 }
@@ -96,7 +98,20 @@ fn check_program(program: &str) -> anyhow::Result<()> {
 
 /// Loads and plans the scenario. If it is invalid, prints the errors and returns `None`.
 fn load_and_plan(args: &Run) -> Result<Option<(Loaded, Plan)>, Failure> {
-    let Ok(loaded) = load(args).inspect_err(print_problems) else { return Ok(None) };
+    let loaded = match load(args) {
+        Ok(loaded) => loaded,
+        Err(problems) => {
+            // The scenario has no mistake then, and one reason is enough.
+            let is_valid = problems.iter().all(Problem::is_unsupported);
+            match problems.iter().next().filter(|_| is_valid) {
+                Some(first) => {
+                    anstream::eprintln!("kab: cannot run {}: {}", args.scenario, first.line());
+                }
+                None => print_problems(&problems),
+            }
+            return Ok(None);
+        }
+    };
     if !loaded.warnings.is_empty() {
         anstream::eprint!("{}", kab_scenario::problem::render(&loaded.warnings, problem_style()));
     }

@@ -13,24 +13,34 @@ use kab_report::matrix::{RenderedMatrix, render_matrix};
 use kab_report::output::terminal;
 use kab_scenario::cost::Cost;
 use kab_scenario::describe::counted;
-
+use kab_scenario::model::System;
 use kab_scenario::{LoadedSuite, Plan, Problems, SuiteRun, load_suite};
 
-use super::one_run::{default_out, report_run, resume_run, start_run, suggest_resume};
+use super::assets::finder;
+use super::one_run::{Reuse, default_out, report_run, resume_run, start_run, suggest_resume};
 use super::requirements::Requirements;
 use super::scenario_args::{seed, source, with_workers};
 use super::{print, print_problems};
 use crate::args::{AssetArgs, Resume, Run};
 use crate::exit::{Exit, Failure, OrExit};
+use crate::progress::StderrProgress;
+
+const NO_BASELINE: &str =
+    "The comparison with PostgreSQL and NATS is left out, because kab could not get them.";
 
 /// Runs the suite `name`, or prints its plan with `--dry-run`.
 pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     let started = ClockAnchor::now();
-    let Ok(suite) = load(name, args).inspect_err(print_problems) else { return Ok(Exit::Usage) };
+    let Ok(mut suite) = load(name, args).inspect_err(print_problems) else {
+        return Ok(Exit::Usage);
+    };
     for line in suite.left_out_lines() {
         anstream::eprintln!("{line}");
     }
     let seed = seed(args);
+    if suite.suite.spec.baseline_is_optional && !args.dry_run {
+        drop_baseline_if_missing(&mut suite, args, seed)?;
+    }
     // Plan all runs first, so that an invalid one is reported before anything starts.
     let plans = suite.runs.iter().map(|run| Plan::new(&run.loaded, seed));
     let plans: Vec<_> = plans.collect::<Result<_, _>>().or_exit(Exit::Usage)?;
@@ -46,24 +56,30 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     requirements.announce();
     let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &started));
     let mut record = record(&suite, started, seed);
-    for entry in &mut record.runs {
-        entry.not_run = requirements.unmet(&entry.name);
+    for (entry, run) in record.runs.iter_mut().zip(&suite.runs) {
+        let lacks_servers = record.summary.ends_with(NO_BASELINE)
+            && run.loaded.scenario.spec.systems.contains(&System::Conventional);
+        entry.not_run = requirements
+            .unmet(&entry.name)
+            .or_else(|| lacks_servers.then(|| "It needs PostgreSQL and NATS.".to_owned()));
     }
     let folder = SuiteFolder::create(&out, &record).or_exit(Exit::Usage)?;
     let work = suite.runs.into_iter().zip(plans);
     let mut exits = Vec::new();
-    let lab = args.cluster.lab()?;
+    let reuse = Reuse::for_suite(args.cluster.lab()?);
     for (index, (run, plan)) in work.enumerate() {
         print_heading(index, &run.name, record.runs.len());
         let outcome = match &record.runs[index].not_run {
             Some(reason) => Ok(skip(reason)),
-            None => start_run(run.loaded, plan, folder.run(&run.name), lab.clone(), &args.assets),
+            None => start_run(run.loaded, plan, folder.run(&run.name), &reuse, &args.assets),
         };
         if !record_exit(&run.name, outcome, &mut exits) {
             break;
         }
         render_matrix(&folder, &record).or_exit(Exit::Environment)?;
     }
+    // Deletes the shared cluster, whose messages must not follow the results.
+    drop(reuse);
     finish(&folder, &record, &exits)
 }
 
@@ -73,6 +89,30 @@ fn load(name: &str, args: &Run) -> Result<LoadedSuite, Problems> {
         run.loaded = with_workers(run.loaded.clone(), args.workers)?;
     }
     Ok(suite)
+}
+
+/// Removes the conventional system from all runs if PostgreSQL or NATS cannot be had, and notes that in the summary.
+fn drop_baseline_if_missing(suite: &mut LoadedSuite, args: &Run, seed: u64) -> Result<(), Failure> {
+    let plans = suite.runs.iter().map(|run| Plan::new(&run.loaded, seed));
+    let plans: Vec<_> = plans.collect::<Result<_, _>>().or_exit(Exit::Usage)?;
+    let cells: Vec<_> = plans.iter().flat_map(|plan| &plan.cells).collect();
+    let Err(error) =
+        kab_runner::get_servers(&cells, &finder(&args.assets)?, &StderrProgress::new())
+    else {
+        return Ok(());
+    };
+    anstream::eprintln!("{}\n{NO_BASELINE}", with_causes(&error));
+    suite.suite.metadata.summary += &format!(" {NO_BASELINE}");
+    for SuiteRun { loaded, .. } in &mut suite.runs {
+        let systems = &loaded.scenario.spec.systems;
+        let others = systems.iter().filter(|system| **system != System::Conventional);
+        let others: Vec<_> = others.map(System::to_string).collect();
+        if !others.is_empty() && others.len() < systems.len() {
+            let sets = [&loaded.sets[..], &[format!("systems=[{}]", others.join(", "))]].concat();
+            *loaded = kab_scenario::load(&source(loaded), &sets).or_exit(Exit::Usage)?;
+        }
+    }
+    Ok(())
 }
 
 /// Builds `suite.json`, which has all that is needed to resume the suite.
@@ -135,6 +175,9 @@ fn finish(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Result<
             anstream::eprintln!("Not run: {}. {reason}", row.name);
         }
     }
+    if record.summary.ends_with(NO_BASELINE) {
+        anstream::eprintln!("{NO_BASELINE}");
+    }
     anstream::eprintln!("findings: {}", html.display());
     print(&folder.path().display().to_string())?;
     let worst = [Exit::Interrupted, Exit::Environment, Exit::Unexpected, Exit::Inconclusive];
@@ -182,11 +225,11 @@ pub fn report(path: &Path) -> Result<Exit, Failure> {
 pub fn resume(args: &Resume) -> Result<Exit, Failure> {
     let (folder, mut record) = SuiteFolder::open(&args.run).or_exit(Exit::Usage)?;
     let mut exits = Vec::new();
-    let count = record.runs.len();
+    let (count, reuse) = (record.runs.len(), Reuse::for_suite(None));
     for index in 0..count {
         let entry = &mut record.runs[index];
         print_heading(index, &entry.name, count);
-        let outcome = resume_entry(&folder, entry, args);
+        let outcome = resume_entry(&folder, entry, &reuse, args);
         let continues = record_exit(&entry.name, outcome, &mut exits);
         folder.write_record(&record).or_exit(Exit::Environment)?;
         if !continues {
@@ -194,30 +237,39 @@ pub fn resume(args: &Resume) -> Result<Exit, Failure> {
         }
         render_matrix(&folder, &record).or_exit(Exit::Environment)?;
     }
+    drop(reuse);
     finish(&folder, &record, &exits)
 }
 
 fn resume_entry(
     folder: &SuiteFolder,
     entry: &mut SuiteEntry,
+    reuse: &Reuse,
     args: &Resume,
 ) -> Result<Exit, Failure> {
     let path = folder.run(&entry.name);
-    let Ok(run) = RunFolder::open(&path) else { return start_entry(entry, &path, &args.assets) };
+    let Ok(run) = RunFolder::open(&path) else {
+        return start_entry(entry, &path, reuse, &args.assets);
+    };
     let record = run.read_record().or_exit(Exit::Usage)?;
     if record.state == RunState::Complete {
         return report_run(&run);
     }
-    resume_run(&Resume { run: path, force: args.force, assets: args.assets.clone() })
+    resume_run(&Resume { run: path, force: args.force, assets: args.assets.clone() }, reuse)
 }
 
 /// Starts a run that the suite had not reached, or could not run.
-fn start_entry(entry: &mut SuiteEntry, out: &Path, assets: &AssetArgs) -> Result<Exit, Failure> {
+fn start_entry(
+    entry: &mut SuiteEntry,
+    out: &Path,
+    reuse: &Reuse,
+    assets: &AssetArgs,
+) -> Result<Exit, Failure> {
     let loaded = kab_scenario::load(&entry.scenario, &entry.set).or_exit(Exit::Usage)?;
     let plan = Plan::new(&loaded, entry.seed).or_exit(Exit::Usage)?;
     entry.not_run = Requirements::of([(&entry.name, &plan)], assets)?.unmet(&entry.name);
     match &entry.not_run {
         Some(reason) => Ok(skip(reason)),
-        None => start_run(loaded, plan, out.to_owned(), None, assets),
+        None => start_run(loaded, plan, out.to_owned(), reuse, assets),
     }
 }

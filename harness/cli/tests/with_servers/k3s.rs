@@ -1,4 +1,4 @@
-//! Tests `--provider k3s` without root, with the image from `kind-config/k3s-stand-in`.
+//! Tests `--provider k3s` without root, with the image from `kind-config/k3s-stand-in`, or else the official one.
 
 use std::os::unix::fs::MetadataExt;
 
@@ -8,7 +8,7 @@ use kab_test_needs::needs;
 use super::engine_user::EngineUser;
 use crate::common::{Sandbox, engine_resources};
 
-const IMAGE: &str = "localhost/k3s-stand-in:1";
+const STAND_IN: &str = "localhost/k3s-stand-in:1";
 
 #[needs(k3s-image)]
 #[test]
@@ -16,7 +16,10 @@ fn k3s_runs_a_scenario_without_root() {
     let engine = Engine::find().unwrap();
     let sandbox = Sandbox::with_containers();
     let before = engine_resources(&engine);
-    let args = ["--provider", "k3s", "--node-image", IMAGE];
+    let mut args = vec!["--provider", "k3s"];
+    if engine.has_image(STAND_IN) {
+        args.extend(["--node-image", STAND_IN]);
+    }
     let user = EngineUser::new(&sandbox, &engine);
     let mut kab = user.run(include_str!("../k3s.yaml"), &args);
     kab.await_line("control plane ready");

@@ -13,6 +13,7 @@ mod full_disk;
 mod k3s;
 mod kind;
 mod kubeconfig;
+mod long_kind;
 mod manual;
 mod must_find;
 mod oldest;

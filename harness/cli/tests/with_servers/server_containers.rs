@@ -1,6 +1,6 @@
 //! Tests `--servers containers`: PostgreSQL and NATS are measured like processes, and removed afterwards.
 //!
-//! The tests use the official images if the engine has them, or else those from `kind-config/servers-stand-in`.
+//! The tests use the official images unless the engine has only those from `kind-config/servers-stand-in`.
 
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::Verdict;
@@ -23,7 +23,7 @@ fn images() -> (Engine, Images) {
     let exist =
         |images: &Images| engine.has_image(&images.postgres) && engine.has_image(&images.nats);
     let found = [Images::default(), stand_ins].into_iter().find(exist);
-    (engine, found.expect("the engine has no images of PostgreSQL and NATS"))
+    (engine, found.unwrap_or_default())
 }
 
 fn options(images: &Images) -> [&str; 6] {

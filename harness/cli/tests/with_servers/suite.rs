@@ -180,3 +180,26 @@ fn a_suite_lists_what_the_machine_cannot_run_and_resumes_it_later() {
     assert_exit(&sandbox.output(&["resume", out.to_str().unwrap()]), 0);
     assert_eq!(has_reason(), [false; 5]);
 }
+
+#[test]
+fn an_optional_baseline_is_left_out_if_postgresql_is_missing() {
+    let sandbox = Sandbox::new();
+    let (both, only) = (scenario(&sandbox, "both", 200, ""), scenario(&sandbox, "only", 200, ""));
+    let replace = |file: &Path, old: &str, new: &str| {
+        std::fs::write(file, std::fs::read_to_string(file).unwrap().replace(old, new)).unwrap();
+    };
+    replace(&both, "systems: [conventional]", "systems: [naive, conventional]");
+    let name = suite(&sandbox, &[&both, &only]);
+    replace(
+        Path::new(name.trim_start_matches("suite:")),
+        "spec:",
+        "spec:\n  baselineIsOptional: true",
+    );
+    let mut kab = sandbox.kab(&["run", &name, "--out", sandbox.out().to_str().unwrap()]);
+    // A run that has nothing left to test counts as not run.
+    let message = assert_exit(&kab.env("KAB_POSTGRES_BIN", "/nonexistent").output().unwrap(), 3);
+    assert!(message.contains("Not run: only."), "{message}");
+    let record = RunFolder::open(&sandbox.out().join("both")).unwrap().read_record().unwrap();
+    assert_eq!((record.state, record.cells.len()), (RunState::Complete, 1));
+    assert!(sandbox.read("index.html").contains("PostgreSQL and NATS is left out"));
+}

@@ -78,3 +78,22 @@ fn a_killed_worker_is_reported_and_its_operations_are_logged() {
     assert_eq!(all[1].len(), 200, "the other worker continued");
     assert!(all[0].iter().any(|op| op.outcome == Outcome::Missed && op.class == "worker-lost"));
 }
+
+/// Since Docker 29.5, each node has a time namespace of its own. The test starts itself in one.
+#[kab_test_needs::needs(root)]
+#[test]
+fn a_time_namespace_is_another_clock_only_with_an_offset() {
+    const NAME: &str = "a_time_namespace_is_another_clock_only_with_an_offset";
+    let own = kab_evidence::clock::origin();
+    if let Ok(outer) = std::env::var("OUTER_CLOCK") {
+        return assert_eq!(own, outer);
+    }
+    let is_same = |offset: &str| {
+        let mut unshare = std::process::Command::new("unshare");
+        unshare.args(["--time", "--fork", "--monotonic", offset]).env("OUTER_CLOCK", &own);
+        let output = unshare.arg(std::env::current_exe().unwrap()).arg(NAME).output().unwrap();
+        assert!(String::from_utf8_lossy(&output.stdout).contains("running 1 test"), "{output:?}");
+        output.status.success()
+    };
+    assert_eq!([is_same("0"), is_same("3600")], [true, false]);
+}

@@ -9,6 +9,7 @@ use std::time::Duration;
 use http::header::{ACCEPT, CONTENT_TYPE};
 use http::{Method, Request};
 use kab_cluster::client::{connect, install_tls_provider};
+use kab_lab::apiserver::Features;
 use kab_lab::assets::Finder;
 use kab_lab::local::{EtcdSpec, Local, LocalSpec};
 use kab_lab::process::Supervisor;
@@ -81,7 +82,7 @@ impl Running {
         let logs = dir.path().join("logs");
         let mut spec = LocalSpec {
             etcd: EtcdSpec { fsync: false, quota_bytes: QUOTA_BYTES, ..EtcdSpec::default() },
-            encryption: true,
+            features: Features { encryption: true, ..Features::default() },
             logs: Some(logs.clone()),
             ..LocalSpec::default()
         };

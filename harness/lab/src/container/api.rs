@@ -10,10 +10,6 @@ use crate::engine::{Engine, EngineKind};
 pub(super) fn address(engine: &Engine) -> Result<Option<String>, ContainerError> {
     let address = match engine.kind() {
         EngineKind::Nerdctl => return Err(ContainerError::NoApi),
-        // The command `docker` may be a wrapper around Podman.
-        EngineKind::Docker if !engine.run(["--version"])?.starts_with("Docker") => {
-            of_podman(engine)?
-        }
         EngineKind::Docker => {
             Some(engine.run(["context", "inspect", "--format", "{{.Endpoints.docker.Host}}"])?)
         }

@@ -67,7 +67,12 @@ impl Server {
             Self::K3s => ready_after("Node controller sync successful", 1)
                 .with_privileged(true)
                 .with_userns_mode("host")
-                .with_cmd(["server", "--snapshotter=native"]),
+                // k3s would install these add-ons while kab measures.
+                .with_cmd([
+                    "server",
+                    "--snapshotter=native",
+                    "--disable=traefik,servicelb,metrics-server,local-storage,coredns",
+                ]),
             // The image starts a temporary server first, to initialize the database.
             Self::Postgres { password, args } => {
                 ready_after("database system is ready to accept connections", 2)

@@ -2,6 +2,7 @@
 //!
 //! Root signals them directly, which is immediate. Other users may not, so the engine does it.
 
+use procfs::process::Process;
 use rustix::process::{Signal, geteuid};
 
 use super::identity::namespace_pids;
@@ -9,13 +10,14 @@ use super::{Container, ContainerError};
 use crate::process::tree::{self, Table};
 use crate::process::{KILL_TIMEOUT, ProcessId};
 
-/// What to do with a process. All but `Terminate` include its descendants.
+/// What to do with a process. All but `Terminate` and `PauseAlone` include its descendants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Action {
     /// Waits until the process has exited.
     Kill,
     Terminate,
     Pause,
+    PauseAlone,
     Resume,
 }
 
@@ -24,7 +26,7 @@ impl Action {
         match self {
             Self::Kill => "KILL",
             Self::Terminate => "TERM",
-            Self::Pause => "STOP",
+            Self::Pause | Self::PauseAlone => "STOP",
             Self::Resume => "CONT",
         }
     }
@@ -64,6 +66,15 @@ impl Container {
         }
     }
 
+    /// Kills a process of a pod so that the kubelet does not replace it yet: its containerd shim,
+    /// which would report the exit, is paused first. Returns the shim, to be resumed later, or
+    /// `None` if the process is in no pod.
+    pub fn kill_and_hold(&self, process: ProcessId) -> Result<Option<ProcessId>, ContainerError> {
+        let shim = shim_of(process);
+        shim.map_or(Ok(()), |shim| self.signal(shim, Action::PauseAlone))?;
+        self.signal(process, Action::Kill).map(|()| shim)
+    }
+
     /// The first process ignores SIGKILL and SIGSTOP from inside, and its image may have no shell.
     fn signal_container(&self, action: Action) -> Result<(), ContainerError> {
         let Self { engine, name, .. } = self;
@@ -86,7 +97,7 @@ impl Container {
         };
         let Some(first) = target(process) else { return Ok(false) };
         let mut targets = vec![first.clone()];
-        if action != Action::Terminate {
+        if !matches!(action, Action::Terminate | Action::PauseAlone) {
             let all = tree::all(&process).into_iter().map(|(member, _)| member);
             targets.extend(all.filter(|member| *member != process).filter_map(target));
         }
@@ -96,11 +107,18 @@ impl Container {
     }
 }
 
+fn shim_of(process: ProcessId) -> Option<ProcessId> {
+    let stat = |pid| Process::new(pid).and_then(|process| process.stat()).ok();
+    let parent = stat(stat(i32::try_from(process.pid).ok()?)?.ppid)?;
+    ProcessId::of(u32::try_from(parent.pid).ok().filter(|_| parent.comm == "containerd-shim")?)
+}
+
 fn signal_directly(process: ProcessId, action: Action) -> bool {
     match action {
         Action::Kill => process.kill_all(),
         Action::Terminate => process.signal(Signal::TERM),
         Action::Pause => process.pause_all(),
+        Action::PauseAlone => process.signal(Signal::STOP),
         Action::Resume => process.resume_all(),
     }
 }

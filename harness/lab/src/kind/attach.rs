@@ -23,6 +23,9 @@ struct SavedCluster {
     family: IpFamily,
 }
 
+/// The subfolder of the evidence to which informers write their watch logs.
+const WATCH: &str = "watch";
+
 const CLUSTER_FILE: &str = "cluster.json";
 
 impl Kind {
@@ -52,8 +55,8 @@ impl Kind {
         kind.find_nodes()?;
         // A killed run may have left faults in place.
         kind.revert_faults();
-        let evidence = kind.evidence();
-        fs::create_dir_all(&evidence).map_err(KindError::io("making", &evidence))?;
+        kind.etcd = kind.find_etcd();
+        kind.create_evidence_folders()?;
         Ok(kind)
     }
 
@@ -77,25 +80,34 @@ impl Kind {
             nodes: Vec::new(),
             delays: Mutex::default(),
             disk: None,
+            etcd: None,
+            audit_logs: None,
         }))
     }
 
-    /// Moves the pods' evidence into `folder` if the cluster is attached. Otherwise it is already
-    /// there.
-    pub fn collect(&self, folder: &Path) -> Result<(), KindError> {
-        let evidence = self.evidence();
-        if self.subfolder.is_none() {
-            return Ok(());
-        }
-        fs::create_dir_all(folder).map_err(KindError::io("making", folder))?;
-        for file in fs::read_dir(&evidence).map_err(KindError::io("reading", &evidence))?.flatten()
-        {
-            let to = folder.join(file.file_name());
-            // Copy, because the folders may be on different file systems.
-            fs::copy(file.path(), &to).map_err(KindError::io("writing", &to))?;
-        }
-        fs::remove_dir_all(&evidence).map_err(KindError::io("removing", &evidence))
+    /// Pods run as root, so kab could not empty folders that they create.
+    pub(super) fn create_evidence_folders(&self) -> Result<(), KindError> {
+        let folder = self.evidence().join(WATCH);
+        fs::create_dir_all(&folder).map_err(KindError::io("making", &folder))
     }
+
+    /// Moves the informers' watch logs into the folder `watch`, and the pods' spans into `spans`.
+    /// Those are already there unless the cluster is attached.
+    pub fn collect(&self, spans: &Path, watch: &Path) -> Result<(), KindError> {
+        move_files(&self.evidence().join(WATCH), watch)?;
+        if self.subfolder.is_some() { move_files(&self.evidence(), spans) } else { Ok(()) }
+    }
+}
+
+/// Moves the files of `from` into `to`, and removes `from`.
+fn move_files(from: &Path, to: &Path) -> Result<(), KindError> {
+    for file in fs::read_dir(from).map_err(KindError::io("reading", from))?.flatten() {
+        fs::create_dir_all(to).map_err(KindError::io("making", to))?;
+        let to = to.join(file.file_name());
+        // Copy, because the folders may be on different file systems.
+        fs::copy(file.path(), &to).map_err(KindError::io("writing", &to))?;
+    }
+    fs::remove_dir_all(from).map_err(KindError::io("removing", from))
 }
 
 /// Locks the cluster against other runs.

@@ -1,17 +1,25 @@
 //! Generates the kind and kubeadm configuration, by adding kab's settings to the user's.
 
+use std::fs::{self, File};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
-use super::network::IpFamily;
 use super::{DATA, KindError};
+use crate::apiserver::{AUDIT, Features};
 use crate::assets::Release;
-use crate::disk::Disk;
 use crate::local::Flags;
 
 /// The path at which each node mounts [`KindSpec::shared`].
 pub const SHARED: &str = "/kab-evidence";
+
+/// Where the nodes and the API server's pod mount the files of [`Features`], and [`KindSpec::logs`].
+const APISERVER: &str = "/kab-apiserver";
+const LOGS: &str = "/kab-logs";
+
+/// The folder in [`APISERVER`] with kubeadm's patches for static pods.
+const PATCHES: &str = "patches";
 
 /// Settings for a kind cluster.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -26,15 +34,20 @@ pub struct KindSpec {
     pub config: Option<Value>,
     /// Extra flags for the control plane.
     pub components: Components,
+    pub features: Features,
     /// The size in bytes of an in-memory disk for the first node's etcd.
     pub disk: Option<u64>,
     /// The host folder that all nodes mount at [`SHARED`].
     pub shared: PathBuf,
-    /// The folder for kind's log, and for the node logs if creation fails.
+    /// The folder for kind's log and the audit log, and for the node logs if creation fails.
     pub logs: PathBuf,
 }
 
 impl KindSpec {
+    fn has_features(&self) -> bool {
+        self.features != Features::default()
+    }
+
     /// Returns the user's image, the one that `kind-config/node-image` built, or the published one.
     /// It is never kind's default, whose Kubernetes version depends on the version of kind.
     pub(super) fn node_image(&self, exists: impl FnOnce(&String) -> bool) -> String {
@@ -52,12 +65,17 @@ pub struct Components {
     pub controller_manager: Flags,
 }
 
+/// What the configuration needs to know about this machine.
+pub(super) struct Host<'a> {
+    /// The in-memory disk for etcd.
+    pub disk: Option<&'a Path>,
+    /// The folder that [`write_apiserver_files`] filled.
+    pub apiserver: &'a Path,
+    pub has_cgroup_v1: bool,
+}
+
 /// Returns the configuration for `kind create cluster`. JSON works, because it is valid YAML.
-pub(super) fn config(
-    spec: &KindSpec,
-    image: &str,
-    disk: Option<&Disk>,
-) -> Result<Value, KindError> {
+pub(super) fn config(spec: &KindSpec, image: &str, host: &Host<'_>) -> Result<Value, KindError> {
     let mut config = spec.config.clone().unwrap_or_else(|| json!({}));
     check(&config)?;
     config["kind"] = json!("Cluster");
@@ -72,13 +90,19 @@ pub(super) fn config(
             node["image"] = json!(image);
         }
         push(node, "extraMounts", mount(&spec.shared, SHARED));
+        if spec.has_features() {
+            push(node, "extraMounts", mount(host.apiserver, APISERVER));
+            push(node, "extraMounts", mount(&spec.logs, LOGS));
+        }
     }
     let plane = nodes.iter_mut().find(|node| node["role"] != "worker");
-    if let (Some(disk), Some(plane)) = (disk, plane) {
-        push(plane, "extraMounts", mount(disk.path(), DATA));
+    if let (Some(disk), Some(plane)) = (host.disk, plane) {
+        push(plane, "extraMounts", mount(disk, DATA));
     }
     config["nodes"] = json!(nodes);
-    push(&mut config, "kubeadmConfigPatches", json!(patch(spec).to_string()));
+    for patch in patches(spec, host) {
+        push(&mut config, "kubeadmConfigPatches", json!(patch.to_string()));
+    }
     Ok(config)
 }
 
@@ -110,27 +134,64 @@ fn push(of: &mut Value, list: &str, item: Value) {
     }
 }
 
-/// Returns a patch for kubeadm's ClusterConfiguration. kind merges these flags with its own and the
-/// user's, for any kubeadm version.
-fn patch(KindSpec { components, config, .. }: &KindSpec) -> Value {
-    // etcd serves metrics on loopback by default, where the API server's proxy cannot reach them.
-    let anywhere = match IpFamily::of(config.as_ref()) {
-        IpFamily::Ipv4 | IpFamily::Dual => "http://0.0.0.0:2381",
-        IpFamily::Ipv6 => "http://[::]:2381",
-    };
-    let mut etcd = Flags::from([("listen-metrics-urls".into(), anywhere.into())]);
-    etcd.extend(components.etcd.clone());
-    json!({
+/// Returns patches for kubeadm's configuration. kind merges the flags with its own and the user's,
+/// for any kubeadm version.
+fn patches(spec: &KindSpec, host: &Host<'_>) -> Vec<Value> {
+    let Components { etcd, apiserver, controller_manager } = &spec.components;
+    let mut apiserver = apiserver.clone();
+    apiserver.extend(spec.features.flags(Path::new(APISERVER), &audit_log(Path::new(LOGS))));
+    let mut patches = vec![json!({
         "kind": "ClusterConfiguration",
         "etcd": { "local": { "extraArgs": etcd } },
-        "apiServer": { "extraArgs": components.apiserver },
-        "controllerManager": { "extraArgs": components.controller_manager },
-    })
+        "apiServer": { "extraArgs": apiserver },
+        "controllerManager": { "extraArgs": controller_manager },
+    })];
+    if spec.has_features() {
+        let directory = format!("{APISERVER}/{PATCHES}");
+        let patch = |kind| json!({ "kind": kind, "patches": { "directory": directory } });
+        patches.extend(["InitConfiguration", "JoinConfiguration"].map(patch));
+    }
+    // Since 1.35, the kubelet does not start there by default.
+    if host.has_cgroup_v1 {
+        patches.push(json!({ "kind": "KubeletConfiguration", "failCgroupV1": false }));
+    }
+    patches
+}
+
+fn audit_log(logs: &Path) -> PathBuf {
+    logs.join(format!("{AUDIT}.log"))
+}
+
+/// Writes the files of the features to `folder`, with a patch that gives them to the API server's
+/// pod. kubeadm's `extraVolumes` would replace those of the user.
+pub(super) fn write_apiserver_files(spec: &KindSpec, folder: &Path) -> io::Result<()> {
+    spec.features.write(folder, APISERVER)?;
+    if spec.features.audit.is_some() {
+        // The API server keeps the owner of an existing file. Only root could read a new one.
+        File::create(audit_log(&spec.logs))?;
+    }
+    let name = |path: &'static str| path.trim_start_matches('/');
+    let environment = spec.features.environment().into_iter();
+    let environment = environment.map(|(name, value)| json!({ "name": name, "value": value }));
+    let pod = json!({ "spec": {
+        "containers": [{
+            "name": "kube-apiserver",
+            "env": environment.collect::<Vec<_>>(),
+            "volumeMounts": ([APISERVER, LOGS].map(|path| json!({ "name": name(path), "mountPath": path }))),
+        }],
+        "volumes": ([APISERVER, LOGS].map(|path| json!({ "name": name(path), "hostPath": { "path": path } }))),
+    } });
+    fs::create_dir_all(folder.join(PATCHES))?;
+    fs::write(folder.join(PATCHES).join("kube-apiserver+strategic.json"), pod.to_string())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn host(has_cgroup_v1: bool) -> Host<'static> {
+        Host { disk: None, apiserver: Path::new("/lab/apiserver"), has_cgroup_v1 }
+    }
 
     #[test]
     fn nodes_have_the_default_version_of_kab() {
@@ -154,7 +215,7 @@ mod tests {
             shared: "/run/spans".into(),
             ..KindSpec::default()
         };
-        let made = config(&spec, "built", None).unwrap();
+        let made = config(&spec, "built", &host(false)).unwrap();
         let config = &made;
         assert_eq!(config["featureGates"]["X"], true);
         let nodes = config["nodes"].as_array().unwrap();
@@ -168,13 +229,11 @@ mod tests {
     }
 
     #[test]
-    fn etcd_metrics_address_matches_ip_family() {
-        let patch_of = |family: &str| {
-            let config = Some(json!({ "networking": { "ipFamily": family } }));
-            patch(&KindSpec { config, ..KindSpec::default() }).to_string()
-        };
-        assert!(patch_of("dual").contains("http://0.0.0.0:2381"));
-        assert!(patch_of("ipv6").contains("http://[::]:2381"));
+    fn the_kubelet_accepts_cgroup_v1_only_on_such_a_host() {
+        for has_cgroup_v1 in [false, true] {
+            let made = config(&KindSpec::default(), "built", &host(has_cgroup_v1)).unwrap();
+            assert_eq!(made.to_string().contains("failCgroupV1"), has_cgroup_v1);
+        }
     }
 
     #[test]
@@ -183,7 +242,7 @@ mod tests {
         let patch = json!({ "kubeadmConfigPatches": "text" });
         for bad in [texts, patch, json!("text")] {
             let spec = KindSpec { config: Some(bad), ..KindSpec::default() };
-            assert!(matches!(config(&spec, "built", None), Err(KindError::BadConfig(_))));
+            assert!(matches!(config(&spec, "built", &host(false)), Err(KindError::BadConfig(_))));
         }
     }
 }

@@ -5,9 +5,10 @@ use std::sync::Mutex;
 
 use async_recursion::async_recursion as boxed;
 
-use super::config::config;
+use super::config::{Host, config, write_apiserver_files};
 use super::network::{self, IpFamily};
 use super::{DISK, Kind, KindError, KindSpec, tool};
+use crate::apiserver;
 use crate::container::Container;
 use crate::disk::Disk;
 use crate::engine::{Engine, EngineKind};
@@ -48,11 +49,15 @@ impl Kind {
         let image = spec.node_image(|image| engine.has_image(image));
         let file = dir.path().join("kind.json");
         let disk = spec.disk.map(|bytes| Disk::make(dir.path(), DISK, bytes)).transpose()?;
-        let text = format!("{:#}\n", config(spec, &image, disk.as_ref())?);
+        let apiserver = apiserver::folder(dir.path());
+        write_apiserver_files(spec, &apiserver).map_err(KindError::io("writing to", &apiserver))?;
+        let (disk_path, has_cgroup_v1) = (disk.as_ref().map(Disk::path), has_cgroup_v1());
+        let host = Host { disk: disk_path, apiserver: &apiserver, has_cgroup_v1 };
+        let text = format!("{:#}\n", config(spec, &image, &host)?);
         std::fs::write(&file, text).map_err(KindError::io("writing", &file))?;
         let family = IpFamily::of(spec.config.as_ref());
         // By default, kind shares one network among all clusters and never removes it.
-        if let Some(args) = network::create(engine.kind(), &name, family) {
+        if let Some(args) = network::create(engine.kind(), &name, family, engine.bridge_mtu()) {
             engine.run(args)?;
         }
         let mut kind = Self {
@@ -69,6 +74,8 @@ impl Kind {
             nodes: Vec::new(),
             delays: Mutex::default(),
             disk,
+            etcd: None,
+            audit_logs: spec.features.audit.is_some().then(|| spec.logs.clone()),
         };
         let file = file.to_string_lossy();
         let kubeconfig = kind.kubeconfig.to_string_lossy().into_owned();
@@ -85,6 +92,8 @@ impl Kind {
         }
         kind.find_nodes()?;
         kind.point_to_node()?;
+        kind.etcd = kind.find_etcd();
+        kind.create_evidence_folders()?;
         kind.save(dir)?;
         Ok(kind)
     }
@@ -179,6 +188,10 @@ impl Kind {
         let text: String = text.lines().map(line).collect();
         std::fs::write(file, text).map_err(KindError::io("writing", file))
     }
+}
+
+fn has_cgroup_v1() -> bool {
+    !Path::new("/sys/fs/cgroup/cgroup.controllers").exists()
 }
 
 /// Returns advice if kind's output suggests a failed image pull.

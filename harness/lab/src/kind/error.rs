@@ -26,8 +26,8 @@ pub enum KindError {
         hint: String,
     },
     #[error(
-        "cannot connect to node {node} at {address}: {source}. If the container engine \
-         is rootless, use an engine that runs as root, or the provider `local`"
+        "cannot connect to the API server on node {node} at {address}: {source}; check the \
+         firewall of this machine, or use the provider `local`"
     )]
     Unreachable { node: String, address: String, source: io::Error },
     #[error(transparent)]
@@ -58,6 +58,12 @@ pub enum KindError {
          the first control plane node gets one"
     )]
     NoDisk(String),
+    #[error("no etcd runs on node {0}; remove `etcd.external` from the kind configuration")]
+    NoEtcd(String),
+    #[error("timed out waiting until the kubelet of node {0} has started etcd again")]
+    EtcdNotBack(String),
+    #[error(transparent)]
+    Etcd(Box<crate::local::LabError>),
     #[error(transparent)]
     Disk(#[from] DiskError),
     #[error(transparent)]

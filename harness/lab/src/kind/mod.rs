@@ -16,6 +16,7 @@ mod config;
 mod create;
 mod delay;
 mod error;
+mod etcd;
 mod fault;
 mod network;
 mod nfqueue;
@@ -30,6 +31,7 @@ use std::sync::Mutex;
 use crate::container::Container;
 use crate::disk::Disk;
 use crate::engine::Engine;
+use crate::etcd::Etcd;
 
 pub use attach::recover;
 pub use config::{Components, KindSpec, SHARED};
@@ -58,6 +60,10 @@ pub struct Kind {
     delays: Mutex<BTreeMap<String, delay::PacketDelay>>,
     /// The in-memory disk of the first node's etcd. Attached clusters have none.
     disk: Option<Disk>,
+    /// `None` if the user's configuration has an external etcd.
+    etcd: Option<Etcd>,
+    /// The host folder with the audit log, if there is one.
+    audit_logs: Option<PathBuf>,
 }
 
 /// The name of etcd's disk, and its mount point in the node.
@@ -94,6 +100,12 @@ impl Kind {
         self.subfolder
             .iter()
             .fold(PathBuf::from(SHARED), |folder, subfolder| folder.join(subfolder))
+    }
+
+    /// Returns the log folder if auditing is enabled. Select its files with
+    /// [`crate::apiserver::is_audit_log`].
+    pub fn audit_logs(&self) -> Option<&Path> {
+        self.audit_logs.as_deref()
     }
 
     /// Returns the nodes, control plane first.

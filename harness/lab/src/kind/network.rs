@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::container::Prefer;
-use crate::engine::EngineKind;
+use crate::engine::{EngineKind, MTU_OPTION};
 
 /// The value of `networking.ipFamily` in kind's configuration.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,11 +53,18 @@ pub(super) fn name(kind: EngineKind, cluster: &str) -> &str {
 }
 
 /// Returns the engine arguments that create the network, or `None` if kind creates it.
-pub(super) fn create(kind: EngineKind, cluster: &str, family: IpFamily) -> Option<Vec<String>> {
+pub(super) fn create(
+    kind: EngineKind,
+    cluster: &str,
+    family: IpFamily,
+    mtu: Option<u32>,
+) -> Option<Vec<String>> {
     if name(kind, cluster) != cluster {
         return None;
     }
     let mut args = vec!["network".to_owned(), "create".to_owned()];
+    // A VPN can need a lower one, or image pulls in the nodes hang.
+    args.extend(mtu.map(|mtu| format!("--opt={MTU_OPTION}={mtu}")));
     if family != IpFamily::Ipv4 {
         // Docker before version 27 needs an explicit subnet. Pick a random local one (RFC 4193).
         let random = (rand::random::<u128>() >> 8) & !u128::from(u64::MAX);
@@ -78,7 +85,7 @@ mod tests {
     fn network_arguments_match_ip_family() {
         let family =
             |name: &str| IpFamily::of(Some(&json!({ "networking": { "ipFamily": name } })));
-        let made = |kind, family| create(kind, "kab-a", family).map(|args| args.join(" "));
+        let made = |kind, family| create(kind, "kab-a", family, None).map(|args| args.join(" "));
         assert_eq!(made(EngineKind::Docker, IpFamily::of(None)).unwrap(), "network create kab-a");
         assert_eq!(made(EngineKind::Podman, family("ipv4")).unwrap(), "network create kab-a");
         for name in ["ipv6", "dual"] {
@@ -86,6 +93,8 @@ mod tests {
             assert!(made.starts_with("network create --ipv6 --subnet=fd"), "{made}");
             assert!(made.ends_with("::/64 kab-a"), "{made}");
         }
+        let lowered = create(EngineKind::Docker, "kab-a", IpFamily::Ipv4, Some(1400)).unwrap();
+        assert_eq!(lowered[2], "--opt=com.docker.network.driver.mtu=1400");
         assert_eq!(made(EngineKind::Nerdctl, family("ipv4")), None);
         assert_eq!(name(EngineKind::Nerdctl, "kab-a"), "kind");
     }

@@ -22,6 +22,7 @@ use rustls::{ClientConfig, RootCertStore};
 use serde::de::DeserializeOwned;
 
 use super::pki::Identity;
+use crate::certificate::Certificate;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -71,8 +72,11 @@ pub struct Client {
 impl Client {
     /// Creates a client for a base URL such as `https://127.0.0.1:PORT`.
     pub fn new(base: &str, identity: &Identity) -> Result<Self, ClientError> {
-        let tls =
-            tls(identity).map_err(|reason| ClientError::Tls { base: base.to_owned(), reason })?;
+        Self::with_credentials(base, &identity.pem)
+    }
+
+    pub(crate) fn with_credentials(base: &str, pem: &Certificate) -> Result<Self, ClientError> {
+        let tls = tls(pem).map_err(|reason| ClientError::Tls { base: base.to_owned(), reason })?;
         Ok(Self::with_tls(base, tls))
     }
 
@@ -206,23 +210,23 @@ impl Client {
 }
 
 /// Returns a connector without Nagle's algorithm.
-pub(super) fn tcp() -> HttpConnector {
+pub(crate) fn tcp() -> HttpConnector {
     let mut tcp = HttpConnector::new();
     tcp.set_nodelay(true);
     tcp.enforce_http(false);
     tcp
 }
 
-/// Returns a mutual TLS configuration that trusts only the CA of `identity`.
-pub(super) fn tls(identity: &Identity) -> Result<ClientConfig, String> {
+/// Returns a mutual TLS configuration that trusts only the CA of `pem`.
+pub(crate) fn tls(pem: &Certificate) -> Result<ClientConfig, String> {
     let mut roots = RootCertStore::empty();
-    for ca in CertificateDer::pem_slice_iter(identity.pem.authority.as_bytes()) {
+    for ca in CertificateDer::pem_slice_iter(pem.authority.as_bytes()) {
         roots.add(ca.map_err(|e| e.to_string())?).map_err(|e| e.to_string())?;
     }
-    let chain = CertificateDer::pem_slice_iter(identity.pem.certificate.as_bytes())
+    let chain = CertificateDer::pem_slice_iter(pem.certificate.as_bytes())
         .collect::<Result<Vec<_>, _>>()
         .map_err(|e| e.to_string())?;
-    let key = PrivateKeyDer::from_pem_slice(identity.pem.key.as_bytes());
+    let key = PrivateKeyDer::from_pem_slice(pem.key.as_bytes());
     ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()
         .map_err(|e| e.to_string())?

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use kab_evidence::record::{APISERVER_CPUS, AssetRecord, Conditions};
+use kab_evidence::record::{AssetRecord, Conditions};
 use serde::Deserialize;
 
 use super::LabError;
@@ -54,20 +54,15 @@ pub(super) async fn conditions(
         assets: programs.map(|process| AssetRecord::from(process.asset)).collect(),
         settings: settings(plan),
         host: host(if data.exists() { &data } else { plan.dir }),
-        apiserver_tracing: plan.spec.tracing.is_some(),
+        apiserver_tracing: plan.spec.features.tracing,
         ..Conditions::default()
     })
 }
 
 fn settings(plan: &Plan<'_>) -> BTreeMap<String, String> {
     let fsync = if plan.spec.etcd.fsync { "on" } else { "OFF" };
-    let encryption = plan.spec.encryption.then_some(("encryption at rest", "secretbox, *.*"));
-    let audit = plan.spec.audit.as_deref().map(|level| ("audit log", level));
-    let cpus = plan.spec.apiserver_cpus.map(|cpus| cpus.to_string());
-    let cpus = cpus.as_deref().map(|cpus| (APISERVER_CPUS, cpus));
-    let fsync = plan.spec.kine.is_none().then_some(("etcd fsync", fsync));
-    let all = fsync.into_iter().chain(encryption).chain(audit).chain(cpus);
-    all.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+    let fsync = plan.spec.kine.is_none().then(|| ("etcd fsync".to_owned(), fsync.to_owned()));
+    fsync.into_iter().chain(plan.spec.features.settings()).collect()
 }
 
 /// Describes for the report how this setup differs from production.
@@ -84,13 +79,7 @@ fn fidelity(plan: &Plan<'_>) -> String {
         Some(_) => "a controller manager with the selected controllers",
         None => "no controller manager",
     };
-    let tracing = match plan.spec.tracing {
-        Some(_) => {
-            " The API server traces every request. This uses CPU time, so latencies are higher \
-             than without tracing."
-        }
-        None => "",
-    };
+    let tracing = plan.spec.features.fidelity();
     if plan.spec.kine.is_some() {
         return format!(
             "With kine, another database replaces etcd, and these results do not apply to etcd. A \

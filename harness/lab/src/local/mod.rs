@@ -2,15 +2,14 @@
 //! processes on loopback. It needs no privileges.
 //!
 //! `spec` holds the settings, `plan` turns them into command lines, and `start` runs them.
-//! `restart` and `etcd` operate on the running control plane.
+//! `restart` and `backup` operate on the running control plane.
 //!
 //! The test conditions are the versions, settings and host that a report lists.
 
-mod client;
+mod backup;
+pub(crate) mod client;
 mod conditions;
-mod encryption_and_audit;
 mod error;
-mod etcd;
 mod flags;
 mod kubeconfig;
 mod pki;
@@ -18,7 +17,6 @@ mod plan;
 mod restart;
 mod spec;
 mod start;
-mod tracing;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -30,6 +28,7 @@ use kab_evidence::record::Conditions;
 
 use crate::assets::Component;
 use crate::disk::Disk;
+use crate::etcd::Etcd;
 use crate::process::{Child, ChildSpec, kill_and_wait, locked};
 use crate::state::{LabDir, StateError};
 
@@ -37,10 +36,9 @@ pub use crate::host::host;
 pub use crate::net::links::LinkState;
 use crate::net::links::Links;
 pub use client::{Client, ClientError};
-pub use encryption_and_audit::is_audit_log;
 pub use error::LabError;
-pub use etcd::{EtcdStatus, Leadership};
 pub use pki::{Identity, PkiError};
+pub(crate) use spec::numbered;
 pub use spec::{ComponentSpec, EtcdSpec, Flags, KineSpec, LocalSpec};
 
 /// How long a component may take to shut down gracefully.
@@ -57,8 +55,7 @@ pub struct Local {
     links: Option<Links>,
     admin: Identity,
     controller_manager: String,
-    etcd_urls: Vec<String>,
-    etcd_client: Identity,
+    etcd: Etcd,
     etcd_data: PathBuf,
     dir: PathBuf,
     audit_logs: Option<PathBuf>,
@@ -111,14 +108,9 @@ impl Local {
         &self.admin
     }
 
-    /// Returns the client URL of the first etcd member.
-    pub fn etcd_url(&self) -> &str {
-        &self.etcd_urls[0]
-    }
-
-    /// Returns client credentials for etcd.
-    pub const fn etcd_client(&self) -> &Identity {
-        &self.etcd_client
+    /// Returns access to etcd, or to kine if that replaces it.
+    pub const fn etcd(&self) -> &Etcd {
+        &self.etcd
     }
 
     /// Returns false if kine replaces etcd.
@@ -136,7 +128,7 @@ impl Local {
         Disk::find(&self.dir, name).ok_or_else(|| LabError::NoDisk(name.to_owned()))
     }
 
-    /// Returns the log folder if auditing is enabled. Select its files with [`is_audit_log`].
+    /// Returns the log folder if auditing is enabled. Select its files with [`crate::apiserver::is_audit_log`].
     pub fn audit_logs(&self) -> Option<&Path> {
         self.audit_logs.as_deref()
     }

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use super::flags::{command_line, merged};
 use super::pki::Pki;
 use super::spec::{PORTS, numbered};
-use super::{Flags, KineSpec, LabError, LocalSpec, tracing};
+use super::{Flags, KineSpec, LabError, LocalSpec};
+use crate::apiserver;
 use crate::assets::{Asset, Assets, Component};
 use crate::disk;
 use crate::process::ChildSpec;
@@ -15,6 +16,10 @@ const SERVICE_RANGE: &str = "10.0.0.0/24";
 
 /// The address of the `kubernetes` Service.
 pub(super) const SERVICE_IP: &str = "10.0.0.1";
+
+/// The folder of [`apiserver::Features`], as the API server sees it. The real path can be too long
+/// for the address of a socket.
+pub(super) const SEEN_FOLDER: &str = "/proc/self/cwd/apiserver";
 
 /// Controllers that clean up after applications, and that fill ClusterRoles with an
 /// `aggregationRule`. The others look after pods, nodes and volumes, which a local lab does
@@ -111,10 +116,6 @@ impl Plan<'_> {
         self.dir.join("kube-controller-manager.kubeconfig")
     }
 
-    pub(super) fn tracing_config(&self) -> PathBuf {
-        self.dir.join("tracing.yaml")
-    }
-
     /// Returns all processes in start order.
     pub(super) fn processes(&self) -> Result<Vec<PlannedProcess<'_>>, LabError> {
         let mut all = Vec::new();
@@ -157,12 +158,8 @@ impl Plan<'_> {
         if asset.name != Component::Apiserver.name() {
             return child;
         }
-        // Go does the same in a container with this CPU limit.
-        let child = match self.spec.apiserver_cpus {
-            Some(cpus) => child.env("GOMAXPROCS", cpus.to_string()),
-            None => child,
-        };
-        if self.spec.tracing.is_some() { tracing::with_export_settings(child) } else { child }
+        let environment = self.spec.features.environment().into_iter();
+        environment.fold(child, |child, (name, value)| child.env(name, value))
     }
 
     /// Returns true for kube-controller-manager.
@@ -252,14 +249,9 @@ impl Plan<'_> {
             &self.spec.apiserver.flags,
         );
         flags.insert("etcd-servers".into(), etcd_urls.collect::<Vec<_>>().join(","));
-        if self.spec.tracing.is_some() {
-            flags.insert("tracing-config-file".into(), text(self.tracing_config()));
-        }
-        flags.extend(
-            self.encryption_and_audit_flags(index)
-                .into_iter()
-                .map(|(name, path)| (name, text(path))),
-        );
+        // Each API server needs its own file, or they would overwrite each other's entries.
+        let audit_log = self.logs.join(format!("{}.log", numbered(apiserver::AUDIT, index)));
+        flags.extend(self.spec.features.flags(&apiserver::folder(self.dir), &audit_log));
         flags
     }
 

@@ -58,8 +58,8 @@ impl Local {
             // kine has no health endpoint, so check it through the API server.
             None => (Client::new(self.server(), &self.admin)?, "/readyz"),
             Some(Component::Etcd) => {
-                let url = self.etcd_urls.get(number).ok_or_else(none)?;
-                (Client::new(url, &self.etcd_client)?, "/health")
+                let url = self.etcd.urls().get(number).ok_or_else(none)?;
+                (self.etcd.client_of(url)?, "/health")
             }
         };
         wait_ready(&self.logs, &client, path, std::slice::from_ref(&child)).await?;

@@ -1,10 +1,10 @@
 //! The settings of a local control plane, and the validation of user-supplied flags.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use super::LabError;
+use crate::apiserver::{self, Features};
 use crate::assets::{Asset, Component};
 
 /// Flags without the leading dashes, and their values.
@@ -17,20 +17,11 @@ pub struct LocalSpec {
     /// Runs kine instead of etcd.
     pub kine: Option<KineSpec>,
     pub apiserver: ComponentSpec,
-    /// Limits the CPU cores of each API server.
-    pub apiserver_cpus: Option<u32>,
+    pub features: Features,
     /// The number of API servers in addition to the first.
     pub more_apiservers: u32,
     /// `None` runs no controller manager.
     pub controller_manager: Option<ComponentSpec>,
-    /// Traces all API server requests to this OTLP/gRPC endpoint, without TLS.
-    pub tracing: Option<SocketAddr>,
-    /// Enables encryption at rest for all resources.
-    pub encryption: bool,
-    /// Enables the audit log at this policy level, such as `Metadata`.
-    pub audit: Option<String>,
-    /// If set, also audits the responses to writes by service accounts outside this group.
-    pub audit_changes_except: Option<String>,
     /// The log folder. Defaults to `logs` in the lab's folder.
     pub logs: Option<PathBuf>,
 }
@@ -95,19 +86,15 @@ const RESERVED_FLAGS: [(Component, &[&str]); 3] = [
             "unsafe-no-fsync",
         ],
     ),
-    (Component::Apiserver, &["bind-address", "etcd-servers", "secure-port", "tracing-config-file"]),
+    (Component::Apiserver, &["bind-address", "etcd-servers", "secure-port"]),
     (Component::ControllerManager, &["bind-address", "kubeconfig", "secure-port"]),
 ];
-
-/// Also reserved, because they refer to files that kab generates.
-pub(super) const ENCRYPTION_AND_AUDIT_FLAGS: [&str; 3] =
-    ["encryption-provider-config", "audit-policy-file", "audit-log-path"];
 
 /// The number of ports that a control plane without replicas needs.
 pub(super) const PORTS: usize = 4;
 
 /// Returns the name of a replica: `etcd`, `etcd-1`, `etcd-2`.
-pub(super) fn numbered(name: &str, index: usize) -> String {
+pub(crate) fn numbered(name: &str, index: usize) -> String {
     if index == 0 { name.to_owned() } else { format!("{name}-{index}") }
 }
 
@@ -148,7 +135,7 @@ impl LocalSpec {
                 }
             };
             let own_flags: &[&str] =
-                if component == Component::Apiserver { &ENCRYPTION_AND_AUDIT_FLAGS } else { &[] };
+                if component == Component::Apiserver { &apiserver::FLAGS } else { &[] };
             let is_own = |flag: &str| own.contains(&flag) || own_flags.contains(&flag);
             let names_members =
                 |flag: &str| flag == "etcd-servers" && self.chosen_etcds().is_some();

@@ -23,7 +23,7 @@ async fn a_lab_works_and_leaves_nothing_when_it_is_stopped() {
     let api = Client::new(lab.server(), lab.admin()).unwrap();
     let namespaces: serde_json::Value = api.json("/api/v1/namespaces").await.unwrap();
     assert_eq!(namespaces["kind"], "NamespaceList");
-    let etcd = Client::new(lab.etcd_url(), lab.etcd_client()).unwrap();
+    let etcd = lab.etcd().client().unwrap();
     let (status, metrics) = etcd.get("/metrics").await.unwrap();
     assert!(status.is_success());
     let metrics = String::from_utf8_lossy(&metrics);
@@ -53,9 +53,9 @@ async fn etcd_and_apiserver_credentials_are_separate() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let lab = start(&LocalSpec::default(), dir.path(), &supervisor).await.unwrap();
     // Credentials from one CA must not work for servers of the other.
-    let stranger = Client::new(lab.etcd_url(), lab.admin()).unwrap();
+    let stranger = Client::new(lab.etcd().url(), lab.admin()).unwrap();
     assert!(stranger.get("/version").await.is_err());
-    assert!(Client::new(lab.server(), lab.etcd_client()).unwrap().get("/readyz").await.is_err());
+    assert!(lab.etcd().client_of(lab.server()).unwrap().get("/readyz").await.is_err());
 
     let footprint = Footprint::of(lab.pids().into_values());
     drop(lab);
@@ -67,19 +67,19 @@ async fn direct_etcd_writes_are_visible_and_never_overwrite() {
     let (dir, supervisor) = (tempfile::tempdir().unwrap(), Supervisor::new().unwrap());
     let lab = start(&LocalSpec::default(), dir.path(), &supervisor).await.unwrap();
     let key = |name: &str| format!("/registry/namespaces/{name}");
-    let default = lab.stored_value(&key("default")).await.unwrap().unwrap();
+    let default = lab.etcd().stored_value(&key("default")).await.unwrap().unwrap();
     // The new name has the same length, because protobuf strings are length-prefixed.
     let at = memchr::memmem::find(&default, b"default").unwrap();
     let copy = [&default[..at], b"another", &default[at + 7..]].concat();
     let entry = || [(key("another"), copy.clone())].into_iter();
-    lab.store_values(entry()).await.unwrap();
+    lab.etcd().store_values(entry()).await.unwrap();
     let api = Client::new(lab.server(), lab.admin()).unwrap();
     let found: serde_json::Value = api.json("/api/v1/namespaces/another").await.unwrap();
     assert_eq!(found["metadata"]["name"], "another");
 
-    let refused = lab.store_values(entry()).await.unwrap_err().to_string();
+    let refused = lab.etcd().store_values(entry()).await.unwrap_err().to_string();
     assert!(refused.contains("nothing was overwritten"), "{refused}");
-    assert_eq!(lab.stored_value(&key("nobody")).await.unwrap(), None);
+    assert_eq!(lab.etcd().stored_value(&key("nobody")).await.unwrap(), None);
     lab.stop().await;
 }
 
@@ -93,12 +93,12 @@ async fn restore_discards_writes_after_backup() {
     );
     lab.recover(&supervisor).await.unwrap();
     let entry = |key: &str| [(key.to_owned(), b"{}".to_vec())].into_iter();
-    lab.store_values(entry("/before")).await.unwrap();
+    lab.etcd().store_values(entry("/before")).await.unwrap();
     lab.back_up().await.unwrap();
-    lab.store_values(entry("/since")).await.unwrap();
+    lab.etcd().store_values(entry("/since")).await.unwrap();
     lab.restore(&supervisor, None).await.unwrap();
-    assert!(lab.stored_value("/before").await.unwrap().is_some());
-    assert_eq!(lab.stored_value("/since").await.unwrap(), None);
+    assert!(lab.etcd().stored_value("/before").await.unwrap().is_some());
+    assert_eq!(lab.etcd().stored_value("/since").await.unwrap(), None);
     lab.stop().await;
 }
 
@@ -131,7 +131,7 @@ async fn unknown_flag_fails_start_with_log_tail() {
 
 /// A part of the next test, which saves starting three more members.
 async fn leadership_returns_to_the_first_member(lab: &Local) {
-    let first = Client::new(lab.etcd_url(), lab.etcd_client()).unwrap();
+    let first = lab.etcd().client().unwrap();
     let call = async |path: &str, request: serde_json::Value| {
         let mut body = Vec::new();
         first.post(path, &request, TIMEOUT, |chunk| body.extend_from_slice(chunk)).await.unwrap();
@@ -144,12 +144,12 @@ async fn leadership_returns_to_the_first_member(lab: &Local) {
     let mut ids = members["members"].as_array().unwrap().iter().map(|member| &member["ID"]);
     let other = ids.find(|id| **id != own).unwrap();
 
-    lab.move_leader().await.unwrap();
+    lab.etcd().move_leader().await.unwrap();
     tokio::time::timeout(TIMEOUT, leads(&own)).await.unwrap();
-    lab.move_leader().await.expect("the first member may be the leader already");
+    lab.etcd().move_leader().await.expect("the first member may be the leader already");
     call("/v3/maintenance/transfer-leadership", serde_json::json!({ "targetID": other })).await;
     tokio::time::timeout(TIMEOUT, leads(other)).await.unwrap();
-    lab.move_leader().await.unwrap();
+    lab.etcd().move_leader().await.unwrap();
     tokio::time::timeout(TIMEOUT, leads(&own)).await.unwrap();
 }
 

@@ -15,6 +15,7 @@ mod junit;
 mod limits;
 mod markdown;
 mod outcomes;
+mod overview;
 mod readme;
 mod related;
 mod risk_group;
@@ -65,6 +66,9 @@ pub struct Matrix {
     pub costs: Option<CostModel>,
     #[serde(skip)]
     related: Vec<related::RelatedSuite>,
+    /// The link to the published results, if they are beside this suite.
+    #[serde(skip)]
+    published: Option<&'static str>,
     pub parts: Vec<Part>,
     /// What changed between versions of Kubernetes, if it tested several.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -116,7 +120,9 @@ impl Matrix {
     pub fn read(folder: &SuiteFolder, record: &SuiteRecord) -> Self {
         // An unreadable report shows in its own row, and must not fail the whole page.
         let runs = past::runs(folder, record).unwrap_or_default();
-        Self::of(record, |name| report(&folder.run(name)), &runs)
+        let published =
+            Some(overview::PUBLISHED_PAGE).filter(|page| folder.path().join(page).exists());
+        Self { published, ..Self::of(record, |name| report(&folder.run(name)), &runs) }
     }
 
     /// Builds the matrix. `report` looks up the report of a run by its name.
@@ -141,6 +147,7 @@ impl Matrix {
             needs: needs::evaluate(&runs.iter().filter(is_current).collect::<Vec<_>>()),
             costs: CostModel::fit(runs),
             related: Vec::new(),
+            published: None,
             suite: record.suite.clone(),
             summary: record.summary.clone(),
             began: record.began.wall.to_string(),

@@ -46,7 +46,13 @@ pub fn verdicts(page: &Page) -> String {
 
 /// Lists the problems that a suite found, the worst first, with the bugs of an operator.
 pub fn problems(matrix: &Matrix) -> String {
-    let mut lines = Vec::new();
+    let family = |(family, row): (&str, &matrix::Row)| {
+        coloured(row.status().0, &sanitize(&format!("{family}: {}.", row.overview_text()))) + "\n"
+    };
+    let mut lines: Vec<_> = matrix.overview().into_iter().map(family).collect();
+    if !lines.is_empty() {
+        return lines.concat();
+    }
     let has_problem = |row: &&matrix::Row| row.status().0.tone == Tone::Bad || !row.bugs.is_empty();
     for row in matrix.findings().into_iter().filter(has_problem) {
         let finding = sanitize(&format!("{}: {}", row.name, row.heading()));

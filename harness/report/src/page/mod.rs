@@ -57,6 +57,8 @@ pub struct Page {
     pub answer: (Prose, Tone),
     /// The chart of the headline number.
     pub headline_chart: Option<Figure>,
+    /// The latencies of the largest load, if the scenario tests no risk and has no other chart to lead with.
+    pub latency_chart: Option<Figure>,
     /// Sentences about the reliability of the finding.
     pub certainty: Vec<String>,
     /// Conditions that favour a system, or all of them over production.
@@ -162,11 +164,16 @@ impl Page {
             finding.iter_mut().for_each(Finding::omit_system);
         }
         let known_cases = evaluation.risk.iter().flat_map(|risk| &risk.evidence);
+        let headline_chart = finding.as_ref().and_then(headline_chart);
+        let needs_chart = headline_chart.is_none()
+            && record.scenario.risk.is_none()
+            && evaluation.thresholds.is_empty();
         Self {
+            latency_chart: needs_chart.then(|| load::largest_histogram(cells())).flatten(),
             scenario: record.scenario.name.clone(),
             question: record.scenario.question.clone(),
             answer: answer(evaluation, &claims),
-            headline_chart: finding.as_ref().and_then(headline_chart),
+            headline_chart,
             finding,
             certainty: evaluation.risk.as_ref().map(caveats::certainty).unwrap_or_default(),
             bias_warnings: caveats::durability_warnings(record)

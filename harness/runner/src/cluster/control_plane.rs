@@ -6,6 +6,7 @@
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
+use kab_lab::etcd::Etcd;
 use kab_lab::kind::{Kind, processes};
 use kab_lab::local::Local;
 
@@ -38,6 +39,24 @@ impl ControlPlane {
             Self::Local(local) => local.kubeconfig(),
             Self::Kind(kind) => kind.kubeconfig(),
             Self::ApiOnlyCluster(cluster) => &cluster.kubeconfig,
+        }
+    }
+
+    /// Returns direct access to etcd, if kab has it and etcd is the datastore.
+    pub fn etcd(&self) -> Option<&Etcd> {
+        match self {
+            Self::Local(local) => local.has_etcd().then(|| local.etcd()),
+            Self::Kind(kind) => kind.etcd(),
+            Self::ApiOnlyCluster(_) => None,
+        }
+    }
+
+    /// Returns the folder with the audit log, if there is one.
+    pub fn audit_logs(&self) -> Option<&Path> {
+        match self {
+            Self::Local(local) => local.audit_logs(),
+            Self::Kind(kind) => kind.audit_logs(),
+            Self::ApiOnlyCluster(_) => None,
         }
     }
 

@@ -18,7 +18,8 @@ use kab_backend::operator::LocalOperator;
 use kab_evidence::event::EventKind;
 use kab_evidence::process::kind_of;
 use kab_lab::container::{Action, ContainerError};
-use kab_lab::kind::Kind;
+use kab_lab::etcd::Etcd;
+use kab_lab::kind::{Kind, KindError};
 use kab_lab::local::Local;
 use kab_lab::process::{Deaths, ProcessId, Supervisor};
 use kab_lab::progress::Progress;
@@ -84,7 +85,15 @@ impl<'a> Cluster<'a> {
         self.plane.as_ref().map(ControlPlane::kubeconfig).ok_or(DeployError::NoApiserver)
     }
 
-    /// Returns the control plane of the provider `local`, the only one with direct access to etcd.
+    pub fn etcd(&self) -> Option<&Etcd> {
+        self.plane.as_ref()?.etcd()
+    }
+
+    pub fn audit_logs(&self) -> Option<&Path> {
+        self.plane.as_ref()?.audit_logs()
+    }
+
+    /// Returns the control plane of the provider `local`.
     pub fn local(&self) -> Option<&Local> {
         match &self.plane {
             Some(ControlPlane::Local(local)) => Some(local),
@@ -100,11 +109,12 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// Returns the address at which the API server reaches applications on this machine.
-    pub fn host(&self) -> IpAddr {
+    /// Returns the address at which the API server and pods reach this machine.
+    pub fn host(&self) -> Result<IpAddr, KindError> {
         match &self.plane {
-            Some(ControlPlane::ApiOnlyCluster(cluster)) => cluster.host,
-            _ => Ipv4Addr::LOCALHOST.into(),
+            Some(ControlPlane::ApiOnlyCluster(cluster)) => Ok(cluster.host),
+            Some(ControlPlane::Kind(kind)) => kind.host_address(),
+            _ => Ok(Ipv4Addr::LOCALHOST.into()),
         }
     }
 

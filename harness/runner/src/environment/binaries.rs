@@ -10,7 +10,7 @@ use kab_lab::assets::{
 };
 use kab_lab::progress::{Progress, run_blocking};
 use kab_lab::servers::Images;
-use kab_scenario::model::{Cluster, EtcdMinor, Maintenance, Minor, System, Verb};
+use kab_scenario::model::{Cluster, EtcdMinor, Maintenance, Minor, Step, System, Verb};
 use kab_scenario::plan::Cell;
 
 use crate::environment::images;
@@ -70,12 +70,26 @@ pub async fn find(
     }
 }
 
+/// Gets PostgreSQL and NATS if one of `cells` needs them as processes. Blocks the thread.
+pub fn get_servers(
+    cells: &[&Cell],
+    finder: &Finder,
+    progress: &dyn Progress,
+) -> Result<(), AssetError> {
+    let wanted = Wanted::by(cells, finder);
+    if wanted.servers {
+        wanted.find_servers(&ServerFinder::from_env()?, progress)?;
+    }
+    Ok(())
+}
+
 /// Which binaries some cells run.
 pub(super) struct Wanted {
     finder: Finder,
     control_planes: BTreeSet<Versions>,
     controller_manager: bool,
-    etcdutl: bool,
+    /// The control planes that need it, also those of kind.
+    etcdutl: BTreeSet<Versions>,
     kine: bool,
     /// PostgreSQL and NATS as processes.
     servers: bool,
@@ -93,14 +107,17 @@ impl Wanted {
             all().find(|cell| uses_servers(cell) && cell.spec.servers.run_in.is_processes());
         // Servers in containers cannot have separate disks.
         let disks = all().any(|cell| cell.spec.cluster.disk.is_some());
-        let mut steps = planes().flat_map(|cell| &cell.spec.steps);
+        let bumps = |cell: &&Cell| {
+            let is_it = |step: &Step| step.verb == Verb::Etcd(Maintenance::RestoreBumped);
+            cell.system.has_apiserver() && cell.spec.steps.iter().any(is_it)
+        };
         let mut finder = finder.clone();
         finder.features.extend(local().flat_map(features));
         Self {
             finder,
             control_planes: planes().map(|cell| Versions::of(&cell.spec.cluster)).collect(),
             controller_manager: all().any(|cell| cell.spec.cluster.controller_manager.is_some()),
-            etcdutl: steps.any(|step| step.verb == Verb::Etcd(Maintenance::RestoreBumped)),
+            etcdutl: all().filter(bumps).map(|cell| Versions::of(&cell.spec.cluster)).collect(),
             kine: planes().any(|cell| !cell.spec.cluster.datastore.is_etcd()),
             servers: servers.is_some(),
             fallback: servers.filter(|_| !disks).map(|cell| images(&cell.spec.servers)),
@@ -113,9 +130,10 @@ impl Wanted {
         for versions in &self.control_planes {
             let finder = versions.select(&self.finder);
             missing.extend(finder.missing(self.controller_manager));
-            if self.etcdutl {
-                missing.extend(GoProgram::etcdutl(&finder.etcd_version()).missing(others));
-            }
+        }
+        for versions in &self.etcdutl {
+            let version = versions.select(&self.finder).etcd_version();
+            missing.extend(GoProgram::etcdutl(&version).missing(others));
         }
         if self.kine {
             missing.extend(GoProgram::kine().missing(others));
@@ -132,11 +150,13 @@ impl Wanted {
         let (mut assets, mut etcdutl) = (Vec::new(), BTreeMap::new());
         for &versions in &self.control_planes {
             let found = versions.select(&self.finder).find(self.controller_manager, progress)?;
-            if self.etcdutl {
-                let tool = GoProgram::etcdutl(&found.etcd.version).find(&others, progress)?;
-                etcdutl.insert(versions, tool.program);
-            }
             assets.push((versions, found));
+        }
+        for &versions in &self.etcdutl {
+            let found = assets.iter().find(|(of, _)| *of == versions);
+            let version = found.map(|(_, found)| found.etcd.version.clone());
+            let version = version.unwrap_or_else(|| versions.select(&self.finder).etcd_version());
+            etcdutl.insert(versions, GoProgram::etcdutl(&version).find(&others, progress)?.program);
         }
         let servers = if self.servers { self.find_servers(&others, progress)? } else { None };
         let kine = self.kine.then(|| GoProgram::kine().find(&others, progress)).transpose()?;

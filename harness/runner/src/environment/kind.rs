@@ -10,6 +10,7 @@ use kab_backend::deploy::DeployError;
 use kab_cluster::client::connect;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::record::Conditions;
+use kab_lab::apiserver::Features;
 use kab_lab::assets::Release;
 use kab_lab::container::measurement_limits;
 use kab_lab::disk::Disk;
@@ -18,45 +19,68 @@ use kab_lab::kind::{Components, Kind, KindSpec, processes};
 use kab_lab::local::{Flags, host};
 use kab_lab::process::Supervisor;
 use kab_lab::state::LabDir;
-use kab_scenario::model::{Cluster, Etcd, KindConfig, Minor};
+use kab_scenario::model::{Cluster, Etcd, KindConfig, Minor, Verb};
+use kab_scenario::plan::Cell;
 use kab_scenario::unit::Bytes;
 use kube::Client;
 use kube::api::{Api, ListParams};
 use serde_json::Value;
 
 use crate::cluster::IMAGES;
-use crate::environment::CellContext;
+use crate::environment::{CellContext, features};
 use crate::error::CellError;
 
-/// Creates a cluster, or attaches to a kept one, and loads the running kab binary into its nodes as
-/// an image. Returns the cluster and its description for the run record.
+/// The name of the setting that says whether a cell's cluster was new.
+const CLUSTER_SETTING: &str = "kind cluster";
+
+/// Creates a cluster, or attaches to a kept or shared one, and loads the running kab binary into its
+/// nodes as an image. Returns the cluster and its description for the run record.
 pub async fn kind(
     cx: &CellContext<'_>,
-    cluster: &Cluster,
+    planned: &Cell,
     supervisor: &Supervisor,
     dir: &LabDir,
     folder: &CellFolder,
 ) -> Result<(Kind, Conditions), CellError> {
-    let progress = cx.progress;
+    let (progress, cluster) = (cx.progress, &planned.spec.cluster);
     let spec = spec(cluster, folder.spans_dir(), folder.logs_dir())?;
     let archive = dir.path().join("kab.tar");
     let packing = tokio::task::spawn_blocking({
         let (program, archive) = (cx.request.program.clone(), archive.clone());
         move || pack(&program, &IMAGES.map(str::to_owned), &archive)
     });
-    let kind = match &cx.request.lab {
-        Some(name) => {
-            let kind = Kind::attach(&cx.request.labs, name, dir.name())?;
-            let version = connect(kind.kubeconfig()).await?.apiserver_version().await;
-            let version = version.map_err(DeployError::api("reading the API server's version"))?;
-            check_fit(&kind, name, cluster, &spec.components, &version.git_version)?;
-            // Registers the cleanup, so that the next run finds the cluster empty.
+    let attach = |name: &str| Kind::attach(&cx.request.labs, name, dir.name());
+    let reused = match (&cx.request.lab, &cx.request.shared) {
+        (Some(name), _) => {
+            let kind = attach(name)?;
+            let lacks = lacks(&kind, planned, &spec).await?.join(", ");
+            if !lacks.is_empty() {
+                progress.notice(&format!(
+                    "test cluster {name:?} lacks {lacks}, so this cell gets a new one"
+                ));
+            }
+            lacks.is_empty().then_some((kind, false))
+        }
+        (None, Some(shared)) => {
+            if let Some(why) = planned.needs_new_cluster() {
+                progress.status(&format!("this cell needs a new cluster, because it {why}"));
+            }
+            match shared.provide(cx, planned, supervisor, folder.logs_dir()).await? {
+                Some((name, is_new)) => Some((attach(&name)?, is_new)),
+                None => None,
+            }
+        }
+        (None, None) => None,
+    };
+    let (kind, is_new) = match reused {
+        Some((kind, is_new)) => {
+            // Registers the cleanup, so that the next cell finds the cluster empty.
             dir.record_external_cluster(kind.kubeconfig())?;
-            kind
+            (kind, is_new)
         }
         None => {
             progress.status("creating a kind cluster; this takes about a minute");
-            Kind::create(&spec, dir, supervisor, progress).await?
+            (Kind::create(&spec, dir, supervisor, progress).await?, true)
         }
     };
     packing.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))?;
@@ -65,18 +89,23 @@ pub async fn kind(
     // Large, and not needed any more.
     let _ = std::fs::remove_file(&archive);
     let client = connect(kind.kubeconfig()).await?;
-    let conditions = conditions(&kind, cluster, &client, folder).await?;
+    let mut conditions = conditions(&kind, cluster, &client, folder).await?;
+    let age = if is_new { "new" } else { "reused after a clean-up" };
+    conditions.settings.insert(CLUSTER_SETTING.to_owned(), age.to_owned());
+    if !kind.is_attached() {
+        conditions.settings.extend(spec.features.settings());
+        conditions.fidelity.push_str(spec.features.fidelity());
+        conditions.apiserver_tracing = spec.features.tracing;
+    }
     Ok((kind, conditions))
 }
 
-/// Fails if a kept cluster lacks flags, nodes, the version or the disk that the scenario needs.
-fn check_fit(
-    kind: &Kind,
-    name: &str,
-    cluster: &Cluster,
-    wanted: &Components,
-    version: &str,
-) -> Result<(), CellError> {
+/// Returns what a kept cluster lacks for `planned`: flags, features, nodes, the version or the disk.
+async fn lacks(kind: &Kind, planned: &Cell, spec: &KindSpec) -> Result<Vec<String>, CellError> {
+    let (cluster, wanted) = (&planned.spec.cluster, &spec.components);
+    let version = connect(kind.kubeconfig()).await?.apiserver_version().await;
+    let version =
+        version.map_err(DeployError::api("reading the API server's version"))?.git_version;
     let lines = command_lines(kind);
     let components = [
         ("etcd", &wanted.etcd),
@@ -101,12 +130,21 @@ fn check_fit(
         lacks.push(format!("Kubernetes {minor} (it has {version})"));
     }
     if cluster.disk.is_some() {
-        lacks.push("a separate disk for etcd, which only new clusters can have".to_owned());
+        lacks.push("a separate disk for etcd".to_owned());
     }
-    match lacks.is_empty() {
-        true => Ok(()),
-        false => Err(CellError::Unfit { lab: name.to_owned(), lacks: lacks.join(", ") }),
+    // An operator has an audit log by default, which only the step `audit` reads.
+    let has = |is_it: fn(&Verb) -> bool| planned.spec.steps.iter().any(|step| is_it(&step.verb));
+    let mut needed = spec.features.clone();
+    if needed.audit_changes_except.is_some() && !has(|verb| matches!(verb, Verb::Audit(_))) {
+        (needed.audit, needed.audit_changes_except) = (None, None);
     }
+    if needed != Features::default() {
+        lacks.push("the features in `cluster.apiserver`".to_owned());
+    }
+    if has(|verb| matches!(verb, Verb::Etcd(_) | Verb::ScanFiles(_))) {
+        lacks.push("an etcd without earlier data".to_owned());
+    }
+    Ok(lacks)
 }
 
 /// Converts the scenario's `cluster` into settings for kind. The nodes mount the folder `shared`.
@@ -132,6 +170,7 @@ pub fn spec(cluster: &Cluster, shared: PathBuf, logs: PathBuf) -> Result<KindSpe
             controller_manager: manager
                 .map_or_else(Flags::new, |manager| with_default_controllers(manager.flags.clone())),
         },
+        features: features(&cluster.apiserver),
         disk: cluster.disk.map(Bytes::get),
         shared: std::path::absolute(&shared).map_err(ImageError::place(&shared))?,
         logs,

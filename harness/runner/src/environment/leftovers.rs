@@ -29,25 +29,36 @@ impl PendingCleanup {
         }
     }
 
+    /// Gives the objects up, because their cluster is being deleted.
+    pub(crate) fn cancel(&self) {
+        if let Some(dir) = locked(&self.0).take() {
+            dir.clear_external_cluster();
+        }
+    }
+
+    /// Leaves the objects to `kab clean`.
+    pub(crate) fn abandon(&self) {
+        locked(&self.0).take();
+    }
+
     pub fn is_pending(&self) -> bool {
         locked(&self.0).is_some()
     }
 
     /// Deletes the objects. A failure is only a warning, because the measurements remain valid: it
-    /// is printed, and returned for the record.
-    pub async fn run(&self, progress: &dyn Progress) -> Option<String> {
+    /// is returned, and the objects stay pending.
+    pub(crate) async fn run(&self, progress: &dyn Progress) -> Option<String> {
         let dir = locked(&self.0).take()?;
         let Err(error) = clean_up(&dir.external_cluster()?, progress).await else {
             dir.clear_external_cluster();
             return None;
         };
-        let text = format!(
+        *locked(&self.0) = Some(dir);
+        Some(format!(
             "kab could not remove all its objects from the cluster: {}\nRun `kab clean` when the \
              cause is removed.",
             with_causes(&error)
-        );
-        progress.notice(&format!("warning: {text}"));
-        Some(text)
+        ))
     }
 }
 

@@ -10,8 +10,8 @@ pub mod kind;
 pub mod leftovers;
 mod permissions;
 pub mod requirements;
+pub mod shared;
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use futures::FutureExt;
@@ -19,6 +19,7 @@ use kab_backend::conventional::POOL_SIZE;
 use kab_evidence::event::EventKind;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::record::Conditions;
+use kab_lab::apiserver::{self, Features};
 use kab_lab::container::{Starter, measurement_limits};
 use kab_lab::k3s;
 use kab_lab::kind::Kind;
@@ -86,11 +87,9 @@ pub async fn start<'a>(
     // With kind, the conventional system runs in pods too.
     if has_apiserver || spec.provider == Provider::Kind {
         if spec.apiserver.tracing {
-            receiver = Some(Receiver::start(&folder.spans_dir()).await?);
+            receiver = Some(Receiver::start(&apiserver::folder(dir.path()), &folder.spans_dir())?);
         }
-        let (tracing, servers) =
-            (receiver.as_ref().map(Receiver::address), cluster.servers.as_ref());
-        let plane = plane(args, tracing, servers);
+        let plane = plane(args, cluster.servers.as_ref());
         cluster.plane = Some(plane.boxed_local().await?);
     }
     if !has_apiserver {
@@ -102,23 +101,19 @@ pub async fn start<'a>(
 }
 
 /// Starts the control plane with the scenario's provider, and records its conditions.
-async fn plane(
-    args: StartArgs<'_>,
-    tracing: Option<SocketAddr>,
-    servers: Option<&Servers>,
-) -> Result<ControlPlane, CellError> {
+async fn plane(args: StartArgs<'_>, servers: Option<&Servers>) -> Result<ControlPlane, CellError> {
     let StartArgs { cx, planned, supervisor, dir, folder } = args;
     let cluster = &planned.spec.cluster;
     let (plane, conditions) = match cluster.provider {
         Provider::Local => {
             let kine = kine(cx, cluster.datastore, servers)?;
-            let local = local(args, tracing, kine).boxed_local().await?;
+            let local = local(args, kine).boxed_local().await?;
             let conditions = local.conditions().clone();
             (ControlPlane::Local(Box::new(local)), conditions)
         }
         Provider::Kind => {
             let (kind, conditions) =
-                kind::kind(cx, cluster, supervisor, dir, folder).boxed_local().await?;
+                kind::kind(cx, planned, supervisor, dir, folder).boxed_local().await?;
             (ControlPlane::Kind(Box::new(kind)), conditions)
         }
         Provider::K3s => {
@@ -180,18 +175,13 @@ fn kine(
 }
 
 /// Starts a control plane as child processes.
-async fn local(
-    args: StartArgs<'_>,
-    tracing: Option<SocketAddr>,
-    kine: Option<KineSpec>,
-) -> Result<Local, CellError> {
+async fn local(args: StartArgs<'_>, kine: Option<KineSpec>) -> Result<Local, CellError> {
     let StartArgs { cx, planned, supervisor, dir, folder } = args;
     let CellContext { binaries, progress, .. } = *cx;
     let versions = Versions::of(&planned.spec.cluster);
     let assets = binaries.assets.iter().find(|(of, _)| *of == versions);
     let (_, assets) = assets.ok_or(CellError::NoBinaries)?;
     let mut spec = local_spec(&planned.spec.cluster, Some(folder.logs_dir()));
-    spec.tracing = tracing;
     spec.kine = kine;
     let store = spec.kine.as_ref().map_or("etcd", |_| "kine");
     progress.status(&format!("starting {store} and kube-apiserver"));
@@ -265,17 +255,23 @@ fn local_spec(cluster: &model::Cluster, logs: Option<PathBuf>) -> LocalSpec {
         },
         kine: None,
         apiserver: ComponentSpec { flags: cluster.apiserver.flags.clone() },
-        apiserver_cpus: cluster.apiserver.cpus,
+        features: features(&cluster.apiserver),
         more_apiservers: cluster.apiserver.replicas.saturating_sub(1),
         controller_manager: cluster
             .controller_manager
             .as_ref()
             .map(|component| ComponentSpec { flags: component.flags.clone() }),
-        tracing: None,
-        encryption: cluster.apiserver.encryption,
-        audit: cluster.apiserver.audit.map(|audit| audit.level().to_owned()),
-        audit_changes_except: (cluster.apiserver.audit == Some(Audit::Changes))
-            .then(|| format!("system:serviceaccounts:{NAMESPACE}")),
         logs,
+    }
+}
+
+fn features(apiserver: &model::Apiserver) -> Features {
+    Features {
+        cpus: apiserver.cpus,
+        tracing: apiserver.tracing,
+        encryption: apiserver.encryption,
+        audit: apiserver.audit.map(|audit| audit.level().to_owned()),
+        audit_changes_except: (apiserver.audit == Some(Audit::Changes))
+            .then(|| format!("system:serviceaccounts:{NAMESPACE}")),
     }
 }

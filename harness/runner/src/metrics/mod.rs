@@ -92,23 +92,17 @@ impl Metrics {
     }
 }
 
-/// Returns the metrics endpoints of a control plane. In kind, the API server proxies that of etcd.
+/// Returns the metrics endpoints of a control plane.
 fn endpoints(plane: &ControlPlane) -> Result<Vec<Server>, ScrapeError> {
-    if let ControlPlane::Local(local) = plane {
-        let apiserver = Client::new(local.server(), local.admin())?;
-        let mut servers = vec![Server::apiserver(Source::Direct(Box::new(apiserver)))];
-        if local.has_etcd() {
-            let etcd = Client::new(local.etcd_url(), local.etcd_client())?;
-            servers.push(Server::etcd(Source::Direct(Box::new(etcd)), "/metrics"));
+    let apiserver = match plane {
+        ControlPlane::Local(local) => {
+            Source::Direct(Box::new(Client::new(local.server(), local.admin())?))
         }
-        return Ok(servers);
-    }
-    let apiserver = || Source::Kubeconfig(plane.kubeconfig().to_owned(), None);
-    let mut servers = vec![Server::apiserver(apiserver())];
-    if let ControlPlane::Kind(kind) = plane {
-        let pod = format!("etcd-{}", kind.nodes()[0].name);
-        let path = format!("/api/v1/namespaces/kube-system/pods/{pod}:2381/proxy/metrics");
-        servers.push(Server::etcd(apiserver(), &path));
+        _ => Source::Kubeconfig(plane.kubeconfig().to_owned(), None),
+    };
+    let mut servers = vec![Server::apiserver(apiserver)];
+    if let Some(etcd) = plane.etcd() {
+        servers.push(Server::etcd(Source::Direct(Box::new(etcd.client()?)), "/metrics"));
     }
     Ok(servers)
 }

@@ -10,7 +10,6 @@ mod deployment;
 mod manifests;
 mod webhooks;
 
-use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -128,7 +127,7 @@ pub async fn start(
     let roles = roles.into_iter().map(|(_, role)| role.clone()).collect();
     objects.extend(namespaced_access(&objects, &account, &plural, &default_namespace));
     certify(&mounts, &webhooks, &mut objects)?;
-    webhooks.redirect(&mut objects, host(cluster)?);
+    webhooks.redirect(&mut objects, cluster.host().map_err(StepError::from)?);
     apply(with_namespaces(objects, &account, &default_namespace), cluster, system, recorder)
         .await?;
 
@@ -171,14 +170,6 @@ fn crd_with_conversion(entity: Option<&Entity>, manifests: &[Value]) -> Option<V
     let strategy = definition.pointer("/spec/conversion/strategy")?;
     let is_it = |object: &Value| object["metadata"]["name"] == definition["metadata"]["name"];
     (strategy == "Webhook" && !manifests.iter().any(is_it)).then(|| definition.clone())
-}
-
-/// Returns the address at which the API server reaches this machine.
-fn host(cluster: &Cluster<'_>) -> Result<IpAddr, StepError> {
-    match cluster.kind() {
-        Some(kind) => Ok(kind.host_address()?),
-        None => Ok(cluster.host()),
-    }
 }
 
 /// Says how the process differs from the Deployment's container.

@@ -40,8 +40,9 @@ use crate::workload::Workload;
 /// outlives the run are left to [`crate::Request::cleanup`].
 pub async fn run(cx: &CellContext<'_>, planned: &plan::Cell) -> Result<RunState, CellError> {
     let CellContext { recorder, progress, .. } = *cx;
+    environment::shared::release_unless_fit(cx, planned);
     // The cell before this one may have used the same cluster.
-    if let Some(text) = cx.request.cleanup.run(progress).await {
+    if let Some(text) = cx.request.clean_up(progress).await {
         recorder.event(EventKind::Warning { text });
     }
     let variant = planned.system;
@@ -99,6 +100,9 @@ async fn lifecycle(
     let (mut cluster, receiver) = started?;
 
     // 2. Deploy the system, and start measuring.
+    if cluster.kind().is_some() {
+        progress.status("checking the cluster's network, and starting the system's pods");
+    }
     let deploy = System::deploy(planned, &mut cluster, &folder, &work_dir).boxed_local();
     let Some(system) = stop.interrupt(deploy).await.transpose()? else {
         return Ok(RunState::Interrupted);
@@ -185,10 +189,12 @@ async fn collect_spans(
 ) -> Option<TracingRecord> {
     if let Some(kind) = cluster.kind() {
         lost.extend(
-            kind.collect(&recorder.folder.spans_dir()).err().map(|error| with_causes(&error)),
+            kind.collect(&recorder.folder.spans_dir(), &recorder.folder.watch_dir())
+                .err()
+                .map(|error| with_causes(&error)),
         );
     }
-    let (record, written) = receiver?.finish(cluster.local()?, nonce).await;
+    let (record, written) = receiver?.finish(cluster.admin().ok()?, nonce).await;
     lost.extend(written.err().map(|error| with_causes(&error)));
     if !record.complete {
         let text = "the API server's last spans did not arrive, so the trace coverage is too low";

@@ -1,6 +1,7 @@
 //! Runs a plan, one `cell` after the other.
 //!
-//! Each cell has its own control plane, so that none inherits a full or compacted etcd.
+//! Each cell has its own control plane, so that none inherits a full or compacted etcd. Only a
+//! suite on kind shares one, between the cells to which that does not matter.
 
 mod cell;
 mod preflight;

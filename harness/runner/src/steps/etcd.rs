@@ -1,15 +1,19 @@
 //! `etcd`: runs a maintenance task, such as compaction or a restore, and measures its duration and
 //! its effect on the database size.
 
+use std::path::Path;
+
 use kab_backend::deploy::DeployError;
 use kab_evidence::clock::Mono;
 use kab_evidence::results::{DatabaseSize, EtcdResults};
-use kab_lab::local::{EtcdStatus, LabError};
+use kab_lab::etcd::EtcdStatus;
+use kab_lab::local::LabError;
 use kab_scenario::model::Maintenance;
 
 use super::{StepError, nanoseconds};
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, ControlPlane};
 use crate::recorder::CellRecorder;
+use crate::sync::locked;
 
 pub async fn run(
     name: &str,
@@ -17,32 +21,32 @@ pub async fn run(
     cluster: &Cluster<'_>,
     recorder: &CellRecorder<'_>,
 ) -> Result<EtcdResults, StepError> {
-    let local = cluster.local().ok_or(DeployError::NoApiserver)?;
-    let before = local.etcd_status().await.map_err(LabError::from)?;
+    let etcd = cluster.etcd().ok_or(DeployError::NoApiserver)?;
+    let before = etcd.status().await.map_err(LabError::from)?;
     let began = Mono::now();
     match task {
-        Maintenance::Compact => local.compact().await.map_err(LabError::from)?,
-        Maintenance::Defragment => local.defragment().await.map_err(LabError::from)?,
-        Maintenance::Disarm => local.disarm().await.map_err(LabError::from)?,
+        Maintenance::Compact => etcd.compact().await.map_err(LabError::from)?,
+        Maintenance::Defragment => etcd.defragment().await.map_err(LabError::from)?,
+        Maintenance::Disarm => etcd.disarm().await.map_err(LabError::from)?,
         Maintenance::Snapshot => {
-            local.snapshot(&recorder.folder.snapshot_path(name)).await?;
+            etcd.snapshot(&recorder.folder.snapshot_path(name)).await?;
         }
-        Maintenance::Backup => local.back_up().await?,
-        Maintenance::Restore => {
-            local.restore(cluster.supervisor, None).await?;
-            cluster.track_processes();
-        }
+        Maintenance::Backup => match &cluster.plane {
+            Some(ControlPlane::Local(local)) => local.back_up().await?,
+            Some(ControlPlane::Kind(kind)) => kind.back_up().await?,
+            _ => return Err(DeployError::NoApiserver.into()),
+        },
+        Maintenance::Restore => restore(cluster, None, recorder).await?,
         Maintenance::RestoreBumped => {
             let missing = "internal error: etcdutl was not resolved; please report it";
             let etcdutl = cluster.etcdutl.ok_or_else(|| StepError::Condition(missing.into()))?;
-            local.restore(cluster.supervisor, Some(etcdutl)).await?;
-            cluster.track_processes();
+            restore(cluster, Some(etcdutl), recorder).await?;
         }
-        Maintenance::MoveLeader => local.move_leader().await.map_err(LabError::from)?,
+        Maintenance::MoveLeader => etcd.move_leader().await.map_err(LabError::from)?,
         Maintenance::Status => {}
     }
     let took = Mono::now().since(began);
-    let after = local.etcd_status().await.map_err(LabError::from)?;
+    let after = etcd.status().await.map_err(LabError::from)?;
     recorder.notice(&format!(
         "etcd: {} took {:.3} s; {} kB, {} kB in use",
         task.name(),
@@ -57,6 +61,24 @@ pub async fn run(
         revision: after.revision,
         alarms: after.alarms,
     })
+}
+
+async fn restore(
+    cluster: &Cluster<'_>,
+    etcdutl: Option<&Path>,
+    recorder: &CellRecorder<'_>,
+) -> Result<(), StepError> {
+    match &cluster.plane {
+        Some(ControlPlane::Local(local)) => local.restore(cluster.supervisor, etcdutl).await?,
+        Some(ControlPlane::Kind(kind)) => {
+            let pid = locked(&cluster.node_processes).get("etcd");
+            pid.into_iter().for_each(|pid| locked(&cluster.node_processes).expect_exit(pid));
+            kind.restore(cluster.supervisor, etcdutl, &recorder.folder.logs_dir()).await?;
+        }
+        _ => return Err(DeployError::NoApiserver.into()),
+    }
+    cluster.track_processes();
+    Ok(())
 }
 
 fn database(status: &EtcdStatus) -> DatabaseSize {

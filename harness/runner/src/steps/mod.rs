@@ -199,7 +199,12 @@ impl<'a> Steps<'a> {
             }
             Verb::Webhook(spec) => self.abortable(webhook::run(name, spec, cluster, recorder)),
             Verb::Fault(spec) => {
-                self.abortable(fault::run(spec, &self.injector, &workload.subscriptions))
+                let all = &self.planned.spec.steps;
+                let later = all
+                    .iter()
+                    .position(|step| step.name == *name)
+                    .map_or(&[][..], |own| &all[own + 1..]);
+                self.abortable(fault::run(spec, later, &self.injector, &workload.subscriptions))
             }
         }
     }

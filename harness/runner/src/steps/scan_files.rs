@@ -9,11 +9,12 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::{Location, ScanCounts, ScanFilesResults};
-use kab_lab::local::is_audit_log;
+use kab_lab::apiserver::is_audit_log;
 use kab_lab::servers::ContainerServer;
 use kab_scenario::model::ScanFiles;
 use memchr::memmem;
 use serde::Serialize;
+use tokio::task::block_in_place;
 
 use super::StepError;
 use crate::cluster::Cluster;
@@ -52,13 +53,27 @@ pub async fn run(
 ) -> Result<ScanFilesResults, StepError> {
     let mut places = Places::new();
     let backup = recorder.folder.snapshot_path(name);
-    if let Some(local) = cluster.local() {
+    let copies = tempfile::tempdir();
+    let copies =
+        copies.map_err(|source| StepError::Config { path: std::env::temp_dir(), source })?;
+    // On kind, the conventional system has an etcd beside it, but stores nothing there.
+    if let Some(etcd) = cluster.etcd().filter(|_| cluster.servers.is_none()) {
         // First, because a snapshot makes etcd write its pending data to disk.
-        local.snapshot(&backup).await?;
+        etcd.snapshot(&backup).await?;
         places.push((Location::Backup, backup.clone()));
-        let member = local.etcd_data().join("member");
-        places.extend([(Location::Data, member.join("snap")), (Location::Wal, member.join("wal"))]);
-        places.extend(local.audit_logs().map(|folder| (Location::Audit, folder.to_owned())));
+        let mut member = cluster.local().map(|local| local.etcd_data().join("member"));
+        if let Some(kind) = cluster.kind() {
+            let [data, logs] = block_in_place(|| kind.fetch_files(copies.path()))?;
+            member = Some(data);
+            places.push((Location::Logs, logs));
+        }
+        let folders = [(Location::Data, "snap"), (Location::Wal, "wal")];
+        places.extend(
+            member
+                .iter()
+                .flat_map(|member| folders.map(|(place, name)| (place, member.join(name)))),
+        );
+        places.extend(cluster.audit_logs().map(|folder| (Location::Audit, folder.to_owned())));
     }
     if let Some(servers) = &cluster.servers {
         if let Some(data) = servers.data("postgres") {
@@ -123,7 +138,9 @@ fn scan(
             })
             .map_err(failed)?;
         }
-        results.0.insert(*place, ScanCounts { found, searched });
+        let counts = results.0.entry(*place).or_insert(ScanCounts { found: 0, searched: 0 });
+        counts.found += found;
+        counts.searched += searched;
     }
     Ok((all, results))
 }

@@ -63,8 +63,13 @@ pub async fn run(
             "namespaceSelector": { "matchExpressions": [
                 { "key": "kubernetes.io/metadata.name", "operator": "In", "values": namespaces },
             ] },
+            // The selector alone would not spare nodes and other cluster-scoped objects.
             "rules": [{
                 "apiGroups": ["*"], "apiVersions": ["*"], "operations": ["*"], "resources": ["*/*"],
+                "scope": "Namespaced",
+            }, {
+                "apiGroups": [""], "apiVersions": ["*"], "operations": ["*"],
+                "resources": ["namespaces", "namespaces/*"],
             }],
         })
     });
@@ -101,9 +106,10 @@ async fn start(
     cluster: &Cluster<'_>,
     recorder: &CellRecorder<'_>,
 ) -> Result<(String, String), StepError> {
+    let host = cluster.host()?;
     let made = |expired: bool| {
         let last_day = expired.then(|| jiff::civil::date(2020, 1, 1));
-        let made = for_hosts(name, vec!["127.0.0.1".to_owned()], last_day);
+        let made = for_hosts(name, vec![host.to_string()], last_day);
         made.map_err(|error| StepError::System(DeployError::from(error)))
     };
     let responds = match behaves {
@@ -120,7 +126,7 @@ async fn start(
         WebhookBehaviour::Untrusted => made(false)?.authority,
         _ => own.authority,
     };
-    let config = HookConfig { responds, certificate: own.certificate, key: own.key };
+    let config = HookConfig { responds, host, certificate: own.certificate, key: own.key };
     let file = tempfile::NamedTempFile::new().and_then(|file| {
         serde_json::to_writer(&file, &config)?;
         Ok(file)

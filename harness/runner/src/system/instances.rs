@@ -35,13 +35,29 @@ pub async fn by_operator(
     }
     let gateway = operator.gateway_address();
     let gateway = gateway.ok_or_else(|| DeployError::NoAddress { name: "gateway".to_owned() })?;
-    let account = format!("{}-app", operator::FIRST);
-    let system = kubernetes::KubernetesSystem::attach(first, gateway, &account).await?;
+    let system = kubernetes::KubernetesSystem::attach(first, gateway).await?;
     Ok((operator, Deployed::Kubernetes(Box::new(system))))
 }
 
 /// The image of the running kab binary, which is loaded into every node.
 const IMAGE: &str = IMAGES[0];
+
+fn pods_spec(spec: &DeploySpec, kind: &Kind) -> PodsSpec {
+    PodsSpec {
+        deploy: DeploySpec { spans_dir: kind.evidence(), ..spec.clone() },
+        image: IMAGE.to_owned(),
+        spans: kind.evidence_on_nodes(),
+        node: kind.nodes()[0].address,
+    }
+}
+
+/// How long the network may take to work. In a new cluster, CoreDNS is still starting.
+const NETWORK_TIMEOUT: Duration = Duration::from_secs(45);
+
+/// Fails if pods and this machine cannot reach each other, or if pods have no DNS.
+pub async fn check_network(spec: &DeploySpec, kind: &Kind) -> Result<(), DeployError> {
+    pods::check_network(&pods_spec(spec, kind), spec.host, NETWORK_TIMEOUT).await
+}
 
 /// Deploys `count` instances as pods through kab's operator, and returns the first. With `backing`
 /// servers, deploys the conventional system instead, without an operator.
@@ -51,12 +67,7 @@ pub async fn in_pods(
     kind: &Kind,
     backing: Option<&Endpoints>,
 ) -> Result<Deployed, DeployError> {
-    let spec = PodsSpec {
-        deploy: DeploySpec { spans_dir: kind.evidence(), ..spec.clone() },
-        image: IMAGE.to_owned(),
-        spans: kind.evidence_on_nodes(),
-        node: kind.nodes()[0].address,
-    };
+    let spec = pods_spec(spec, kind);
     if let Some(backing) = backing {
         let system = pods::ConventionalPods::deploy(&spec, backing).await?;
         return Ok(Deployed::ConventionalPods(Box::new(system)));

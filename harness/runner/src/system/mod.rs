@@ -8,17 +8,21 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use futures::FutureExt;
+use kab_backend::controller;
 use kab_backend::conventional::Endpoints;
 use kab_backend::defect::Defects;
-use kab_backend::deploy::{DeployError, DeploySpec, Limits};
+use kab_backend::deploy::{DeploySpec, Limits};
 use kab_backend::system::Deployed;
 use kab_evidence::folder::CellFolder;
-use kab_scenario::model::{self, DeployedBy, Entity, Outline, ProcessKind};
+use kab_scenario::model::{
+    self, DeployedBy, Entity, Identity, Method, Outline, ProcessKind, Spec, Step, Verb,
+};
 use kab_scenario::plan;
 use tokio::sync::{RwLock, RwLockReadGuard};
 
 use self::operator_process::OperatorProcess;
 use crate::cluster::Cluster;
+use crate::error::CellError;
 use crate::sync::into_inner;
 
 /// The namespace of the first instance.
@@ -45,7 +49,7 @@ impl System {
         cluster: &mut Cluster<'_>,
         folder: &CellFolder,
         work_dir: &Path,
-    ) -> Result<Self, DeployError> {
+    ) -> Result<Self, CellError> {
         let (variant, supervisor) = (planned.system, cluster.supervisor);
         let spec = DeploySpec {
             variant,
@@ -53,7 +57,7 @@ impl System {
             limits: Limits { unique_messages: planned.spec.unique_messages, ..Limits::default() },
             // Unused by a system without an API server.
             kubeconfig: cluster.admin().map(Path::to_owned).unwrap_or_default(),
-            host: cluster.host(),
+            host: cluster.host()?,
             namespace: NAMESPACE.to_owned(),
             prefix: String::new(),
             program: cluster.program.to_owned(),
@@ -65,6 +69,9 @@ impl System {
         let (count, entity) = (planned.spec.instances, planned.spec.entity.as_ref());
         let backing =
             cluster.servers.as_ref().filter(|_| !variant.has_apiserver()).map(Endpoints::from);
+        if let Some(kind) = cluster.kind() {
+            instances::check_network(&spec, kind).boxed_local().await?;
+        }
         let mut others = Vec::new();
         let first = match (cluster.kind(), planned.spec.deployed_by) {
             _ if variant == model::System::Bare => {
@@ -72,7 +79,14 @@ impl System {
                 instances::bare(&spec, entity, is_installed).boxed_local().await?
             }
             (Some(kind), _) => {
-                instances::in_pods(&spec, count, kind, backing.as_ref()).boxed_local().await?
+                let first = instances::in_pods(&spec, count, kind, backing.as_ref());
+                let first = first.boxed_local().await?;
+                if let Deployed::Pods(pods) = &first
+                    && must_stop_operator(&planned.spec)
+                {
+                    pods.stop_operator().await?;
+                }
+                first
             }
             (None, DeployedBy::Operator) if variant.on_kubernetes() => {
                 let (operator, first) =
@@ -121,5 +135,37 @@ impl System {
             .filter(|(_, exit)| exit.status.is_some_and(|status| status != 0))
             .map(|(name, exit)| format!("{name} did not shut down cleanly ({exit}); see its log"))
             .collect()
+    }
+}
+
+/// Returns true if a step writes as an administrator, and the scenario does not involve the operator,
+/// which would undo changes to its CRD, quota, roles and webhook.
+fn must_stop_operator(spec: &Spec) -> bool {
+    let writes = |step: &Step| match &step.verb {
+        Verb::Request(request) => {
+            request.method != Method::Get && request.effective_identity() == Identity::Admin
+        }
+        verb => matches!(verb, Verb::Apply(_)),
+    };
+    let involves = |step: &Step| match &step.verb {
+        Verb::Fault(fault) => fault.process() == Some(ProcessKind::Operator.name()),
+        _ => serde_json::json!(step).to_string().contains(controller::GROUP),
+    };
+    let is_wanted = spec.deployed_by == DeployedBy::Operator || spec.steps.iter().any(involves);
+    !is_wanted && spec.steps.iter().any(writes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_operator_stops_only_for_a_step_that_it_would_undo() {
+        let stops = |scenario, sets: &[String]| {
+            must_stop_operator(&kab_scenario::load(scenario, sets).unwrap().scenario.spec)
+        };
+        assert!(stops("etcd-quota-brownout", &[]) && stops("cluster-admin-operator", &[]));
+        assert!(!stops("rolling-upgrade", &[]) && !stops("quickstart", &[]));
+        assert!(!stops("etcd-quota-brownout", &["deployedBy=operator".to_owned()]));
     }
 }

@@ -3,66 +3,14 @@
 
 use crate::check::disruption::{disruption, rate, too_fast};
 use crate::diagnostic::problem::Problem;
-use crate::model::provider::is_control_plane_process;
+use crate::model::cluster::SETTINGS;
+use crate::model::provider::{Support, is_control_plane_process};
 use crate::model::step_view::StepView;
 use crate::model::steps::fault::STORE;
+use crate::model::steps::verb_info;
 use crate::model::unit::Bytes;
 use crate::model::{Etcd, Provider};
 use crate::parse::tree::{Data, Node};
-
-/// Provider-specific settings: the pointer below `cluster`, the providers that support it, and the
-/// help text.
-const SETTINGS: [(&str, &[Provider], &str); 20] = [
-    (
-        "/kubernetes",
-        &[Provider::Local, Provider::Kind],
-        "k3s and existing clusters have their own version; for k3s, select it with `--node-image`",
-    ),
-    ("/datastore", &[Provider::Local], HELP_LOCAL_ONLY),
-    ("/etcd/version", &[Provider::Local], HELP_LOCAL_ONLY),
-    ("/workers", &[Provider::Kind], "a cluster with several nodes needs `provider: kind`"),
-    ("/kind", &[Provider::Kind], "this field needs `provider: kind`"),
-    ("/image", &[Provider::Kind, Provider::K3s], "other providers do not use an image"),
-    (
-        "/context",
-        &[Provider::Existing],
-        "`context` selects an existing cluster: add `--provider existing`",
-    ),
-    ("/allowDisruptive", &[Provider::Existing], "only `provider: existing` needs a confirmation"),
-    (
-        "/useInstalledCrd",
-        &[Provider::Existing],
-        "add `--provider existing`: kab installs the CRD in its own clusters",
-    ),
-    ("/etcd/members", &[Provider::Local], HELP_LOCAL_ONLY),
-    ("/apiserver/replicas", &[Provider::Local], HELP_LOCAL_ONLY),
-    ("/apiserver/cpus", &[Provider::Local], HELP_LOCAL_ONLY),
-    ("/apiserver/tracing", &[Provider::Local], HELP_LOCAL_ONLY),
-    ("/apiserver/encryption", &[Provider::Local], HELP_LOCAL_ONLY),
-    ("/apiserver/audit", &[Provider::Local], HELP_LOCAL_ONLY),
-    ("/disk", MANAGED, HELP_UNMANAGED),
-    ("/apiserver/flags", MANAGED, HELP_UNMANAGED),
-    ("/controllerManager/flags", MANAGED, HELP_UNMANAGED),
-    ("/etcd/flags", MANAGED, HELP_UNMANAGED),
-    ("/etcd/quota", MANAGED, HELP_UNMANAGED),
-];
-
-/// Providers whose control plane kab configures. Others may ignore `etcd.fsync: false`, which only
-/// saves time.
-const MANAGED: &[Provider] = &[Provider::Local, Provider::Kind];
-
-const HELP_UNMANAGED: &str =
-    "kab does not manage its control plane; use `--provider local` or `kind`";
-
-const HELP_LOCAL_ONLY: &str =
-    "only the provider `local` supports this; remove `--provider`, or this field";
-
-/// Verbs that need a local control plane, with the reason.
-const LOCAL_ONLY_VERBS: [(&str, &str); 3] = [
-    ("etcd", "it connects to etcd directly"),
-    ("scanFiles", "it reads the servers' own files"),
-    ("webhook", "the API server must reach it at 127.0.0.1"),
-];
 
 /// Reports the settings and steps that the provider does not support, or that need
 /// `--allow-disruptive`.
@@ -75,7 +23,7 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
     };
     let name = provider.name();
     let mut problems = Vec::new();
-    for (path, known, help) in SETTINGS {
+    for &(path, support) in SETTINGS {
         let Some(found) = cluster.and_then(|cluster| cluster.node.at(path)) else { continue };
         // Every provider supports the defaults, such as one member and no tracing.
         let default = match &found.node.data {
@@ -89,9 +37,12 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
             }
             _ => false,
         };
-        if !default && !known.contains(&provider) {
-            let message = format!("the provider `{name}` does not support this setting");
-            problems.push(mark_unsupported(provider, found.problem(message).help(help)));
+        if !default && !support.includes(provider) {
+            let message = format!(
+                "the provider `{name}` does not support `cluster{}`",
+                path.replace('/', ".")
+            );
+            problems.push(mark_unsupported(provider, found.problem(message).help(support.help)));
         }
     }
     // Requests per second of the steps that run at the same time.
@@ -99,14 +50,11 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
     for step in steps {
         let Some((verb, node)) = step.verb else { continue };
         total_rate = rate(verb, node) + if step.parallel { total_rate } else { 0.0 };
-        let local_only = LOCAL_ONLY_VERBS.iter().find(|(local_only, _)| *local_only == verb);
         let place = || node.head();
-        if let (Some((_, why)), false) = (local_only, provider.is_local()) {
-            let message = format!("the provider `{name}` does not support `{verb}`: {why}");
-            problems.push(mark_unsupported(
-                provider,
-                Problem::new(place(), message).help(HELP_LOCAL_ONLY),
-            ));
+        let support = verb_info(verb).map_or(Support::EVERYWHERE, |info| (info.support)(node));
+        if !support.includes(provider) {
+            let message = format!("the provider `{name}` does not support this `{verb}` step");
+            problems.push(Problem::new(place(), message).help(support.help).unsupported());
         }
         let text = |key: &str| cluster.and_then(|cluster| cluster.node.text_at(key));
         if provider == Provider::Existing
@@ -118,17 +66,6 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
             let message = format!("`{verb}` can disrupt your existing cluster: {why}");
             let help = format!("to allow it, add `--allow-disruptive {context}`");
             problems.push(Problem::new(place(), message).help(help));
-        }
-        if verb == "history" && !provider.is_local() && !node.items_of("faults").is_empty() {
-            let message = format!("the provider `{name}` does not support random faults");
-            let help = "use `--provider local`, or remove `faults`";
-            problems.push(Problem::new(place(), message).help(help).unsupported());
-        }
-        if verb == "disturb" && provider == Provider::Existing {
-            let message = "the provider `existing` does not support `disturb`: it deletes all \
-                           objects that the operator creates";
-            let help = "use `--provider local` or `kind`";
-            problems.push(Problem::new(place(), message).help(help).unsupported());
         }
         if verb == "fault" {
             problems.extend(unmanaged_process(node, provider));
@@ -159,10 +96,12 @@ fn mark_unsupported(provider: Provider, problem: Problem) -> Problem {
 /// Reports a fault on a control plane process that kab does not manage.
 fn unmanaged_process(fault: &Node, provider: Provider) -> Option<Problem> {
     let (_, process) = fault.entries().first()?;
-    process.text().filter(|name| is_control_plane_process(name) && !MANAGED.contains(&provider))?;
+    process
+        .text()
+        .filter(|name| is_control_plane_process(name) && !Support::MANAGED.includes(provider))?;
     let message = format!("with the provider `{}`, kab cannot stop this process", provider.name());
     let place = process.head();
-    Some(Problem::new(place, message).help(HELP_UNMANAGED).unsupported())
+    Some(Problem::new(place, message).help(Support::MANAGED.help).unsupported())
 }
 
 /// Reports a node fault that the provider cannot inject. With `local`, each control plane process
@@ -209,9 +148,9 @@ mod tests {
         assert_eq!(errors("{ provider: kind, workers: 2 }", load), "");
         assert_eq!(errors("{ provider: kind, apiserver: { tracing: false } }", load), "");
         assert!(errors("{ workers: 2 }", load).contains("`provider: kind`"));
-        assert!(
-            errors("{ provider: kind, apiserver: { tracing: true } }", load).contains("`local`")
-        );
+        assert_eq!(errors("{ provider: kind, apiserver: { tracing: true } }", load), "");
+        assert!(errors("{ provider: k3s, apiserver: { tracing: true } }", load).contains("local`"));
+        assert!(errors("{ provider: kind, etcd: { members: 3 } }", load).contains("`local`"));
         assert!(errors("{ provider: existing }", load).contains("--context"));
         let search = "search: { rate: { from: 1/s, upTo: 2/s }, hold: ops.failed == 0 }";
         assert!(
@@ -221,7 +160,7 @@ mod tests {
         let deletes = |cluster| {
             let steps = "systems: [bare], operator: {}, steps: [{ name: s, disturb: {} }]";
             load_errors(scenario(&format!("{steps}, cluster: {cluster}")))
-                .contains("support `disturb`")
+                .contains("support this `disturb` step")
         };
         assert!(
             deletes("{ provider: existing, context: a, consent: a }")
@@ -234,12 +173,13 @@ mod tests {
         let quota =
             |size: &str| errors(&format!("{{ provider: k3s, etcd: {{ quota: {size} }} }}"), load);
         assert_eq!(quota("8GiB"), "");
-        assert!(quota("64MiB").contains("does not support this setting"));
+        assert!(quota("64MiB").contains("does not support `cluster.etcd.quota`"));
         let restart = "fault: { restart: kube-apiserver }";
         assert!(errors("{ provider: k3s }", restart).contains("kab cannot stop this process"));
         assert_eq!(errors("{}", restart), "");
-        let compact = "etcd: { compact: {} }";
-        assert!(errors("{ provider: k3s }", compact).contains("etcd directly"));
+        let compact = "etcd: compact";
+        assert!(errors("{ provider: k3s }", compact).contains("support this `etcd` step"));
+        assert_eq!(errors("{ provider: kind }", compact), "");
         let freeze = "fault: { node: { name: worker, becomes: frozen } }";
         assert_eq!(errors("{ provider: kind, workers: 1 }", freeze), "");
         assert!(errors("{}", freeze).contains("--provider kind"));
@@ -251,7 +191,7 @@ mod tests {
         assert!(errors("{}", fill).contains("`cluster: { disk: 256MiB }`"));
         assert!(
             errors("{ provider: k3s, disk: 256MiB }", fill)
-                .contains("does not support this setting")
+                .contains("does not support `cluster.disk`")
         );
     }
 }

@@ -90,6 +90,12 @@ impl Problem {
         self
     }
 
+    /// Formats the problem as one line, with its place and its help.
+    pub fn line(&self) -> String {
+        let help = self.help.as_ref().map(|help| format!(": {help}")).unwrap_or_default();
+        format!("{}{help} ({:?})", self.message, self.place)
+    }
+
     pub fn place(&self) -> &Place {
         &self.place
     }

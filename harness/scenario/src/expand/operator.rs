@@ -13,7 +13,7 @@ const SAMPLE: &str = include_str!("sample-operator.yaml");
 const RECONCILED: &str = "reconciled";
 
 /// Adds the sample operator unless `command` or `inCluster` is set, and resolves `when: reconciled`.
-/// On `local` clusters, enables the audit log, which records the operator's requests.
+/// On `local` and kind, enables the audit log, which records the operator's requests.
 pub fn normalize(root: &mut Node) {
     let Some(spec) = root.get_mut("spec") else { return };
     let Some(operator) = spec.get("operator") else { return };
@@ -30,8 +30,8 @@ pub fn normalize(root: &mut Node) {
             }
         }
     }
-    // kab can read the audit log of a local API server only.
-    if provider(spec).is_some_and(|provider| provider != "local") {
+    // kab can read the audit log only of an API server that it configures.
+    if provider(spec).is_some_and(|provider| !["local", "kind"].contains(&provider)) {
         return;
     }
     let place = spec.place.clone();

@@ -12,26 +12,34 @@ use crate::model::optional::MAX_GROUPS;
 use crate::parse::substring;
 use crate::parse::tree::{Data, Node};
 
-/// Removes the groups that cannot run from the document `root`. Returns a warning for each.
+/// Removes the groups that cannot run from the document `root`. Returns a warning for each, unless
+/// the group is meant for other providers.
 pub(crate) fn leave_out(root: &mut Node) -> Vec<Problem> {
     let mut warnings = Vec::new();
     for group in groups(root) {
-        let before = unsupported(root);
-        if before.is_empty() {
-            break;
+        let provider = root.at("/spec/cluster").and_then(|found| found.node.text_at("provider"));
+        let (provider, meant_for) = (provider.unwrap_or("local"), group.items_of("providers"));
+        let is_for_others =
+            !meant_for.is_empty() && meant_for.iter().all(|one| one.text() != Some(provider));
+        let before = if is_for_others { Vec::new() } else { unsupported(root) };
+        if before.is_empty() && !is_for_others {
+            continue;
         }
         let mut reduced = root.clone();
         let removed = parts(&group).filter(|(_, path)| path.remove(&mut reduced));
         let removed: Vec<_> =
             removed.filter_map(|(part, _)| part.text()).map(|text| format!("`{text}`")).collect();
-        let after = unsupported(&reduced);
-        let Some(cause) = before.into_iter().find(|one| !after.contains(one)) else { continue };
+        let after = if is_for_others { Vec::new() } else { unsupported(&reduced) };
+        let cause = before.into_iter().find(|one| !after.contains(one));
+        if cause.is_none() && !is_for_others {
+            continue;
+        }
         *root = reduced;
         if let Some(Node { data: Data::String(question), .. }) = root.at_mut("/spec/question") {
             question.push(' ');
             question.push_str(group.text_at("without").unwrap_or_default());
         }
-        warnings.push(cause.leaves_out(removed.join(", ")));
+        warnings.extend(cause.map(|cause| cause.leaves_out(removed.join(", "))));
     }
     warnings
 }
@@ -106,9 +114,17 @@ spec:
     }
 
     #[test]
+    fn parts_for_other_providers_are_left_out_without_a_warning() {
+        let parts = format!("{ALL}], providers: [kind");
+        let (local, kind) = (loaded(&parts, &[]), loaded(&parts, &["cluster.provider=kind"]));
+        let counts = |one: Loaded| (one.scenario.spec.steps.len(), one.warnings.len());
+        assert_eq!([local, kind].map(|one| counts(one.unwrap())), [(2, 0), (3, 0)]);
+    }
+
+    #[test]
     fn other_settings_and_unknown_parts_are_errors() {
         let own_flag = loaded(ALL, &[K3S, "cluster.apiserver.flags.profiling=true"]).unwrap_err();
-        assert!(own_flag.contains("does not support this setting"), "{own_flag}");
+        assert!(own_flag.contains("does not support `cluster.apiserver.flags`"), "{own_flag}");
         assert!(loaded("steps.compact", &[]).unwrap_err().contains("has no `steps.compact`"));
     }
 }

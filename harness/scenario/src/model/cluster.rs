@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::model::defaults::{is_one, is_zero, one, yes};
+use crate::model::provider::Support;
 use crate::model::unit::Bytes;
 use crate::model::{Datastore, EtcdMinor, KindConfig, Minor, Provider};
 
@@ -143,6 +144,63 @@ pub struct Component {
     /// Flags, without the leading dashes.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub flags: BTreeMap<String, String>,
+}
+
+/// Builds the table of settings. Its patterns do not compile if a field is missing.
+macro_rules! settings {
+    ($($type:ident { $($field:ident: $pointer:literal => $support:expr,)* })*) => {
+        $(const _: fn($type) = |$type { $($field: _),* }| {};)*
+
+        /// The pointer of each setting below `cluster`, and where values other than its default work.
+        pub(crate) const SETTINGS: &[(&str, Support)] = &[$($(($pointer, $support),)*)*];
+    };
+}
+
+const NODES: Support = Support::on(&[Provider::Kind], "this field needs `provider: kind`");
+
+const EXISTING: Support = Support::on(
+    &[Provider::Existing],
+    "this field is for your own cluster; add `--provider existing`",
+);
+
+settings! {
+    Cluster {
+        provider: "/provider" => Support::EVERYWHERE,
+        kubernetes: "/kubernetes" => Support::on(
+            Support::MANAGED.providers,
+            "k3s and existing clusters have their own version; for k3s, select it with `--node-image`",
+        ),
+        workers: "/workers" => NODES,
+        image: "/image" => Support::on(&[Provider::Kind, Provider::K3s], "other providers do not use an image"),
+        kind: "/kind" => NODES,
+        context: "/context" => EXISTING,
+        allow_disruptive: "/allowDisruptive" => EXISTING,
+        use_installed_crd: "/useInstalledCrd" => EXISTING,
+        disk: "/disk" => Support::MANAGED,
+        datastore: "/datastore" => Support::LOCAL,
+        etcd: "/etcd" => Support::EVERYWHERE,
+        apiserver: "/apiserver" => Support::EVERYWHERE,
+        controller_manager: "/controllerManager" => Support::EVERYWHERE,
+    }
+    Etcd {
+        version: "/etcd/version" => Support::LOCAL,
+        members: "/etcd/members" => Support::LOCAL,
+        quota: "/etcd/quota" => Support::MANAGED,
+        // It only saves time, so a provider may ignore it.
+        fsync: "/etcd/fsync" => Support::EVERYWHERE,
+        flags: "/etcd/flags" => Support::MANAGED,
+    }
+    Apiserver {
+        replicas: "/apiserver/replicas" => Support::LOCAL,
+        cpus: "/apiserver/cpus" => Support::MANAGED,
+        tracing: "/apiserver/tracing" => Support::MANAGED,
+        encryption: "/apiserver/encryption" => Support::MANAGED,
+        audit: "/apiserver/audit" => Support::MANAGED,
+        flags: "/apiserver/flags" => Support::MANAGED,
+    }
+    Component {
+        flags: "/controllerManager/flags" => Support::MANAGED,
+    }
 }
 
 /// Level of the audit log.

@@ -4,7 +4,7 @@
 //! A *defect* is a known flaw of the tested application that a scenario can switch on.
 
 pub(crate) mod axis;
-mod cluster;
+pub(crate) mod cluster;
 pub mod cost;
 mod curve;
 mod datastore;

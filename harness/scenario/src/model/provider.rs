@@ -42,6 +42,35 @@ impl Provider {
     }
 }
 
+/// The providers on which a verb or a setting works.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Support {
+    pub providers: &'static [Provider],
+    /// Tells the user of another provider why, and what to do.
+    pub help: &'static str,
+}
+
+impl Support {
+    pub const EVERYWHERE: Self = Self::on(&Provider::ALL, "");
+
+    /// The providers whose control plane kab configures.
+    pub const MANAGED: Self = Self::on(
+        &[Provider::Local, Provider::Kind],
+        "kab does not manage its control plane; use `--provider local` or `kind`",
+    );
+
+    pub const LOCAL: Self =
+        Self::on(&[Provider::Local], "only the provider `local` does; remove `--provider`");
+
+    pub const fn on(providers: &'static [Provider], help: &'static str) -> Self {
+        Self { providers, help }
+    }
+
+    pub fn includes(self, provider: Provider) -> bool {
+        self.providers.contains(&provider)
+    }
+}
+
 /// Additional settings, as in kind's configuration files
 /// (<https://kind.sigs.k8s.io/docs/user/configuration/>).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -44,6 +44,9 @@ pub struct SuiteSpec {
     /// Changes of all scenarios, as with `--set`: `PATH=VALUE`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub set: Vec<String>,
+    /// Runs without the conventional system if PostgreSQL or NATS cannot be had, and says so.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub baseline_is_optional: bool,
     /// Groups of scenarios, each with a title in the report.
     #[schemars(length(min = 1, max = 50))]
     pub parts: Vec<Part>,

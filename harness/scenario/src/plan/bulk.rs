@@ -2,6 +2,7 @@
 //! objects fit into etcd's quota.
 
 use crate::model::cost::format_size;
+use crate::model::provider::Support;
 use crate::model::{Datastore, Spec, System, Verb};
 
 /// The minimum size of a Todo in etcd, excluding its message.
@@ -12,7 +13,8 @@ const METADATA_BYTES: u64 = 500;
 pub(crate) fn disable_if_unsupported(system: System, spec: &mut Spec) {
     let cluster = &spec.cluster;
     let is_plain_etcd = cluster.datastore == Datastore::Etcd && !cluster.apiserver.encryption;
-    let possible = system == System::Conventional || cluster.provider.is_local() && is_plain_etcd;
+    let possible = system == System::Conventional
+        || Support::MANAGED.includes(cluster.provider) && is_plain_etcd;
     for step in &mut spec.steps {
         if let Verb::Seed(seed) = &mut step.verb {
             seed.bulk &= possible;

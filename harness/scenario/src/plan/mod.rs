@@ -6,6 +6,7 @@
 pub(crate) mod aggregation;
 mod bulk;
 pub mod describe;
+mod sharing;
 mod targets;
 
 use std::collections::BTreeMap;

@@ -4,18 +4,22 @@ use serde_json::{Value, json};
 
 use super::{Desired, InstancePlan};
 use crate::controller::kinds;
-use crate::controller::objects::workload::{APP, WEBHOOK};
+use crate::controller::objects::workload::{APP, INFORMER, WEBHOOK};
 use crate::defect::Defect;
 use crate::deploy::access::Rule;
-use crate::kubernetes::objects::roles::{GATEWAY, INFORMER};
+use crate::kubernetes::objects::roles;
 
 impl InstancePlan<'_> {
-    /// Returns the accounts, role and binding in creation order.
+    /// Returns the accounts, roles and bindings in creation order.
     pub(super) fn accounts(&self) -> Vec<Desired> {
-        let mut all = vec![self.account(APP, true), self.binding()];
-        if !self.has(Defect::ClusterAdmin) {
+        let mut all = Vec::new();
+        for (component, rules) in [(APP, roles::GATEWAY), (INFORMER, roles::INFORMER)] {
+            all.push(self.account(component, true));
             // The role must exist before its binding.
-            all.insert(1, self.role());
+            if !self.has(Defect::ClusterAdmin) {
+                all.push(self.role(component, rules));
+            }
+            all.push(self.binding(component));
         }
         if self.webhook() {
             all.push(self.account(WEBHOOK, false));
@@ -23,35 +27,37 @@ impl InstancePlan<'_> {
         all
     }
 
+    /// Returns the account of the pods of `component`, which is named after the app in them.
+    pub(super) fn account_name(&self, component: &str) -> String {
+        self.names.short(if component == APP { "gateway" } else { component })
+    }
+
     /// `token` mounts the API token. The webhook needs none, because it calls only the gateway.
     fn account(&self, component: &str, token: bool) -> Desired {
         let body = json!({ "automountServiceAccountToken": token });
-        self.own(&kinds::SERVICE_ACCOUNT, self.names.local(component), component, body)
+        self.own(&kinds::SERVICE_ACCOUNT, self.account_name(component), component, body)
     }
 
-    /// Combines the permissions of gateway and informer, which share a pod.
-    fn role(&self) -> Desired {
-        let rules: Vec<Value> = GATEWAY.iter().chain(INFORMER).map(Rule::json).collect();
-        self.own(&kinds::ROLE, self.names.local(APP), APP, json!({ "rules": rules }))
+    fn role(&self, component: &str, rules: &[Rule]) -> Desired {
+        let rules: Vec<Value> = rules.iter().map(Rule::json).collect();
+        self.own(&kinds::ROLE, self.account_name(component), component, json!({ "rules": rules }))
     }
 
-    /// Binds the app's role, or `cluster-admin` with [`Defect::ClusterAdmin`].
-    fn binding(&self) -> Desired {
-        let (kind, role) = if self.has(Defect::ClusterAdmin) {
-            ("ClusterRole", "cluster-admin".to_owned())
-        } else {
-            ("Role", self.names.local(APP))
+    /// Binds the component's role, or `cluster-admin` with [`Defect::ClusterAdmin`].
+    fn binding(&self, component: &str) -> Desired {
+        let account = self.account_name(component);
+        let (kind, role) = match self.has(Defect::ClusterAdmin) {
+            true => ("ClusterRole", "cluster-admin"),
+            false => ("Role", account.as_str()),
         };
         let body = json!({
             "roleRef": { "apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": role },
-            "subjects": [{
-                "kind": "ServiceAccount",
-                "name": self.names.local(APP),
-                "namespace": self.names.namespace,
-            }],
+            "subjects": [
+                { "kind": "ServiceAccount", "name": account, "namespace": self.names.namespace },
+            ],
         });
         // `roleRef` is immutable, so each role needs a binding with its own name.
-        let name = format!("{}-{}", self.names.local(APP), kind.to_lowercase());
-        self.own(&kinds::ROLE_BINDING, name, APP, body)
+        let name = format!("{account}-{}", kind.to_lowercase());
+        self.own(&kinds::ROLE_BINDING, name, component, body)
     }
 }

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::workload::APP;
+use super::workload::{APP, INFORMER};
 use super::{Desired, InstancePlan, body};
 use crate::controller::kinds;
 use crate::deploy::Limits;
@@ -18,9 +18,9 @@ impl InstancePlan<'_> {
 
     /// Returns the FlowSchema that assigns the app's requests to that level.
     pub(super) fn flow_schema(&self) -> Desired {
-        let account = self.names.local(APP);
+        let (gateway, informer) = (self.account_name(APP), self.account_name(INFORMER));
         let (instance, namespace) = (&self.names.instance, &self.names.namespace);
-        let mut schema = body(fairness::flow_schema(instance, namespace, &[&account]));
+        let mut schema = body(fairness::flow_schema(instance, namespace, &[&gateway, &informer]));
         schema["spec"]["priorityLevelConfiguration"]["name"] = json!(self.names.global());
         self.own(&kinds::FLOW_SCHEMA, self.names.global(), APP, schema)
     }
@@ -28,6 +28,6 @@ impl InstancePlan<'_> {
     /// Returns the quota on the number of Todos.
     pub(super) fn quota(&self) -> Desired {
         let quota = body(quota::quota(&self.names.instance, Limits::default().entities));
-        self.own(&kinds::QUOTA, self.names.local("todos"), APP, quota)
+        self.own(&kinds::QUOTA, self.names.short("todos"), APP, quota)
     }
 }

@@ -140,6 +140,9 @@ impl<'a> InstancePlan<'a> {
     /// Returns the Deployments, Services and Ingress, which are applied after the certificate.
     pub(super) fn workloads(&self) -> Vec<Desired> {
         let mut all = vec![self.app(), self.app_service(), self.ingress()];
+        if !self.spec.no_informer {
+            all.push(self.informer());
+        }
         if self.webhook() {
             all.extend([self.webhook_server(), self.webhook_service()]);
         }

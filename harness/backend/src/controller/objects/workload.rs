@@ -1,5 +1,7 @@
-//! Builds an instance's two Deployments and their ConfigMaps: the app (gateway with an informer
-//! sidecar) and the webhook server.
+//! Builds an instance's Deployments and their ConfigMaps: gateway, informer and webhook server.
+//!
+//! In the original application, the informer is a sidecar of the gateway. Here it has its own pods,
+//! because the containers of a pod share one service account.
 
 use serde_json::{Value, json};
 
@@ -8,8 +10,10 @@ use crate::controller::hash::hash;
 use crate::controller::kinds;
 use crate::deploy::container::{app_container, enable_spans, spans_volume};
 
-/// Component name of the gateway and informer pods.
+/// Component name of the gateway pods.
 pub(in crate::controller) const APP: &str = "app";
+/// Component name of the informer pods.
+pub(super) const INFORMER: &str = "informer";
 /// Component name of the webhook pods.
 pub(in crate::controller) const WEBHOOK: &str = "webhook";
 
@@ -19,9 +23,9 @@ pub(in crate::controller) const CONFIG_HASH: &str = "k8s-as-backend.example.com/
 pub(super) const APP_PORT: u16 = 8080;
 pub(super) const WEBHOOK_PORT: u16 = 8443;
 
-/// Subscriber number of the sidecar informer. Informers with the same number share a Lease, so
+/// Subscriber number of the instance's own informer. Informers with the same number share a Lease, so
 /// it must differ from the numbers that scenarios use.
-const SIDECAR_SUBSCRIBER: u32 = 1000;
+const OWN_SUBSCRIBER: u32 = 1000;
 
 /// Mount paths in the containers.
 const CONFIG_DIR: &str = "/etc/kab";
@@ -36,10 +40,10 @@ impl InstancePlan<'_> {
             "podName": "$(POD_NAME)",
             "listen": format!("0.0.0.0:{APP_PORT}"),
         });
-        let own = format!("http://127.0.0.1:{APP_PORT}");
+        let own = format!("http://{}:80", self.names.host(APP));
         let informer = json!({
             "namespace": self.names.namespace,
-            "subscriber": SIDECAR_SUBSCRIBER,
+            "subscriber": OWN_SUBSCRIBER,
             "subscriberUrl": self.spec.subscriber_url.as_ref().unwrap_or(&own),
             "identity": "$(POD_NAME)",
             "defects": self.defects,
@@ -62,16 +66,24 @@ impl InstancePlan<'_> {
         self.own(&kinds::CONFIG_MAP, self.names.local(WEBHOOK), WEBHOOK, body)
     }
 
-    /// Returns the Deployment of gateway and informer, with `spec.size` replicas.
+    /// Returns the gateway's Deployment, with `spec.size` replicas.
     pub(super) fn app(&self) -> Desired {
         let mut gateway = self.container("gateway", &[("config", CONFIG_DIR)]);
         gateway["ports"] =
             json!([{ "name": "http", "containerPort": APP_PORT, "protocol": "TCP" }]);
         gateway["readinessProbe"] = json!({ "tcpSocket": { "port": "http" }, "periodSeconds": 2 });
-        let informer = self.container("informer", &[("config", CONFIG_DIR)]);
+        self.with_app_config(APP, &gateway)
+    }
+
+    /// Returns the informer's Deployment, with as many replicas.
+    pub(super) fn informer(&self) -> Desired {
+        self.with_app_config(INFORMER, &self.container(INFORMER, &[("config", CONFIG_DIR)]))
+    }
+
+    fn with_app_config(&self, component: &str, container: &Value) -> Desired {
         let volumes = json!([self.config_volume(APP)]);
         let config_hash = hash(&self.app_config().body);
-        self.deployment(APP, self.spec.size, &json!([gateway, informer]), &volumes, &config_hash)
+        self.deployment(component, self.spec.size, &json!([container]), &volumes, &config_hash)
     }
 
     /// Returns the webhook's Deployment. It has one replica, as in the original application.
@@ -130,8 +142,8 @@ impl InstancePlan<'_> {
                     "annotations": { CONFIG_HASH: config_hash },
                 },
                 "spec": {
-                    "serviceAccountName": self.names.local(component),
-                    "automountServiceAccountToken": component == APP,
+                    "serviceAccountName": self.account_name(component),
+                    "automountServiceAccountToken": component != WEBHOOK,
                     "containers": containers,
                     "volumes": volumes,
                 },

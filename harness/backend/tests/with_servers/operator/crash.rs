@@ -64,7 +64,7 @@ async fn operator_recovers_from_a_crash_at_any_write() {
         };
         fixture.await_object(&instances, FIRST, "ready", ready).await;
         // The shared CRD has no instance labels.
-        assert_eq!(fixture.managed_objects("crash", FIRST).await.len(), 16, "{count}");
+        assert_eq!(fixture.managed_objects("crash", FIRST).await.len(), 20, "{count}");
         assert!(fixture.events("DriftRepaired").await.is_empty(), "{count}");
 
         instances.delete(FIRST, &DeleteParams::default()).await.unwrap();
@@ -103,7 +103,7 @@ pub async fn operator_converges_despite_repeated_crashes(runtime: PodRuntime) {
     let _deployed = fixture.deploy_with(&crash_after(5)).await;
     let after_creation = restarts().await;
     assert!(after_creation > 0);
-    assert_eq!(fixture.managed_objects("dying", FIRST).await.len(), 16);
+    assert_eq!(fixture.managed_objects("dying", FIRST).await.len(), 20);
     assert!(fixture.events("DriftRepaired").await.is_empty());
     fixture.assert_accepts(&fixture.first().await, "milk", OpId::new(13, 1)).await;
 

@@ -19,17 +19,21 @@ fn hardened_objects(namespace: &str, name: &str) -> Vec<String> {
         format!("ConfigMap {name}-app"),
         format!("ConfigMap {name}-webhook"),
         format!("Deployment {name}-app"),
+        format!("Deployment {name}-informer"),
         format!("Deployment {name}-webhook"),
         format!("FlowSchema {global}"),
         format!("Ingress {name}-app"),
         format!("PriorityLevelConfiguration {global}"),
         format!("ResourceQuota {name}-todos"),
-        format!("Role {name}-app"),
-        format!("RoleBinding {name}-app-role"),
+        format!("Role {name}-gateway"),
+        format!("Role {name}-informer"),
+        format!("RoleBinding {name}-gateway-role"),
+        format!("RoleBinding {name}-informer-role"),
         format!("Secret {name}-tls"),
         format!("Service {name}-app"),
         format!("Service {name}-webhook"),
-        format!("ServiceAccount {name}-app"),
+        format!("ServiceAccount {name}-gateway"),
+        format!("ServiceAccount {name}-informer"),
         format!("ServiceAccount {name}-webhook"),
         format!("ValidatingWebhookConfiguration {global}"),
     ];
@@ -287,7 +291,7 @@ async fn naive_instance_has_the_original_defects() {
     let second =
         deployed.apply_instance("naive", "kab02", &instance_spec(&fixture.spec)).await.unwrap();
     let bindings = fixture.api("rbac.authorization.k8s.io", "rolebindings").await;
-    let binding = bindings.get("kab01-app-clusterrole").await.unwrap();
+    let binding = bindings.get("kab01-gateway-clusterrole").await.unwrap();
     assert_eq!(binding.data["roleRef"]["name"], "cluster-admin");
     let webhooks = fixture.api("admissionregistration.k8s.io", "validatingwebhookconfigurations");
     let shared = webhooks.await.get("todos.k8sasbackend.com").await.unwrap();

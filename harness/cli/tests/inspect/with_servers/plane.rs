@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures::{StreamExt, stream};
 use http_body_util::BodyExt;
 use kab_cluster::client::{connect, install_tls_provider};
+use kab_lab::apiserver::Features;
 use kab_lab::assets::Finder;
 use kab_lab::local::{EtcdSpec, Local, LocalSpec};
 use kab_lab::process::Supervisor;
@@ -33,7 +34,8 @@ impl Plane {
         let (sandbox, supervisor) = (Sandbox::new(), Supervisor::new().unwrap());
         let assets = Finder::from_env(Vec::new()).unwrap().find(false, &Silent).unwrap();
         let etcd = EtcdSpec { fsync: false, ..EtcdSpec::default() };
-        let spec = LocalSpec { etcd, audit: Some("Metadata".into()), ..LocalSpec::default() };
+        let features = Features { audit: Some("Metadata".into()), ..Features::default() };
+        let spec = LocalSpec { etcd, features, ..LocalSpec::default() };
         let dir = sandbox.path().join("plane");
         std::fs::create_dir(&dir).unwrap();
         let local = Local::start(&spec, &assets, &dir, &supervisor, &Silent).await.unwrap();

@@ -345,6 +345,6 @@ async fn repair(plane: &Plane, hook: &Hook, broken: &Inspected) {
         .await;
     let binding = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/read-all-for-test";
     plane.request("DELETE", binding, Value::Null).await;
-    plane.local.compact().await.unwrap();
-    plane.local.defragment().await.unwrap();
+    plane.local.etcd().compact().await.unwrap();
+    plane.local.etcd().defragment().await.unwrap();
 }

@@ -17,11 +17,13 @@ use super::client::Client;
 use super::conditions::conditions;
 use super::kubeconfig::kubeconfig;
 use super::pki::{Pki, write_secret};
-use super::plan::{Plan, SERVICE_IP};
+use super::plan::{Plan, SEEN_FOLDER, SERVICE_IP};
 use super::spec::numbered;
-use super::{LabError, Local, LocalSpec, Running, tracing};
+use super::{LabError, Local, LocalSpec, Running};
+use crate::apiserver;
 use crate::assets::{Assets, Component};
 use crate::disk::Disk;
+use crate::etcd::Etcd;
 use crate::net::links::{Links, Relay};
 use crate::net::ports;
 use crate::process::{Child, Supervisor};
@@ -107,13 +109,8 @@ async fn attempt(
     write_secret(&plan.kubeconfig(), &kubeconfig(&server, &plan.pki.admin))?;
     let manager = kubeconfig(&server, &plan.pki.controller_manager);
     write_secret(&plan.controller_manager_kubeconfig(), &manager)?;
-    if let Some(endpoint) = plan.spec.tracing {
-        let path = plan.tracing_config();
-        fs::write(&path, tracing::config(endpoint)).map_err(failed("writing", &path))?;
-    }
-    for (path, text) in plan.config_files() {
-        write_secret(&path, &text)?;
-    }
+    let folder = apiserver::folder(plan.dir);
+    plan.spec.features.write(&folder, SEEN_FOLDER).map_err(failed("writing to", &folder))?;
     let processes = plan.processes()?;
 
     // etcd listens before its election ends, and the API server initializes before it needs etcd,
@@ -155,11 +152,10 @@ async fn attempt(
         links,
         admin: plan.pki.admin.clone(),
         controller_manager: plan.controller_manager_url(),
-        etcd_urls: plan.etcd_urls(),
-        etcd_client: plan.pki.etcd_client.clone(),
+        etcd: Etcd::new(plan.etcd_urls(), plan.pki.etcd_client.pem.clone()),
         etcd_data: plan.etcd_data(Component::Etcd.name()),
         dir: plan.dir.to_owned(),
-        audit_logs: plan.spec.audit.is_some().then(|| plan.logs.clone()),
+        audit_logs: plan.spec.features.audit.is_some().then(|| plan.logs.clone()),
         conditions,
     })
 }

@@ -14,24 +14,26 @@ mod spans;
 mod tests;
 
 use std::collections::HashSet;
+use std::fs::{self, File};
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
-use std::path::Path;
+use std::os::fd::AsRawFd;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use http::{HeaderValue, Request};
+use http::Request;
 use hyper::body::Incoming;
 use hyper::server::conn::http2;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo};
+use kab_cluster::client::connect;
 use kab_evidence::clock::WallOffset;
-use kab_evidence::id::OpId;
+use kab_evidence::id::{OpId, TRACEPARENT};
 use kab_evidence::jsonl::{JsonlError, JsonlWriter};
 use kab_evidence::record::TracingRecord;
 use kab_evidence::span::Span;
-use kab_lab::local::{Client, Local};
-use tokio::net::{TcpListener, TcpStream};
+use kab_lab::apiserver::SPANS_SOCKET;
+use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
 
@@ -48,8 +50,8 @@ const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 /// The receiver could not be started.
 #[derive(Debug, thiserror::Error)]
 pub enum OtlpError {
-    #[error("cannot listen on 127.0.0.1 for the API server's spans: {0}")]
-    Listen(#[source] io::Error),
+    #[error("cannot listen in {} for the API server's spans: {source}", folder.display())]
+    Listen { folder: PathBuf, source: io::Error },
     #[error(transparent)]
     Spans(#[from] JsonlError),
 }
@@ -57,7 +59,6 @@ pub enum OtlpError {
 /// An OTLP server that runs until it is finished or dropped.
 #[derive(Debug)]
 pub struct Receiver {
-    address: SocketAddr,
     shared: Arc<Shared>,
     /// Closes the connections when it is set or dropped.
     shutdown: watch::Sender<bool>,
@@ -81,11 +82,11 @@ struct State {
 }
 
 impl Receiver {
-    /// Listens on a free port of 127.0.0.1, and writes spans to `apiserver.jsonl` in `spans_dir`.
-    pub async fn start(spans_dir: &Path) -> Result<Self, OtlpError> {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await;
-        let listener = listener.map_err(OtlpError::Listen)?;
-        let address = listener.local_addr().map_err(OtlpError::Listen)?;
+    /// Listens on the socket in the API server's `folder`, and writes spans to `apiserver.jsonl` in
+    /// `spans_dir`.
+    pub fn start(folder: &Path, spans_dir: &Path) -> Result<Self, OtlpError> {
+        let listener = listen(folder)
+            .map_err(|source| OtlpError::Listen { folder: folder.to_owned(), source })?;
         let spans = JsonlWriter::append_to(&spans_dir.join("apiserver.jsonl"))?;
         let first = WallOffset::measure();
         let record = TracingRecord { clock_error: first.error, ..TracingRecord::default() };
@@ -94,12 +95,7 @@ impl Receiver {
         let shared = Arc::new(Shared { spans, state, arrived: Notify::new() });
         let (shutdown, closed) = watch::channel(false);
         let server = tokio::spawn(serve(listener, Arc::clone(&shared), closed));
-        Ok(Self { address, shared, shutdown, server })
-    }
-
-    /// Where spans are to be sent.
-    pub const fn address(&self) -> SocketAddr {
-        self.address
+        Ok(Self { shared, shutdown, server })
     }
 
     /// Returns true once a span of `trace` has arrived, or false after `at_most`. The trace must be
@@ -123,20 +119,17 @@ impl Receiver {
     /// the statistics of the tracing, and the result of writing the spans.
     pub async fn finish(
         self,
-        local: &Local,
+        kubeconfig: &Path,
         nonce: u64,
     ) -> (TracingRecord, Result<(), JsonlError>) {
         let last = OpId::new(!nonce, 0);
         self.shared.lock().awaited.insert(last);
-        let sent = match (
-            Client::new(local.server(), local.admin()),
-            HeaderValue::from_str(&last.traceparent()),
-        ) {
-            (Ok(client), Ok(traceparent)) => {
-                client.get_traced("/version", traceparent).await.is_ok()
-            }
-            _ => false,
+        let send = async {
+            let request = Request::get("/version").header(TRACEPARENT, last.traceparent());
+            connect(kubeconfig).await.ok()?.request_text(request.body(Vec::new()).ok()?).await.ok()
         };
+        let sent =
+            tokio::time::timeout(SHUTDOWN_TIMEOUT, send).await.is_ok_and(|text| text.is_some());
         let complete = sent && self.await_trace(last, SHUTDOWN_TIMEOUT).await;
         self.end(complete).await
     }
@@ -156,6 +149,13 @@ impl Receiver {
         // Flush instead of closing: a connection may hold the writer a little longer.
         (record, self.shared.spans.flush())
     }
+}
+
+fn listen(folder: &Path) -> io::Result<UnixListener> {
+    fs::create_dir_all(folder)?;
+    // The real path can be too long for the address of a socket.
+    let opened = File::open(folder)?;
+    UnixListener::bind(format!("/proc/self/fd/{}/{SPANS_SOCKET}", opened.as_raw_fd()))
 }
 
 impl Drop for Receiver {
@@ -184,7 +184,7 @@ impl Shared {
         let clock = state.read_clock();
         state.record.spans += found.len() as u64;
         for span in found {
-            state.awaited.remove(&span.trace());
+            state.awaited.retain(|trace| !span.belongs_to(*trace));
             self.spans.append(span.to_evidence(clock));
         }
         drop(state);
@@ -204,11 +204,10 @@ impl State {
     }
 }
 
-async fn serve(listener: TcpListener, shared: Arc<Shared>, closed: watch::Receiver<bool>) {
+async fn serve(listener: UnixListener, shared: Arc<Shared>, closed: watch::Receiver<bool>) {
     loop {
         match listener.accept().await {
             Ok((stream, _)) => {
-                let _ = stream.set_nodelay(true);
                 tokio::spawn(connection(stream, Arc::clone(&shared), closed.clone()));
             }
             // Without free file descriptors, an immediate retry would spin.
@@ -217,7 +216,7 @@ async fn serve(listener: TcpListener, shared: Arc<Shared>, closed: watch::Receiv
     }
 }
 
-async fn connection(stream: TcpStream, shared: Arc<Shared>, mut closed: watch::Receiver<bool>) {
+async fn connection(stream: UnixStream, shared: Arc<Shared>, mut closed: watch::Receiver<bool>) {
     let service = service_fn(move |request| call(Arc::clone(&shared), request));
     let builder = http2::Builder::new(TokioExecutor::new());
     let serving = builder.serve_connection(TokioIo::new(stream), service);

@@ -59,6 +59,12 @@ impl OtlpSpan {
         OpId::from_bytes(id(&self.trace_id))
     }
 
+    /// Returns true if the span is part of `trace`, or has a link to it.
+    pub fn belongs_to(&self, trace: OpId) -> bool {
+        let mut links = self.links.iter().filter_map(|link| link.trace_id.as_deref());
+        self.trace() == trace || links.any(|link| OpId::from_bytes(id(link)) == trace)
+    }
+
     /// Converts the span, and its times to the run's monotonic clock.
     pub fn to_evidence(&self, clock: WallOffset) -> Span {
         let hex = |id: [u8; 8]| format!("{:016x}", u64::from_be_bytes(id));

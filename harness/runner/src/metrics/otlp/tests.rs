@@ -11,21 +11,16 @@ use super::*;
 
 const EXPORT: &str = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
 
-async fn connected(receiver: &Receiver) -> SendRequest<Full<Bytes>> {
-    let stream = TcpStream::connect(receiver.address()).await.unwrap();
+async fn connected(folder: &Path) -> SendRequest<Full<Bytes>> {
+    let stream = UnixStream::connect(folder.join(SPANS_SOCKET)).await.unwrap();
     let (send, connection) = handshake(TokioExecutor::new(), TokioIo::new(stream)).await.unwrap();
     tokio::spawn(connection);
     send
 }
 
 /// Returns the gRPC status and the body of the response.
-async fn call(
-    send: &mut SendRequest<Full<Bytes>>,
-    receiver: &Receiver,
-    path: &str,
-    body: Vec<u8>,
-) -> (String, Bytes) {
-    let request = Request::post(format!("http://{}{path}", receiver.address()))
+async fn call(send: &mut SendRequest<Full<Bytes>>, path: &str, body: Vec<u8>) -> (String, Bytes) {
+    let request = Request::post(format!("http://localhost{path}"))
         .version(Version::HTTP_2)
         .header("content-type", "application/grpc")
         .header("te", "trailers")
@@ -46,15 +41,15 @@ fn framed(message: &[u8]) -> Vec<u8> {
 #[tokio::test]
 async fn spans_are_stored_and_invalid_exports_are_counted() {
     let dir = tempfile::tempdir().unwrap();
-    let receiver = Receiver::start(dir.path()).await.unwrap();
-    let mut send = connected(&receiver).await;
+    let receiver = Receiver::start(dir.path(), dir.path()).unwrap();
+    let mut send = connected(dir.path()).await;
     let (awaited, never) = (OpId::from_bytes([3; 16]), OpId::from_bytes([4; 16]));
     receiver.shared.lock().awaited.extend([awaited, never]);
     let span =
         |trace| OtlpSpan { trace_id: vec![trace; 16], span_id: vec![1; 8], ..OtlpSpan::default() };
 
     let good = framed(&message(&[span(1), span(2)]));
-    assert_eq!(call(&mut send, &receiver, EXPORT, good).await, ("0".into(), vec![0; 5].into()));
+    assert_eq!(call(&mut send, EXPORT, good).await, ("0".into(), vec![0; 5].into()));
     let mut compressed = framed(&message(&[span(9)]));
     compressed[0] = 1;
     let refused = [
@@ -64,12 +59,12 @@ async fn spans_are_stored_and_invalid_exports_are_counted() {
         (EXPORT, Vec::new(), "3"),
     ];
     for (path, body, status) in refused {
-        assert_eq!(call(&mut send, &receiver, path, body).await, (status.into(), Bytes::new()));
+        assert_eq!(call(&mut send, path, body).await, (status.into(), Bytes::new()));
     }
     let last = framed(&message(&[span(3)]));
     let (came, answered) = tokio::join!(
         receiver.await_trace(awaited, SHUTDOWN_TIMEOUT),
-        call(&mut send, &receiver, EXPORT, last)
+        call(&mut send, EXPORT, last)
     );
     assert!(came && answered.0 == "0");
     assert!(!receiver.await_trace(never, Duration::ZERO).await);
@@ -86,11 +81,11 @@ async fn spans_are_stored_and_invalid_exports_are_counted() {
 #[tokio::test]
 async fn a_dropped_receiver_leaves_no_socket() {
     let dir = tempfile::tempdir().unwrap();
-    let receiver = Receiver::start(dir.path()).await.unwrap();
-    let send = connected(&receiver).await;
-    let address = receiver.address();
+    let receiver = Receiver::start(dir.path(), dir.path()).unwrap();
+    let send = connected(dir.path()).await;
+    let address = dir.path().join(SPANS_SOCKET);
     let (_, written) = receiver.end(false).await;
     written.unwrap();
-    assert!(TcpStream::connect(address).await.is_err());
+    assert!(UnixStream::connect(address).await.is_err());
     drop(send);
 }

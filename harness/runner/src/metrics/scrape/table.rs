@@ -63,8 +63,9 @@ pub const APISERVER: &[Metric] = &[
     // Objects that lists read and returned, from the cache and from etcd.
     plain("apiserver_cache_list_fetched_objects_total", &["group", "resource"]),
     plain("apiserver_cache_list_returned_objects_total", &["group", "resource"]),
-    plain("apiserver_storage_list_fetched_objects_total", &["group", "resource"]),
-    plain("apiserver_storage_list_returned_objects_total", &["group", "resource"]),
+    // Since 1.37, these two include the cache, and `storage` tells it from etcd.
+    plain("apiserver_storage_list_fetched_objects_total", &["group", "resource", "storage"]),
+    plain("apiserver_storage_list_returned_objects_total", &["group", "resource", "storage"]),
     // etcd as the API server sees it, including network and queueing.
     histogram("etcd_request_duration_seconds", &["operation", "resource"]),
     plain("etcd_request_errors_total", &["operation", "resource"]),

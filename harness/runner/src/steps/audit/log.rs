@@ -6,7 +6,7 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 
 use kab_evidence::clock::{Mono, WallOffset};
-use kab_lab::local::is_audit_log;
+use kab_lab::apiserver::is_audit_log;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
@@ -137,7 +137,7 @@ pub struct Window {
 
 /// Counts the requests of `user`.
 pub async fn read(cluster: &Cluster<'_>, user: &str, window: Window) -> Result<Counts, StepError> {
-    let logs = cluster.local().and_then(|local| local.audit_logs()).ok_or(StepError::NotAudited)?;
+    let logs = cluster.audit_logs().ok_or(StepError::NotAudited)?;
     let (logs, user) = (logs.to_owned(), user.to_owned());
     let counted = tokio::task::spawn_blocking(move || count(&logs, &user, window));
     counted.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))

@@ -12,7 +12,8 @@ use kab_backend::deploy::labelled;
 use kab_cluster::client::connect;
 use kab_evidence::clock::Mono;
 use kab_evidence::results::CopyResults;
-use kab_lab::local::{LabError, Local};
+use kab_lab::etcd::Etcd;
+use kab_lab::local::LabError;
 use kab_scenario::model::{Copies, fill_placeholders};
 use kube::Client;
 use serde_json::{Value, json};
@@ -69,9 +70,10 @@ pub async fn run(
     };
     let (names, last) = (NamePattern::of(name), step.from.saturating_add(step.count - 1));
     let began = Mono::now();
-    let bytes = match cluster.local().filter(|local| local.has_etcd()) {
-        Some(local) => {
-            let original = Original::read(&path, local).await?;
+    // The clean-up finds copies by a label, which the original does not have.
+    let bytes = match cluster.etcd().filter(|_| !cluster.outlives_run()) {
+        Some(etcd) => {
+            let original = Original::read(&path, etcd).await?;
             names.check(last, &original.value)?;
             let mut bytes = 0;
             let copies = (step.from..=last).map(|number| original.copy(&names, uid, number));
@@ -81,10 +83,10 @@ pub async fn run(
                 // CRDs ends among them, it resumes after that revision, and never serves the
                 // others.
                 for copy in counted {
-                    local.store_values(std::iter::once(copy)).await.map_err(LabError::from)?;
+                    etcd.store_values(std::iter::once(copy)).await.map_err(LabError::from)?;
                 }
             } else {
-                local.store_values(counted).await.map_err(LabError::from)?;
+                etcd.store_values(counted).await.map_err(LabError::from)?;
             }
             bytes
         }
@@ -175,10 +177,10 @@ pub(super) struct Original {
 
 impl Original {
     /// Reads from etcd the object that has the API path `path`.
-    pub async fn read(path: &str, local: &Local) -> Result<Self, StepError> {
+    pub async fn read(path: &str, etcd: &Etcd) -> Result<Self, StepError> {
         let keys = keys(path);
         for key in &keys {
-            if let Some(value) = local.stored_value(key).await.map_err(LabError::from)? {
+            if let Some(value) = etcd.stored_value(key).await.map_err(LabError::from)? {
                 return Ok(Self { key: key.clone(), value });
             }
         }

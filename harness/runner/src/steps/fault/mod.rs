@@ -8,16 +8,17 @@ pub mod error;
 mod node;
 mod process;
 
+use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::error::with_causes;
 use kab_evidence::event::EventKind;
 use kab_evidence::results::FaultResults;
-use kab_scenario::model::Fault;
+use kab_scenario::model::{Fault, Step, Verb};
 use kab_scenario::renamed::recorded;
 
-use self::node::ActiveFault;
+use self::node::{ActiveFault, Held};
 use super::{StepError, nanoseconds};
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
@@ -30,6 +31,8 @@ pub struct Injector<'a> {
     system: &'a System,
     recorder: &'a CellRecorder<'a>,
     node_faults: Mutex<Vec<ActiveFault>>,
+    /// The killed processes on nodes that stay down until their restart, by name.
+    held: Mutex<BTreeMap<String, Held>>,
 }
 
 impl<'a> Injector<'a> {
@@ -38,7 +41,7 @@ impl<'a> Injector<'a> {
         system: &'a System,
         recorder: &'a CellRecorder<'a>,
     ) -> Self {
-        Self { cluster, system, recorder, node_faults: Mutex::default() }
+        Self { cluster, system, recorder, node_faults: Mutex::default(), held: Mutex::default() }
     }
 
     /// Reverts all faults that are still active on nodes, so that the cluster can shut down.
@@ -55,15 +58,23 @@ impl<'a> Injector<'a> {
     }
 }
 
-/// Injects the fault. Returns its name, its target and the time that the injection took.
+/// Injects the fault. Returns its name, its target and the time that the injection took. `later` are
+/// the steps after this one.
 pub async fn run(
     step: &Fault,
+    later: &[Step],
     injector: &Injector<'_>,
     subscriptions: &Subscriptions,
 ) -> Result<FaultResults, StepError> {
     let began = Mono::now();
     match step {
-        Fault::Kill(name) => injector.kill(name).await?,
+        Fault::Kill(name) => {
+            let restart = Verb::Fault(Fault::Restart(name.clone()));
+            match injector.on_node(name).filter(|_| later.iter().any(|step| step.verb == restart)) {
+                Some(process) => injector.kill_until_restart(name, process)?,
+                None => injector.kill(name).await?,
+            }
+        }
         Fault::Pause(name) => injector.pause(name).await?,
         Fault::Resume(name) => injector.resume(name).await?,
         Fault::Restart(name) => injector.restart(name).await?,

@@ -40,6 +40,14 @@ pub struct ActiveFault {
     state: NodeState,
 }
 
+/// A killed process that the kubelet has not noticed yet.
+pub struct Held {
+    pub process: ProcessId,
+    cgroup: String,
+    /// The paused process that reports the exit when it resumes.
+    shim: Option<ProcessId>,
+}
+
 impl Injector<'_> {
     /// Puts a node into the requested state, until a step or the end of the cell reverts it.
     pub(super) async fn inject(&self, fault: &NodeFault) -> Result<(), StepError> {
@@ -153,13 +161,49 @@ impl Injector<'_> {
         before: ProcessId,
     ) -> Result<(), StepError> {
         locked(&self.cluster.node_processes).expect_exit(before.pid);
-        let cgroup = std::fs::read_to_string(format!("/proc/{}/cgroup", before.pid));
-        let cgroup = cgroup.unwrap_or_default();
+        let cgroup = cgroup_of(before);
         self.cluster.signal(before, Action::Terminate)?;
         // An API server would wait a minute for its watches.
         if !block_in_place(|| before.exits_within(GRACE)) {
             self.cluster.signal(before, Action::Kill)?;
         }
+        self.await_replaced(name, before, &cgroup).await
+    }
+
+    /// Kills a process on a node. It stays down until [`Self::release`], as it does with `local`,
+    /// where no kubelet restarts it.
+    pub(super) fn kill_until_restart(
+        &self,
+        name: &str,
+        process: ProcessId,
+    ) -> Result<(), StepError> {
+        self.record("kill", name, Some(process.pid));
+        locked(&self.cluster.node_processes).expect_exit(process.pid);
+        let cgroup = cgroup_of(process);
+        // PostgreSQL and NATS in containers are on no node.
+        let Some(node) = self.cluster.kind().and_then(|kind| kind.node_of(process.pid)) else {
+            return Ok(self.cluster.signal(process, Action::Kill)?);
+        };
+        let shim = block_in_place(|| node.kill_and_hold(process))?;
+        if let Some(shim) = shim {
+            locked(&self.cluster.node_processes).mark_paused(shim.pid);
+        }
+        locked(&self.held).insert(name.to_owned(), Held { process, cgroup, shim });
+        Ok(())
+    }
+
+    /// Lets the kubelet replace a killed process, and waits until the system is ready.
+    pub(super) async fn release(&self, name: &str, held: Held) -> Result<(), StepError> {
+        held.shim.map_or(Ok(()), |shim| self.cluster.signal(shim, Action::Resume))?;
+        self.await_replaced(name, held.process, &held.cgroup).await
+    }
+
+    async fn await_replaced(
+        &self,
+        name: &str,
+        before: ProcessId,
+        cgroup: &str,
+    ) -> Result<(), StepError> {
         let recovery = async {
             while self.on_node(name).is_none_or(|now| now == before) {
                 tokio::time::sleep(POLL_INTERVAL).await;
@@ -170,7 +214,7 @@ impl Injector<'_> {
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
             if let Deployed::Pods(system) = &*self.system.read().await {
-                system.await_recovery(&cgroup).await?;
+                system.await_recovery(cgroup).await?;
             }
             Ok(())
         };
@@ -178,6 +222,10 @@ impl Injector<'_> {
         recovery
             .unwrap_or_else(|_| Err(StepError::Timeout(format!("{name} is replaced and ready"))))
     }
+}
+
+fn cgroup_of(process: ProcessId) -> String {
+    std::fs::read_to_string(format!("/proc/{}/cgroup", process.pid)).unwrap_or_default()
 }
 
 fn undo(kind: &Kind, node: &str, state: NodeState) -> Result<(), KindError> {

@@ -80,6 +80,11 @@ impl Injector<'_> {
         {
             return Err(FaultError::InContainer(name.to_owned()).into());
         }
+        let held = locked(&self.held).remove(name);
+        if let Some(held) = held {
+            self.record("restart", name, Some(held.process.pid));
+            return self.release(name, held).await;
+        }
         if let Some(process) = self.on_node(name) {
             self.record("restart", name, Some(process.pid));
             return self.restart_on_node(name, process).await;

@@ -114,7 +114,7 @@ impl Faults<'_> {
             ),
             _ => {
                 let local = self.local()?;
-                let members = local.etcd_members();
+                let members = local.etcd().members();
                 let Some(leader) = poll(async || agreed_leader(local, &members).await).await else {
                     return Ok(None);
                 };
@@ -186,7 +186,7 @@ impl Faults<'_> {
     /// read from a member that is behind.
     async fn partition(&self, fault: RandomFault, target: &str) -> Result<FaultWindow, StepError> {
         let local = self.local()?;
-        let members = local.etcd_members();
+        let members = local.etcd().members();
         let is_target = |member: &String| member == target || fault == RandomFault::LoseQuorum;
         let (targets, others): (Vec<_>, Vec<_>) = members.iter().cloned().partition(is_target);
         let pairs =
@@ -198,7 +198,8 @@ impl Faults<'_> {
         }));
         let effect = poll(async || match fault {
             RandomFault::IsolateFollower | RandomFault::LoseQuorum => {
-                let views = join_all(targets.iter().map(|member| local.leadership(member))).await;
+                let views =
+                    join_all(targets.iter().map(|member| local.etcd().leadership(member))).await;
                 let is_leaderless =
                     views.iter().all(|view| view.is_some_and(|view| view.leader.is_none()));
                 is_leaderless.then(|| format!("{} had no leader", targets.join(", ")))
@@ -214,15 +215,16 @@ impl Faults<'_> {
 
     async fn compact(&self) -> Result<FaultWindow, StepError> {
         let local = self.local()?;
-        let revision = local.etcd_status().await.map_err(LabError::from)?.revision;
+        let revision = local.etcd().status().await.map_err(LabError::from)?.revision;
         let effect = poll(async || {
-            local.compact().await.ok()?;
+            local.etcd().compact().await.ok()?;
             local
+                .etcd()
                 .is_compacted(revision)
                 .await
                 .then(|| format!("etcd rejected a read of revision {revision}"))
         });
-        Ok(self.hold(&local.etcd_members(), effect).await)
+        Ok(self.hold(&local.etcd().members(), effect).await)
     }
 
     async fn pause_backends(&self, name: &str) -> Option<String> {
@@ -258,7 +260,7 @@ impl Faults<'_> {
 
 /// Returns the one of `members` that all of them report as the leader.
 async fn agreed_leader(local: &Local, members: &[String]) -> Option<String> {
-    let views = join_all(members.iter().map(|member| local.leadership(member))).await;
+    let views = join_all(members.iter().map(|member| local.etcd().leadership(member))).await;
     let views: Vec<_> = views.into_iter().collect::<Option<_>>()?;
     let index =
         views.iter().position(|own| views.iter().all(|view| view.leader == Some(own.member)))?;

@@ -181,12 +181,15 @@ async fn send_until(
     }
 }
 
-/// Returns false if `until.found` is set and the selected value is absent.
+/// Returns false if `until` asks for a selected value that is absent or different.
 fn is_found(step: &SingleRequest, request: &HttpRequest, response: &HttpResponse) -> bool {
-    let awaited = step.select.as_ref().filter(|_| step.until.as_ref().is_some_and(|of| of.found));
-    awaited.is_none_or(|pointer| {
+    let until = step.until.as_ref().filter(|until| until.found || until.value.is_some());
+    step.select.as_ref().zip(until).is_none_or(|(pointer, until)| {
         let found = api::select(&response.body, pointer, is_watch(&request.path));
-        found.is_some_and(|found| found != Selected::Absent)
+        found.is_some_and(|found| match &until.value {
+            Some(value) => api::as_text(&found).as_ref() == Some(value),
+            None => found != Selected::Absent,
+        })
     })
 }
 

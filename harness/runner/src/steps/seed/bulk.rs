@@ -8,7 +8,8 @@ use kab_backend::entity::{GROUP, PLURAL, VERSION};
 use kab_cluster::client::connect;
 use kab_evidence::id::{OP_ANNOTATION, OpId};
 use kab_lab::cgroup;
-use kab_lab::local::{LabError, Local};
+use kab_lab::etcd::Etcd;
+use kab_lab::local::LabError;
 use kab_load::Work;
 use kab_scenario::model::Seed;
 use kab_verdict::cost::Shape;
@@ -59,10 +60,10 @@ pub(super) async fn write_rest(
     if let Some(memory) = cgroup::memory() {
         check_memory(step, memory.available as f64)?;
     }
-    let local = cluster.local().ok_or(DeployError::NoApiserver)?;
+    let etcd = cluster.etcd().ok_or(DeployError::NoApiserver)?;
     let collection = format!("/apis/{GROUP}/{VERSION}/namespaces/{namespace}/{PLURAL}");
     let path = |index| format!("{collection}/{}", work.todos.code(index));
-    into_etcd(&path(0), step.count, work, local).await?;
+    into_etcd(&path(0), step.count, work, etcd).await?;
     await_visible(path(step.count - 1), &connect(cluster.admin()?).await?).await
 }
 
@@ -80,8 +81,8 @@ fn todo(work: &Work, index: u64) -> Value {
 }
 
 /// Each object has the metadata that the API server stored for the one at the path `first`.
-async fn into_etcd(first: &str, count: u64, work: &Work, local: &Local) -> Result<(), StepError> {
-    let Original { key, value } = Original::read(first, local).await?;
+async fn into_etcd(first: &str, count: u64, work: &Work, etcd: &Etcd) -> Result<(), StepError> {
+    let Original { key, value } = Original::read(first, etcd).await?;
     let folder = key.rsplit_once('/').unwrap_or_default().0;
     let mut object: Value = serde_json::from_slice(&value).unwrap_or_default();
     let uid = object["metadata"]["uid"].as_str().unwrap_or_default().to_owned();
@@ -94,7 +95,7 @@ async fn into_etcd(first: &str, count: u64, work: &Work, local: &Local) -> Resul
         object["spec"]["when"] = todo["when"].take();
         (format!("{folder}/{}", work.todos.code(index)), format!("{object}\n").into_bytes())
     });
-    local.store_values(entries).await.map_err(|error| {
+    etcd.store_values(entries).await.map_err(|error| {
         match error.to_string().contains("database space exceeded") {
             true => BulkError::Quota.into(),
             false => LabError::from(error).into(),

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Action, Context, REQUEST_TIME, TRIVIAL_TIME};
+use super::{Action, Context, REQUEST_TIME, Support, TRIVIAL_TIME};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::quoted;
 use crate::model::cost::Cost;
@@ -168,6 +168,7 @@ pub fn includes_resource(selected: &[String], resource: &str, group: &str) -> bo
 }
 
 impl Action for Access {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const ALWAYS_NEEDS_API_SERVER: bool = true;
     const ALWAYS_DISRUPTIVE: bool = true;
 

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::{Action, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, TRIVIAL_TIME};
+use super::{Action, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, Support, TRIVIAL_TIME};
 use crate::model::cost::Cost;
 use crate::model::defaults::{eight, is_one, is_zero, one};
 use crate::model::unit::{Bytes, Span};
@@ -111,6 +111,7 @@ impl Apply {
 }
 
 impl Action for Apply {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const ALWAYS_NEEDS_API_SERVER: bool = true;
     const ALWAYS_DISRUPTIVE: bool = true;
     const NONZERO: NonZeroRules = &[("/atMost", HELP_ZERO_TIMEOUT)];

@@ -7,7 +7,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context, NonZeroRules};
+use super::{Action, Context, NonZeroRules, Support};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
 use crate::model::Payload;
@@ -59,6 +59,7 @@ impl AuditCount {
 }
 
 impl Action for AuditCount {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const ALWAYS_NEEDS_API_SERVER: bool = true;
     const NONZERO: NonZeroRules = &[
         ("/for", "remove `for` to count past requests"),

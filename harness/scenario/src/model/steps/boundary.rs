@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::request::{Identity, Method, SingleRequest, identity_at_gateway};
-use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME};
+use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, Support};
 use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
 use crate::model::traffic::Via;
@@ -177,6 +177,7 @@ impl Boundary {
 }
 
 impl Action for Boundary {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const ALWAYS_DISRUPTIVE: bool = true;
     const NONZERO: NonZeroRules =
         &[("/deadline", HELP_ZERO_TIMEOUT), ("/filler/upTo", "write a size such as 4MiB")];

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::load::uncheckable_resource;
-use super::{Action, Context};
+use super::{Action, Context, Support};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
 use crate::model::step_view::StepView;
@@ -19,6 +19,8 @@ pub struct Check {
 }
 
 impl Action for Check {
+    const SUPPORT: Support = Support::EVERYWHERE;
+
     fn summary(&self) -> String {
         format!("check that every write of `{}` is stored", self.stored)
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules};
+use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules, Support};
 use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
 use crate::model::defaults::{is_one, one, ten_seconds};
@@ -137,6 +137,7 @@ impl Contend {
 }
 
 impl Action for Contend {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const ALWAYS_DISRUPTIVE: bool = true;
     const NONZERO: NonZeroRules = &[
         ("/for", "the writers need time; write a duration for each round"),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context, too_many};
+use super::{Action, Context, Support, too_many};
 use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
 use crate::model::defaults::{is_one, one};
@@ -36,6 +36,7 @@ pub struct Copies {
 }
 
 impl Action for Copies {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const ALWAYS_NEEDS_API_SERVER: bool = true;
 
     fn summary(&self) -> String {

@@ -8,9 +8,10 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context, NonZeroRules};
+use super::{Action, Context, NonZeroRules, Support};
 use crate::diagnostic::problem::Problem;
 use crate::model::Payload;
+use crate::model::Provider;
 use crate::model::cost::Cost;
 use crate::model::unit::Span;
 use crate::parse::tree::Node;
@@ -94,6 +95,10 @@ fn is_case(name: &str) -> bool {
 }
 
 impl Action for Disturb {
+    const SUPPORT: Support = Support::on(
+        &[Provider::Local, Provider::Kind, Provider::K3s],
+        "the step deletes all objects that the operator creates; use `--provider local` or `kind`",
+    );
     const ALWAYS_DISRUPTIVE: bool = true;
     const ALWAYS_NEEDS_API_SERVER: bool = true;
     const NONZERO: NonZeroRules = &[

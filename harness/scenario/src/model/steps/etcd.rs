@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context};
+use super::{Action, Context, Support};
 use crate::diagnostic::problem::Problem;
 use crate::model::step_view::StepView;
 use crate::parse::tree::Node;
@@ -52,6 +52,7 @@ impl Maintenance {
 }
 
 impl Action for Maintenance {
+    const SUPPORT: Support = Support::MANAGED;
     const ALWAYS_NEEDS_API_SERVER: bool = true;
 
     fn summary(&self) -> String {

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::subscribe::starts_informers;
-use super::{Action, Context, NonZeroRules};
+use super::{Action, Context, NonZeroRules, Support};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{nearest, quoted};
 use crate::model::system::ProcessKind;
@@ -197,6 +197,7 @@ impl Behaviour {
 }
 
 impl Action for Fault {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const NONZERO: NonZeroRules =
         &[("/subscriber/for", "remove the fault if it should end immediately")];
 

@@ -5,8 +5,9 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME};
+use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, Support};
 use crate::diagnostic::problem::Problem;
+use crate::model::Provider;
 use crate::model::cost::Cost;
 use crate::model::defaults::{eight, one, two_seconds, yes};
 use crate::model::random_fault::RandomFault;
@@ -75,11 +76,18 @@ impl History {
 }
 
 impl Action for History {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const ALWAYS_DISRUPTIVE: bool = true;
     const NONZERO: NonZeroRules = &[
         ("/faultDuration", "write a duration such as 2s, or remove the field"),
         ("/deadline", HELP_ZERO_TIMEOUT),
     ];
+
+    fn support(step: &Node) -> Support {
+        let help = "random faults need `--provider local`; or remove `faults`";
+        let has_faults = !step.items_of("faults").is_empty();
+        if has_faults { Support::on(&[Provider::Local], help) } else { Self::SUPPORT }
+    }
 
     fn summary(&self) -> String {
         let Self { clients, operations, rounds, fault_duration, .. } = self;

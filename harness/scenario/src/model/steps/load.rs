@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::{Action, Context, HELP_ZERO_DURATION, HELP_ZERO_TIMEOUT, NonZeroRules};
+use super::{Action, Context, HELP_ZERO_DURATION, HELP_ZERO_TIMEOUT, NonZeroRules, Support};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::Place;
 use crate::diagnostic::suggest::{quoted, suggestion};
@@ -22,6 +22,7 @@ pub(super) const HELP_ZERO_SIZE: &str = "write a size such as 1kB";
 pub(crate) const MAX_SAFE_RATE: f64 = 100.0;
 
 impl Action for Load {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const NONZERO: NonZeroRules = &[
         ("/duration", HELP_ZERO_DURATION),
         ("/arrivals/constant/duration", HELP_ZERO_DURATION),

@@ -34,6 +34,7 @@ use serde::{Deserialize, Serialize};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
 use crate::model::cost::Cost;
+use crate::model::provider::Support;
 use crate::model::step_view::StepView;
 use crate::model::system::System;
 use crate::model::traffic::Load;
@@ -66,6 +67,8 @@ pub(crate) use crate::model::cost::TRIVIAL_TIME;
 
 /// The static description of a verb: its cost and checks.
 pub(crate) trait Action {
+    /// The providers on which the verb works.
+    const SUPPORT: Support;
     /// Fields that must not be 0.
     const NONZERO: NonZeroRules = &[];
     /// True if every step with this verb can disrupt a shared cluster.
@@ -90,6 +93,11 @@ pub(crate) trait Action {
     /// Runs the checks that the schema cannot express.
     fn problems(_step: &Node, _context: &Context<'_>) -> Vec<Problem> {
         Vec::new()
+    }
+
+    /// The providers on which `step` works, if that depends on its fields.
+    fn support(_step: &Node) -> Support {
+        Self::SUPPORT
     }
 
     /// The part of `step` that needs an API server.
@@ -136,6 +144,7 @@ pub(crate) struct Context<'a> {
 /// Each field holds the item of that trait with the same name.
 pub(crate) struct VerbInfo {
     pub nonzero: NonZeroRules,
+    pub support: fn(&Node) -> Support,
     pub problems: fn(&Node, &Context<'_>) -> Vec<Problem>,
     pub needs_api_server: fn(&Node) -> Option<&Node>,
     pub needs_database: fn(&Node) -> Option<&Node>,
@@ -145,6 +154,7 @@ impl VerbInfo {
     const fn of<A: Action>() -> Self {
         Self {
             nonzero: A::NONZERO,
+            support: A::support,
             problems: A::problems,
             needs_api_server: A::needs_api_server,
             needs_database: A::needs_database,

@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use super::load::MAX_SAFE_RATE;
 use super::{
-    Action, Context, HELP_ZERO_DURATION, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, too_many,
+    Action, Context, HELP_ZERO_DURATION, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, Support,
+    too_many,
 };
 use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
@@ -119,6 +120,10 @@ pub struct Until {
     /// Also waits until `select` finds something in the response.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub found: bool,
+    /// Also waits until `select` finds this text or number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub value: Option<String>,
     /// Maximum time. Reaching it does not stop the run.
     pub at_most: Span,
 }
@@ -240,6 +245,7 @@ pub fn fill_placeholders(text: &str, lookup: impl Fn(&str) -> Option<String>) ->
 }
 
 impl Action for SingleRequest {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const NONZERO: NonZeroRules = &[
         ("/deadline", HELP_ZERO_TIMEOUT),
         ("/until/atMost", "remove `until` to send the request once"),

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context};
+use super::{Action, Context, Support};
 use crate::diagnostic::problem::Problem;
 use crate::parse::tree::Node;
 
@@ -18,6 +18,8 @@ pub struct ScanFiles {
 }
 
 impl Action for ScanFiles {
+    const SUPPORT: Support = Support::MANAGED;
+
     fn summary(&self) -> String {
         format!("search all files of the servers for {:?}", self.find)
     }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::load::{self, HELP_ZERO_SIZE};
 use super::wait::{Wait, no_subscriber};
-use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules};
+use super::{Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules, Support};
 use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
 use crate::model::defaults::{ten_seconds, two_seconds};
@@ -191,6 +191,7 @@ impl Search {
 }
 
 impl Action for Search {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const ALWAYS_DISRUPTIVE: bool = true;
     const NONZERO: NonZeroRules = &[
         ("/measure", "a probe needs time to measure; remove the field for the default, 10s"),

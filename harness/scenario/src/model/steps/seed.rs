@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::load::{self, HELP_ZERO_SIZE};
-use super::{Action, Context, NonZeroRules, too_many};
+use super::{Action, Context, NonZeroRules, Support, too_many};
 use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
 use crate::model::defaults::eight;
@@ -52,6 +52,7 @@ pub struct Seed {
 }
 
 impl Action for Seed {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const NONZERO: NonZeroRules = &[("/payload/size/lognormal/median", HELP_ZERO_SIZE)];
 
     fn summary(&self) -> String {

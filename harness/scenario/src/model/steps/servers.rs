@@ -5,7 +5,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context};
+use super::{Action, Context, Support};
 use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
 use crate::model::unit::Span;
@@ -30,6 +30,8 @@ pub enum ServersTask {
 }
 
 impl Action for ServersTask {
+    const SUPPORT: Support = Support::EVERYWHERE;
+
     fn summary(&self) -> String {
         match self {
             Self::Backup => "copy the data of PostgreSQL and NATS".to_owned(),

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, REQUEST_TIME};
+use super::{Action, REQUEST_TIME, Support};
 use crate::model::cost::Cost;
 use crate::model::defaults::ten_seconds;
 use crate::model::unit::Span;
@@ -64,6 +64,8 @@ impl SqlRole {
 }
 
 impl Action for Sql {
+    const SUPPORT: Support = Support::EVERYWHERE;
+
     fn summary(&self) -> String {
         let repeat = self.repeat.as_ref().map_or_else(String::new, |repeat| {
             format!(", {} in parallel for {}", repeat.clients, repeat.time)

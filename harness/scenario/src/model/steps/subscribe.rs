@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context, too_many};
+use super::{Action, Context, Support, too_many};
 use crate::condition::Condition;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::counted;
@@ -77,6 +77,8 @@ pub enum SubscribeClient {
 }
 
 impl Action for Subscribe {
+    const SUPPORT: Support = Support::EVERYWHERE;
+
     fn summary(&self) -> String {
         let what = match self.client {
             SubscribeClient::Informer => "subscriber",

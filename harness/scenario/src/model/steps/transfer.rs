@@ -5,7 +5,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, TRIVIAL_TIME};
+use super::{Action, Support, TRIVIAL_TIME};
 use crate::model::cost::Cost;
 use crate::model::defaults::yes;
 use crate::model::unit::Bytes;
@@ -33,6 +33,8 @@ pub struct Transfer {
 }
 
 impl Action for Transfer {
+    const SUPPORT: Support = Support::EVERYWHERE;
+
     fn summary(&self) -> String {
         let end = match self.killed {
             true => "and are killed during a transfer",

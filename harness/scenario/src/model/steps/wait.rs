@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context, NonZeroRules, TRIVIAL_TIME};
+use super::{Action, Context, NonZeroRules, Support, TRIVIAL_TIME};
 use crate::condition;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
@@ -78,6 +78,7 @@ const DELIVERED: &str = "delivered";
 const ELAPSED: &str = "elapsed";
 
 impl Action for Wait {
+    const SUPPORT: Support = Support::EVERYWHERE;
     const NONZERO: NonZeroRules = &[("/atMost", "remove the step if it does not need to wait")];
 
     fn summary(&self) -> String {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, NonZeroRules};
+use super::{Action, NonZeroRules, Support};
 use crate::model::cost::Cost;
 use crate::model::defaults::two_seconds;
 use crate::model::unit::Span;
@@ -70,6 +70,7 @@ impl WebhookBehaviour {
 }
 
 impl Action for Webhook {
+    const SUPPORT: Support = Support::MANAGED;
     const ALWAYS_NEEDS_API_SERVER: bool = true;
     const ALWAYS_DISRUPTIVE: bool = true;
     const NONZERO: NonZeroRules = &[("/timeout", "write a duration, such as 2s")];

@@ -12,8 +12,9 @@ use http::{Method, StatusCode};
 use prost::Message;
 use serde_json::{Value, json};
 
+use super::Etcd;
 use super::grpc::Grpc;
-use crate::local::{Client, ClientError, Local};
+use crate::local::ClientError;
 
 const TRANSACTION: &str = "/etcdserverpb.KV/Txn";
 
@@ -28,11 +29,11 @@ const MAX_BYTES: usize = 512 << 10;
 /// Concurrent transactions, so that sending overlaps with etcd's disk writes.
 const MAX_CONCURRENT: usize = 4;
 
-impl Local {
+impl Etcd {
     /// Returns the raw value of an etcd key, if it exists.
     #[boxed]
     pub async fn stored_value(&self, key: &str) -> Result<Option<Vec<u8>>, ClientError> {
-        let client = Client::new(self.etcd_url(), self.etcd_client())?;
+        let client = self.client()?;
         let query = json!({ "key": BASE64_STANDARD.encode(key) });
         let mut body = Vec::new();
         let on_chunk = |chunk: &[u8]| body.extend_from_slice(chunk);
@@ -50,7 +51,7 @@ impl Local {
         &self,
         entries: impl Iterator<Item = (String, Vec<u8>)>,
     ) -> Result<(), ClientError> {
-        let client = &Grpc::new(self.etcd_url(), self.etcd_client())?;
+        let client = &Grpc::new(self.url(), &self.credentials)?;
         let put = |transaction: Transaction| async move {
             let outcome: TxnResponse = client.call(TRANSACTION, &transaction, TIMEOUT).await?;
             if outcome.succeeded { Ok(()) } else { Err(self.key_exists_error()) }
@@ -62,7 +63,7 @@ impl Local {
     fn key_exists_error(&self) -> ClientError {
         ClientError::Response {
             method: Method::POST,
-            url: format!("{}{TRANSACTION}", self.etcd_url()),
+            url: format!("{}{TRANSACTION}", self.url()),
             status: StatusCode::CONFLICT,
             body: "one of the new keys already exists; nothing was overwritten".to_owned(),
         }

@@ -5,9 +5,9 @@ use std::time::Duration;
 use async_recursion::async_recursion as boxed;
 use serde_json::{Value, json};
 
+use super::Etcd;
 use super::maintenance::number;
-use crate::local::spec::numbered;
-use crate::local::{Client, Local};
+use crate::local::numbered;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -18,17 +18,17 @@ pub struct Leadership {
     pub leader: Option<u64>,
 }
 
-impl Local {
+impl Etcd {
     /// Returns the process names of the members.
-    pub fn etcd_members(&self) -> Vec<String> {
-        (0..self.etcd_urls.len()).map(|index| numbered("etcd", index)).collect()
+    pub fn members(&self) -> Vec<String> {
+        (0..self.urls.len()).map(|index| numbered("etcd", index)).collect()
     }
 
     /// Returns `None` if the member does not respond.
     #[boxed]
     pub async fn leadership(&self, member: &str) -> Option<Leadership> {
-        let index = self.etcd_members().iter().position(|name| name == member)?;
-        let client = Client::new(&self.etcd_urls[index], &self.etcd_client).ok()?;
+        let index = self.members().iter().position(|name| name == member)?;
+        let client = self.client_of(&self.urls[index]).ok()?;
         let mut body = Vec::new();
         client
             .post("/v3/maintenance/status", &json!({}), TIMEOUT, |chunk| {

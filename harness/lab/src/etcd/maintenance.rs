@@ -13,7 +13,8 @@ use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::local::{Client, ClientError, LabError, Local};
+use super::Etcd;
+use crate::local::{ClientError, LabError};
 
 /// Defragmenting several gigabytes takes minutes.
 const TIMEOUT: Duration = Duration::from_secs(600);
@@ -38,11 +39,11 @@ pub(super) fn number(of: &Value) -> u64 {
     of.as_str().and_then(|text| text.parse().ok()).or_else(|| of.as_u64()).unwrap_or(0)
 }
 
-impl Local {
+impl Etcd {
     /// Returns the status of the first member.
     #[boxed]
-    pub async fn etcd_status(&self) -> Result<EtcdStatus, ClientError> {
-        let status = self.etcd("/v3/maintenance/status", &json!({})).await?;
+    pub async fn status(&self) -> Result<EtcdStatus, ClientError> {
+        let status = self.call("/v3/maintenance/status", &json!({})).await?;
         Ok(EtcdStatus {
             size: number(&status["dbSize"]),
             in_use: number(&status["dbSizeInUse"]),
@@ -52,7 +53,7 @@ impl Local {
     }
 
     async fn alarms(&self) -> Result<Vec<Value>, ClientError> {
-        let found = self.etcd("/v3/maintenance/alarm", &json!({ "action": "GET" })).await?;
+        let found = self.call("/v3/maintenance/alarm", &json!({ "action": "GET" })).await?;
         Ok(found["alarms"].as_array().cloned().unwrap_or_default())
     }
 
@@ -60,9 +61,9 @@ impl Local {
     /// compacted.
     #[boxed]
     pub async fn compact(&self) -> Result<(), ClientError> {
-        let revision = self.etcd_status().await?.revision.to_string();
+        let revision = self.status().await?.revision.to_string();
         let compaction = json!({ "revision": revision, "physical": true });
-        match self.etcd("/v3/kv/compaction", &compaction).await {
+        match self.call("/v3/kv/compaction", &compaction).await {
             Err(ClientError::Response { body, .. }) if body.contains(COMPACTED) => Ok(()),
             other => other.map(drop),
         }
@@ -72,14 +73,14 @@ impl Local {
     #[boxed]
     pub async fn is_compacted(&self, revision: u64) -> bool {
         let read = json!({ "key": BASE64_STANDARD.encode("/"), "revision": revision.to_string() });
-        let response = self.etcd("/v3/kv/range", &read).await;
+        let response = self.call("/v3/kv/range", &read).await;
         matches!(response, Err(ClientError::Response { body, .. }) if body.contains(COMPACTED))
     }
 
     /// Rewrites the database file to release its free pages.
     #[boxed]
     pub async fn defragment(&self) -> Result<(), ClientError> {
-        self.etcd("/v3/maintenance/defragment", &json!({})).await.map(drop)
+        self.call("/v3/maintenance/defragment", &json!({})).await.map(drop)
     }
 
     /// Makes the first member the leader, and waits until it is.
@@ -88,12 +89,12 @@ impl Local {
     /// If no member accepts the request.
     #[boxed]
     pub async fn move_leader(&self) -> Result<(), ClientError> {
-        let status = self.etcd("/v3/maintenance/status", &json!({})).await?;
+        let status = self.call("/v3/maintenance/status", &json!({})).await?;
         let target = json!({ "targetID": status["header"]["member_id"] });
         let mut result = Ok(());
         // Only the leader accepts the request, also if it is the target.
-        for url in &self.etcd_urls {
-            let client = Client::new(url, &self.etcd_client)?;
+        for url in &self.urls {
+            let client = self.client_of(url)?;
             let path = "/v3/maintenance/transfer-leadership";
             result = client.post(path, &target, TIMEOUT, |_| {}).await;
             if result.is_ok() {
@@ -109,7 +110,7 @@ impl Local {
         for alarm in self.alarms().await? {
             let (member, kind) = (&alarm["memberID"], &alarm["alarm"]);
             let off = json!({ "action": "DEACTIVATE", "memberID": member, "alarm": kind });
-            self.etcd("/v3/maintenance/alarm", &off).await?;
+            self.call("/v3/maintenance/alarm", &off).await?;
         }
         Ok(())
     }
@@ -125,7 +126,7 @@ impl Local {
             size: 0,
         };
         let mut written = Ok(());
-        let client = Client::new(self.etcd_url(), &self.etcd_client)?;
+        let client = self.client()?;
         let take = |chunk: &[u8]| {
             if written.is_ok() {
                 written = copy.take(chunk);
@@ -135,8 +136,8 @@ impl Local {
         written.and_then(|()| copy.end()).map_err(write_error)
     }
 
-    async fn etcd(&self, path: &str, query: &Value) -> Result<Value, ClientError> {
-        let client = Client::new(self.etcd_url(), &self.etcd_client)?;
+    async fn call(&self, path: &str, query: &Value) -> Result<Value, ClientError> {
+        let client = self.client()?;
         let mut body = Vec::new();
         client.post(path, query, TIMEOUT, |chunk| body.extend_from_slice(chunk)).await?;
         Ok(serde_json::from_slice(&body).unwrap_or_default())

@@ -13,9 +13,9 @@ use hyper_util::rt::TokioExecutor;
 use kab_evidence::error::with_causes;
 use prost::Message;
 
+use crate::certificate::Certificate;
 use crate::local::ClientError;
 use crate::local::client::{tcp, tls};
-use crate::local::pki::Identity;
 
 /// The size of a gRPC frame header: a compression flag and the message length.
 const PREFIX: usize = 5;
@@ -28,9 +28,9 @@ pub(super) struct Grpc {
 
 impl Grpc {
     /// Creates a client for a base URL such as `https://127.0.0.1:PORT`.
-    pub(super) fn new(base: &str, identity: &Identity) -> Result<Self, ClientError> {
-        let tls =
-            tls(identity).map_err(|reason| ClientError::Tls { base: base.to_owned(), reason })?;
+    pub(super) fn new(base: &str, credentials: &Certificate) -> Result<Self, ClientError> {
+        let tls = tls(credentials)
+            .map_err(|reason| ClientError::Tls { base: base.to_owned(), reason })?;
         let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_only();
         let connector = connector.enable_http2().wrap_connector(tcp());
         let http = Client::builder(TokioExecutor::new()).http2_only(true).build(connector);

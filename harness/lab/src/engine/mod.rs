@@ -3,6 +3,9 @@
 //! It detects the engine, runs commands, and removes a lab's containers. All calls block the
 //! thread.
 
+mod fit;
+mod podman_config;
+
 use std::ffi::OsStr;
 use std::fmt;
 use std::io;
@@ -16,10 +19,12 @@ const KIND_LABEL: &str = "io.x-k8s.kind.cluster";
 /// The label on a lab's other containers.
 pub const LAB_LABEL: &str = "dev.kab.lab";
 
+/// The option of a Docker network that sets its MTU.
+pub(crate) const MTU_OPTION: &str = "com.docker.network.driver.mtu";
+
 /// The engines that kind supports. Displays as the name of the command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EngineKind {
-    /// Also covers other engines that provide a `docker` command.
     Docker,
     Podman,
     Nerdctl,
@@ -58,6 +63,8 @@ pub enum EngineError {
         .0.join("; ")
     )]
     None(Vec<String>),
+    #[error(transparent)]
+    Unfit(#[from] fit::Unfit),
     #[error("cannot run {command}: {source}")]
     Spawn { command: String, source: io::Error },
     #[error("{command}: {stderr}")]
@@ -73,22 +80,34 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// Returns the engine named by `$KAB_ENGINE`, or else the first one that responds.
+    /// Returns the engine named by `$KAB_ENGINE`, or else the first one that responds and that
+    /// kab can use.
     pub fn find() -> Result<Self, EngineError> {
         let named = std::env::var("KAB_ENGINE").ok().filter(|name| !name.is_empty());
         let kinds = match named {
             Some(name) => vec![name.parse()?],
             None => ALL.to_vec(),
         };
-        let mut reason = Vec::new();
+        let (mut reasons, mut unfit) = (Vec::new(), None);
         for kind in kinds {
-            let engine = Self::of(kind);
-            match engine.run(["info"]) {
-                Ok(_) => return Ok(engine),
-                Err(error) => reason.push(first_line(&error.to_string())),
+            let engine = Self::of(kind).unwrapped();
+            match engine.run(["info", "--format", "{{json .}}"]) {
+                Ok(info) => match fit::check(&engine, &info) {
+                    Ok(()) => return Ok(engine),
+                    Err(error) => unfit = unfit.or(Some(error)),
+                },
+                Err(error) => reasons.push(first_line(&error.to_string())),
             }
         }
-        Err(EngineError::None(reason))
+        Err(unfit.map_or(EngineError::None(reasons), EngineError::Unfit))
+    }
+
+    /// Returns Podman if the command `docker` is a wrapper around it, because kind must then
+    /// create the nodes differently.
+    fn unwrapped(self) -> Self {
+        let is_wrapper = self.kind == EngineKind::Docker
+            && self.run(["--version"]).is_ok_and(|version| version.contains("podman"));
+        if is_wrapper { Self::of(EngineKind::Podman) } else { self }
     }
 
     /// Creates a handle without checking that the engine responds.
@@ -113,6 +132,14 @@ impl Engine {
         &self,
         args: impl IntoIterator<Item = A>,
     ) -> Result<String, EngineError> {
+        self.output(args).map(|stdout| String::from_utf8_lossy(&stdout).into_owned())
+    }
+
+    /// Like [`Self::run`], for output that is no text.
+    pub(crate) fn output<A: AsRef<OsStr>>(
+        &self,
+        args: impl IntoIterator<Item = A>,
+    ) -> Result<Vec<u8>, EngineError> {
         let mut command = self.command(args);
         let args: Vec<_> = command.get_args().map(OsStr::to_string_lossy).collect();
         let command_line = format!("{} {}", self.kind, args.join(" "));
@@ -120,7 +147,7 @@ impl Engine {
             .output()
             .map_err(|source| EngineError::Spawn { command: command_line.clone(), source })?;
         if output.status.success() {
-            return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
+            return Ok(output.stdout);
         }
         let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
         Err(EngineError::Failed { command: command_line, stderr })
@@ -143,6 +170,18 @@ impl Engine {
     /// Returns the fields of a container that the Go template `format` selects.
     pub fn inspect(&self, container: &str, format: &str) -> Result<String, EngineError> {
         self.run(["inspect", "--type", "container", "--format", format, container])
+    }
+
+    /// Returns the MTU of Docker's default network, if that has one.
+    pub(crate) fn bridge_mtu(&self) -> Option<u32> {
+        self.bridge()?["Options"][MTU_OPTION].as_str()?.parse().ok()
+    }
+
+    /// Returns the description of Docker's default network. Other engines have none.
+    fn bridge(&self) -> Option<serde_json::Value> {
+        let inspect = ["network", "inspect", "bridge", "--format", "{{json .}}"];
+        let text = (self.kind == EngineKind::Docker).then(|| self.run(inspect))?.ok()?;
+        serde_json::from_str(&text).ok()
     }
 
     /// Returns true if the image is available locally.
@@ -204,63 +243,6 @@ fn is_node(cluster: &str, name: &str) -> bool {
 
 fn first_line(text: &str) -> String {
     text.lines().next().unwrap_or_default().to_owned()
-}
-
-/// Podman's default ulimits need `CAP_SYS_RESOURCE`, which root may lack in a container. This
-/// module generates a configuration with lower limits.
-mod podman_config {
-    use super::{Path, PathBuf};
-
-    /// The file in this variable replaces all other Podman configuration files.
-    pub(super) const VARIABLE: &str = "CONTAINERS_CONF";
-
-    /// `CAP_SYS_RESOURCE` in the kernel's masks (capability.h).
-    const SYS_RESOURCE: u64 = 1 << 24;
-
-    /// More than any node needs.
-    const MAX_PROCESSES: u64 = 30_000;
-
-    /// Writes the configuration, unless the defaults work or the user has set their own.
-    pub(super) fn file() -> Option<PathBuf> {
-        if std::env::var_os(VARIABLE).is_some() || !lacks(SYS_RESOURCE) {
-            return None;
-        }
-        let folder = crate::host::xdg::default_cache()?;
-        let file = folder.join("containers.conf");
-        std::fs::create_dir_all(&folder).ok()?;
-        // Several runs may write it at once, so each needs its own temporary file.
-        let written = tempfile::NamedTempFile::new_in(&folder).ok()?;
-        std::fs::write(&written, text()).ok()?;
-        written.persist(&file).ok()?;
-        Some(file)
-    }
-
-    fn lacks(capability: u64) -> bool {
-        let status = procfs::process::Process::myself().and_then(|process| process.status());
-        // Rootless Podman does not raise limits.
-        rustix::process::geteuid().is_root()
-            && status.is_ok_and(|status| status.capeff & capability == 0)
-    }
-
-    /// Uses the limits of this process. Prefers runc on hosts with both cgroup versions, where crun
-    /// does not start.
-    fn text() -> String {
-        let limit = |which| {
-            let limit = rustix::process::getrlimit(which);
-            (limit.current.unwrap_or(20_000), limit.maximum.unwrap_or(20_000))
-        };
-        let (files, max_files) = limit(rustix::process::Resource::Nofile);
-        // Setting even the current limit can fail, so cap it.
-        let processes = limit(rustix::process::Resource::Nproc).1.min(MAX_PROCESSES);
-        let both_cgroups = Path::new("/sys/fs/cgroup/unified").exists();
-        let runc = both_cgroups
-            && ["/usr/sbin/runc", "/usr/bin/runc"].iter().any(|p| Path::new(p).exists());
-        let runtime = if runc { "[engine]\nruntime = \"runc\"\n\n" } else { "" };
-        format!(
-            "{runtime}[containers]\ndefault_ulimits = [\"nofile={files}:{max_files}\", \
-             \"nproc={processes}:{processes}\"]\n"
-        )
-    }
 }
 
 #[cfg(test)]

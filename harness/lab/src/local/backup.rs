@@ -11,22 +11,16 @@ use async_recursion::async_recursion as boxed;
 use tokio::task::block_in_place;
 
 use crate::assets::Component;
+use crate::etcd::Restore;
 use crate::host::folders::{self, copy_folder, remove};
 use crate::local::{LabError, Local};
-use crate::process::{ChildSpec, Supervisor};
-
-/// The etcd flags that `etcdutl` needs to restore the cluster membership.
-const MEMBERSHIP_FLAGS: [&str; 3] =
-    ["--name=", "--initial-cluster=", "--initial-advertise-peer-urls="];
-
-/// Exceeds any number of writes since the backup.
-const REVISION_BUMP: &str = "1000000000";
+use crate::process::Supervisor;
 
 impl Local {
     /// Creates both forms of backup. etcd is paused while its folder is copied.
     #[boxed]
     pub async fn back_up(&self) -> Result<(), LabError> {
-        self.snapshot(&self.etcd_snapshot()).await?;
+        self.etcd.snapshot(&self.etcd_snapshot()).await?;
         let (data, copy) = (self.etcd_data(), self.etcd_copy());
         let copied = block_in_place(|| match self.child(Component::Etcd) {
             Some(etcd) => folders::snapshot(&etcd, data, &copy),
@@ -65,23 +59,11 @@ impl Local {
         .map(drop)
     }
 
-    /// Restores the snapshot with a revision bump, as etcd's manual recommends for Kubernetes.
     fn restore_snapshot(&self, etcdutl: &Path, supervisor: &Supervisor) -> io::Result<()> {
         let line = self.conditions().command_lines.get(Component::Etcd.name());
-        let is_kept = |flag: &&String| MEMBERSHIP_FLAGS.iter().any(|name| flag.starts_with(name));
-        let kept = line.into_iter().flatten().filter(is_kept).cloned();
-        let restore = ChildSpec::new("etcdutl", etcdutl, self.logs.join("etcdutl.log"))
-            .args(["snapshot", "restore"])
-            .args([self.etcd_snapshot()])
-            .args(["--mark-compacted", "--bump-revision", REVISION_BUMP])
-            .args(["--data-dir".into(), self.etcd_data().to_owned()])
-            .args(kept)
-            .unannounced();
-        let ended = supervisor.spawn(restore).map_err(io::Error::other)?.wait();
-        if ended.success() {
-            return Ok(());
-        }
-        Err(io::Error::other(format!("{ended}: {}", ended.log_tail.join(" | "))))
+        let command_line = line.map(Vec::as_slice).unwrap_or_default();
+        Restore { etcdutl, snapshot: &self.etcd_snapshot(), command_line, logs: &self.logs }
+            .write_to(self.etcd_data(), supervisor)
     }
 
     fn etcd_copy(&self) -> PathBuf {

@@ -17,6 +17,6 @@ jobs:
             ~/.cache
             ~/.cargo/registry
           key: kab-${{ hashFiles('Cargo.lock', 'harness/lab/*/go.sum', 'harness/lab/controlplane/*/go.sum') }}
-      - run: sudo --preserve-env=PATH,HOME,CI bash .ci/run
+      - run: sudo --preserve-env=PATH,HOME,CI,GITHUB_ACTIONS bash .ci/run
       - name: Let the cache action read what root has written
         run: sudo chown -R "$USER" ~/.cache ~/.cargo

@@ -109,4 +109,4 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with: { go-version: "1.26", cache: false }
-      - run: sudo --preserve-env=PATH,HOME,CI bash .ci/run nightly
+      - run: sudo --preserve-env=PATH,HOME,CI,GITHUB_ACTIONS bash .ci/run nightly

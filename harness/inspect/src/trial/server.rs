@@ -9,7 +9,7 @@ use std::time::Duration;
 use http::header::{ACCEPT, CONTENT_TYPE};
 use http::{Method, Request};
 use kab_cluster::client::{connect, install_tls_provider};
-use kab_lab::apiserver::Features;
+use kab_lab::apiserver::{self, Features};
 use kab_lab::assets::Finder;
 use kab_lab::local::{EtcdSpec, Local, LocalSpec};
 use kab_lab::process::Supervisor;
@@ -92,7 +92,8 @@ impl Running {
             .insert("disable-admission-plugins".into(), "NamespaceLifecycle".into());
         let local = Local::start(&spec, &assets, dir.path(), &supervisor, progress).await?;
         local.record_in(&dir)?;
-        fs::remove_file(dir.path().join("encryption.yaml"))?;
+        // It has the key.
+        fs::remove_dir_all(apiserver::folder(dir.path()))?;
         fs::remove_dir_all(logs)?;
         let kubernetes = format!("Kubernetes {}", assets.apiserver.version);
         let api = Api { client: connect(local.kubeconfig()).await?, kubernetes };

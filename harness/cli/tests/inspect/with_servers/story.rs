@@ -116,8 +116,7 @@ struct Hook {
 impl Hook {
     fn start(plane: &Plane) -> Self {
         let pem = for_hosts("hook", vec!["127.0.0.1".into()], None).unwrap();
-        let config =
-            json!({ "responds": "allows", "certificate": pem.certificate, "key": pem.key });
+        let config = json!({ "responds": "allows", "host": "127.0.0.1", "certificate": pem.certificate, "key": pem.key });
         let file = plane.sandbox.path().join("hook.json");
         std::fs::write(&file, config.to_string()).unwrap();
         let mut kab = plane.sandbox.kab(&["app", "hook", "--config", file.to_str().unwrap()]);

@@ -81,12 +81,11 @@ async fn install_operator(
     }
 }
 
-/// Returns the default instance spec, with the image of `spec`. As with processes, only `subscribe`
-/// starts informers: the app's own would add a status write to each change.
+/// Returns the default instance spec, with the image of `spec`.
 pub fn instance_spec(spec: &PodsSpec) -> BackendSpec {
     BackendSpec {
         image: Some(spec.image.clone()),
-        no_informer: true,
+        no_informer: spec.no_informer,
         ..crate::operator::instance_spec(&spec.deploy)
     }
 }

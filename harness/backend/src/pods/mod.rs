@@ -42,6 +42,8 @@ pub struct PodsSpec {
     pub spans: PathBuf,
     /// The address of the node through which kab reaches the gateway.
     pub node: IpAddr,
+    /// See [`BackendSpec::no_informer`].
+    pub no_informer: bool,
 }
 
 /// A deployed naive or hardened system whose apps run in pods.

@@ -46,7 +46,10 @@ fn killed_apiserver() {
 #[test]
 fn an_apiserver_that_may_exit_is_started_again() {
     let sandbox = Sandbox::new();
-    let mut kab = sandbox.short_quickstart(&[LOAD, SETTLE, "toleratedExits=[apiserver]"]);
+    // On a busy machine, the restart takes longer than the load.
+    let ready = "steps.linger={name: linger, request: {via: apiserver, as: admin, path: /readyz, \
+                 until: {status: 200, atMost: 5m}}}";
+    let mut kab = sandbox.short_quickstart(&[LOAD, SETTLE, ready, "toleratedExits=[apiserver]"]);
     kab.await_line("step write");
     let ports = sandbox.ports();
     kill(sandbox.pid_of("kube-apiserver"), Signal::KILL);

@@ -48,6 +48,9 @@ fn pods_spec(spec: &DeploySpec, kind: &Kind) -> PodsSpec {
         image: IMAGE.to_owned(),
         spans: kind.evidence_on_nodes(),
         node: kind.nodes()[0].address,
+        // As with processes, only `subscribe` starts informers. The app's own would add a status
+        // write to each change.
+        no_informer: true,
     }
 }
 

@@ -120,6 +120,7 @@ impl Cluster {
         let namespace = &deploy.namespace;
         let (spans_dir, prefix) = (kind.evidence(), format!("{namespace}-"));
         Some(PodsSpec {
+            no_informer: false,
             deploy: DeploySpec { spans_dir, prefix, ..deploy.clone() },
             image: IMAGES[0].to_owned(),
             spans: kind.evidence_on_nodes(),

@@ -14,7 +14,7 @@ use super::cluster::PodRuntime;
 use super::fixture::{Fixture, TIMEOUT};
 
 /// Number of objects that are created and deleted for a hardened instance, including the CRD.
-const OBJECTS: u32 = 17;
+const OBJECTS: u32 = 21;
 
 fn crash_after(count: u32) -> Options {
     Options { die_after: Some(count), ..Options::default() }
@@ -100,7 +100,7 @@ pub async fn operator_converges_despite_repeated_crashes(runtime: PodRuntime) {
         let containers = pods.filter_map(|pod| pod.status?.container_statuses).flatten();
         containers.map(|container| container.restart_count).sum::<i32>()
     };
-    let _deployed = fixture.deploy_with(&crash_after(5)).await;
+    let _deployed = fixture.deploy_with(&crash_after(6)).await;
     let after_creation = restarts().await;
     assert!(after_creation > 0);
     assert_eq!(fixture.managed_objects("dying", FIRST).await.len(), 20);

@@ -23,8 +23,8 @@ const MAX_CONCURRENT: usize = 16;
 /// The message of a 422 for a failed `test` of a JSON patch. Validation errors have other messages.
 const TEST_FAILED: &str = "the server rejected our request due to an error in our request";
 
-/// Fills the placeholders in the template of the scenario's own entity.
-const EXAMPLE: &str = "counter";
+/// The text in the template of the scenario's own entity.
+const TEXT: &str = "counter";
 
 pub struct Objects {
     client: Client,
@@ -40,7 +40,7 @@ struct Kind {
     /// The path of the collection.
     path: String,
     /// The other required fields.
-    rest: Value,
+    rest: Outline,
     /// The field with the counter, as a JSON pointer.
     field: String,
     /// Whether the value is stored as a string.
@@ -62,7 +62,7 @@ impl Kind {
                     },
                     api_version,
                     name: custom.kind.clone(),
-                    rest: custom.example(EXAMPLE, EXAMPLE),
+                    rest: custom.clone(),
                     field: format!("/{}", field.replace('.', "/")),
                     is_text: false,
                 }
@@ -71,7 +71,7 @@ impl Kind {
                 api_version: "v1".to_owned(),
                 name: "ConfigMap".to_owned(),
                 path: place("/api/v1", "configmaps"),
-                rest: json!({}),
+                rest: Outline::default(),
                 field: "/data/n".to_owned(),
                 is_text: true,
             },
@@ -80,7 +80,12 @@ impl Kind {
                 name: KIND.to_owned(),
                 path: place(&format!("/apis/{API_VERSION}"), PLURAL),
                 // Required, and an apply without this field would remove it.
-                rest: json!({ "spec": { "when": "2030-01-01T00:00:00Z" } }),
+                rest: Outline {
+                    template: [("spec".to_owned(), json!({ "when": "2030-01-01T00:00:00Z" }))]
+                        .into_iter()
+                        .collect(),
+                    ..Outline::default()
+                },
                 field: "/spec/message".to_owned(),
                 is_text: true,
             },
@@ -153,7 +158,7 @@ impl Objects {
     /// Creates a counter as writer 0, so that one of the writers' field managers owns the field.
     async fn create(&self, name: &str) -> Result<(), StepError> {
         if !self.kind.subresource().is_empty() {
-            let object = self.kind.object(name, self.kind.rest.clone());
+            let object = self.kind.object(name, self.kind.rest.example(name, TEXT));
             self.applied(name, self.apply(name, "", 0, false, &object)).await?;
         }
         self.applied(name, self.count(name, 0, false, 0)).await
@@ -171,7 +176,8 @@ impl Objects {
     fn count(&self, name: &str, writer: u32, force: bool, value: u64) -> HttpRequest {
         let subresource = self.kind.subresource();
         // A status is applied alone.
-        let rest = if subresource.is_empty() { self.kind.rest.clone() } else { json!({}) };
+        let rest =
+            if subresource.is_empty() { self.kind.rest.example(name, TEXT) } else { json!({}) };
         let mut object = self.kind.object(name, rest);
         self.kind.put(&mut object, value);
         self.apply(name, subresource, writer, force, &object)
@@ -305,5 +311,18 @@ fn exchange(response: &HttpResponse, sent: usize) -> Exchange {
         done: response.done,
         status: response.status,
         bytes: Some(bytes),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_counter_has_its_own_name_in_the_template() {
+        let template = [("spec".to_owned(), json!({ "id": "{name}" }))].into_iter().collect();
+        let custom = Outline { template, ..Outline::default() };
+        let kind = Kind::of(&Counter::Field("spec.n".to_owned()), Some(&custom), "shop");
+        assert_eq!(kind.rest.example("counter-1", TEXT)["spec"]["id"], "counter-1");
     }
 }

@@ -38,12 +38,15 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         anstream::eprintln!("{line}");
     }
     let seed = seed(args);
-    if suite.suite.spec.baseline_is_optional && !args.dry_run {
-        drop_baseline_if_missing(&mut suite, args, seed)?;
-    }
     // Plan all runs first, so that an invalid one is reported before anything starts.
-    let plans = suite.runs.iter().map(|run| Plan::new(&run.loaded, seed));
-    let plans: Vec<_> = plans.collect::<Result<_, _>>().or_exit(Exit::Usage)?;
+    let mut plans = plan_all(&suite, seed)?;
+    let lacks_baseline = suite.suite.spec.baseline_is_optional
+        && !args.dry_run
+        && !can_get_baseline(&plans, &args.assets)?;
+    if lacks_baseline {
+        drop_baseline(&mut suite)?;
+        plans = plan_all(&suite, seed)?;
+    }
     let metadata = &suite.suite.metadata;
     let names = suite.runs.iter().map(|run| &run.name);
     let requirements = Requirements::of(names.zip(&plans), &args.assets)?;
@@ -57,8 +60,8 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &started));
     let mut record = record(&suite, started, seed);
     for (entry, run) in record.runs.iter_mut().zip(&suite.runs) {
-        let lacks_servers = record.summary.ends_with(NO_BASELINE)
-            && run.loaded.scenario.spec.systems.contains(&System::Conventional);
+        let lacks_servers =
+            lacks_baseline && run.loaded.scenario.spec.systems.contains(&System::Conventional);
         entry.not_run = requirements
             .unmet(&entry.name)
             .or_else(|| lacks_servers.then(|| "It needs PostgreSQL and NATS.".to_owned()));
@@ -91,17 +94,23 @@ fn load(name: &str, args: &Run) -> Result<LoadedSuite, Problems> {
     Ok(suite)
 }
 
-/// Removes the conventional system from all runs if PostgreSQL or NATS cannot be had, and notes that in the summary.
-fn drop_baseline_if_missing(suite: &mut LoadedSuite, args: &Run, seed: u64) -> Result<(), Failure> {
+fn plan_all(suite: &LoadedSuite, seed: u64) -> Result<Vec<Plan>, Failure> {
     let plans = suite.runs.iter().map(|run| Plan::new(&run.loaded, seed));
-    let plans: Vec<_> = plans.collect::<Result<_, _>>().or_exit(Exit::Usage)?;
+    plans.collect::<Result<_, _>>().or_exit(Exit::Usage)
+}
+
+/// Gets PostgreSQL and NATS, or prints why that failed.
+fn can_get_baseline(plans: &[Plan], assets: &AssetArgs) -> Result<bool, Failure> {
     let cells: Vec<_> = plans.iter().flat_map(|plan| &plan.cells).collect();
-    let Err(error) =
-        kab_runner::get_servers(&cells, &finder(&args.assets)?, &StderrProgress::new())
-    else {
-        return Ok(());
-    };
-    anstream::eprintln!("{}\n{NO_BASELINE}", with_causes(&error));
+    let servers = kab_runner::get_servers(&cells, &finder(assets)?, &StderrProgress::new());
+    if let Err(error) = &servers {
+        anstream::eprintln!("{}\n{NO_BASELINE}", with_causes(error));
+    }
+    Ok(servers.is_ok())
+}
+
+/// Removes the conventional system from all runs, and notes that in the summary.
+fn drop_baseline(suite: &mut LoadedSuite) -> Result<(), Failure> {
     suite.suite.metadata.summary += &format!(" {NO_BASELINE}");
     for SuiteRun { loaded, .. } in &mut suite.runs {
         let systems = &loaded.scenario.spec.systems;

@@ -27,6 +27,9 @@ pub(super) struct ListParams {
     from: Option<String>,
     /// Only Todos with exactly this `when`.
     when: Option<String>,
+    /// On Kubernetes, search `when` in an informer's cache, which can be stale. The first such
+    /// request starts the informer, and the status is 503 until it has loaded all Todos.
+    cached: Option<bool>,
 }
 
 /// List Todos, page by page.
@@ -55,7 +58,9 @@ pub(super) async fn list<S: Store + NoticeStore>(
         Ok(Parameters(ListParams { limit: Some(0), .. })) => {
             return gateway.reject(ProblemKind::BadRequest, "limit must be at least 1");
         }
-        Ok(Parameters(ListParams { limit, from, when })) => Query { when, limit, from },
+        Ok(Parameters(ListParams { limit, from, when, cached })) => {
+            Query { when, limit, from, cached: cached.unwrap_or_default() }
+        }
         Err(e) => return gateway.reject(ProblemKind::BadRequest, &e.body_text()),
     };
     let timed = gateway.store.list(op, &query).await;

@@ -29,6 +29,7 @@ use crate::{AppError, SHUTDOWN_TIMEOUT, Stop, announce, any_loopback_port, io_er
 mod changes;
 mod list;
 mod messages;
+mod metrics;
 mod notifications;
 pub mod openapi;
 mod precondition;
@@ -172,6 +173,7 @@ fn router<S: Store + NoticeStore>(gateway: Gateway<S>) -> Router {
     } else {
         router
             .route("/openapi.json", get(openapi::document))
+            .route("/metrics", get(metrics::metrics))
             .fallback(problem::no_route)
             .method_not_allowed_fallback(problem::no_method)
     };

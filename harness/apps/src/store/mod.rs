@@ -71,6 +71,8 @@ pub struct Query {
     pub limit: Option<u32>,
     /// [`Page::next`] of the previous page.
     pub from: Option<String>,
+    /// Allows a stale result from a cache, if the store has one.
+    pub cached: bool,
 }
 
 impl Query {

@@ -4,13 +4,15 @@
 //! revision that it describes: ETags stay valid, and subscribers are not notified again.
 
 use std::borrow::Cow;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures::StreamExt;
 use http::Method;
+use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
-use kube::Client;
+use kube::{Api, Client};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -23,12 +25,14 @@ use crate::defect::{Defect, Defects};
 use crate::entity::{Todo, is_name, name_of};
 
 mod changes;
+mod index;
 mod notices;
 mod object;
 mod status;
 mod upstream;
 
 use changes::Versioned;
+use index::Index;
 use object::{StoredMetadata, StoredTodo, unreadable};
 use upstream::{ApiRequest, Upstream};
 
@@ -57,6 +61,9 @@ pub struct KubernetesStore {
     /// Attempts of an update that conflicts with another writer.
     max_attempts: u32,
     limitations: Vec<Limitation>,
+    todos: Api<Todo>,
+    /// Started by the first query of the cache.
+    index: Arc<OnceLock<Index>>,
 }
 
 /// Returns the features that this store lacks in a system with `defects`.
@@ -82,6 +89,8 @@ impl KubernetesStore {
     pub fn new(client: Client, namespace: &str, defects: &Defects) -> Self {
         let naive = defects.has(Defect::OneStatus);
         Self {
+            todos: Api::namespaced(client.clone(), namespace),
+            index: Arc::default(),
             upstream: Upstream {
                 client,
                 timeout: if naive { NAIVE_REQUEST_TIMEOUT } else { REQUEST_TIMEOUT },
@@ -249,6 +258,11 @@ impl Store for KubernetesStore {
     }
 
     async fn list(&self, op: Option<OpId>, query: &Query) -> Timed<Page> {
+        if query.cached {
+            let sent = Mono::now();
+            let result = self.index.get_or_init(|| Index::start(self.todos.clone())).find(query);
+            return Timed { result, sent, done: Mono::now(), status: None };
+        }
         self.read(&self.list_path(query), op).await.and_then(|body| {
             let list: List<'_, StoredTodo<'_>> =
                 serde_json::from_slice(&body).map_err(unreadable)?;

@@ -78,6 +78,27 @@ async fn hardened() {
     assert_conforms(&direct(&instance).await, "direct").await;
     assert_conforms(&through_gateway(&instance).await, "gateway").await;
     assert_notifications_are_shared(&instance).await;
+    the_cache_has_old_and_new_todos(&instance).await;
+}
+
+async fn the_cache_has_old_and_new_todos(instance: &Instance) {
+    let (store, when) = (direct(instance).await, "2034-04-04T04:04:04Z");
+    // The first query starts the informer, so it lists the first Todo, and gets the second as an event.
+    for (code, count) in [("cached-1", 1), ("cached-2", 2)] {
+        let draft = Draft { code: code.into(), message: code.into(), when: when.into() };
+        store.create(None, &draft).await.result.unwrap();
+        let found = loop {
+            let (_, page) = instance.get(&format!("/api/todo?when={when}&cached=true")).await;
+            if page["items"].as_array().is_some_and(|items| items.len() >= count) {
+                break page;
+            }
+        };
+        assert_eq!(
+            found["items"],
+            instance.get(&format!("/api/todo?when={when}")).await.1["items"]
+        );
+    }
+    assert_eq!(instance.get("/api/todo?cached=true").await.0, 422);
 }
 
 #[tokio::test]

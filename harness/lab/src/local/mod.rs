@@ -79,6 +79,11 @@ impl Local {
         self.servers.get(index).map(String::as_str)
     }
 
+    /// Returns the URL of the API server for client `index`, if the clients take the servers in turn.
+    pub fn server_in_turn(&self, index: usize) -> &str {
+        &self.servers[index % self.servers.len()]
+    }
+
     /// Isolates, delays or restores the connections between a member, such as `etcd-1`, and the
     /// others.
     ///

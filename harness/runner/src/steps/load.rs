@@ -34,7 +34,8 @@ pub async fn run(
     stop: &Stop,
 ) -> Result<LoadResults, StepError> {
     let arrivals = arrivals(name, workload.seed, &step.arrivals)?;
-    let job = target::job(name, step, arrivals.count(), system, workload, recorder).await?;
+    let count = arrivals.count();
+    let job = target::job(name, step, count, cluster, system, workload, recorder).await?;
     let results = match step.traffic.workers {
         0 | 1 => run_in_process(&job, workload, recorder, stop).await?,
         workers => run_on_workers(&job, workers, cluster, system, workload, recorder, stop).await?,

@@ -85,8 +85,16 @@ impl Prober<'_> {
         let arrivals = model::Arrivals::Constant(Steady { rate, duration });
         let load = Load { arrivals, traffic: step.load.traffic() };
         let count = load.arrivals.operations();
-        let job = target::job(&format!("{name}P{index}"), &load, count, system, workload, recorder)
-            .await?;
+        let job = target::job(
+            &format!("{name}P{index}"),
+            &load,
+            count,
+            cluster,
+            system,
+            workload,
+            recorder,
+        )
+        .await?;
         let start = Mono::now().plus(START_DELAY);
         let mut spec = job.spec(0, 1, start).await?;
         let step_name = format!("{name}@{}#{}", probe.rate, probe.number);

@@ -11,6 +11,7 @@ use kab_load::{Deadlines, Dialect, Identities, Mix, Todos, Work};
 use kab_scenario::model::{Load, Resource, Seed, Via};
 use kab_wire::Peer;
 
+use crate::cluster::Cluster;
 use crate::load::job::{Endpoint, Existing, Job, dialect, gateway, gateway_peer};
 use crate::load::todos;
 use crate::recorder::CellRecorder;
@@ -30,6 +31,7 @@ pub async fn job(
     name: &str,
     load: &Load,
     count: Option<u64>,
+    cluster: &Cluster<'_>,
     system: &System,
     workload: &Workload,
     recorder: &CellRecorder<'_>,
@@ -42,7 +44,7 @@ pub async fn job(
         }
         Via::Apiserver => Endpoint::Apiserver {
             namespace: system.namespace().await,
-            kubeconfigs: kubeconfigs(traffic.identities, system).await?,
+            kubeconfigs: kubeconfigs(traffic.identities, cluster, system).await?,
         },
     };
     let made = |keys: &kab_scenario::model::Keys| {
@@ -113,14 +115,22 @@ fn one_status(system: &Deployed) -> bool {
     system.defects().has(Defect::OneStatus)
 }
 
-/// Returns the content of a kubeconfig for each of the load's service accounts.
-async fn kubeconfigs(identities: u16, system: &System) -> Result<Vec<String>, StepError> {
+/// Returns the content of a kubeconfig for each of the load's service accounts. Several API servers get
+/// the accounts in turn.
+async fn kubeconfigs(
+    identities: u16,
+    cluster: &Cluster<'_>,
+    system: &System,
+) -> Result<Vec<String>, StepError> {
     let system = &system.read().await;
     let account = |index: u16| async move {
         let path = system.load_account(index).await?;
-        tokio::fs::read_to_string(&path)
-            .await
-            .map_err(|source| StepError::Kubeconfig { path, source })
+        let text = tokio::fs::read_to_string(&path).await;
+        let text = text.map_err(|source| StepError::Kubeconfig { path, source })?;
+        Ok::<_, StepError>(match cluster.local() {
+            Some(local) => text.replace(local.server(), local.server_in_turn(index.into())),
+            None => text,
+        })
     };
     stream::iter(0..identities.max(1)).map(account).buffered(MAX_CONCURRENT).try_collect().await
 }

@@ -77,7 +77,7 @@ struct LoadForm {
     #[schemars(range(min = 1, max = 100_000))]
     max_in_flight: u32,
     /// Number of service accounts that send requests in turn. API Priority and Fairness treats each
-    /// as a separate flow.
+    /// as a separate flow. With several API servers, the accounts take them in turn.
     #[serde(default = "one")]
     #[schemars(range(min = 1, max = 1_000))]
     identities: u16,

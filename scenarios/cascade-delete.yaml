@@ -30,9 +30,8 @@ spec:
     - name: protect-the-crd
       what: Forbid the deletion of the CRD with a ValidatingAdmissionPolicy.
       cost: >-
-        You must remove the policy to uninstall. It does not stop an account that may delete policies, and
-        it does not cover the deletion of a namespace or of an owner. A policy with `resourceNames`, as here, also
-        misses a `deletecollection` of CRDs; the manifest that `kab inspect` writes covers that request.
+        You must remove the policy to uninstall. It does not stop an account that may delete policies.
+        `namespace-deletion` tests the other requests that delete many objects.
       managed: true
       set: { steps.gone.request.until.atMost: 2s }
       expect: refuted
@@ -134,20 +133,7 @@ spec:
     - name: guard
       systems: [bare]
       arms: [protect-the-crd]
-      apply:
-        manifests:
-          - apiVersion: admissionregistration.k8s.io/v1
-            kind: ValidatingAdmissionPolicy
-            metadata: { name: keep-crds }
-            spec:
-              matchConstraints:
-                resourceRules:
-                  - { apiGroups: [apiextensions.k8s.io], apiVersions: ["*"], operations: [DELETE], resources: [customresourcedefinitions], resourceNames: [invoices.shop.example.com] }
-              validations: [{ expression: "false", message: CRDs are kept, reason: Forbidden }]
-          - apiVersion: admissionregistration.k8s.io/v1
-            kind: ValidatingAdmissionPolicyBinding
-            metadata: { name: keep-crds }
-            spec: { policyName: keep-crds, validationActions: [Deny] }
+      apply: { manifests: [design/keep-data.yaml] }
     - name: guarded
       systems: [bare]
       arms: [protect-the-crd]
@@ -217,6 +203,25 @@ spec:
     - name: rowDenied
       systems: [conventional]
       sql: { as: admin, statement: SET ROLE packages; DELETE FROM shop.invoices WHERE id = 1 }
+    # First with PostgreSQL's own guard, because the rows are gone afterwards.
+    - name: trigger
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: |
+          CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+            IF EXISTS (SELECT FROM pg_event_trigger_dropped_objects() WHERE object_type = 'table')
+            THEN RAISE 'tables are kept'; END IF; END $$;
+          CREATE EVENT TRIGGER refuse ON sql_drop EXECUTE FUNCTION refuse()
+    - name: dropGuarded
+      systems: [conventional]
+      sql: { as: admin, statement: SET ROLE packages; DROP TABLE shop.invoices }
+    - name: rowsKept
+      systems: [conventional]
+      sql: { as: admin, statement: "CREATE TABLE IF NOT EXISTS shop.invoices (id int, amount int); SELECT id FROM shop.invoices" }
+    - name: triggerRemoved
+      systems: [conventional]
+      sql: { as: admin, statement: DROP EVENT TRIGGER refuse }
     - name: dropped
       systems: [conventional]
       sql: { as: admin, statement: SET ROLE packages; DROP TABLE shop.invoices }
@@ -257,6 +262,18 @@ spec:
       refuted: rowsLeft.rows == rowsBefore.rows
       threshold: All or none of the 200 invoices.
       expect: { conventional: confirmed }
+
+    - id: rows-are-deleted-despite-an-event-trigger
+      systems: [conventional]
+      baselineVariant: with an event trigger
+      statement: Despite an event trigger, the role drops the table.
+      otherwise: An event trigger rejects DROP TABLE, and all invoices are still there.
+      problem: confirmed
+      needs: [trigger.ok, rowsKept.ok]
+      confirmed: dropGuarded.ok
+      refuted: dropGuarded.state == "P0001" && rowsKept.rows == rowsBefore.rows
+      shows: { what: deleted invoices, value: rowsBefore.rows - rowsKept.rows }
+      expect: { conventional: refuted }
 
     - id: the-trigger-works
       systems: [conventional]

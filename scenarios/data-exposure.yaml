@@ -132,6 +132,22 @@ spec:
     - name: defragmented
       scanFiles: { find: c4n4ry-Ada-Lovelace-diagnosis }
 
+    - name: noParameters
+      systems: [conventional]
+      sql: { as: admin, statement: ALTER SYSTEM SET log_parameter_max_length = 0 }
+    - name: reloadedAgain
+      systems: [conventional]
+      sql: { as: admin, statement: "SELECT pg_reload_conf(), pg_sleep(0.5)" }
+    - name: writtenAgain
+      systems: [conventional]
+      request:
+        method: POST
+        path: /api/todo
+        body: { code: second, message: c4n4ry-Alan-Turing-diagnosis, when: "2030-01-01T00:00:00Z" }
+    - name: withoutParameters
+      systems: [conventional]
+      scanFiles: { find: c4n4ry-Alan-Turing-diagnosis }
+
   claims:
     - id: audited-in-plain
       statement: The audit log contains the deleted value in plain text, although etcd is encrypted.
@@ -156,6 +172,19 @@ spec:
       refuted: defragmented.logs.found == 0
       threshold: One line of the log confirms this.
       expect: { conventional: confirmed }
+
+    - id: statements-without-parameters
+      baselineVariant: without parameters in the log
+      statement: With `log_parameter_max_length = 0`, PostgreSQL's statement log still contains the value.
+      otherwise: With `log_parameter_max_length = 0`, PostgreSQL's statement log does not contain the value.
+      problem: confirmed
+      systems: [conventional]
+      where: { encryption: false }
+      needs: [noParameters.ok, writtenAgain.class == "applied", withoutParameters.wal.found > 0, defragmented.logs.found > 0]
+      confirmed: withoutParameters.logs.found > 0
+      refuted: withoutParameters.logs.found == 0
+      threshold: One line of the log confirms this. The setting does not hide values in the text of a statement.
+      expect: { conventional: refuted }
 
     - id: plain-on-disk
       problem: confirmed

@@ -86,6 +86,15 @@ spec:
       after: 1500ms
       sql: { as: admin, statement: VACUUM FULL kab.todo, deadline: 60s }
 
+    - name: duringVacuum
+      systems: [conventional]
+      load: { rate: 20/s, duration: 4s, mix: { update: 1 }, keys: { of: small, pick: sequential }, deadline: 60s }
+    - name: vacuum
+      systems: [conventional]
+      parallel: true
+      after: 1500ms
+      sql: { as: admin, statement: VACUUM (DISABLE_PAGE_SKIPPING) kab.todo, deadline: 60s }
+
     # For more: --set steps.more.seed.count=2000
     - name: more
       arms: [problem]
@@ -135,6 +144,20 @@ spec:
       refuted: during.response.max + during.response.max < vacuumFull.took
       threshold: Half, as for etcd.
       expect: { conventional: confirmed }
+
+    - id: writes-wait-for-plain-vacuum
+      systems: [conventional]
+      baselineVariant: with plain VACUUM, which does not shrink the file
+      statement: During a plain `VACUUM`, a write takes at least half as long as `VACUUM FULL` did.
+      otherwise: During a plain `VACUUM`, every write takes less than half as long as `VACUUM FULL` did.
+      problem: confirmed
+      needs: [duringVacuum.ops.ok > 0, vacuum.ok, vacuumFull.took > duration("100ms")]
+      confirmed: duringVacuum.response.max + duringVacuum.response.max >= vacuumFull.took
+      refuted: duringVacuum.response.max + duringVacuum.response.max < vacuumFull.took
+      shows: { what: longest response time of a write, value: duringVacuum.response.max }
+      threshold: >-
+        The same time as before. Plain `VACUUM` only makes space reusable, as etcd's compaction does. Tools that shrink a
+        table without blocking it, such as pg_repack, are not tested.
 
     - id: longer-with-more-data
       arms: [problem]

@@ -28,7 +28,7 @@ spec:
   impact: dataLoss
   affects: { when: a client can delete an object while a controller adds its first finalizer }
   headline:
-    what: objects deleted despite an acknowledged finalizer, in a provoked race that other load on the machine widens
+    what: objects deleted despite an acknowledged finalizer, in a provoked race
     value: guard.outcomes.applied - left.count
     of: guard.outcomes.applied
     for: { conventional: rowsGuarded.rows - rowsLeft.rows }

@@ -19,12 +19,22 @@ spec:
       url: https://github.com/kubernetes/enhancements/issues/4358
   mitigation: >-
     Read custom resources by name, and divide them into namespaces by a value that never changes. A
-    label is no index. Not tested: search a copy that a watch fills, either an informer's cache with an
-    index or a database. Such a copy can be stale.
-  noRemedy: >-
-    The API server finds custom resources by namespace and name only, and neither can change. An index
-    of any other field needs a copy of the data outside the API server. Controllers usually keep one in
-    an informer's cache, which kab did not test.
+    label is no index. For other queries, search a copy that a watch fills, and accept that it can be stale.
+    Not tested: a database as that copy.
+  remedies:
+    - name: informer-index
+      what: Keep all objects in an informer's cache in the client, and search an index of it.
+      cost: >-
+        Each replica of the client needs the memory for all objects, and lists them at its start and often after an API
+        server restart. This informer uses kube-rs; one in Go has other costs per object.
+      tradeOff: >-
+        The result can be stale, so a client may not find what it has just written, and nothing tells it so.
+      managed: true
+      set:
+        steps.askSmall.request.path: &cached "/api/todo?when=2061-01-01T00:00:00Z&cached=true"
+        steps.askMedium.request.path: *cached
+        steps.askLarge.request.path: *cached
+      expect: refuted
   impact: cost
   affects: { when: clients without a cache of their own often search a large collection }
   headline:
@@ -32,6 +42,9 @@ spec:
     value: askLarge.response.p50
   tier: nightly
   systems: [hardened, conventional]
+  optional:
+    - parts: [steps.restarted, steps.afterRestart, steps.foundAfterRestart, claims.stale-after-a-restart]
+      without: This run does not restart the API server.
 
   # The database grows from 1,000 to 10,000 and then 50,000 objects. Like `copy`, the SQL statements
   # skip validation and notifications.
@@ -74,6 +87,19 @@ spec:
           ANALYZE kab.todo;
           SELECT FROM kab.todo WHERE tenant = '{namespace}'
         deadline: 60s
+    # The informer has all objects when it has the last one.
+    - name: markerSmall
+      systems: [hardened]
+      arms: [informer-index]
+      request: { method: POST, path: /api/todo, body: { code: marker-small, message: the last one, when: "2051-01-01T00:00:00Z" } }
+    - name: loadedSmall
+      systems: [hardened]
+      arms: [informer-index]
+      request: { path: "/api/todo?when=2051-01-01T00:00:00Z&cached=true", select: /items/0, until: { status: 200, found: true, atMost: 2m } }
+    - name: memorySmall
+      systems: [hardened]
+      arms: [informer-index]
+      request: { path: /metrics, select: /process_resident_memory_bytes }
     # Through the gateway, like the application.
     - name: askSmall
       request:
@@ -110,6 +136,14 @@ spec:
           ANALYZE kab.todo;
           SELECT FROM kab.todo WHERE tenant = '{namespace}'
         deadline: 60s
+    - name: markerMedium
+      systems: [hardened]
+      arms: [informer-index]
+      request: { method: POST, path: /api/todo, body: { code: marker-medium, message: the last one, when: "2052-01-01T00:00:00Z" } }
+    - name: loadedMedium
+      systems: [hardened]
+      arms: [informer-index]
+      request: { path: "/api/todo?when=2052-01-01T00:00:00Z&cached=true", select: /items/0, until: { status: 200, found: true, atMost: 2m } }
     - name: askMedium
       request:
         path: "/api/todo?when=2061-01-01T00:00:00Z"
@@ -143,6 +177,18 @@ spec:
           ANALYZE kab.todo;
           SELECT FROM kab.todo WHERE tenant = '{namespace}'
         deadline: 60s
+    - name: markerLarge
+      systems: [hardened]
+      arms: [informer-index]
+      request: { method: POST, path: /api/todo, body: { code: marker-large, message: the last one, when: "2053-01-01T00:00:00Z" } }
+    - name: loadedLarge
+      systems: [hardened]
+      arms: [informer-index]
+      request: { path: "/api/todo?when=2053-01-01T00:00:00Z&cached=true", select: /items/0, until: { status: 200, found: true, atMost: 2m } }
+    - name: memoryLarge
+      systems: [hardened]
+      arms: [informer-index]
+      request: { path: /metrics, select: /process_resident_memory_bytes }
     # The CPU time of the writes must not count for the queries.
     - name: calmLarge
       wait: { until: elapsed, atMost: 2s }
@@ -252,6 +298,37 @@ spec:
                   [{ jsonPath: .a }, { jsonPath: .b }, { jsonPath: .c }, { jsonPath: .d }, { jsonPath: .e },
                    { jsonPath: .f }, { jsonPath: .g }, { jsonPath: .h }, { jsonPath: .i }]
 
+    # How stale is the index?
+    - name: restarted
+      systems: [hardened]
+      arms: [informer-index]
+      fault: { restart: kube-apiserver }
+    - name: afterRestart
+      systems: [hardened]
+      arms: [informer-index]
+      request:
+        method: POST
+        path: /api/todo
+        body: { code: after-restart, message: new, when: "2080-01-01T00:00:00Z" }
+        until: { status: 201, atMost: 2m }
+    - name: foundAfterRestart
+      systems: [hardened]
+      arms: [informer-index]
+      request: { path: "/api/todo?when=2080-01-01T00:00:00Z&cached=true", select: /items/0, until: { status: 200, found: true, atMost: 5m } }
+    # A watcher of the same library, because it reports the exact time of each event.
+    - name: informer
+      systems: [hardened]
+      arms: [informer-index]
+      subscribe: { count: 1, client: runtime }
+    - name: fresh
+      systems: [hardened]
+      arms: [informer-index]
+      load: { rate: 40/s, duration: 3s }
+    - name: arrived
+      systems: [hardened]
+      arms: [informer-index]
+      wait: { until: delivered, atMost: 30s }
+
   claims:
     - id: finding-grows-with-the-others
       statement: >-
@@ -304,6 +381,40 @@ spec:
       threshold: 1.5 times the CPU time at each step, for 10 times and 5 times as many objects.
       systems: [naive, hardened]
       expect: { naive: confirmed, hardened: confirmed }
+
+    - id: the-index-uses-memory
+      systems: [hardened]
+      arms: [informer-index]
+      statement: The client's memory grows with the number of objects.
+      otherwise: The client's memory does not grow with the number of objects.
+      problem: never
+      confirmed: memoryLarge.number > memorySmall.number
+      refuted: memoryLarge.number <= memorySmall.number
+      shows: { what: "memory (RSS) for each object of about 500 B", value: (memoryLarge.number - memorySmall.number) / 49000.0, unit: bytes }
+
+    - id: the-index-follows
+      systems: [hardened]
+      arms: [informer-index]
+      statement: Normally, an informer receives each new object within 1 s after its create was sent.
+      otherwise: Even without a fault, an informer needs more than 1 s for a new object.
+      problem: refuted
+      needs: [fresh.watched.received >= 100]
+      confirmed: fresh.watched.lag.max <= duration("1s")
+      refuted: fresh.watched.lag.max > duration("1s")
+      shows: { what: "time from the start of a create until the informer has it, median", value: fresh.watched.lag.p50 }
+      threshold: The time includes the create itself.
+
+    - id: stale-after-a-restart
+      systems: [hardened]
+      arms: [informer-index]
+      statement: After an API server restart, queries succeed for more than 1 s without finding an acknowledged create.
+      otherwise: After an API server restart, queries find an acknowledged create within 1 s.
+      problem: confirmed
+      needs: [afterRestart.status == 201, foundAfterRestart.found]
+      confirmed: foundAfterRestart.response.max > duration("1s")
+      refuted: foundAfterRestart.response.max <= duration("1s")
+      shows: { what: time until a query finds the acknowledged create, value: foundAfterRestart.response.max }
+      threshold: One restart of the only API server decides.
 
     - id: every-entity-is-looked-at
       statement: To find 10 objects by label, the API server scans every object of the namespace.

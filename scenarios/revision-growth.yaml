@@ -13,8 +13,8 @@ spec:
     starts every five minutes. Old versions count towards etcd's quota. How much does the database
     file grow when 20 objects of 20 kB get 600 updates within one such interval?
     kab lowers the quota from 2 GiB to 18 MiB: do 240 more updates fill etcd? PostgreSQL gets the same
-    600 updates, and stores each twice: in its table and its outbox. It has no quota, and kab runs no
-    VACUUM. Write-ahead logs do not count.
+    600 updates, and stores each twice: in its table and its outbox. It has no quota. The updates run once without VACUUM, and
+    once with autovacuum and a pruned outbox, both every two seconds. Write-ahead logs do not count.
   evidence:
     - says: About 24 GB per day are written to etcd
       url: https://github.com/deckhouse/deckhouse/issues/22175
@@ -81,6 +81,36 @@ spec:
     - name: tableAfter
       systems: [conventional]
       sql: { as: admin, statement: "SELECT pg_total_relation_size('kab.todo')" }
+    # Without this rewrite, the next updates would reuse the space of the first.
+    - name: outboxEmptied
+      systems: [conventional]
+      sql: { as: admin, statement: DELETE FROM kab.outbox WHERE published IS NOT NULL }
+    - name: rewritten
+      systems: [conventional]
+      sql: { as: admin, statement: "VACUUM FULL kab.todo, kab.outbox" }
+    - name: autovacuum
+      systems: [conventional]
+      sql: { as: admin, statement: ALTER SYSTEM SET autovacuum_naptime = '2s' }
+    - name: databaseRewritten
+      systems: [conventional]
+      sql: { as: admin, statement: "SELECT pg_reload_conf(); SELECT pg_database_size(current_database())" }
+    - name: updateVacuumed
+      systems: [conventional]
+      load:
+        arrivals: { closed: { clients: 4, think: 100ms, until: { operations: 600 } } }
+        mix: { update: 1 }
+        keys: { of: few }
+        payload: { size: 20kB }
+    - name: pruned
+      systems: [conventional]
+      parallel: true
+      sql:
+        as: admin
+        statement: BEGIN; DELETE FROM kab.outbox WHERE published IS NOT NULL; COMMIT; SELECT pg_sleep(2)
+        repeat: { clients: 1, for: 13s }
+    - name: databaseVacuumed
+      systems: [conventional]
+      sql: { as: admin, statement: "SELECT pg_database_size(current_database())" }
     - name: more
       systems: [naive, hardened, hardenedPolicy]
       load:
@@ -141,6 +171,18 @@ spec:
       threshold: >-
         Old row versions stay until pruning or VACUUM removes them. By default, autovacuum checks a
         database once a minute, which is longer than this test.
+
+    - id: the-database-grows-despite-vacuum
+      systems: [conventional]
+      statement: With frequent autovacuum and a pruned outbox, PostgreSQL's database grows by at least half of what it stores.
+      otherwise: With frequent autovacuum and a pruned outbox, PostgreSQL's database grows by less than half of what it stores.
+      problem: confirmed
+      needs: [updateVacuumed.ops.ok >= 500, autovacuum.ok, pruned.repeated > 0]
+      confirmed: databaseVacuumed.number - databaseRewritten.number >= double(updateVacuumed.ops.ok) * 20000.0
+      refuted: databaseVacuumed.number - databaseRewritten.number < double(updateVacuumed.ops.ok) * 20000.0
+      baselineVariant: with autovacuum and pruning every 2 s
+      shows: { what: growth of the database, value: databaseVacuumed.number - databaseRewritten.number, unit: bytes }
+      threshold: Half, as for etcd. PostgreSQL stores each update twice, in its table and its outbox.
 
     - id: updates-fill-etcd
       systems: [naive, hardened, hardenedPolicy]

@@ -31,7 +31,7 @@ spec:
   remedies:
     - name: forbid-field-removal
       what: Reject CRD changes that remove a field, with a ValidatingAdmissionPolicy.
-      cost: The policy checks only the fields directly below `spec`. It also rejects the rollback of a new field.
+      cost: The policy checks three levels of fields, but neither lists nor new versions. It also rejects the rollback of a new field.
       managed: true
       set: { steps.removedInForce.request.until.atMost: 1s }
       expect: refuted
@@ -116,26 +116,7 @@ spec:
     - name: guard
       systems: [bare]
       arms: [forbid-field-removal]
-      apply:
-        manifests:
-          - apiVersion: admissionregistration.k8s.io/v1
-            kind: ValidatingAdmissionPolicy
-            metadata: { name: keep-fields }
-            spec:
-              matchConstraints:
-                resourceRules:
-                  - { apiGroups: [apiextensions.k8s.io], apiVersions: ["*"], operations: [UPDATE], resources: [customresourcedefinitions], resourceNames: [orders.shop.example.com] }
-              validations:
-                - expression: >-
-                    oldObject.spec.versions.all(old, object.spec.versions.all(new, new.name != old.name ||
-                    old.schema.openAPIV3Schema.properties.spec.properties.all(field,
-                    field in new.schema.openAPIV3Schema.properties.spec.properties)))
-                  message: a version must keep its fields
-                  reason: Forbidden
-          - apiVersion: admissionregistration.k8s.io/v1
-            kind: ValidatingAdmissionPolicyBinding
-            metadata: { name: keep-fields }
-            spec: { policyName: keep-fields, validationActions: [Deny] }
+      apply: { manifests: [design/keep-fields.yaml] }
     - name: guarded
       systems: [bare]
       arms: [forbid-field-removal]
@@ -296,6 +277,26 @@ spec:
           CREATE TABLE orders (id int PRIMARY KEY, article text, address text, team text);
           INSERT INTO orders SELECT generate_series(1, 40), 'tea', '1 Main Street';
           SELECT id FROM orders WHERE address = '1 Main Street'
+    # First with PostgreSQL's own guard, because the data are gone afterwards.
+    - name: trigger
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: |
+          CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+            IF EXISTS (SELECT FROM pg_event_trigger_dropped_objects() WHERE object_type = 'table column')
+            THEN RAISE 'columns are kept'; END IF; END $$;
+          CREATE EVENT TRIGGER refuse ON sql_drop EXECUTE FUNCTION refuse()
+    - name: dropGuarded
+      systems: [conventional]
+      sql: { as: admin, statement: ALTER TABLE orders DROP COLUMN address }
+    - name: rowsKept
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: >-
+          DROP EVENT TRIGGER refuse; ALTER TABLE orders ADD COLUMN IF NOT EXISTS address text;
+          SELECT id FROM orders WHERE address = '1 Main Street'
     - name: columnRemoved
       systems: [conventional]
       sql: { as: admin, statement: ALTER TABLE orders DROP COLUMN address }
@@ -393,6 +394,18 @@ spec:
       refuted: rowsAfter.rows == rowsBefore.rows
       threshold: All or none of the 40 rows.
       expect: { conventional: confirmed }
+
+    - id: the-column-is-dropped-despite-an-event-trigger
+      systems: [conventional]
+      baselineVariant: with an event trigger
+      statement: Despite an event trigger, dropping the column deletes its data.
+      otherwise: An event trigger rejects DROP COLUMN, and all rows keep their address.
+      problem: confirmed
+      needs: [trigger.ok, rowsKept.ok]
+      confirmed: rowsKept.rows < rowsBefore.rows
+      refuted: dropGuarded.state == "P0001" && rowsKept.rows == rowsBefore.rows
+      shows: { what: rows that lost their address, value: rowsBefore.rows - rowsKept.rows }
+      expect: { conventional: refuted }
 
     - id: the-rows-have-it-before
       systems: [conventional]

@@ -139,6 +139,19 @@ spec:
       parallel: true
       after: 2s
       load: { rate: 20/s, duration: 8s, mix: { get: 4, patch: 1 }, keys: { of: fill }, workers: 2 }
+    # As behind a connection pool, in which the other 31 clients would wait.
+    - name: floodPooled
+      systems: [conventional]
+      sql:
+        statement: >-
+          SET app.tenant = 'noisy';
+          SELECT count(*), json_agg(todo ORDER BY code) FROM kab.todo
+        repeat: { clients: 1, for: 10s }
+    - name: crowdedPooled
+      systems: [conventional]
+      parallel: true
+      after: 1s
+      load: { rate: 20/s, duration: 8s, mix: { get: 4, patch: 1 }, keys: { of: fill }, workers: 2 }
 
   claims:
     - id: the-quiet-tenant-waits
@@ -166,6 +179,17 @@ spec:
       threshold: >-
         Kubernetes' objective for single objects (kubernetes/community,
         sig-scalability/slos/api_call_latency.md).
+
+    - id: the-quiet-tenant-waits-despite-a-pool
+      systems: [conventional]
+      baselineVariant: with one connection for the noisy tenant
+      statement: With only one connection, the noisy tenant adds more than 25 ms to the median response time of the quiet tenant.
+      otherwise: With only one connection, the noisy tenant adds at most 25 ms to the median response time of the quiet tenant.
+      problem: confirmed
+      needs: [floodPooled.repeated >= 32, crowdedPooled.ops.sent >= 150, host.backgroundCores < 0.3, host.steal < 0.1]
+      confirmed: crowdedPooled.response.p50 > alone.response.p50 + duration("25ms")
+      refuted: crowdedPooled.response.p50 <= alone.response.p50 + duration("25ms")
+      shows: { what: "response time of the quiet tenant, median", value: crowdedPooled.response.p50 }
 
     - id: the-lists-are-served
       statement: The API server serves the LISTs of the noisy tenant.

@@ -44,3 +44,10 @@ spec:
       confirmed: watch.lag.p99 <= duration("1s") && watch.delivered * 100 >= watch.expected * 99
       refuted: watch.lag.p99 > duration("1s") || watch.delivered * 100 < watch.expected * 99
       threshold: The same time that Kubernetes allows for a write. For events, it has no objective.
+
+    - id: the-watchers-are-connected
+      control: true
+      statement: At least 99 % of the watchers open a watch.
+      otherwise: More than 1 % of the watchers never open a watch, so the test has fewer than it states.
+      confirmed: watch.openedWatchers * 100 >= watch.watchers * 99
+      refuted: watch.openedWatchers * 100 < watch.watchers * 99

@@ -45,3 +45,10 @@ spec:
       threshold: >-
         Kubernetes' objective for single requests
         (kubernetes/community, sig-scalability/slos/api_call_latency.md).
+
+    - id: a-low-rate-works
+      control: true
+      statement: Before the test, the same writes succeed at 100 per second.
+      otherwise: Writes fail even at 100 per second, so the rate may not be the cause of a failure.
+      confirmed: first.ops.ok == first.ops.scheduled
+      refuted: first.ops.ok < first.ops.scheduled

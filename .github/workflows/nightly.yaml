@@ -8,7 +8,7 @@ concurrency: { group: nightly }
 jobs:
   suites:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 330
     permissions: { contents: read, issues: write, pages: write, id-token: write }
     environment: { name: github-pages, url: "${{ steps.pages.outputs.page_url }}" }
     steps:

@@ -14,10 +14,11 @@ fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed={SCENARIOS}");
     let scenarios = Path::new(SCENARIOS);
     let list = format!(
-        "pub(crate) const SCENARIOS: &[(&str, &str)] = &[{}];\npub(crate) const SUITES: &[(&str, &str)] = &[{}];\nconst CRDS: &[(&str, &str)] = &[{}];\n",
+        "pub(crate) const SCENARIOS: &[(&str, &str)] = &[{}];\npub(crate) const SUITES: &[(&str, &str)] = &[{}];\nconst CRDS: &[(&str, &str)] = &[{}];\nconst DESIGN: &[(&str, &str)] = &[{}];\n",
         entries(scenarios)?,
         entries(&scenarios.join("suites"))?,
-        entries(&scenarios.join("crds"))?
+        entries(&scenarios.join("crds"))?,
+        entries(&scenarios.join("design"))?
     );
     let out = PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default());
     fs::write(out.join("built_in.rs"), list)

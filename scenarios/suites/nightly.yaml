@@ -34,10 +34,12 @@ spec:
         - { scenario: defrag-stall }
         - { scenario: crd-count-cost }
         - { scenario: entity-count-cost }
+        - { scenario: postgresql-limits }
     - title: Costs
       run:
         - { scenario: cost-of-objects }
         - { scenario: cost-of-requests }
+        - { scenario: cost-of-writes }
     - title: Watches and events
       run:
         - { scenario: watch-fan-out }
@@ -74,6 +76,7 @@ spec:
         - { scenario: schema-evolution-loss }
         - { scenario: apply-after-version-removal }
         - { scenario: cascade-delete }
+        - { scenario: namespace-deletion }
         - { scenario: stuck-deletes }
         - { scenario: crash-durability }
         - scenario: crash-durability
@@ -83,3 +86,9 @@ spec:
         - { scenario: restore-time-travel }
         - { scenario: restore-one-application }
         - { scenario: no-multi-region }
+    - title: The recommended design
+      run:
+        - { scenario: design-remedies }
+        - { scenario: design-faults }
+        - { scenario: design-writes }
+        - { scenario: design-subscribers }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kab_report::needs::Support;
+use kab_report::needs::{SATURATED, Support};
 use kab_report::publish::{Publication, RunData};
 use kab_scenario::load_suite;
 use kab_verdict::cost::{CostModel, Shape, Workload};
@@ -65,8 +65,8 @@ fn needs_text(needs: &[Value]) -> String {
     let remedied: Vec<_> = with("withRemedy").map(|need| text(need, "short")).collect();
     format!(
         "| Use a database if you need | Because | PostgreSQL and NATS |\n|---|---|---|\n{rows}\n\
-         Custom resources met {} more needs only with a remedy: {}. kab tested each remedy alone, and some exclude \
-         each other.\n",
+         Custom resources met {} more needs only with a remedy: {}. [The recommended design](docs/design.md) \
+         combines these remedies in files that you can apply, and kab tests it as a whole.\n",
         remedied.len(),
         remedied.join(", ")
     )
@@ -165,7 +165,10 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
         }
         assert_eq!(matrix.needs.is_empty(), suite != "nightly");
         assert!(
-            matrix.needs.iter().all(|need| need.support != Support::NotTested),
+            matrix
+                .needs
+                .iter()
+                .all(|need| need.support != Support::NotTested || need.label == SATURATED),
             "{:#?}",
             matrix.needs
         );

@@ -143,7 +143,7 @@ function decide(needs, model, input) {
   } else {
     points.push({ kind: 'unknown', title: 'Your load', text: 'Enter the number of objects, and their size or a sample.' });
   }
-  if (points.some(({ kind }) => kind === 'remedy')) points.push({ kind: 'note', title: 'Remedies', text: 'kab tested each remedy alone, and no combination of them.' });
+  if (points.some(({ kind }) => kind === 'remedy')) points.push({ kind: 'note', title: 'Remedies', text: 'The recommended design combines them: docs/design.md has its files and its rules for clients.' });
   if (input.managed) points.push({ kind: 'note', title: 'Managed cluster', text: "kab did not test your provider's own limits for size and request rate." });
   const order = [...Object.keys(VERDICTS), 'note'];
   points.sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));

@@ -16,7 +16,7 @@ const CASES: [(&str, &str, &str); 19] = [
     ("need=erasure", "Yes,", "PostgreSQL fails at this, too"),
     ("need=every-event&writes=0.1", "No:", "API server restart"),
     ("need=every-event&writes=0.1&managed=on", "No:", "API server restart"),
-    ("need=unique", "Yes,", "each remedy alone"),
+    ("need=unique", "Yes,", "recommended design"),
     ("objects=10&writes=0&size=2000&fields=1", "No:", "Records above 1.5 MiB"),
     ("growth=100000", "No:", " days"),
     ("objects=30000&size=100&fields=1", "Yes,", "Raise etcd's quota"),

@@ -61,10 +61,12 @@ fn needs(out: &mut String, needs: &[NeedResult]) -> std::fmt::Result {
         );
         let managed = if row.managed { "" } else { "<br>❌ No on a managed cluster" };
         write!(out, "| {need} | {} {}{managed} ", row.support.emoji(), escape(row.label))?;
+        let links = row.design_runs.iter().map(|run| format!(" [{run}]({run}/report.md)"));
         writeln!(
             out,
-            "| {} | {} {} |",
+            "| {}{} | {} {} |",
             escape(&row.sentence),
+            links.collect::<String>(),
             row.baseline.emoji(),
             escape(&row.baseline_text)
         )?;

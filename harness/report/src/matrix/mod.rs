@@ -140,9 +140,10 @@ impl Matrix {
         // Columns follow the order of the scenario format.
         let systems = kab_scenario::model::System::ALL.map(|system| system.to_string());
         let was_tested = |system: &String| rows().any(|row| row.cell(system).is_some());
-        // Scenarios without a severity are older than the table of needs, and had other steps.
-        let is_current =
-            |run: &&RunResults| rows().any(|row| row.name == run.name && row.severity.is_some());
+        // Risks without a severity are older than the table of needs, and had other steps.
+        let is_current = |run: &&RunResults| {
+            rows().any(|row| row.name == run.name && (row.severity.is_some() || row.risk.is_none()))
+        };
         Self {
             needs: needs::evaluate(&runs.iter().filter(is_current).collect::<Vec<_>>()),
             costs: CostModel::fit(runs),

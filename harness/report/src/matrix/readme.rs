@@ -26,7 +26,7 @@ pub(super) const MEMORY_CHART: &str = "memory.svg";
 const TABLE_HEAD: &str = "| Finding | Class | Kubernetes | With the best remedy tested | PostgreSQL and NATS |\n|---|---|---|---|---|\n";
 
 const LEGEND: &str = "✗ is a problem and ✓ is none. ↓ marks a remedy that reduces the problem, and ⇄ one that works \
-    only as a trade-off. Each remedy was tested alone, and some exclude each other.";
+    only as a trade-off. In this table, each remedy was tested alone, and some exclude each other.";
 
 pub(super) fn readme(matrix: &Matrix) -> String {
     render(|out| write(out, matrix))
@@ -81,7 +81,8 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     }
     writeln!(
         out,
-        "\nMeasured from {} on, with {}. Open `index.html` for all results, with charts and the cost of each remedy. \
+        "\nMeasured from {} on, with {}. Single scenarios can be from another machine, which their report \
+         names. Open `index.html` for all results, with charts and the cost of each remedy. \
          `kab publish` made these pages.",
         matrix.began.split('T').next().unwrap_or_default(),
         escape(&matrix.conditions)

@@ -21,6 +21,11 @@ pub(super) struct Catalogue {
     pub needs: Vec<Need>,
     /// The text directly below the table of needs.
     pub caption: String,
+    /// Follows the sentence of a need whose test with the recommended design did not run, or was inconclusive.
+    #[serde(rename = "withoutDesign")]
+    pub without_design: String,
+    /// Follows a timed test that failed on a saturated machine.
+    pub saturated: String,
     pub background: Vec<Background>,
 }
 
@@ -76,16 +81,31 @@ pub(super) struct Need {
     pub no: String,
     pub remedy: Option<Remedy>,
     pub baseline: Option<Baseline>,
+    /// Replaces "not tested" if the need does not apply to PostgreSQL and NATS.
+    #[serde(rename = "noBaseline")]
+    pub no_baseline: Option<String>,
+    #[serde(default)]
+    pub design: Vec<DesignTest>,
     #[serde(default)]
     pub notes: Vec<Note>,
+}
+
+/// A test of the need with the whole recommended design. If it fails, the need is not met, whatever its remedy did alone.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct DesignTest {
+    pub test: Test,
+    pub yes: String,
+    pub no: String,
+    /// The test measures speed, so its failure on a saturated machine decides nothing.
+    #[serde(default)]
+    pub timed: bool,
 }
 
 /// A limit that another claim or scenario found. If its test passes, `says` follows the sentence of the need.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Note {
-    /// The scenario with the test [default: that of the need].
-    pub run: Option<String>,
     pub test: Test,
     pub says: String,
     /// A condition that replaces "Yes", unless the test shows that the limit does not exist.
@@ -111,6 +131,8 @@ pub enum Concerns {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(super) struct Test {
+    /// The scenario with these claims [default: that of the need].
+    pub run: Option<String>,
     pub cell: String,
     /// The required verdict, by claim ID.
     pub met_if: BTreeMap<String, Verdict>,

@@ -3,19 +3,20 @@
 //! `needs.yaml` has the sentences. The verdicts of a suite choose among them, and its measurements fill in the numbers.
 
 mod catalogue;
+mod evidence;
 #[cfg(test)]
 mod tests;
 
-use kab_evidence::record::{RunState, Verdict};
 use kab_scenario::model::Severity;
-use kab_verdict::number::Number;
 use kab_verdict::results::RunResults;
 use serde::Serialize;
 
 pub use catalogue::{Answer, Concerns};
-use catalogue::{Background, CATALOGUE, Need, Note, Test};
+use catalogue::{Background, CATALOGUE, Need};
+use evidence::Evidence;
 
-use crate::display::numbers::rough;
+/// The label of a need that failed a timed test while the run used all CPU cores.
+pub const SATURATED: &str = "Not shown: the CPU was the limit";
 
 /// Whether a system meets a need, the worst first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -27,7 +28,7 @@ pub enum Support {
     WithRemedy,
     /// The problem did not occur.
     Yes,
-    /// A claim did not run, or was inconclusive.
+    /// A claim did not run or was inconclusive, or the machine was too slow for the test.
     NotTested,
 }
 
@@ -62,6 +63,8 @@ pub struct NeedResult {
     pub harm: Severity,
     /// The run with the evidence, if the suite has it.
     pub run: Option<&'static str>,
+    /// The runs that test it with the recommended design, if the suite has them.
+    pub design_runs: Vec<&'static str>,
     /// The result of custom resources.
     pub support: Support,
     /// `support` in words, including the name of the remedy.
@@ -143,40 +146,53 @@ pub(crate) fn background() -> &'static [Background] {
     &CATALOGUE.background
 }
 
-/// Finds the complete run of the scenario `name`. The sentences name the scenario's own settings, so they are not
-/// true of a run with other steps or claims.
-fn unchanged_run<'r>(name: &str, runs: &[&'r RunResults]) -> Option<&'r RunResults> {
-    runs.iter().copied().find(|run| {
-        let scenario = &run.record.scenario;
-        run.name == name
-            && scenario.name == name
-            && run.record.state == RunState::Complete
-            && !scenario.set.iter().any(|set| set.contains("steps.") || set.contains("claims."))
-    })
-}
-
 impl Need {
     fn result(&'static self, runs: &[&RunResults]) -> NeedResult {
-        let run = unchanged_run(&self.run, runs);
-        let (mut support, mut label, mut sentence) = run
-            .and_then(|run| self.on_kubernetes(run))
-            .unwrap_or((Support::NotTested, "Not tested", String::new()));
-        let is_decided = support != Support::NotTested;
+        let evidence = Evidence { runs, default: &self.run };
+        let not_tested = (Support::NotTested, "Not tested", String::new());
+        let (mut support, mut label, sentence) = self.on_kubernetes(evidence).unwrap_or(not_tested);
+        let mut sentences = vec![sentence];
+        let is_met = matches!(support, Support::Yes | Support::WithRemedy);
+        let mut design_runs = Vec::new();
+        for design in self.design.iter().filter(|_| is_met) {
+            let saturation = evidence.saturation(&design.test).filter(|_| design.timed);
+            let sentence = match (evidence.is_met(&design.test), saturation) {
+                (Some(true), _) => evidence.fill_from(&design.test, &design.yes),
+                (_, Some(cores)) => {
+                    (support, label) = (Support::NotTested, SATURATED);
+                    let cause = CATALOGUE.saturated.replace("{cores}", &cores);
+                    evidence.fill_from(&design.test, &design.no).map(|no| format!("{no} {cause}"))
+                }
+                (Some(false), None) => {
+                    (support, label) = (Support::No, "Not in the recommended design");
+                    evidence.fill_from(&design.test, &design.no)
+                }
+                (None, None) => continue,
+            };
+            sentences.extend(sentence);
+            design_runs.extend(design.test.run.as_deref());
+        }
+        if is_met && design_runs.len() < self.design.len() {
+            sentences.push(CATALOGUE.without_design.clone());
+        }
+        let is_decided = is_met || support == Support::No;
         for note in self.notes.iter().filter(|_| is_decided) {
-            let run = unchanged_run(note.run.as_ref().unwrap_or(&self.run), runs);
-            sentence.extend(run.and_then(|run| note.sentence(run)).map(|says| format!(" {says}")));
-            let is_ruled_out = run.and_then(|run| note.test.is_met(run)) == Some(false);
+            let applies = evidence.is_met(&note.test);
+            if applies == Some(true) {
+                sentences.extend(evidence.fill_from(&note.test, &note.says));
+            }
             if let Some(with) = &note.with
                 && support == Support::Yes
-                && !is_ruled_out
+                && applies != Some(false)
             {
                 (support, label) = (Support::WithRemedy, with.as_str());
             }
         }
         let has_remedy = support == Support::WithRemedy && self.remedy.is_some();
-        let (baseline, baseline_text) = run
-            .and_then(|run| self.on_baseline(run, has_remedy))
-            .unwrap_or((Support::NotTested, "not tested".to_owned()));
+        let no_baseline = self.no_baseline.as_deref().unwrap_or("not tested");
+        let (baseline, baseline_text) = self
+            .on_baseline(evidence, has_remedy)
+            .unwrap_or((Support::NotTested, no_baseline.to_owned()));
         let remedy = self.remedy.as_ref().filter(|_| support == Support::WithRemedy);
         NeedResult {
             id: &self.id,
@@ -184,110 +200,56 @@ impl Need {
             short: &self.short,
             concerns: self.concerns,
             harm: self.harm,
-            run: run.map(|_| self.run.as_str()),
+            run: evidence.run(&self.plain).map(|_| self.run.as_str()),
+            design_runs,
             support,
             label,
             managed: remedy.and_then(|remedy| remedy.managed).unwrap_or(true),
-            sentence,
+            sentence: sentences.join(" "),
             baseline,
             baseline_text,
         }
     }
 
-    fn on_kubernetes(&self, run: &RunResults) -> Option<(Support, &str, String)> {
-        if self.plain.is_met(run)? {
-            return Some((Support::Yes, "Yes", self.fill(&self.yes, run)?));
+    fn on_kubernetes(&self, evidence: Evidence<'_>) -> Option<(Support, &str, String)> {
+        if evidence.is_met(&self.plain)? {
+            return Some((Support::Yes, "Yes", self.fill(&self.yes, evidence)?));
         }
-        let remedy = self.remedy.as_ref().map(|remedy| (remedy, remedy.test.is_met(run)));
+        let remedy = self.remedy.as_ref().map(|remedy| (remedy, evidence.is_met(&remedy.test)));
         Some(match remedy {
             Some((remedy, Some(true))) => {
-                (Support::WithRemedy, &remedy.with, self.fill(&remedy.says, run)?)
+                (Support::WithRemedy, &remedy.with, self.fill(&remedy.says, evidence)?)
             }
             Some((_, None)) => (
                 Support::NotTested,
                 "Remedy not tested",
                 "The problem occurred without a remedy.".to_owned(),
             ),
-            _ => (Support::No, "No", self.fill(&self.no, run)?),
+            _ => (Support::No, "No", self.fill(&self.no, evidence)?),
         })
     }
 
     /// If Kubernetes meets the need only with a remedy, PostgreSQL cannot fail it without one.
-    fn on_baseline(&self, run: &RunResults, has_remedy: bool) -> Option<(Support, String)> {
+    fn on_baseline(&self, evidence: Evidence<'_>, has_remedy: bool) -> Option<(Support, String)> {
         let baseline = self.baseline.as_ref()?;
-        if baseline.test.is_met(run)? {
-            return Some((Support::Yes, self.fill(&baseline.yes, run)?));
+        if evidence.is_met(&baseline.test)? {
+            return Some((Support::Yes, self.fill(&baseline.yes, evidence)?));
         }
-        let failed = self.fill(&baseline.no, run)?;
+        let failed = self.fill(&baseline.no, evidence)?;
         let remedy = baseline.remedy.as_ref();
-        Some(match remedy.and_then(|remedy| Some((remedy, remedy.test.is_met(run)?))) {
-            Some((remedy, true)) => (Support::WithRemedy, self.fill(&remedy.says, run)?),
+        Some(match remedy.and_then(|remedy| Some((remedy, evidence.is_met(&remedy.test)?))) {
+            Some((remedy, true)) => (Support::WithRemedy, self.fill(&remedy.says, evidence)?),
             None if has_remedy => (Support::NotTested, format!("{failed}; remedy not tested")),
             _ => (Support::No, failed),
         })
     }
 
-    fn fill(&self, sentence: &str, run: &RunResults) -> Option<String> {
-        fill(sentence, run, |arm| match arm {
+    fn fill(&self, sentence: &str, evidence: Evidence<'_>) -> Option<String> {
+        evidence.fill(sentence, |arm| match arm {
             "plain" => Some(&self.plain),
             "remedy" => Some(&self.remedy.as_ref()?.test),
             "baseline" => Some(&self.baseline.as_ref()?.test),
             _ => None,
         })
-    }
-}
-
-impl Note {
-    /// Returns the sentence, if `run` found the limit.
-    fn sentence(&self, run: &RunResults) -> Option<String> {
-        let says = self.test.is_met(run)?.then_some(&self.says)?;
-        fill(says, run, |arm| (arm == "note").then_some(&self.test))
-    }
-}
-
-/// Replaces the placeholders `{arm}` and `{arm:path}` with measurements in the cell of the arm's test. Returns `None`
-/// if one is missing.
-fn fill<'t>(
-    sentence: &str,
-    run: &RunResults,
-    test_of: impl Fn(&str) -> Option<&'t Test>,
-) -> Option<String> {
-    let mut pieces = sentence.split('{');
-    let mut filled = pieces.next()?.to_owned();
-    for piece in pieces {
-        let (name, rest) = piece.split_once('}')?;
-        let (arm, path) =
-            name.split_once(':').map_or((name, None), |(arm, path)| (arm, Some(path)));
-        filled += &rough(&test_of(arm)?.number(path, run)?);
-        filled += rest;
-    }
-    Some(filled)
-}
-
-impl Test {
-    /// Returns false if any claim has the opposite verdict, true if all match, and `None` if some are undecided.
-    fn is_met(&self, run: &RunResults) -> Option<bool> {
-        let agrees = |(claim, expected): (&String, &Verdict)| {
-            let found = run
-                .record
-                .verdicts
-                .iter()
-                .find(|found| found.cell == self.cell && found.claim == *claim)?;
-            (found.verdict != Verdict::Inconclusive).then_some(found.verdict == *expected)
-        };
-        let results: Vec<_> = self.met_if.iter().map(agrees).collect();
-        if results.contains(&Some(false)) {
-            return Some(false);
-        }
-        (!results.contains(&None)).then_some(true)
-    }
-
-    fn number(&self, path: Option<&str>, run: &RunResults) -> Option<Number> {
-        let measured = run.cells.iter().find(|cell| cell.cell == self.cell)?;
-        let axes = &run.record.cells.iter().find(|cell| cell.id == self.cell)?.axes;
-        match path {
-            Some(path) => Number::at(path, measured),
-            None => Number::headline(run.headline.as_ref()?, axes, measured),
-        }
     }
 }

@@ -2,7 +2,8 @@
 #
 # `plain`, `remedy` and `baseline` each name a matrix cell of `run`, and the verdicts with which it meets the need.
 # {plain} is the headline number of that cell, and {plain:PATH} any other measurement.
-# A note adds what another claim or run found: it appears if its test passes, and {note:PATH} is from its cell.
+# A test can name another `run`. `design` has the tests with the whole recommended design, which must pass, too.
+# A note adds what another claim found, and appears if its test passes. In both, {test:PATH} is from the test's cell.
 # `harm` is our judgement of what happens if the need is not met. Equal rows keep the order of this file.
 
 answers:
@@ -41,6 +42,10 @@ needs:
     no: >-
       etcd's quota is 2 GiB by default, and providers set their own. Once full (32 MiB here), etcd rejected {plain} of
       the cluster's own writes.
+    baseline:
+      test: { run: postgresql-limits, cell: conventional, metIf: { it-keeps-growing: confirmed } }
+      yes: "no quota; tested with {baseline}"
+      no: rejected writes
 
   - id: transactions
     need: Changing two objects together
@@ -62,11 +67,16 @@ needs:
     run: no-index-no-join
     plain: { cell: hardened, metIf: { no-ranges: refuted } }
     yes: A selector accepted a range of dates. Sorting and joins were not tested.
-    no: The API rejected a date range. Filtering by an exact value works, as a scan ({plain} for 50,000 objects). An informer's index was not tested.
+    no: The API rejected a date range. Filtering by an exact value works, as a scan ({plain} for 50,000 objects).
     baseline:
       test: { cell: conventional, metIf: { ranges-in-sql: confirmed, finding-grows-with-the-others: refuted } }
       yes: "{baseline} with an index"
       no: "{baseline}"
+    notes:
+      - test: { cell: hardened-with_remedy=informer-index, metIf: { finding-grows-with-the-others: refuted } }
+        says: >-
+          An index in the client's informer took {test}, but after an API server restart its results were stale for
+          {test:foundAfterRestart.response.max}.
 
   - id: large-records
     need: Records above 1.5 MiB
@@ -76,6 +86,10 @@ needs:
     plain: { cell: hardened, metIf: { etcd-refuses-first: refuted } }
     yes: etcd stored a record above 1.5 MiB.
     no: By default, etcd rejected records above {plain:create.accepted.body / 1048576} MiB. Keep files elsewhere, and store a link.
+    baseline:
+      test: { run: postgresql-limits, cell: conventional, metIf: { it-stores-large-records: confirmed } }
+      yes: stored 10 MiB
+      no: did not store 10 MiB
 
   - id: erasure
     need: Erasing deleted data from disk at once
@@ -86,7 +100,7 @@ needs:
       cell: hardened-encryption=false
       metIf: { not-even-after-the-upkeep: refuted, rewriting-leaves-it: refuted }
     yes: After compaction and defragmentation, etcd's files no longer contained the deleted value.
-    no: After compaction and defragmentation, etcd's write-ahead log still contained the deleted value.
+    no: Without encryption at rest, after compaction and defragmentation, etcd's write-ahead log still contained the deleted value.
     baseline:
       test:
         cell: conventional-encryption=false
@@ -105,20 +119,24 @@ needs:
     no: Even with limits, {remedy} Lease renewals (node heartbeats) failed.
     remedy:
       test: { cell: hardened-with_remedy=count-and-size-limits, metIf: { business-data-stop-the-cluster: refuted } }
-      with: With a ResourceQuota and size limits, against creates only
+      with: With a ResourceQuota and size limits, if clients limit their updates
       says: >-
         Too many objects blocked {plain} Lease renewals (node heartbeats); with limits, {remedy}. Updates still
-        filled etcd, so also keep (objects + 600 × writes/s) × size in etcd below half of its quota.
+        filled etcd, which keeps old versions for up to 600 s. So also keep (objects + 600 × writes/s) × size in etcd below half of its quota.
+    noBaseline: does not use the cluster's etcd
     notes:
-      - run: quota-write-cost
-        test: { cell: bare, metIf: { creates-conflict: confirmed } }
+      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { the-quota-fails-creates: confirmed } }
         says: >-
-          With two API servers, a ResourceQuota made {note:first.outcomes.conflict + second.outcomes.conflict} of
-          {note:first.attempts + second.attempts} concurrent creates fail with 409.
+          With two API servers, the quota made {test:many.outcomes.conflict + manyOther.outcomes.conflict} of
+          {test:many.attempts + manyOther.attempts - many.outcomes.denied - manyOther.outcomes.denied} concurrent creates fail with 409, so clients must retry.
+    design:
+      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { limits-hold: confirmed } }
+        yes: The limits also held in the recommended design.
+        no: In the recommended design, the limits did not hold.
 
   - id: mass-delete
-    need: Protection from deleting the CRD
-    short: protection from deleting the CRD
+    need: Protection from deleting everything with one request
+    short: protection from mass deletion
     concerns: all
     harm: critical
     run: cascade-delete
@@ -127,14 +145,24 @@ needs:
     no: Even with an admission policy, deleting the CRD deleted {remedy} of {remedy:before.count} objects.
     remedy:
       test: { cell: bare-with_remedy=protect-the-crd, metIf: { all-objects-are-deleted: refuted } }
-      with: With an admission policy that protects the CRD
+      with: With admission policies
       says: >-
-        Deleting the CRD deleted {plain} of {plain:before.count} objects; with the policy, {remedy}. The policy does not
-        cover deleting the namespace or the collection, which kab did not test.
+        Deleting the CRD deleted {plain} of {plain:before.count} objects; with a policy, {remedy}. No policy stops
+        deletes by name, or an administrator who removes the policy or the namespace's label.
     baseline:
       test: { cell: conventional, metIf: { all-rows-are-deleted: refuted } }
       yes: "{baseline} rows lost"
       no: DROP TABLE deleted {baseline}
+      remedy:
+        test: { cell: conventional, metIf: { rows-are-deleted-despite-an-event-trigger: refuted } }
+        says: DROP TABLE deleted {baseline}; with an event trigger, {baseline:rowsBefore.rows - rowsKept.rows}
+    notes:
+      - test: { run: namespace-deletion, cell: bare, metIf: { all-orders-are-deleted: confirmed } }
+        says: Without a policy, the last two deleted {test} objects.
+    design:
+      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { deletions-are-rejected: confirmed } }
+        yes: The recommended design rejected deleting the CRD, the namespace and the collection.
+        no: The recommended design did not reject deleting the CRD, the namespace or the collection.
 
   - id: every-event
     need: Every change as an event, also after an outage
@@ -145,8 +173,7 @@ needs:
     yes: After an API server restart, a subscriber that was offline had missed {plain} changes.
     no: After an API server restart, a subscriber that was offline for seconds had missed {plain} changes.
     notes:
-      - run: watch-resume
-        test: { cell: hardened, metIf: { an-edit-ends-it: confirmed, other-writes-end-it: confirmed } }
+      - test: { run: watch-resume, cell: hardened, metIf: { an-edit-ends-it: confirmed, other-writes-end-it: confirmed } }
         says: A CRD change, or as little as 75 s offline, can also lose changes.
     baseline:
       test: { cell: conventional, metIf: { changes-are-never-heard-of: refuted } }
@@ -169,6 +196,12 @@ needs:
       test: { cell: conventional, metIf: { duplicates-get-in: refuted } }
       yes: "{baseline}"
       no: "{baseline}"
+    design:
+      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { values-are-unique: confirmed } }
+        yes: >-
+          In the recommended design, one of 100 racing creates succeeded. Its CRD enforces the name, which works only
+          for values that are valid names, and not for a hash.
+        no: In the recommended design, a duplicate was stored.
 
   - id: concurrent-updates
     need: Several writers of one object
@@ -191,6 +224,10 @@ needs:
       remedy:
         test: { cell: conventional, metIf: { adding-conflicts: refuted, who-looks-loses-nothing: confirmed } }
         says: "{baseline:increment.with.w16.conflictRate} conflicts with an atomic increment, {baseline} with a version column"
+    design:
+      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { no-update-is-lost: confirmed } }
+        yes: The recommended design lost none of {test:counter.acknowledged}, and its role allows no patch.
+        no: The recommended design lost updates, or allowed a patch.
 
   - id: tenant-data
     need: Access control between tenants
@@ -215,6 +252,10 @@ needs:
       remedy:
         test: { cell: conventional, metIf: { another-tenant-is-a-word-away: refuted } }
         says: with a role each and row security; the owner's role read another tenant's rows
+    design:
+      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { tenants-are-separate: confirmed } }
+        yes: The roles of the recommended design had {test:rights.leaks} leaks.
+        no: The roles of the recommended design did not give the intended permissions.
 
   - id: schema-changes
     need: Schema changes without data loss
@@ -228,11 +269,18 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=forbid-field-removal, metIf: { an-unrelated-write-deletes-the-field: refuted } }
       with: With an admission policy against removing fields
-      says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}. Nested fields stay unprotected.
+      says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}. It does not check lists, fields below the third level, or a new version.
     baseline:
       test: { cell: conventional, metIf: { dropping-the-column-deletes-it: refuted } }
       yes: "{baseline} of 40"
       no: DROP COLUMN lost {baseline} of 40
+      remedy:
+        test: { cell: conventional, metIf: { the-column-is-dropped-despite-an-event-trigger: refuted } }
+        says: DROP COLUMN lost {baseline} of 40; with an event trigger, {baseline:rowsBefore.rows - rowsKept.rows}
+    design:
+      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { fields-stay: confirmed } }
+        yes: The policy also held in the recommended design.
+        no: In the recommended design, the policy did not hold.
 
   - id: restore
     need: Restoring one application's data
@@ -250,6 +298,10 @@ needs:
       test: { cell: conventional, metIf: { rows-are-missing: refuted } }
       yes: "{baseline} of 20"
       no: "{baseline} of 20"
+    design:
+      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { a-restore-works: confirmed } }
+        yes: The recommended design restored {test:partsAfter.count} of 20.
+        no: In the recommended design, data were missing after the restore.
 
   - id: validation
     need: Validation that is always available
@@ -262,7 +314,16 @@ needs:
     remedy:
       test: { cell: hardenedPolicy, metIf: { writes-fail-or-skip-validation: refuted } }
       with: With CEL rules instead of a webhook
-      says: With its only webhook replica down, {plain} valid writes failed. CEL needs no such process.
+      says: With its only webhook replica down, {plain} valid writes failed. CEL needs no such process, but cannot read the clock or call other services.
+    baseline:
+      test: { run: postgresql-limits, cell: conventional, metIf: { it-validates-by-itself: confirmed } }
+      yes: constraints need no other process
+      no: an invalid row was stored, or a valid one rejected
+    design:
+      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { validation-works: confirmed } }
+        yes: >-
+          The recommended design rejected {test:invalid.outcomes.invalid} invalid writes without a webhook.
+        no: In the recommended design, a valid write failed, or an invalid one was stored.
 
   - id: tenant-load
     need: Protection from a busy tenant
@@ -274,14 +335,20 @@ needs:
     no: Even with a priority level, another tenant's requests failed or took {remedy:crowded.response.p99} (p99).
     remedy:
       test: { cell: hardened-with_remedy=small-priority-level, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
-      with: With a small API priority level for it
+      with: With a small API priority level for LISTs
       says: >-
-        Its 32 parallel LISTs delayed another tenant to {plain:crowded.response.p99} (p99); with the remedy, to
-        {remedy:crowded.response.p99}.
+        The objective is a p99 of 1 s. A tenant's 32 parallel LISTs delayed another to {plain:crowded.response.p99};
+        with the remedy, to {remedy:crowded.response.p99}. Even then, the median rose from {remedy:alone.response.p50} to {remedy}.
     baseline:
       test: { cell: conventional, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
-      yes: "{baseline:crowded.response.p99} (p99), without a remedy"
+      yes: "p99 {baseline:crowded.response.p99} without a remedy; the median rose from {baseline:alone.response.p50} to {baseline}"
       no: "{baseline:crowded.response.p99}"
+    design:
+      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { the-quiet-tenant-meets-the-objective: confirmed } }
+        yes: >-
+          In the recommended design, the p99 was {test:crowded.response.p99}, but the other tenant's own LIST took
+          {test:ownList.took}.
+        no: In the recommended design, requests failed or took {test:crowded.response.p99} (p99).
 
   - id: durability
     need: Writes that survive a process crash
@@ -290,14 +357,19 @@ needs:
     harm: critical
     run: crash-durability
     plain: { cell: hardened, metIf: { acknowledged-writes-are-lost: refuted } }
-    yes: >-
-      {plain} acknowledged writes were lost in one crash of etcd and one of the API server. Only the last writes before
-      a crash are at risk, so this is a small sample. Power loss was not tested.
+    yes: "With one etcd member, {plain} acknowledged writes were lost in a run with two crashes. Power loss was not tested."
     no: "{plain} acknowledged writes were lost."
     baseline:
       test: { cell: conventional, metIf: { acknowledged-writes-are-lost: refuted } }
-      yes: "{baseline}"
+      yes: "{baseline} in a run with one crash"
       no: "{baseline}"
+    design:
+      - test: { run: design-faults, cell: bare, metIf: { no-write-is-lost: confirmed } }
+        yes: >-
+          The recommended design lost none of {test:kills.ops.writes} in {test:kills.faults.effective} crashes of
+          single servers, and {test:write.stored.missing} in a load during which all three
+          etcd members crashed at once.
+        no: The recommended design lost a write, or returned a wrong response, after crashes.
 
   - id: consistency
     need: Correct reads and writes while servers fail
@@ -308,8 +380,8 @@ needs:
     plain: { cell: hardened, metIf: { history-is-violated: refuted } }
     yes: >-
       On etcd, {plain} violations in {plain:record.ops.checked} responses under {plain:record.faults.effective} faults,
-      each injected once for 3 s. During faults, writes can stall for seconds. kine, the default of k3s, failed this
-      test in kab's published suite:consistency.
+      each injected once for 3 s. During faults, writes can stall for seconds. With kine, which k3s uses instead of etcd,
+      a separate run found violations.
     no: "Violations in {plain:record.ops.checked} responses under {plain:record.faults.effective} faults: {plain}."
     baseline:
       test: { cell: conventional, metIf: { history-is-violated: refuted } }
@@ -317,27 +389,49 @@ needs:
       no: "{baseline} on one server"
     notes:
       # The history has one writer for each object with finalizers, so it cannot find this race.
-      - run: finalizer-race
-        test: { cell: bare, metIf: { the-finalizer-is-ignored: confirmed } }
-        with: On etcd, with one writer for each object that has finalizers
-        says: With several writers, a DELETE can ignore a finalizer that is being added.
-      - run: finalizer-race
-        test: { cell: bare-with_remedy=finalizer-at-creation, metIf: { the-finalizer-is-ignored: refuted } }
-        says: In a separate test, setting the finalizer at creation prevented that.
+      - test: { run: finalizer-race, cell: bare, metIf: { the-finalizer-is-ignored: confirmed } }
+        with: On etcd, with finalizers set at creation, and one writer of an object that is being deleted
+        says: Without that policy, a DELETE can ignore a finalizer that is added later.
+      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { removing-finalizers-races: confirmed } }
+        says: >-
+          The write that removes the last finalizer of a deleted object can still ignore concurrent writes:
+          {test:finalizers.violations} violations in {test:finalizers.ops.checked} responses, without any fault.
+    design:
+      - test: { run: design-faults, cell: bare, metIf: { responses-are-correct: confirmed } }
+        yes: >-
+          The recommended design had {test} violations under {test:kills.faults.effective + faults.faults.effective}
+          faults.
+        no: The recommended design had {test} violations under faults.
+      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { finalizers-hold: confirmed } }
+        yes: With its policy and several writers, no DELETE ignored a finalizer.
+        no: Despite its policy, a DELETE ignored a finalizer.
 
   - id: write-rate
-    need: 100 creates per second, for 6 s
-    short: 100 creates per second
+    need: 100 writes per second
+    short: 100 writes per second
     concerns: numbers
     harm: major
     run: write-throughput
     plain: { cell: hardened, metIf: { no-hundred-writes-a-second: refuted } }
-    yes: The limit on this machine was {plain}, with p99 below 1 s. The test has one etcd member, one API server, no updates and no compaction.
+    yes: With one etcd member and one API server, the limit was {plain} for 6 s of creates.
     no: At 100 creates/s, writes failed or p99 was above 1 s.
     baseline:
       test: { cell: conventional, metIf: { no-hundred-writes-a-second: refuted } }
-      yes: "{baseline} or more"
+      yes: "{baseline} or more, for 6 s"
       no: less than 100/s
+    notes:
+      - test: { run: design-writes, cell: bare, metIf: { every-write-succeeds: refuted } }
+        says: >-
+          In that run, {test:write.ops.scheduled + cancel.ops.scheduled - write.ops.ok - cancel.ops.ok} of
+          {test:write.ops.scheduled + cancel.ops.scheduled} writes failed, timed out or were dropped.
+    design:
+      - test: { run: design-writes, cell: bare, metIf: { the-load-is-handled: confirmed } }
+        timed: true
+        yes: >-
+          The recommended design handled 100 creates, updates and deletes per second for 15 minutes, across two
+          compactions, with a p99 of {test}.
+        no: >-
+          The recommended design did not handle 100 writes/s for 15 minutes: the p99 was {test}.
 
   - id: subscribers
     need: 500 subscribers at 50 changes per second
@@ -346,21 +440,35 @@ needs:
     harm: minor
     run: watch-fan-out
     plain: { cell: naive-rate=50_s-watchers=500, metIf: { subscribers-hear-late: refuted } }
-    yes: The median delivery latency was {plain:watch.lag.p50}, and 99 % of the events arrived within 1 s.
+    yes: For 10 s, the median delivery latency was {plain:watch.lag.p50}.
     no: More than 1 % of the events did not arrive within 1 s.
     baseline:
       test: { cell: conventional-rate=50_s-watchers=500, metIf: { subscribers-hear-late: refuted } }
-      yes: "median {baseline:watch.lag.p50}, with smaller messages and no TLS"
+      yes: "median {baseline:watch.lag.p50} for 10 s, with smaller messages and no TLS"
       no: more than 1 s
     notes:
       - test: { cell: naive-rate=50_s-watchers=3000, metIf: { subscribers-hear-late: confirmed } }
         says: With 3,000 subscribers, the API server fell behind.
       - test: { cell: conventional-rate=50_s-watchers=3000, metIf: { subscribers-hear-late: refuted } }
         says: NATS kept up with 3,000.
+    design:
+      - test: { run: design-subscribers, cell: bare, metIf: { events-in-time: confirmed } }
+        timed: true
+        yes: >-
+          The recommended design served them for 15 minutes, across two compactions, with a median of
+          {test:watch.lag.p50} and a p99 of {test}.
+        no: >-
+          The recommended design did not serve them in time for 15 minutes: the p99 was {test}.
+
+withoutDesign: A test with the whole recommended design is missing.
+saturated: >-
+  Its five servers and the clients used {cores} CPU cores, so this is the limit of the machine. Run the scenario on a
+  larger one.
 
 caption: >-
-  kab provoked the faults and races, so the counts show what can happen, not how often. Each remedy was tested alone,
-  and some exclude each other: no run combines them.
+  kab provoked the faults and races, so the counts show what can happen, not how often. The recommended design
+  combines the remedies of this table, and kab tests it with three etcd members and two API servers on one machine.
+  Its files and its rules for clients are in kab's manual, in docs/design.md.
 
 background:
   - title: What you get for free
@@ -373,8 +481,8 @@ background:
   - title: Between yes and no
     text: >-
       A separate control plane that you run yourself keeps the application away from other workloads, and lets you set
-      server flags. An aggregated API server with its own database avoids etcd's limits. A read model in SQL, or a
-      client's cache, adds queries. kab measured none of these.
+      server flags. An aggregated API server with its own database avoids etcd's limits. A read model in SQL
+      adds queries. kab measured none of these.
   - title: How large etcd can be
     text: >-
       etcd advises 8 GiB at most, but it can be slow long before. In kab's published `suite:thresholds`, one compaction
@@ -387,7 +495,6 @@ background:
   - title: One schema for all tenants and stages (not tested)
     text: >-
       A CRD belongs to no namespace, so all tenants and stages in a cluster share its schema and migrate together.
-      Deleting a namespace deletes all objects in it.
     url: https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#create-a-customresourcedefinition
   - title: No foreign keys (not tested)
     text: >-

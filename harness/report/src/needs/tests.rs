@@ -4,13 +4,21 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::LazyLock;
 
+use kab_evidence::record::{RunState, Verdict};
+
+use super::catalogue::Test;
 use super::*;
 use crate::publish::RunData;
 
 static PUBLISHED: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports/published");
-    let notes = CATALOGUE.needs.iter().flat_map(|need| &need.notes).flat_map(|note| &note.run);
-    let names: BTreeSet<_> = CATALOGUE.needs.iter().map(|need| &need.run).chain(notes).collect();
+    let others = CATALOGUE.needs.iter().flat_map(|need| {
+        let notes = need.notes.iter().map(|note| &note.test);
+        let design = need.design.iter().map(|design| &design.test);
+        notes.chain(design).chain(need.baseline.iter().map(|baseline| &baseline.test))
+    });
+    let others = others.flat_map(|test| &test.run);
+    let names: BTreeSet<_> = CATALOGUE.needs.iter().map(|need| &need.run).chain(others).collect();
     let read = |name: &String| {
         let RunData { scenario, report, .. } = RunData::read(&folder.join(name)).unwrap().unwrap();
         RunResults::with_scenario(
@@ -24,6 +32,7 @@ static PUBLISHED: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
 });
 
 fn set_verdicts(runs: &mut [RunResults], name: &str, test: &Test, met: Option<bool>) {
+    let name = test.run.as_deref().unwrap_or(name);
     let verdicts = &mut runs.iter_mut().find(|run| run.name == name).unwrap().record.verdicts;
     for (claim, expected) in &test.met_if {
         let found =
@@ -37,20 +46,23 @@ fn set_verdicts(runs: &mut [RunResults], name: &str, test: &Test, met: Option<bo
     }
 }
 
-/// Returns the published runs, changed so that no note applies.
+/// Returns the published runs, changed so that no note applies and the recommended design passes.
 fn without_notes() -> Vec<RunResults> {
     let mut runs = PUBLISHED.clone();
     for need in &CATALOGUE.needs {
         for note in &need.notes {
-            set_verdicts(
-                &mut runs,
-                note.run.as_ref().unwrap_or(&need.run),
-                &note.test,
-                Some(false),
-            );
+            set_verdicts(&mut runs, &need.run, &note.test, Some(false));
+        }
+        for design in &need.design {
+            set_verdicts(&mut runs, &need.run, &design.test, Some(true));
         }
     }
     runs
+}
+
+fn set_used_cores(runs: &mut [RunResults], cores: f64) {
+    let cells = runs.iter_mut().flat_map(|run| &mut run.cells);
+    cells.flat_map(|cell| &mut cell.pressure).for_each(|load| load.own_cores = cores);
 }
 
 fn row(need: &'static Need, runs: &[RunResults]) -> NeedResult {
@@ -99,6 +111,8 @@ fn each_row_follows_its_verdicts_and_each_sentence_finds_its_numbers() {
 #[test]
 fn postgresql_does_not_fail_where_only_kubernetes_got_a_remedy() {
     let (need, mut runs) = (need("mass-delete"), PUBLISHED.clone());
+    let own_remedy = &need.baseline.as_ref().unwrap().remedy.as_ref().unwrap().test;
+    set_verdicts(&mut runs, &need.run, own_remedy, None);
     let NeedResult { baseline, baseline_text, .. } = row(need, &runs);
     assert_eq!(baseline, Support::NotTested);
     assert!(baseline_text.ends_with("; remedy not tested"), "{baseline_text}");
@@ -107,12 +121,49 @@ fn postgresql_does_not_fail_where_only_kubernetes_got_a_remedy() {
 }
 
 #[test]
+fn the_recommended_design_decides_each_need_that_is_met() {
+    for need in &CATALOGUE.needs {
+        let (id, mut runs) = (&need.id, without_notes());
+        set_used_cores(&mut runs, 0.5);
+        let alone = row(need, &runs).support;
+        assert_eq!(need.design.is_empty(), alone == Support::No, "{id}");
+        for design in &need.design {
+            let [failed, undecided, passed] = [Some(false), None, Some(true)].map(|met| {
+                set_verdicts(&mut runs, &need.run, &design.test, met);
+                row(need, &runs)
+            });
+            assert_eq!([failed.support, undecided.support], [Support::No, alone], "{id}");
+            let admits = |row: &NeedResult| row.sentence.contains(&CATALOGUE.without_design);
+            assert!(admits(&undecided) && !admits(&passed), "{id}");
+            let evidence = Evidence { runs: &runs.iter().collect::<Vec<_>>(), default: &need.run };
+            for sentence in [&design.yes, &design.no] {
+                assert!(evidence.fill_from(&design.test, sentence).is_some(), "{sentence}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_timed_test_that_fails_on_a_saturated_machine_decides_nothing() {
+    let mut runs = without_notes();
+    set_used_cores(&mut runs, 1000.0);
+    let mut failed = |id| {
+        let passed = row(need(id), &runs).support;
+        set_verdicts(&mut runs, "", &need(id).design[0].test, Some(false));
+        let NeedResult { support, label, .. } = row(need(id), &runs);
+        (passed, support, label == SATURATED)
+    };
+    assert_eq!(failed("write-rate"), (Support::Yes, Support::NotTested, true));
+    assert_eq!(failed("durability"), (Support::Yes, Support::No, false));
+}
+
+#[test]
 fn a_note_appears_only_if_its_test_passes() {
     let mut runs = without_notes();
     for need in &CATALOGUE.needs {
         for note in &need.notes {
             let mut length = |met| {
-                set_verdicts(&mut runs, note.run.as_ref().unwrap_or(&need.run), &note.test, met);
+                set_verdicts(&mut runs, &need.run, &note.test, met);
                 row(need, &runs).sentence.len()
             };
             let [found, undecided, absent] = [Some(true), None, Some(false)].map(&mut length);

@@ -14,10 +14,12 @@ pub const FOLDER: &str = "scenarios";
 // `SCENARIOS` and `SUITES`, embedded by build.rs so that kab works in any directory.
 include!(concat!(env!("OUT_DIR"), "/built_in.rs"));
 
-/// Returns the text of a CRD that built-in scenarios share, such as `crds/records.yaml`.
-pub(crate) fn shared_crd(file: &str) -> Option<&'static str> {
-    let name = file.strip_prefix("crds/")?.strip_suffix(".yaml")?;
-    CRDS.iter().find(|(known, _)| *known == name).map(|(_, text)| *text)
+/// Returns the text of a manifest that built-in scenarios share, such as `crds/records.yaml`.
+pub(crate) fn shared_manifest(file: &str) -> Option<&'static str> {
+    let (folder, name) = file.strip_suffix(".yaml")?.split_once('/')?;
+    let (_, files) =
+        [("crds", CRDS), ("design", DESIGN)].into_iter().find(|(known, _)| *known == folder)?;
+    files.iter().find(|(known, _)| *known == name).map(|(_, text)| *text)
 }
 
 /// Returns `file` without `.yaml` or `.yml`.

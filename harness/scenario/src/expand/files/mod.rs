@@ -8,9 +8,9 @@ use std::path::Path;
 use serde_json::json;
 
 use crate::diagnostic::problem::Problem;
-use crate::diagnostic::source::Source;
+use crate::diagnostic::source::{Place, Source};
 use crate::expand::parameters;
-use crate::parse::catalogue::shared_crd;
+use crate::parse::catalogue::shared_manifest;
 use crate::parse::crd::{choose, clean, definitions, definitions_in_folder};
 use crate::parse::objects::{NO_SUBFOLDERS, objects, sources};
 use crate::parse::read::read_manifests;
@@ -145,8 +145,12 @@ fn contents(
     let place = slot.place.clone();
     let name = slot.text().unwrap_or_default();
     let Some(path) = path else {
-        if let (Content::Definition, Some(text)) = (content, shared_crd(name)) {
-            return definition(root, slot, definitions(&Source::new(name, text))?);
+        match (content, shared_manifest(name).map(|text| Source::new(name, text))) {
+            (Content::Definition, Some(source)) => {
+                return definition(root, slot, definitions(&source)?);
+            }
+            (Content::Objects, Some(source)) => return Ok(list(&objects(&source, false)?, &place)),
+            _ => {}
         }
         let message = "this scenario was not read from a folder, so kab cannot find the file";
         let help = match content {
@@ -181,13 +185,12 @@ fn contents(
         Content::Objects => {
             let mut found = Vec::new();
             for source in sources(&file).map_err(unreadable)? {
-                found.extend(objects(&source, file.is_dir())?.iter().map(Node::to_json));
+                found.extend(objects(&source, file.is_dir())?);
             }
             if found.is_empty() {
                 return Err(none_in_folder("there are no manifests in this folder"));
             }
-            let list = json!({ "apiVersion": "v1", "kind": "List", "items": found });
-            Ok(Node::from_json(&list, &place))
+            Ok(list(&found, &place))
         }
         Content::Series => {
             let replay = pointer.strip_suffix("/series").and_then(|replay| root.at(replay));
@@ -197,6 +200,11 @@ fn contents(
             Ok(Node::from_json(&points.map_err(|problem| vec![problem])?, &place))
         }
     }
+}
+
+fn list(objects: &[Node], place: &Place) -> Node {
+    let items: Vec<_> = objects.iter().map(Node::to_json).collect();
+    Node::from_json(&json!({ "apiVersion": "v1", "kind": "List", "items": items }), place)
 }
 
 /// The CRD among `found` that the scenario's `entity` selects.

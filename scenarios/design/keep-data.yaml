@@ -1,0 +1,43 @@
+# Rejects the three requests that delete many orders at once. To delete a tenant on purpose, first
+# remove the label shop.example.com/tenant from its namespace. To uninstall, first delete this file's objects.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: { name: shop-keep-crds }
+spec:
+  matchConstraints:
+    resourceRules:
+      # Without `resourceNames`, which a deletecollection would bypass.
+      - { apiGroups: [apiextensions.k8s.io], apiVersions: ["*"], operations: [DELETE], resources: [customresourcedefinitions] }
+  validations:
+    - expression: oldObject.spec.group != "shop.example.com"
+      message: deleting this CRD would delete all its objects
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: { name: shop-keep-crds }
+spec: { policyName: shop-keep-crds, validationActions: [Deny] }
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: { name: shop-keep-tenants }
+spec:
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions: [{ key: shop.example.com/tenant, operator: Exists }]
+    resourceRules:
+      - { apiGroups: [""], apiVersions: ["*"], operations: [DELETE], resources: [namespaces] }
+      - { apiGroups: [shop.example.com], apiVersions: ["*"], operations: [DELETE], resources: ["*"] }
+  validations:
+    - expression: request.resource.resource != "namespaces"
+      message: deleting this namespace would delete its orders; remove its label shop.example.com/tenant first
+      reason: Forbidden
+    # A deletecollection has no name.
+    - expression: has(request.name) && request.name != ""
+      message: delete orders by name
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: { name: shop-keep-tenants }
+spec: { policyName: shop-keep-tenants, validationActions: [Deny] }

@@ -77,7 +77,8 @@ fn has_no_exceptions(matching: &MatchResources) -> bool {
         && matching.object_selector.as_ref().is_none_or(|selector| *selector == Default::default())
 }
 
-/// Recognises the remedy's rule, and a rule that is always false. kab evaluates no other CEL.
+/// Recognises the remedy's rule, that of the recommended design, and one that is always false.
+/// kab evaluates no other CEL.
 fn forbids(policy: &ValidatingAdmissionPolicy, verb: &str, crd: &str) -> bool {
     let spec = policy.spec.as_ref().filter(|spec| spec.match_conditions.is_none());
     let Some(spec) = spec else { return false };
@@ -94,11 +95,14 @@ fn forbids(policy: &ValidatingAdmissionPolicy, verb: &str, crd: &str) -> bool {
                 && has(&rule.resources, RESOURCE)
                 && (rule.resource_names.is_none() || is_named)
         });
+    let group = crd.split_once('.').map_or("", |(_, group)| group);
+    let of_design = format!("oldObject.spec.group != \"{group}\"");
     let rejects = |expression: &str| {
         let list =
             expression.strip_prefix(EXPRESSION.0).and_then(|rest| rest.strip_suffix(EXPRESSION.1));
         let names = list.and_then(|list| serde_json::from_str::<Vec<String>>(list).ok());
-        expression == "false" || names.is_some_and(|names| names.iter().any(|name| name == crd))
+        ["false", of_design.as_str()].contains(&expression)
+            || names.is_some_and(|names| names.iter().any(|name| name == crd))
     };
     matches && spec.validations.iter().flatten().any(|rule| rejects(rule.expression.trim()))
 }

@@ -125,12 +125,20 @@ impl Plane {
     /// Executes `steps` of a built-in scenario, with three objects where it has many. Its CRD gets
     /// the group `GROUP.example.com`, so that several scenarios fit into one cluster.
     pub async fn replay(&self, scenario: &str, group: &str, steps: &[&str]) {
-        let file = format!("{}/../../scenarios/{scenario}.yaml", env!("CARGO_MANIFEST_DIR"));
-        let text = std::fs::read_to_string(file).unwrap().replace("{namespace}", "default");
-        let scenario = yaml(&text.replace("shop.example.com", &format!("{group}.example.com")));
+        let read = |file: &str| {
+            let path = format!("{}/../../scenarios/{file}", env!("CARGO_MANIFEST_DIR"));
+            let text = std::fs::read_to_string(path).unwrap().replace("{namespace}", "default");
+            text.replace("shop.example.com", &format!("{group}.example.com"))
+        };
+        let scenario = yaml(&read(&format!("{scenario}.yaml")));
         for name in steps {
             let mut all = scenario["spec"]["steps"].as_array().unwrap().iter();
-            let step = all.find(|step| step["name"] == *name).unwrap().to_string();
+            let step = all.find(|step| step["name"] == *name).unwrap();
+            if let Some(file) = step["apply"]["manifests"][0].as_str() {
+                self.apply_text(&read(file)).await;
+                continue;
+            }
+            let step = step.to_string();
             for i in 0..if step.contains("{i}") { 3 } else { 1 } {
                 self.execute(serde_json::from_str(&step.replace("{i}", &i.to_string())).unwrap())
                     .await;

@@ -46,13 +46,13 @@ impl<'a> Evidence<'a> {
         (!results.contains(&None)).then_some(true)
     }
 
-    /// Returns a text such as `1.9 of 2`, if the test's cell used almost all CPU cores of the machine.
+    /// Returns a text such as `1.9 of 2 CPU cores (AMD EPYC)`, if the test's cell used almost all CPU cores of the machine.
     pub(super) fn saturation(self, test: &Test) -> Option<String> {
         let run = self.run(test)?;
         let measured = run.cells.iter().find(|cell| cell.cell == test.cell)?;
-        let (used, cores) =
-            (measured.pressure.as_ref()?.own_cores, run.record.conditions.host.cores);
-        (used >= SATURATED_SHARE * f64::from(cores)).then(|| format!("{used:.1} of {cores}"))
+        let (used, host) = (measured.pressure.as_ref()?.own_cores, &run.record.conditions.host);
+        let is_saturated = used >= SATURATED_SHARE * f64::from(host.cores);
+        is_saturated.then(|| format!("{used:.1} of {} CPU cores ({})", host.cores, host.cpu))
     }
 
     /// Replaces the placeholders `{arm}` and `{arm:path}` with measurements in the cell of the arm's test. Returns

@@ -16,7 +16,7 @@ use catalogue::{Background, CATALOGUE, Need};
 use evidence::Evidence;
 
 /// The label of a need that failed a timed test while the run used all CPU cores.
-pub const SATURATED: &str = "Not shown: the CPU was the limit";
+pub const SATURATED: &str = "Not shown: the CPU was saturated";
 
 /// Whether a system meets a need, the worst first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]

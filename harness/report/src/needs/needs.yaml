@@ -417,7 +417,7 @@ needs:
     no: At 100 creates/s, writes failed or p99 was above 1 s.
     baseline:
       test: { cell: conventional, metIf: { no-hundred-writes-a-second: refuted } }
-      yes: "{baseline} or more, for 6 s"
+      yes: "{baseline} or more for 6 s; 15 minutes not tested"
       no: less than 100/s
     notes:
       - test: { run: design-writes, cell: bare, metIf: { every-write-succeeds: refuted } }
@@ -431,7 +431,8 @@ needs:
           The recommended design handled 100 creates, updates and deletes per second for 15 minutes, across two
           compactions, with a p99 of {test}.
         no: >-
-          The recommended design did not handle 100 writes/s for 15 minutes: the p99 was {test}.
+          The recommended design did not handle 100 writes/s for 15 minutes: the p99 was at least {test}, and
+          watchers received {test:watch.delivered} events.
 
   - id: subscribers
     need: 500 subscribers at 50 changes per second
@@ -444,7 +445,7 @@ needs:
     no: More than 1 % of the events did not arrive within 1 s.
     baseline:
       test: { cell: conventional-rate=50_s-watchers=500, metIf: { subscribers-hear-late: refuted } }
-      yes: "median {baseline:watch.lag.p50} for 10 s, with smaller messages and no TLS"
+      yes: "median {baseline:watch.lag.p50} for 10 s, with smaller messages and no TLS; 15 minutes not tested"
       no: more than 1 s
     notes:
       - test: { cell: naive-rate=50_s-watchers=3000, metIf: { subscribers-hear-late: confirmed } }
@@ -458,12 +459,13 @@ needs:
           The recommended design served them for 15 minutes, across two compactions, with a median of
           {test:watch.lag.p50} and a p99 of {test}.
         no: >-
-          The recommended design did not serve them in time for 15 minutes: the p99 was {test}.
+          The recommended design did not serve them for 15 minutes: {test:watch.delivered} events arrived, with a
+          p99 of {test}.
 
 withoutDesign: A test with the whole recommended design is missing.
 saturated: >-
-  Its five servers and the clients used {cores} CPU cores, so this is the limit of the machine. Run the scenario on a
-  larger one.
+  Its five servers and the clients used {cores}, so the machine was saturated. Whether a larger one suffices is not
+  tested, and the short runs can be from another machine.
 
 caption: >-
   kab provoked the faults and races, so the counts show what can happen, not how often. The recommended design

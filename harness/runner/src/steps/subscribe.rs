@@ -3,6 +3,7 @@
 //! A *subscriber* is an HTTP endpoint that the system's informer notifies. A *watcher* reads a
 //! stream directly from the API server or from NATS.
 
+use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
@@ -13,6 +14,7 @@ use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_backend::peer::peer;
 use kab_cluster::client::{config, connect};
 use kab_evidence::results::SubscribeResults;
+use kab_lab::kind::Kind;
 use kab_load::Subscriber;
 use kab_scenario::condition::Condition;
 use kab_scenario::describe::counted;
@@ -168,6 +170,11 @@ async fn opened(group: &Watchers, count: u32, recorder: &CellRecorder<'_>, stop:
     opened
 }
 
+/// This machine's address, as the system's processes see it.
+fn host(cluster: &Cluster<'_>) -> Result<IpAddr, StepError> {
+    Ok(cluster.kind().map_or(Ok(Ipv4Addr::LOCALHOST.into()), Kind::host_address)?)
+}
+
 /// Starts a subscriber, and an informer with `replicas` that notifies it.
 async fn add_subscriber(
     replicas: u32,
@@ -178,8 +185,7 @@ async fn add_subscriber(
 ) -> Result<(), StepError> {
     let mut subscribers = workload.subscriptions.subscribers.write().await;
     let index = u32::try_from(subscribers.len()).unwrap_or(u32::MAX);
-    let subscriber =
-        Subscriber::start(index, cluster.host()?, &recorder.folder.spans_dir()).await?;
+    let subscriber = Subscriber::start(index, host(cluster)?, &recorder.folder.spans_dir()).await?;
     let url = format!("http://{}", subscriber.address());
     let mut system = system.first.write().await;
     system.add_informer(cluster.supervisor, index, replicas, &url).await?;
@@ -204,8 +210,7 @@ async fn add_conditional_subscriber(
     drop(system);
     let mut subscribers = workload.subscriptions.subscribers.write().await;
     let index = u32::try_from(subscribers.len()).unwrap_or(u32::MAX);
-    let subscriber =
-        Subscriber::start(index, cluster.host()?, &recorder.folder.spans_dir()).await?;
+    let subscriber = Subscriber::start(index, host(cluster)?, &recorder.folder.spans_dir()).await?;
     let receipts = subscriber.receipts();
     let observer = Observer::start(client, entity, &namespace, when, receipts).await;
     let observer =

@@ -21,10 +21,10 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         let calls = calls.copied().unwrap_or_default();
         let cause = match (out.seen(snapshot.webhooks.backend(client)), &client.service) {
             (Some(Backend::Dead(why)), Some(service)) => format!("The Service {service} {why}."),
-            _ if calls.failed > 0 && calls.failed >= calls.all => {
+            _ if calls.failed > 0 && calls.responded == 0 => {
                 "Each call failed while kab watched, according to the API server's metrics.".into()
             }
-            (Some(Backend::External), _) if calls.all == 0 => {
+            (Some(Backend::External), _) if calls.responded == 0 => {
                 let why = "the webhook is outside the cluster, and kab saw no call of it";
                 out.not_seen(&Unseen::new(&format!("webhooks/{owner}"), why));
                 continue;

@@ -24,10 +24,12 @@ pub struct Metrics {
     pub process_start: Option<u64>,
 }
 
-/// The calls of a webhook since the API server started.
+/// The calls of a webhook since the API server started. Each call is in one counter only, because
+/// the API server reads its counters one after the other, so two counts of the same calls can differ.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Calls {
-    pub all: u64,
+    /// The webhook allowed or denied the request.
+    pub responded: u64,
     pub failed: u64,
 }
 
@@ -57,8 +59,11 @@ impl Metrics {
             "apiserver_storage_size_bytes" => self.file_bytes = self.file_bytes.max(Some(value)),
             "apiserver_resource_objects" => self.counts.extend([(resource(), value)]),
             "apiserver_resource_size_estimate_bytes" => self.sizes.extend([(resource(), value)]),
-            "apiserver_admission_webhook_request_total" => {
-                self.calls.entry(label("name")).or_default().all += value;
+            "apiserver_admission_webhook_request_total" if label("code") == "200" => {
+                self.calls.entry(label("name")).or_default().responded += value;
+            }
+            "apiserver_admission_webhook_rejection_count" if label("error_type") == "no_error" => {
+                self.calls.entry(label("name")).or_default().responded += value;
             }
             "apiserver_admission_webhook_fail_open_count" => {
                 self.calls.entry(label("name")).or_default().failed += value;
@@ -70,5 +75,32 @@ impl Metrics {
             }
             _ => {}
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn calls(lines: &[&str]) -> (u64, u64) {
+        let mut metrics = Metrics::default();
+        for line in lines {
+            let line = format!("apiserver_admission_webhook_{line}");
+            let Ok(Line::Sample(sample)) = exposition::parse(line.as_bytes()) else { panic!() };
+            metrics.add(sample);
+        }
+        (metrics.calls["a"].responded, metrics.calls["a"].failed)
+    }
+
+    #[test]
+    fn a_failed_call_that_only_one_counter_has_so_far_is_no_response() {
+        let failed = [r#"fail_open_count{name="a"} 19"#, r#"request_total{code="500",name="a"} 20"#];
+        assert_eq!(calls(&failed), (0, 19));
+        let allowed_and_denied = [
+            r#"rejection_count{error_type="no_error",name="a"} 2"#,
+            r#"request_total{code="200",name="a"} 5"#,
+            r#"request_total{code="400",name="a"} 2"#,
+        ];
+        assert_eq!(calls(&allowed_and_denied), (7, 0));
     }
 }

@@ -96,9 +96,8 @@ fn calls(metrics: [&Seen<Metrics>; 2]) -> Seen<BTreeMap<String, Calls>> {
     }
     let since_before = |(name, now): (&String, &Calls)| {
         let earlier = before.calls.get(name).copied().unwrap_or_default();
-        let (all, failed) =
-            (now.all.saturating_sub(earlier.all), now.failed.saturating_sub(earlier.failed));
-        (name.clone(), Calls { all, failed })
+        let responded = now.responded.saturating_sub(earlier.responded);
+        (name.clone(), Calls { responded, failed: now.failed.saturating_sub(earlier.failed) })
     };
     Ok(after.calls.iter().map(since_before).collect())
 }

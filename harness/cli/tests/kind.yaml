@@ -86,11 +86,12 @@ spec:
       fault: { node: { name: worker, becomes: drained } }
     - name: undone
       fault: { node: { name: worker, becomes: healthy } }
-    # etcd exits, and the kubelet restarts it when the disk has space again.
+    # If etcd exits, the kubelet restarts it when the disk has space again.
     - name: filled
       fault: { node: { name: store, becomes: full } }
+    # A closed loop has no schedule that a busy machine could miss.
     - name: full
-      load: { rate: 5/s, duration: 2s, deadline: 2s }
+      load: { arrivals: { closed: { clients: 5, until: { operations: 10 } } }, deadline: 2s }
     - name: roomy
       fault: { node: { name: store, becomes: healthy } }
     - name: open

@@ -26,7 +26,7 @@ fn mangle_rules(engine: &Engine, sandbox: &Sandbox) -> String {
     let labs = sandbox.lab_files();
     let lab = labs[0].file_name().unwrap().to_str().unwrap();
     let node = format!("kab-{lab}-control-plane");
-    engine.run(["exec", &node, "iptables", "-t", "mangle", "-S"]).unwrap()
+    engine.run(["exec", &node, "iptables", "-w", "-t", "mangle", "-S"]).unwrap()
 }
 
 fn start(sandbox: &Sandbox, scenario: &str) -> KabProcess {
@@ -40,13 +40,15 @@ fn a_system_in_pods_is_measured_as_one_in_processes() {
     let engine = Engine::find().unwrap();
     let sandbox = Sandbox::with_containers();
     let before = engine_resources(&engine);
-    let mut kab = start(&sandbox, "harness/cli/tests/kind.yaml");
-    kab.await_line("step write");
-    assert!(
-        !mangle_rules(&engine, &sandbox).contains("NFQUEUE"),
-        "packets to the node are still held back"
-    );
-    let ended = kab.wait();
+    let ended = sandbox.repeat_if_late(|| {
+        let mut kab = start(&sandbox, "harness/cli/tests/kind.yaml");
+        kab.await_line("step write");
+        assert!(
+            !mangle_rules(&engine, &sandbox).contains("NFQUEUE"),
+            "packets to the node are still held back"
+        );
+        kab.wait()
+    });
     let record = sandbox.completed_record(&ended);
     assert_eq!(record.conditions.provider, "kind");
     for verdict in &record.verdicts {

@@ -102,6 +102,8 @@ fn each_defect_is_found_in_the_naive_system() {
 }
 
 fn assert_all_detected(system: &str, shared_cluster: fn(&Sandbox) -> Option<Cluster>) {
+    // A kind cluster beside these control planes would starve on two cores.
+    let _no_kind_test = Sandbox::with_containers();
     let scenarios = scenarios();
     let (next, failures) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
     std::thread::scope(|scope| {

@@ -185,7 +185,10 @@ pub(super) fn valid_for(record: &RunRecord) -> String {
     let versions = conditions.versions.iter().map(|(name, version)| format!("{name} {version}"));
     let mut parts: Vec<String> =
         versions.map(|parts| parts.replace("kubernetes ", "Kubernetes ")).collect();
-    if conditions.host.cores > 0 {
+    if conditions.provider == "existing" {
+        // This machine's hardware is not the cluster's.
+        parts.push("the tested cluster".to_owned());
+    } else if conditions.host.cores > 0 {
         parts.push(format!("{} CPU cores for everything", conditions.host.cores));
         parts.push(format!("{} of memory", byte_size(conditions.host.memory_bytes)));
     }

@@ -3,18 +3,22 @@
 //! Objects are found by label, so this also cleans up after a run that was killed.
 
 use std::fmt::Debug;
+use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
+use futures::stream::{self, StreamExt};
 use k8s_openapi::ClusterResourceScope;
 use k8s_openapi::api::admissionregistration::v1::{
-    ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding, ValidatingWebhookConfiguration,
+    MutatingWebhookConfiguration, ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding,
+    ValidatingWebhookConfiguration,
 };
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{Namespace, Node, Pod};
 use k8s_openapi::api::flowcontrol::v1::{FlowSchema, PriorityLevelConfiguration};
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kube::api::{Api, ListParams, Patch, PatchParams};
+use kab_cluster::discovery::discover;
+use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Client, CustomResourceExt, Resource, ResourceExt};
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -23,6 +27,10 @@ use crate::controller::{K8sAsBackend, MANAGED_SELECTOR, OPERATOR};
 use crate::deploy::stuck_deletion;
 use crate::deploy::{DeployError, LAB_LABEL, POLL_INTERVAL, delete, poll_until};
 use crate::pods::OPERATOR_NAMESPACE;
+
+const LIST_TIMEOUT: Duration = Duration::from_secs(10);
+
+const MAX_CONCURRENT: usize = 8;
 
 /// Deletes all objects of kab and its operator, and waits until they are removed.
 /// Returns them as `Kind name`. A deletion can be stuck forever, so the caller must limit the time.
@@ -33,6 +41,7 @@ pub async fn sweep(client: &Client) -> Result<Vec<String>, DeployError> {
     stop_operator(client).await?;
     release_instances(client).await?;
     // Admission goes first, because it could block the other deletions.
+    delete_all::<MutatingWebhookConfiguration>(client, &mut deleted).await?;
     delete_all::<ValidatingWebhookConfiguration>(client, &mut deleted).await?;
     delete_all::<ValidatingAdmissionPolicyBinding>(client, &mut deleted).await?;
     delete_all::<ValidatingAdmissionPolicy>(client, &mut deleted).await?;
@@ -42,7 +51,40 @@ pub async fn sweep(client: &Client) -> Result<Vec<String>, DeployError> {
     delete_all::<ClusterRoleBinding>(client, &mut deleted).await?;
     delete_all::<ClusterRole>(client, &mut deleted).await?;
     delete_all::<Namespace>(client, &mut deleted).await?;
+    delete_other_kinds(client, &mut deleted).await?;
     Ok(deleted)
+}
+
+/// Deletes what a scenario applied outside kab's namespaces, which can be of any kind. Skips the kinds
+/// that cannot be listed, so that a broken API of the user does not block the clean-up.
+async fn delete_other_kinds(client: &Client, deleted: &mut Vec<String>) -> Result<(), DeployError> {
+    let apis =
+        discover(client).await.map_err(DeployError::api("reading the API server's resources"))?;
+    // A node has the label only while kab has cordoned it.
+    let kinds = apis.supporting("delete").filter(|kind| kind.kind != "Node");
+    let labelled = &ListParams::default().labels(LAB_LABEL);
+    let lists = stream::iter(kinds).map(|kind| async move {
+        let all: Api<DynamicObject> = Api::all_with(client.clone(), &kind.api());
+        let listed = tokio::time::timeout(LIST_TIMEOUT, all.list_metadata(labelled)).await;
+        (kind, listed.ok().and_then(Result::ok).map(|list| list.items).unwrap_or_default())
+    });
+    for (kind, objects) in lists.buffered(MAX_CONCURRENT).collect::<Vec<_>>().await {
+        for object in objects {
+            let api: Api<DynamicObject> = match object.namespace() {
+                Some(namespace) => Api::namespaced_with(client.clone(), &namespace, &kind.api()),
+                None => Api::all_with(client.clone(), &kind.api()),
+            };
+            let name = object.name_any();
+            match api.delete(&name, &DeleteParams::background()).await {
+                Err(kube::Error::Api(status)) if status.code == 404 => {}
+                result => {
+                    result.map_err(DeployError::api(format!("deleting {} {name}", kind.kind)))?;
+                    deleted.push(format!("{} {name}", kind.kind));
+                }
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Returns true if `object` has one of the labels that [`sweep`] selects.

@@ -131,7 +131,17 @@ fn a_cluster_without_a_controller_manager_is_left_as_it_was() {
         "insecureSkipTLSVerify": true, "service": { "name": "none", "namespace": "default" },
     } });
     cluster.create("/apis/apiregistration.k8s.io/v1/apiservices", &down);
+    // kab labels what a scenario applies, also outside its own namespace.
+    let (config_maps, label) =
+        ("/api/v1/namespaces/default/configmaps", kab_backend::deploy::LAB_LABEL);
+    cluster.create(
+        config_maps,
+        &json!({ "metadata": { "name": "applied", "labels": { label: "true" } } }),
+    );
+    cluster.create(config_maps, &json!({ "metadata": { "name": "mine" } }));
     let ended = run(&sandbox, cluster.local.kubeconfig(), &["--system", "hardened"]);
+    let left = ["applied", "mine"].map(|name| cluster.status(&format!("{config_maps}/{name}")));
+    assert_eq!(left, [404, 200], "{}", ended.stderr);
     assert!(ended.stderr.contains("no running kube-controller-manager"), "{}", ended.stderr);
     let record = sandbox.completed_record(&ended);
     assert!(record.conditions.fidelity.contains("no running kube-controller-manager"));

@@ -104,10 +104,11 @@ async fn stop_operator(client: &Client) -> Result<(), DeployError> {
     let deployments: Api<Deployment> = Api::namespaced(client.clone(), OPERATOR_NAMESPACE);
     delete(&deployments, OPERATOR).await?;
     let pods: Api<Pod> = Api::namespaced(client.clone(), OPERATOR_NAMESPACE);
-    let all = ListParams::default();
+    // After a failed check of the network, the namespace also has the probe's pod.
+    let own = ListParams::default().labels(&format!("app.kubernetes.io/name={OPERATOR}"));
     // A terminating operator could still add the finalizers again.
     poll_until("kab's operator has exited".to_owned(), async || {
-        pods.list_metadata(&all).await.is_ok_and(|pods| pods.items.is_empty())
+        pods.list_metadata(&own).await.is_ok_and(|pods| pods.items.is_empty())
     })
     .await
 }

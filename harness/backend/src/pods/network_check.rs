@@ -14,7 +14,7 @@ use kube::api::Api;
 use serde_json::json;
 use tokio::io::AsyncReadExt;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use super::node_port::{SERVICE_NAME, expose};
 use super::run::{App, labels, run, stop_all};
@@ -60,10 +60,9 @@ pub async fn check_network(
     let mut spec = spec.clone();
     OPERATOR_NAMESPACE.clone_into(&mut spec.deploy.namespace);
     let client = connect(&spec.deploy.kubeconfig).await?;
-    // The kernel completes connections without an `accept`.
     let listener = TcpListener::bind((host, 0)).await;
     let bound = listener.and_then(|listener| Ok((listener.local_addr()?, listener)));
-    let (target, _listener) = bound.map_err(|source| BrokenNetwork::Listen { host, source })?;
+    let (target, listener) = bound.map_err(|source| BrokenNetwork::Listen { host, source })?;
     let any =
         if host.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
     let config = ProbeConfig { listen: SocketAddr::new(any, PORT), host: target };
@@ -78,7 +77,8 @@ pub async fn check_network(
         if works || Mono::now().since(began) > within {
             break result;
         }
-        sleep(RETRY_DELAY).await;
+        // The kernel completes connections by itself, but only until the listener's backlog is full.
+        let _ = timeout(RETRY_DELAY, async { while listener.accept().await.is_ok() {} }).await;
     };
     let pods = || describe_unready(&client, "kube-system");
     let broken = match result {

@@ -100,7 +100,8 @@ fn evaluation(c: &mut Criterion) {
     group.bench_function("1,000 watchers of 1,000 events judged", |b| {
         let joined = Joined::default();
         b.iter(|| {
-            kab_verdict::watch::read(&cell, &joined, &[]).map(|watch| watch.map(|w| w.account))
+            kab_verdict::watch::read(&cell, &joined, &[], None)
+                .map(|watch| watch.map(|w| w.account))
         });
     });
 }

@@ -63,6 +63,8 @@ pub enum CellError {
     #[error(transparent)]
     Folder(#[from] FolderError),
     #[error(transparent)]
+    WorkerPods(#[from] crate::worker_pods::PodsError),
+    #[error(transparent)]
     Metrics(#[from] MetricsError),
     #[error(transparent)]
     Otlp(#[from] OtlpError),
@@ -96,6 +98,11 @@ pub enum ExistingClusterError {
          add `--use-installed-crd {0}`. Your controllers and webhooks then receive kab's objects"
     )]
     CrdInstalled(String),
+    #[error(
+        "the cluster has no running kube-controller-manager, which would start the workers' pods; \
+         nothing was created. Omit `--worker-image` to send the load from this machine"
+    )]
+    NoJobController,
     #[error("cannot use the installed CRD {name}: {why}")]
     CrdUnusable { name: String, why: &'static str },
     #[error(

@@ -13,15 +13,17 @@
 //! | `request`, `error` | the input and the errors of a run |
 //! | `metrics` | resource usage, Prometheus metrics and traces |
 //! | `workload` | operation ids, selected values and subscribers, which steps pass on |
+//! | `worker_pods` | the pods that send loads and run watchers inside an existing cluster |
 //! | `system` | the deployed system under test |
 //! | `cluster` | the running servers and processes |
 //! | `api` | single HTTP requests |
-//! | `recorder`, `stop`, `sync` | the run record, cancellation, locks |
+//! | `link`, `recorder`, `stop`, `sync` | connections to workers, the run record, cancellation, locks |
 
 mod api;
 mod cluster;
 mod environment;
 mod error;
+mod link;
 mod load;
 mod metrics;
 mod operator;
@@ -32,6 +34,7 @@ mod steps;
 mod stop;
 mod sync;
 mod system;
+mod worker_pods;
 mod workload;
 
 pub use environment::binaries::get_servers;
@@ -42,7 +45,7 @@ pub use environment::leftovers::{PendingCleanup, given_servers, server_of};
 pub use environment::requirements::{Machine, Requirement};
 pub use environment::shared::SharedCluster;
 pub use error::{CellError, RunError};
-pub use load::workers::{WorkerError, run_pod_worker, run_worker};
+pub use load::workers::{WorkerError, run_pod_worker, run_process_worker, run_worker_server};
 pub use request::Request;
 pub use run::resume::{Reopened, ResumeError, resume};
 pub use run::run;

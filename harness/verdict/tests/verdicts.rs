@@ -701,3 +701,23 @@ spec:
     assert!(both_outcomes("naive, conventional"));
     assert!(!both_outcomes("naive"));
 }
+
+#[test]
+fn a_claim_within_the_clock_error_is_inconclusive() {
+    // The p99 of the delivery latency is 7.95 ms.
+    let mut cell = evaluated(&Synthetic::flawless(200), &claims()).cells.remove(0);
+    let mut of = |path: &str, limit: &str, error_ms: i64| {
+        cell.clock_error = Some(kab_verdict::value::Nanos(error_ms * 1_000_000));
+        let [confirmed, refuted] = ["<", ">="].map(|is| format!("{path} {is} duration('{limit}')"));
+        let claim = serde_json::json!({ "id": "a", "statement": "A.", "confirmed": confirmed, "refuted": refuted });
+        evaluate_claim(&serde_json::from_value(claim).unwrap(), &cell, &[])
+    };
+    let lag = "write.delivery.lag.p99";
+    assert_eq!(of(lag, "10ms", 2).verdict, Verdict::Confirmed);
+    assert_eq!(of(lag, "5ms", 2).verdict, Verdict::Refuted);
+    for undecided in [of(lag, "10ms", 3), of(lag, "5ms", 3)] {
+        assert_eq!(undecided.verdict, Verdict::Inconclusive);
+        assert!(undecided.reason.contains("clocks are known only to within 3"), "{undecided:?}");
+    }
+    assert_eq!(of("write.response.p99", "1s", 5_000).verdict, Verdict::Confirmed);
+}

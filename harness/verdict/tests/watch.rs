@@ -269,7 +269,7 @@ fn a_write_without_revision_that_no_stream_shows_is_not_covered() {
 fn a_cell_without_watch_files_has_no_watchers() {
     let dir = tempfile::tempdir().unwrap();
     let cell = RunFolder::create(dir.path()).unwrap().cell("naive");
-    assert_eq!(watch::read(&cell, &Joined::default(), &[]).unwrap(), None);
+    assert_eq!(watch::read(&cell, &Joined::default(), &[], None).unwrap(), None);
 }
 
 mod property {
@@ -517,4 +517,22 @@ fn a_write_without_effect_is_no_rollback() {
     assert_eq!(check((11, "a"), &[1]), Standing::Held, "an operator wrote this revision");
     assert_eq!(check((10, "a"), &[]), Standing::NotCheckable, "the object had a later revision");
     assert_eq!(check((12, "a"), &[]), Standing::NotCheckable, "another object had this revision");
+}
+
+#[test]
+fn times_within_the_clock_error_contradict_nothing() {
+    let error = Some(std::time::Duration::from_secs(1));
+    let swapped = Run::of([11, 10], vec![Ask(5), Event(1), Event(0)]);
+    let is_rollback = |clock_error| {
+        Run { sequential: true, clock_error, ..swapped.clone() }.check().rollback.is_some()
+    };
+    assert_eq!([is_rollback(None), is_rollback(error)], [true, false]);
+
+    let behind = std::time::Duration::from_nanos(2 * LATENCY);
+    let early = Run { behind, ..Run::of([10, 11], vec![Ask(5), Event(0), Event(1)]) };
+    let counts = |clock_error| {
+        let watch = Run { clock_error, ..early.clone() }.check();
+        (watch.lag.count, watch.negative_lags)
+    };
+    assert_eq!([counts(None), counts(error)], [(0, 2), (2, 0)]);
 }

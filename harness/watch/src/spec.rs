@@ -4,9 +4,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use kab_evidence::watch::{WatchClient, WatchGroup};
+use serde::{Deserialize, Serialize};
 
 /// A group of watchers of one collection.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchSpec {
     /// The step that starts them, which names their file.
     pub step: String,
@@ -26,7 +27,7 @@ pub struct WatchSpec {
 }
 
 /// A period in which the watchers keep their streams open but stop reading, like a hung process.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stall {
     /// The delay from when all streams are open to the start of the stall.
     pub after: Duration,

@@ -114,6 +114,9 @@ pub enum Command {
         /// Exchange messages with this address instead of stdin and stdout.
         #[arg(long, value_name = "ADDRESS")]
         connect: Option<std::net::SocketAddr>,
+        /// Serve loads and watchers on this port of the loopback interface.
+        #[arg(long, value_name = "PORT", conflicts_with = "connect")]
+        listen: Option<u16>,
     },
     /// Run one task of `kab bench`, and print its result as JSON.
     #[command(hide = true)]

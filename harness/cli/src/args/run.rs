@@ -83,6 +83,10 @@ pub struct Run {
     /// Split each load across N processes [default: from the scenario]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=64))]
     pub workers: Option<u32>,
+    /// Run the --workers as pods of this image of kab, inside the existing cluster. They send the loads
+    /// and run the watchers [default: on this machine]
+    #[arg(long, value_name = "IMAGE", requires = "workers")]
+    pub worker_image: Option<String>,
     /// Write the run to this new folder [default: reports/NAME-TIME]
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,

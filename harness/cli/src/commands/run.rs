@@ -27,6 +27,10 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     }
     args.set.extend(args.cluster.sets()?);
     args.set.extend(args.servers.sets());
+    if let Some((count, image)) = args.workers.zip(args.worker_image.as_ref()) {
+        let pods = [format!("count={count}"), format!("image={image:?}")];
+        args.set.extend(pods.map(|field| format!("cluster.workerPods.{field}")));
+    }
     let args = &args;
     if let Some(suite) = args.scenario.strip_prefix(PREFIX) {
         return suite::run(suite, args);

@@ -94,7 +94,8 @@ mod tests {
 
     #[test]
     fn a_failed_call_that_only_one_counter_has_so_far_is_no_response() {
-        let failed = [r#"fail_open_count{name="a"} 19"#, r#"request_total{code="500",name="a"} 20"#];
+        let failed =
+            [r#"fail_open_count{name="a"} 19"#, r#"request_total{code="500",name="a"} 20"#];
         assert_eq!(calls(&failed), (0, 19));
         let allowed_and_denied = [
             r#"rejection_count{error_type="no_error",name="a"} 2"#,

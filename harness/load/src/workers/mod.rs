@@ -17,13 +17,11 @@
 //!
 //! - **One schedule.** Worker i mod n sends operation i, with its original id, payload and time. So
 //!   n workers send exactly what one would send.
-//! - **One clock.** The start is a `CLOCK_MONOTONIC` time, so the coordinator rejects workers with
-//!   another clock. Workers on several hosts would need measured offsets and a new protocol
-//!   version.
+//! - **One start.** It is a `CLOCK_MONOTONIC` time, so the coordinator rejects a worker with another
+//!   clock, unless it has measured the offset and converts the times.
 //! - **One summary.** Reports contain complete HDR histograms, which merge without loss.
 //! - **Separate operation logs.** The job, which is opaque to the protocol, contains each log's
-//!   path. A child process writes into the run's folder. A pod writes locally, and sends its lines
-//!   after `done`; the report gives their number.
+//!   path. A child process writes into the run's folder. The log of a pod is fetched after `done`.
 //! - **End of stream means that the other side has exited.** A worker then stops. A coordinator
 //!   counts the worker as lost. Before the start, this aborts the load. After it, the other workers
 //!   continue, the missing operations are counted, and the measurement is invalid.

@@ -37,7 +37,7 @@ pub struct Merged {
 /// The workers of one load.
 #[derive(Debug)]
 pub struct WorkerPool {
-    clock: String,
+    clock: Option<String>,
     workers: Vec<Worker>,
     started: bool,
 }
@@ -61,8 +61,13 @@ impl WorkerPool {
     /// Creates the state for `workers` workers. Each must report `clock` in
     /// [`WorkerMessage::Ready`].
     pub fn new(workers: u32, clock: impl Into<String>) -> Self {
+        Self { clock: Some(clock.into()), ..Self::with_any_clock(workers) }
+    }
+
+    /// For workers whose times the coordinator converts.
+    pub fn with_any_clock(workers: u32) -> Self {
         let workers = (0..workers).map(|_| Worker::default()).collect();
-        Self { clock: clock.into(), workers, started: false }
+        Self { clock: None, workers, started: false }
     }
 
     /// Handles a message from `worker`. An unexpected message marks the worker as lost.
@@ -74,10 +79,12 @@ impl WorkerPool {
         };
         worker.stage = match (std::mem::take(&mut worker.stage), message) {
             (Stage::Lost(why), _) => Stage::Lost(why),
-            (Stage::Preparing, WorkerMessage::Ready { clock: other, .. }) if other != *clock => {
+            (Stage::Preparing, WorkerMessage::Ready { clock: other, .. })
+                if let Some(clock) = clock.as_ref().filter(|clock| **clock != other) =>
+            {
                 Stage::Lost(format!(
-                    "its clock ({other}) differs from the coordinator's ({clock}): all workers \
-                     must run on one host"
+                    "its clock ({other}) differs from the coordinator's ({clock}); for workers on \
+                     other machines, use `--provider existing` with `--worker-image`"
                 ))
             }
             (Stage::Preparing, WorkerMessage::Ready { scheduled, .. }) => {

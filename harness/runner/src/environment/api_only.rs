@@ -16,7 +16,7 @@ use kab_evidence::folder::CellFolder;
 use kab_evidence::record::{Conditions, UNTESTED_VERSIONS};
 use kab_lab::local::host;
 use kab_lab::state::LabDir;
-use kab_scenario::model::{Entity, Spec};
+use kab_scenario::model::{Entity, Spec, WorkerPods};
 use kab_scenario::plan::Cell;
 use kube::Client;
 use kube::api::{Api, ListParams};
@@ -61,6 +61,9 @@ pub async fn existing(
     let cells = cx.request.plan.cells.iter();
     let here = cells.filter(|cell| cell.spec.cluster.context == spec.cluster.context);
     permissions::check(&client, context, here, controllers, progress).await?;
+    if !controllers && spec.cluster.worker_pods.is_some() {
+        return Err(ExistingClusterError::NoJobController.into());
+    }
     let installed = check_unused(&client, context, spec).await?;
     let used = installed.zip(spec.entity.as_ref());
     if let Some(versions) = used.and_then(|(crd, entity)| untested_versions(&crd, entity)) {
@@ -196,6 +199,7 @@ fn local_address_towards(other: IpAddr) -> Option<IpAddr> {
 /// Describes the cluster for the run record.
 pub async fn conditions(
     cluster: &ApiOnlyCluster,
+    workers: Option<&WorkerPods>,
     folder: &CellFolder,
 ) -> Result<Conditions, CellError> {
     let client = connect(&cluster.kubeconfig).await?;
@@ -211,19 +215,26 @@ pub async fn conditions(
         true => String::new(),
         false => format!(" Also, {NO_CONTROLLERS}."),
     };
-    Ok(Conditions {
-        fidelity: format!(
+    let clients = match workers {
+        Some(_) => {
+            "A cluster that kab did not create. Loads and watchers run in its pods, so their latencies do \
+             not include the network to this machine. All other steps run on this machine."
+        }
+        None => {
             "A cluster that is not of kab's making, with the system's apps beside kab on this \
-             machine: what a write takes has the network between the two in it. {store}{lacks}"
-        ),
+             machine: what a write takes has the network between the two in it."
+        }
+    };
+    let address = ("address of this machine for webhooks".to_owned(), cluster.host.to_string());
+    let pods =
+        workers.map(|pods| ("worker pods".to_owned(), format!("{} of {}", pods.count, pods.image)));
+    Ok(Conditions {
+        fidelity: format!("{clients} {store}{lacks}"),
         provider: cluster.provider.to_owned(),
         versions: BTreeMap::from([("kubernetes".to_owned(), version.git_version)]),
         // Unknown; assume the default.
         fsync: true,
-        settings: BTreeMap::from([(
-            "address of this machine for webhooks".to_owned(),
-            cluster.host.to_string(),
-        )]),
+        settings: [address].into_iter().chain(pods).collect(),
         host: host(folder.path()),
         ..Conditions::default()
     })

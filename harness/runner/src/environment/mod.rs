@@ -122,13 +122,14 @@ async fn plane(args: StartArgs<'_>, servers: Option<&Servers>) -> Result<Control
             let image = cluster.image.as_deref();
             let k3s = k3s::start(image, dir, &starter, cx.progress).boxed_local().await?;
             let attached = api_only::attach(k3s.kubeconfig, "k3s", Some(k3s.pid), planned).await?;
-            let mut conditions = api_only::conditions(&attached, folder).await?;
+            let mut conditions = api_only::conditions(&attached, None, folder).await?;
             conditions.fidelity.push_str(measurement_limits());
             (ControlPlane::ApiOnlyCluster(attached), conditions)
         }
         Provider::Existing => {
             let attached = api_only::existing(cx, planned, dir).boxed_local().await?;
-            let conditions = api_only::conditions(&attached, folder).await?;
+            let workers = cluster.worker_pods.as_ref();
+            let conditions = api_only::conditions(&attached, workers, folder).await?;
             (ControlPlane::ApiOnlyCluster(attached), conditions)
         }
     };

@@ -11,6 +11,8 @@ use kab_backend::app::gateway::{TODO_PATH, classify};
 use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_backend::peer::{PeerError, peer_of};
 use kab_evidence::clock::Mono;
+use kab_evidence::id::OpId;
+use kab_load::workers::Report;
 use kab_load::{Arrivals, BuiltIn, CustomResource, Dialect, Gateway, LoadSpec, Template, Work};
 use kab_scenario::model::{Load, Outline, Payload, Protocol, Resource};
 use kab_wire::Peer;
@@ -27,6 +29,9 @@ const MAX_CONCURRENT: usize = 8;
 pub struct Job {
     /// The name of the step.
     pub step: String,
+    /// Replaces `step` in the operation log, for a probe of a search.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub label: Option<String>,
     pub load: Load,
     /// Seeds all random choices.
     pub seed: u64,
@@ -118,6 +123,12 @@ impl Job {
         PathBuf::from(self.oplog.to_string_lossy().replace("{}", &worker.to_string()))
     }
 
+    /// Returns the operations that succeeded, according to `report`.
+    pub fn acknowledged(&self, report: &Report) -> Vec<OpId> {
+        let id = |index| OpId::new(self.nonce, self.first_sequence.wrapping_add(index));
+        report.acked.iter().map(id).collect()
+    }
+
     /// Builds the request mix, the payloads and the clients.
     pub async fn work(&self) -> Result<Work, JobError> {
         let (name, traffic) = (&self.step, &self.load.traffic);
@@ -132,7 +143,7 @@ impl Job {
             ),
         };
         Ok(Work {
-            step: name.clone(),
+            step: self.label.as_ref().unwrap_or(name).clone(),
             mix: mix(name, self.seed, traffic, existing.map_or(0, |existing| existing.count))?,
             todos: todos(name, self.seed, &traffic.payload)?,
             existing: existing

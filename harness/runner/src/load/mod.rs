@@ -2,6 +2,7 @@
 //! two crates do not depend on each other.
 
 pub mod job;
+pub mod watchers;
 pub mod workers;
 
 use std::num::{NonZeroU16, NonZeroU32, NonZeroU64};

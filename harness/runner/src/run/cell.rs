@@ -13,6 +13,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use kab_backend::defect::Defects;
 use kab_backend::system::differences;
+use kab_cluster::client::connect;
 use kab_evidence::error::with_causes;
 use kab_evidence::event::EventKind;
 use kab_evidence::jsonl::JsonlWriter;
@@ -32,8 +33,9 @@ use crate::metrics::otlp::Receiver;
 use crate::operator;
 use crate::recorder::CellRecorder;
 use crate::steps::Steps;
-use crate::system::System;
 use crate::system::operator_process;
+use crate::system::{NAMESPACE, System};
+use crate::worker_pods::WorkerPods;
 use crate::workload::Workload;
 
 /// Runs one cell. However it ends, none of its processes remain. Its objects in a cluster that
@@ -110,13 +112,20 @@ async fn lifecycle(
     run.event(EventKind::Ready { what: planned.system.to_string() });
     let gateway = system.read().await.gateway().map(|gateway| format!(": gateway {gateway}"));
     progress.status(&format!("system {} ready{}", planned.system, gateway.unwrap_or_default()));
+    let mut workload = Workload::new(request.plan.seed, nonce);
+    if let Some(wanted) = &spec.cluster.worker_pods {
+        let pods = WorkerPods::start(wanted, connect(cluster.admin()?).await?, NAMESPACE, progress);
+        let Some(pods) = stop.interrupt(pods.boxed_local()).await else {
+            return Ok(RunState::Interrupted);
+        };
+        workload.pods = Some(pods?);
+    }
     let oplog = Arc::new(JsonlWriter::append_to(&folder.ops_path())?);
     let recorder = CellRecorder { run, progress, folder, oplog };
     cluster.track_processes();
     let metrics = Metrics::start(&cluster, &recorder).boxed_local().await?;
 
     // 3. Start the user's operator, and check that the scenario's entity works.
-    let mut workload = Workload::new(request.plan.seed, nonce);
     let mut certificates = Vec::new();
     let prepare = async {
         if let Some(tested) = &spec.operator {
@@ -149,7 +158,11 @@ async fn lifecycle(
     // 5. Collect the evidence, which each component writes when it stops. Watchers go first: the
     // end of what they watch would look like a fault.
     let (pressure, series) = metrics.stop().await;
-    let mut lost = workload.subscriptions.stop_watchers().await;
+    let mut lost = workload.subscriptions.stop_watchers(workload.pods.as_ref()).boxed_local().await;
+    if let Some(pods) = &workload.pods {
+        lost.extend(pods.fetch_logs().boxed_local().await.err().map(|error| with_causes(&error)));
+    }
+    let worker_pods = workload.pods.take().map(WorkerPods::stop).unwrap_or_default();
     lost.extend(system.stop(&mut cluster, tolerated).boxed_local().await);
     drop(certificates);
     lost.extend(workload.subscriptions.stop_subscribers().await);
@@ -168,6 +181,7 @@ async fn lifecycle(
     let saved = run.update_cell(|cell| {
         cell.pressure = Some(pressure);
         cell.lost = lost;
+        cell.worker_pods = worker_pods;
         cell.tracing = tracing;
         cell.evidence = evidence.as_ref().ok().cloned();
     });

@@ -15,7 +15,7 @@ use super::target;
 use crate::cluster::Cluster;
 use crate::load::arrivals;
 use crate::load::job::Job;
-use crate::load::workers::{Outcome, distribute};
+use crate::load::workers::{Outcome, distribute, distribute_to_pods};
 use crate::recorder::CellRecorder;
 use crate::stop::Stop;
 use crate::system::System;
@@ -36,9 +36,16 @@ pub async fn run(
     let arrivals = arrivals(name, workload.seed, &step.arrivals)?;
     let count = arrivals.count();
     let job = target::job(name, step, count, cluster, system, workload, recorder).await?;
-    let results = match step.traffic.workers {
-        0 | 1 => run_in_process(&job, workload, recorder, stop).await?,
-        workers => run_on_workers(&job, workers, cluster, system, workload, recorder, stop).await?,
+    let results = match (&workload.pods, step.traffic.workers) {
+        (Some(pods), _) => {
+            let outcome = distribute_to_pods(&job, pods, recorder, stop).await?;
+            results_of_workers(outcome, &job, pods.count(), workload, recorder)
+        }
+        (None, 0 | 1) => run_in_process(&job, workload, recorder, stop).await?,
+        (None, workers) => {
+            let outcome = distribute(&job, workers, cluster, system, recorder, stop).await?;
+            results_of_workers(outcome, &job, workers, workload, recorder)
+        }
     };
     Ok(LoadResults {
         intended_rate: step.arrivals.mean_rate(),
@@ -73,33 +80,22 @@ async fn run_in_process(
     Ok(LoadResults { waited_for_connection: waited, ..summarize(&report, job, recorder) })
 }
 
-async fn run_on_workers(
+fn results_of_workers(
+    outcome: Option<Outcome>,
     job: &Job,
     workers: u32,
-    cluster: &Cluster<'_>,
-    system: &System,
     workload: &Workload,
     recorder: &CellRecorder<'_>,
-    stop: &Stop,
-) -> Result<LoadResults, StepError> {
-    let Some(Outcome { report, lost }) =
-        distribute(job, workers, cluster, system, recorder, stop).await?
-    else {
-        return Ok(LoadResults::default());
-    };
-    let acked: Vec<OpId> = report
-        .acked
-        .iter()
-        .map(|index| OpId::new(job.nonce, job.first_sequence.wrapping_add(index)))
-        .collect();
-    expect_delivery(&acked, &job.load.traffic, workload);
+) -> LoadResults {
+    let Some(Outcome { report, lost, .. }) = outcome else { return LoadResults::default() };
+    expect_delivery(&job.acknowledged(&report), &job.load.traffic, workload);
     let results = summarize(&report, job, recorder);
     let lost = lost.iter().map(|Lost { worker, why, .. }| format!("worker {worker}: {why}"));
     let lost_workers: Vec<_> = lost.collect();
     if !lost_workers.is_empty() {
         recorder.warn(format!("some workers failed: {}", lost_workers.join("; ")));
     }
-    Ok(LoadResults { workers: Some(workers), lost_workers, ..results })
+    LoadResults { workers: Some(workers), lost_workers, ..results }
 }
 
 /// Remembers writes for `wait`. Only the system's own entity causes notifications.

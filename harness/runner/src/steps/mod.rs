@@ -92,6 +92,7 @@ impl<'a> Steps<'a> {
             }
             let names: Vec<_> = group.iter().map(|step| step.name.as_str()).collect();
             let running = &RefCell::new(names);
+            let after_the_group = &RefCell::new(None);
             let parallel = group.iter().map(|step| async move {
                 let result = self.run_step(step, metrics).await;
                 // The status is repeated during a silence, so it must not name a finished step.
@@ -99,9 +100,16 @@ impl<'a> Steps<'a> {
                 if let Some(status) = status.filter(|_| result.is_ok() && !self.stop.requested()) {
                     self.recorder.status(&status);
                 }
-                result.map_err(|error| format!("step {}: {}", step.name, with_causes(&error)))
+                let Err(error) = result else { return Ok(()) };
+                let reason = format!("step {}: {}", step.name, with_causes(&error));
+                if self.workload.pods.as_ref().is_none_or(|pods| pods.check().is_ok()) {
+                    return Err(reason);
+                }
+                // Cancelling the parallel steps would lose what the remaining workers measure.
+                after_the_group.borrow_mut().get_or_insert(reason);
+                Ok(())
             });
-            if let Err(reason) = try_join_all(parallel).await {
+            if let Some(reason) = try_join_all(parallel).await.err().or(after_the_group.take()) {
                 self.recorder.warn(reason.clone());
                 return RunState::Failed { reason };
             }
@@ -268,6 +276,10 @@ pub enum StepError {
     Job(#[from] crate::load::job::JobError),
     #[error(transparent)]
     Workers(#[from] crate::load::workers::WorkersError),
+    #[error(transparent)]
+    Pods(#[from] crate::worker_pods::PodsError),
+    #[error(transparent)]
+    Watchers(#[from] crate::load::watchers::WatchersError),
     #[error(transparent)]
     Search(#[from] kab_load::capacity::BadSearch),
     #[error(transparent)]

@@ -23,9 +23,12 @@ use super::load::START_DELAY;
 use super::{StepError, target, wait};
 use crate::cluster::Cluster;
 use crate::load::InvalidLoad;
+use crate::load::job::Job;
+use crate::load::workers::distribute_to_pods;
 use crate::recorder::CellRecorder;
 use crate::stop::Stop;
 use crate::system::System;
+use crate::worker_pods::WorkerPods;
 use crate::workload::Workload;
 
 pub async fn run(
@@ -95,24 +98,19 @@ impl Prober<'_> {
             recorder,
         )
         .await?;
-        let start = Mono::now().plus(START_DELAY);
-        let mut spec = job.spec(0, 1, start).await?;
         let step_name = format!("{name}@{}#{}", probe.rate, probe.number);
-        spec.work.step.clone_from(&step_name);
+        let part = format!("{name}-{index:03}{}", if workload.pods.is_some() { "-{}" } else { "" });
+        let oplog = recorder.folder.ops_part_path(&part);
+        let job = Job { label: Some(step_name.clone()), oplog, ..job };
         let before = Schedule::constant(probe.rate, warm_up).map_err(InvalidLoad::from)?.count();
-        let scheduled = spec.arrivals.count().unwrap_or(0).saturating_sub(before);
-        let path = recorder.folder.ops_part_path(&format!("{name}-{index:03}"));
-        let oplog = Arc::new(JsonlWriter::append_to(&path)?);
-        let summary = run_load(&spec, &oplog, stop.wait()).await?;
-        if let Some(oplog) = Arc::into_inner(oplog) {
-            oplog.finish()?;
-        }
-        workload.subscriptions.acknowledge(&summary.acked);
-        if stop.requested() {
+        let scheduled = job.arrivals(0, 1)?.count().unwrap_or(0).saturating_sub(before);
+        let Some(start) = self.send(&job).await?.filter(|_| !stop.requested()) else {
             return Ok(None);
-        }
+        };
         let counted_from = start.plus(warm_up);
-        let joined = Joined::from_oplogs(&[path])?;
+        let workers = 0..workload.pods.as_ref().map_or(1, WorkerPods::count);
+        let logs: Vec<_> = workers.map(|worker| job.oplog_of(worker)).collect();
+        let joined = Joined::from_oplogs(&logs)?;
         let (outcome, reason) =
             match objective.evaluate(&measured(&step_name, counted_from, scheduled, &joined)) {
                 objective::ProbeOutcome::Passed => (ProbeResult::Held, String::new()),
@@ -141,6 +139,30 @@ impl Prober<'_> {
             outcome,
             reason,
         }))
+    }
+
+    /// Sends the load of a probe, and returns when its schedule began.
+    async fn send(&self, job: &Job) -> Result<Option<Mono>, StepError> {
+        let Self { workload, recorder, stop, .. } = *self;
+        if let Some(pods) = &workload.pods {
+            let outcome = distribute_to_pods(job, pods, recorder, stop).await?;
+            pods.fetch_logs().await?;
+            // The search must not choose its next rate from an incomplete load.
+            pods.check()?;
+            return Ok(outcome.map(|outcome| {
+                workload.subscriptions.acknowledge(&job.acknowledged(&outcome.report));
+                outcome.start
+            }));
+        }
+        let mut spec = job.spec(0, 1, Mono::now()).await?;
+        spec.start = Mono::now().plus(START_DELAY);
+        let oplog = Arc::new(JsonlWriter::append_to(&job.oplog)?);
+        let summary = run_load(&spec, &oplog, stop.wait()).await?;
+        if let Some(oplog) = Arc::into_inner(oplog) {
+            oplog.finish()?;
+        }
+        workload.subscriptions.acknowledge(&summary.acked);
+        Ok(Some(spec.start))
     }
 }
 

@@ -11,25 +11,25 @@ use kab_backend::conventional::Endpoints;
 use kab_backend::conventional::broker::Feed;
 use kab_backend::deploy::DeployError;
 use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
-use kab_backend::peer::peer;
-use kab_cluster::client::{config, connect};
+use kab_cluster::client::connect;
 use kab_evidence::results::SubscribeResults;
 use kab_lab::kind::Kind;
 use kab_load::Subscriber;
 use kab_scenario::condition::Condition;
 use kab_scenario::describe::counted;
 use kab_scenario::model::{Resource, Subscribe, SubscribeClient};
-use kab_watch::{Stall, WatchSpec, Watchers, nats, raw, runtime};
-use kab_wire::Protocol;
+use kab_watch::{Stall, WatchSpec, Watchers, nats};
 
 use super::StepError;
 use crate::cluster::Cluster;
+use crate::load::watchers;
 use crate::recorder::CellRecorder;
 use crate::stop::Stop;
 use crate::sync::locked;
 use crate::system::System;
-use crate::workload::Workload;
+use crate::worker_pods::PodWatchers;
 use crate::workload::conditions::Observer;
+use crate::workload::{WatcherGroup, Workload};
 
 const NO_ENTITY: &str = "the scenario has no `entity`";
 
@@ -60,28 +60,48 @@ pub async fn run(
     let spec = spec(name, step, system, recorder).await;
     let is_conventional = system.read().await.database().is_some();
     // The watch account may read only the system's entities.
-    let account = async || match step.resource {
-        Resource::Entity => system.read().await.watch_account().await,
-        _ => system.read().await.load_account(0).await,
+    let kubeconfig = async || {
+        let path = match step.resource {
+            Resource::Entity => system.read().await.watch_account().await?,
+            _ => system.read().await.load_account(0).await?,
+        };
+        let text = tokio::fs::read_to_string(&path).await;
+        text.map_err(|source| StepError::Kubeconfig { path, source })
     };
-    let group = match step.client {
-        SubscribeClient::Informer => {
+    let timeout = OPEN_TIMEOUT + OPEN_TIMEOUT_PER_WATCHER * step.count;
+    let group = match (step.client, &workload.pods) {
+        (SubscribeClient::Informer, _) => {
             for _ in 0..step.count {
                 add_subscriber(step.replicas, cluster, system, workload, recorder).await?;
             }
             return Ok(started(step.count));
         }
-        SubscribeClient::Raw if is_conventional => {
-            tokio::select! {
-                () = stop.wait() => return Ok(SubscribeResults::default()),
-                group = nats_subscribers(&spec, cluster, system, workload) => group?,
-            }
+        (SubscribeClient::Raw, _) if is_conventional => {
+            let group = stop.interrupt(nats_subscribers(&spec, cluster, system, workload)).await;
+            group.transpose()?.map(WatcherGroup::Here)
         }
-        SubscribeClient::Raw => raw::start(&spec, peer(&account().await?, Protocol::Auto).await?)?,
-        SubscribeClient::Runtime => runtime::start(&spec, &config(&account().await?).await?)?,
-        SubscribeClient::Typed => runtime::start_typed(&spec, &config(&account().await?).await?)?,
+        (client, Some(pods)) => {
+            let kubeconfig = kubeconfig().await?;
+            let group = PodWatchers::start(pods, &spec, client, &kubeconfig, timeout);
+            stop.interrupt(group).await.transpose()?.map(WatcherGroup::InPods)
+        }
+        (client, None) => {
+            Some(WatcherGroup::Here(watchers::start(&spec, client, &kubeconfig().await?).await?))
+        }
     };
-    let opened = opened(&group, step.count, recorder, stop).await;
+    let Some(group) = group else { return Ok(SubscribeResults::default()) };
+    let opened = match &group {
+        WatcherGroup::Here(group) => {
+            let opened = stop.interrupt(group.await_opened(timeout)).await;
+            opened.unwrap_or_else(|| group.progress().opened_watchers())
+        }
+        WatcherGroup::InPods(group) => group.opened,
+    };
+    // Fewer are no error: the evaluation accounts for the events that the others miss.
+    if opened < step.count && !stop.requested() {
+        recorder.warn(format!("only {opened} of {} watchers are connected", step.count));
+    }
+    recorder.notice(&format!("{} connected", counted(opened.into(), "watcher")));
     // `wait` ignores watchers of other resources, and those that stall forever.
     let awaited = step.resource.is_entity() && step.stall.is_none_or(|stall| stall.time.is_some());
     workload.subscriptions.add_watchers(group, awaited).await;
@@ -154,20 +174,6 @@ async fn spec(
             time: stall.time.map(|time| time.duration()),
         }),
     }
-}
-
-/// Waits for the streams, and returns how many opened. Fewer than `count` is no error: the
-/// evaluation accounts for the events that the others miss.
-async fn opened(group: &Watchers, count: u32, recorder: &CellRecorder<'_>, stop: &Stop) -> u32 {
-    let opened = tokio::select! {
-        () = stop.wait() => return group.progress().opened_watchers(),
-        opened = group.await_opened(OPEN_TIMEOUT + OPEN_TIMEOUT_PER_WATCHER * count) => opened,
-    };
-    if opened < count {
-        recorder.warn(format!("only {opened} of {count} watchers are connected"));
-    }
-    recorder.notice(&format!("{} connected", counted(opened.into(), "watcher")));
-    opened
 }
 
 /// This machine's address, as the system's processes see it.

@@ -53,6 +53,7 @@ pub async fn job(
     };
     Ok(Job {
         step: name.to_owned(),
+        label: None,
         load: load.clone(),
         seed: workload.seed,
         nonce: workload.nonce,

@@ -11,9 +11,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use kab_scenario::model::Payload;
 
-pub use self::subscriptions::Subscriptions;
+pub use self::subscriptions::{Subscriptions, WatcherGroup};
 use crate::sync::locked;
 use crate::system::instances;
+use crate::worker_pods::WorkerPods;
 
 #[derive(Default)]
 pub struct Workload {
@@ -29,6 +30,8 @@ pub struct Workload {
     /// The numbers of the copies that the last `copy` step wrote.
     pub copies: Mutex<Option<RangeInclusive<u32>>>,
     pub subscriptions: Subscriptions,
+    /// If set, they send all loads and run all watchers.
+    pub pods: Option<WorkerPods>,
 }
 
 impl Workload {

@@ -15,6 +15,22 @@ use tokio::sync::RwLock;
 
 use super::conditions::Observer;
 use crate::sync::{into_inner, locked};
+use crate::worker_pods::{PodWatchers, WorkerPods};
+
+/// The watchers of one `subscribe` step.
+pub enum WatcherGroup {
+    Here(Watchers),
+    InPods(PodWatchers),
+}
+
+impl WatcherGroup {
+    async fn await_delivered(&self, writes: &[OpId], at_most: Duration) -> usize {
+        match self {
+            Self::Here(group) => group.await_delivered(writes, at_most).await,
+            Self::InPods(group) => group.await_delivered(writes, at_most).await,
+        }
+    }
+}
 
 #[derive(Default)]
 pub struct Subscriptions {
@@ -23,7 +39,7 @@ pub struct Subscriptions {
     pub observers: Mutex<Vec<Observer>>,
     /// Groups of watchers, each with the index of the first write in `acknowledged` that it should
     /// receive; `None` if it is not awaited.
-    watchers: RwLock<Vec<(Option<usize>, Watchers)>>,
+    watchers: RwLock<Vec<(Option<usize>, WatcherGroup)>>,
     acknowledged: Mutex<Vec<OpId>>,
 }
 
@@ -34,7 +50,7 @@ impl Subscriptions {
     }
 
     /// Adds watchers. If `awaited`, they should receive every write from now on.
-    pub async fn add_watchers(&self, group: Watchers, awaited: bool) {
+    pub async fn add_watchers(&self, group: WatcherGroup, awaited: bool) {
         let first = awaited.then(|| locked(&self.acknowledged).len());
         self.watchers.write().await.push((first, group));
     }
@@ -52,10 +68,16 @@ impl Subscriptions {
     }
 
     /// Stops the watchers, and returns the errors of writing their evidence.
-    pub async fn stop_watchers(&mut self) -> Vec<String> {
+    pub async fn stop_watchers(&mut self, pods: Option<&WorkerPods>) -> Vec<String> {
         let mut errors = Vec::new();
         for (_, group) in self.watchers.get_mut().drain(..) {
-            errors.extend(group.stop().await.err().map(|error| with_causes(&error)));
+            errors.extend(match (group, pods) {
+                (WatcherGroup::Here(group), _) => group.stop().await.err().map(|e| with_causes(&e)),
+                (WatcherGroup::InPods(group), Some(pods)) => {
+                    group.stop(pods).await.err().map(|e| with_causes(&e))
+                }
+                (WatcherGroup::InPods(_), None) => None,
+            });
         }
         errors
     }

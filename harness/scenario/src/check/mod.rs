@@ -18,6 +18,7 @@ pub mod schema;
 mod servers;
 mod systems;
 pub mod template;
+mod worker_pods;
 mod zero;
 
 use std::collections::{HashMap, HashSet};

@@ -2,6 +2,7 @@
 //! the user allowed disruptive steps on an existing cluster.
 
 use crate::check::disruption::{disruption, rate, too_fast};
+use crate::check::worker_pods;
 use crate::diagnostic::problem::Problem;
 use crate::model::cluster::SETTINGS;
 use crate::model::provider::{Support, is_control_plane_process};
@@ -75,6 +76,9 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
             let disk = cluster.and_then(|cluster| cluster.node.get("disk"));
             problems.extend(missing_disk(fault).filter(|_| disk.is_none()));
         }
+    }
+    if provider == Provider::Existing {
+        problems.extend(worker_pods::problems(root));
     }
     let lacks_context =
         provider == Provider::Existing && cluster.is_some_and(|c| c.node.get("context").is_none());

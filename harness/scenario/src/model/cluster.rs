@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::defaults::{is_one, is_zero, one, yes};
 use crate::model::provider::Support;
-use crate::model::unit::Bytes;
+use crate::model::unit::{Bytes, Span};
 use crate::model::{Datastore, EtcdMinor, KindConfig, Minor, Provider};
 
 /// Settings of the cluster.
@@ -47,6 +47,10 @@ pub struct Cluster {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub use_installed_crd: Option<String>,
+    /// Sends the loads and runs the watchers in pods of your existing cluster [default: on this machine].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "WorkerPods")]
+    pub worker_pods: Option<WorkerPods>,
     /// Size of a separate disk for each etcd member, or for PostgreSQL. Only such a disk can be
     /// filled. It is in memory, so it needs root and is faster than a real disk. etcd reserves 128
     /// MiB of it.
@@ -66,6 +70,42 @@ pub struct Cluster {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Component")]
     pub controller_manager: Option<Component>,
+}
+
+/// Pods that share each `load`, each `search`, and the watchers of each `subscribe`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct WorkerPods {
+    /// Number of pods; `--workers` sets it.
+    #[schemars(range(min = 1, max = 64))]
+    pub count: u32,
+    /// An image of this version of kab; `--worker-image` sets it.
+    pub image: String,
+    /// CPU request of each pod, in thousandths of a core. It has no CPU limit.
+    #[serde(default = "one_core")]
+    #[schemars(range(min = 1))]
+    pub millicores: u32,
+    /// Memory request and limit of each pod.
+    #[serde(default = "half_a_gib")]
+    pub memory: Bytes,
+    /// Labels of the nodes that may run the pods.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub node_selector: BTreeMap<String, String>,
+    /// How long the pods may take to get a node and to pull the image.
+    #[serde(default = "three_minutes")]
+    pub start_timeout: Span,
+}
+
+const fn one_core() -> u32 {
+    1000
+}
+
+fn half_a_gib() -> Bytes {
+    Bytes::from(512 << 20)
+}
+
+fn three_minutes() -> Span {
+    std::time::Duration::from_secs(180).into()
 }
 
 /// Settings of etcd.
@@ -176,6 +216,7 @@ settings! {
         context: "/context" => EXISTING,
         allow_disruptive: "/allowDisruptive" => EXISTING,
         use_installed_crd: "/useInstalledCrd" => EXISTING,
+        worker_pods: "/workerPods" => EXISTING,
         disk: "/disk" => Support::MANAGED,
         datastore: "/datastore" => Support::LOCAL,
         etcd: "/etcd" => Support::EVERYWHERE,

@@ -165,6 +165,10 @@ fn cluster(out: &mut String, cluster: &Cluster) -> std::fmt::Result {
             if let Some(name) = &cluster.use_installed_crd {
                 writeln!(out, "  uses its CRD {name}, and does not change or delete it")?;
             }
+            if let Some(pods) = &cluster.worker_pods {
+                let count = counted(pods.count.into(), "pod");
+                writeln!(out, "  loads and watchers run in {count} of the image {}", pods.image)?;
+            }
             // kab does not configure an existing cluster.
             return Ok(());
         }

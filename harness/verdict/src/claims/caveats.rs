@@ -1,5 +1,5 @@
-//! Notes that reports show before the numbers, regardless of the claims: broken watch guarantees,
-//! closed loops, and waits for a connection.
+//! Notes that reports show before the numbers, regardless of the claims: the error of clocks, broken
+//! watch guarantees, closed loops, and waits for a connection.
 
 use kab_evidence::record::{RunRecord, UNTESTED_VERSIONS};
 use kab_evidence::results::LoadResults;
@@ -17,6 +17,13 @@ pub(crate) fn caveats(record: &RunRecord, cells: &[CellMeasurements]) -> Vec<Str
         caveats.push(format!(
             "This run did not test these versions of the installed CRD: {versions}. It does not show \
              whether clients can read or write them."
+        ));
+    }
+    if let Some(error) = cells.iter().filter_map(|cell| cell.clock_error).max() {
+        caveats.push(format!(
+            "Loads and watchers ran in pods with their own clocks, so a delivery latency can be wrong by \
+             up to {error}. A claim that depends on a smaller difference is inconclusive. Response times \
+             are exact, because each uses one clock."
         ));
     }
     for (cell, measured) in record.cells.iter().zip(cells) {

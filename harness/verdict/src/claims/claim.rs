@@ -18,6 +18,7 @@ use crate::measure::query::interval_end::IntervalEnd;
 use crate::measure::query::number::Number;
 use crate::measure::query::path::Paths;
 use crate::values::axes::{Axes, sentence};
+use crate::values::value::Nanos;
 
 /// Placeholder for a measurement without a value.
 const NO_DATA: &str = "no data";
@@ -93,7 +94,9 @@ pub(crate) fn evaluate_at(
                 expression.drop_unused_branches(&paths);
             }
             let shown = ShownNumber::new(claim, axes, cell);
-            (decide(&compiled, &shown, cell, &paths, problems), measurements(&compiled, &paths))
+            let decide = |paths: &Paths| decide(&compiled, &shown, cell, paths, problems);
+            let decision = despite_clocks(decide, &compiled, cell, &paths);
+            (decision, measurements(&compiled, &paths))
         }
     };
     VerdictRecord {
@@ -207,6 +210,31 @@ fn decide(
         }
         (_, other) => not_evaluated("The `refuted` condition", refuted, other, cell, paths),
     }
+}
+
+/// Keeps the decision only if it is the same with each delivery latency at either end of its clock error.
+fn despite_clocks(
+    decide: impl Fn(&Paths) -> Decision,
+    claim: &CompiledClaim,
+    cell: &CellMeasurements,
+    paths: &Paths,
+) -> Decision {
+    let decision = decide(paths);
+    let error = cell.clock_error.filter(|_| decision.verdict != Verdict::Inconclusive);
+    let Some(error) = error else { return decision };
+    let latencies = claim.reads().into_iter().filter(|path| path.contains(".lag."));
+    let extremes = latencies.fold(vec![paths.clone()], |extremes, path| {
+        let both = |one: &Paths| [-error.0, error.0].map(|by| one.with_added(path, Nanos(by)));
+        extremes.iter().flat_map(both).collect()
+    });
+    if extremes.iter().all(|paths| decide(paths).verdict == decision.verdict) {
+        return decision;
+    }
+    let cause = format!(
+        "The workers' clocks are known only to within {error}, which is too coarse for this claim; run \
+         kab closer to the cluster."
+    );
+    Decision::inconclusive(cause.clone(), format!("{cause} {}", values([&claim.confirmed], paths)))
 }
 
 fn unmet_precondition(need: &Expression, cell: &CellMeasurements, paths: &Paths) -> Decision {

@@ -64,6 +64,12 @@ pub fn cell_problems(
     for step in &cell.steps {
         problems.extend(step_problems(step, measured.step(&step.name)));
     }
+    for failure in cell.worker_pods.iter().filter_map(|pod| pod.failure.as_ref()) {
+        // The step in which it failed may have named it already.
+        if !problems.iter().any(|problem| problem.contains(failure)) {
+            problems.push(format!("A worker failed: {failure}."));
+        }
+    }
     for lost in &cell.lost {
         problems.push(format!("Evidence was lost: {}.", lost.trim_end_matches('.')));
     }

@@ -85,6 +85,8 @@ impl Samples {
         cell: &CellMeasurements,
     ) -> Result<Self, JsonlError> {
         let joined = Joined::read(&folder.cell(&cell.cell))?;
+        // The statistical test does not know the error of clocks, so it gets no delivery latencies then.
+        let record = record.filter(|record| record.clock_error().is_none());
         let listening = |name: &str| record.map_or(0, |r| subscribers_before(r, name));
         let names = cell.steps.iter().map(|step| step.name.clone());
         let subscribers = names.map(|name| (name.clone(), listening(&name))).collect();

@@ -184,6 +184,10 @@ fn used_up(claim: &Claim, at: &Trial<'_>, record: &RunRecord) -> Option<String> 
     if number("server.db.quotaUsed").is_some_and(|share| share >= USED_UP) {
         return Some("the size limit of etcd".to_owned());
     }
+    // This machine ran neither the servers nor the load.
+    if !at.cell.worker_pods.is_empty() {
+        return None;
+    }
     let conditions = record.conditions_of(at.cell.part).unwrap_or(&record.conditions);
     let all = f64::from(conditions.host.cores);
     let allowed = at.cell.settings.get(APISERVER_CPUS).and_then(|cpus| cpus.parse::<f64>().ok());

@@ -45,7 +45,7 @@ impl CellMeasurements {
         let (attempts, attempts_truncated) = requests::read(&folder.attempts_path())?;
         measured.attempts = attempts;
         measured.add_servers(cell, &series);
-        measured.watch = watch::read(folder, &joined, &cell.steps)?;
+        measured.watch = watch::read(folder, &joined, &cell.steps, cell.clock_error())?;
         measured.add_watched(cell);
         measured.histories = history::read(folder, cell)?;
         measured.add_deletes(folder, cell, &joined)?;

@@ -76,6 +76,9 @@ pub struct CellMeasurements {
     /// Peak memory (RSS) of kab itself, in bytes; none if it was not measured.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub harness_peak: Option<u64>,
+    /// The maximum error of a delivery latency; none if all times come from one clock.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub clock_error: Option<Nanos>,
     /// Evidence that is incomplete, or matches no operation.
     pub join: JoinCounts,
     /// Events of the watch streams; none if they were not recorded.
@@ -253,6 +256,7 @@ impl CellMeasurements {
             system: cell.system.clone(),
             pressure: cell.pressure.clone(),
             found: step_results::read(cell),
+            clock_error: cell.clock_error().map(|error| Nanos::from_seconds(error.as_secs_f64())),
             ..Self::default()
         }
     }

@@ -53,6 +53,9 @@ pub struct Run {
     pub sequential: bool,
     /// The type of the watchers, if they are not plain ones.
     pub client: Option<WatchClient>,
+    pub clock_error: Option<std::time::Duration>,
+    /// How far the watchers' clock is behind that of the writes.
+    pub behind: std::time::Duration,
 }
 
 /// Delivery latency of every event, in nanoseconds. Small enough for the histogram to store
@@ -96,7 +99,9 @@ impl Run {
             }
             .into(),
         };
-        watch::read(&cell, &Joined::read(&cell).unwrap(), &[step]).unwrap().unwrap()
+        watch::read(&cell, &Joined::read(&cell).unwrap(), &[step], self.clock_error)
+            .unwrap()
+            .unwrap()
     }
 
     fn save_operations(&self, cell: &kab_evidence::folder::CellFolder) {
@@ -154,7 +159,8 @@ impl Run {
             }
             Event(i) => {
                 let e = describe(log, *i, WatchKind::Added);
-                log.got(w, scheduled_at(*i).plus(std::time::Duration::from_nanos(LATENCY)), e);
+                let at = scheduled_at(*i).plus(std::time::Duration::from_nanos(LATENCY));
+                log.got(w, at.minus(self.behind), e);
             }
             Bookmark(rv) => log.line(WatchLine::Bookmark { w, at, rv: *rv }),
             End(how) => {

@@ -197,7 +197,7 @@ impl Fixture {
     /// Evaluates the evidence. Stop the watchers first.
     pub fn evaluate(&mut self) -> Watch {
         self.oplog.take().unwrap().finish().unwrap();
-        watch::read(&self.cell, &Joined::read(&self.cell).unwrap(), &[]).unwrap().unwrap()
+        watch::read(&self.cell, &Joined::read(&self.cell).unwrap(), &[], None).unwrap().unwrap()
     }
 }
 

@@ -6,6 +6,7 @@
 
 mod merge;
 mod resumption;
+mod worker_pod;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -20,6 +21,7 @@ use crate::host::HostRecord;
 use crate::results::{StepResults, VerbResults};
 
 pub use resumption::{Resumption, SetAside};
+pub use worker_pod::WorkerPodRecord;
 
 /// The format version that this kab writes. It covers the whole run folder, because evidence lines
 /// have no version.
@@ -179,6 +181,9 @@ pub struct CellRecord {
     /// Statistics of API server tracing; none if it was off.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tracing: Option<TracingRecord>,
+    /// The pods that sent the loads and ran the watchers, with `cluster.workerPods`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub worker_pods: Vec<WorkerPodRecord>,
     /// Whether the cell's measurements are valid.
     pub validity: Validity,
 }

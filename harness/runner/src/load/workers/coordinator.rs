@@ -4,26 +4,26 @@ use std::future::Future;
 use std::pin::pin;
 use std::time::Duration;
 
-use futures::future::join_all;
-use futures::stream::{BoxStream, SelectAll, StreamExt};
+use futures::stream::{FuturesUnordered, StreamExt};
 use kab_evidence::clock::{Mono, origin};
 use kab_evidence::error::with_causes;
-use kab_load::workers::{CoordinatorMessage, Merged, Next, WorkerMessage, WorkerPool, read, write};
+use kab_load::workers::{CoordinatorMessage, Merged, Next, WorkerMessage, WorkerPool, read};
 use serde::Serialize;
-use tokio::io::{AsyncWrite, AsyncWriteExt};
+
+use crate::link::Link;
+use crate::worker_pods::Offset;
+
+/// Why a worker is lost whose link has ended.
+pub const EXITED: &str = "it exited before it reported";
 
 /// Lets the start message reach every worker before the schedule begins.
 const START_DELAY: Duration = Duration::from_millis(100);
 
+/// The same across a network, in addition to two round trips.
+const REMOTE_START_DELAY: Duration = Duration::from_millis(500);
+
 /// A worker that is not ready within this time counts as failed.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// The connection to one worker.
-pub struct Link {
-    /// Lines from the worker. The stream ends when the worker exits.
-    pub from_worker: BoxStream<'static, String>,
-    pub to_worker: Box<dyn AsyncWrite + Send + Unpin>,
-}
 
 /// The outcome of [`coordinate`].
 #[derive(Debug)]
@@ -37,26 +37,22 @@ pub struct Coordinated {
 }
 
 /// Runs `job` on the workers until each has reported or failed. Stops them when `stop` completes.
+/// Without the `offsets` of their clocks, the workers must have the clock of this process.
 pub async fn coordinate<J: Serialize>(
     job: &J,
-    mut links: Vec<Link>,
+    mut links: Vec<&mut Link>,
+    offsets: Option<&[Offset]>,
     stop: impl Future<Output = ()>,
 ) -> Coordinated {
     let workers = u32::try_from(links.len()).unwrap_or(u32::MAX);
-    let mut pool = WorkerPool::new(workers, origin());
-    let mut lost_at = vec![None; links.len()];
-    let mut incoming = SelectAll::new();
-    let mut to_worker = Vec::with_capacity(links.len());
-    for (worker, link) in (0..).zip(links.drain(..)) {
-        let lines = link.from_worker.map(Some).chain(futures::stream::iter([None]));
-        incoming.push(lines.map(move |line| (worker, line)).boxed());
-        to_worker.push(link.to_worker);
+    let mut pool = match offsets {
+        Some(_) => WorkerPool::with_any_clock(workers),
+        None => WorkerPool::new(workers, origin()),
+    };
+    let (mut lost_at, mut ended) = (vec![None; links.len()], Vec::new());
+    for (worker, link) in (0..).zip(&links) {
+        link.send(&CoordinatorMessage::Assign { worker, of: workers, job });
     }
-    let assigned = (0..).zip(&mut to_worker).map(|(worker, to)| async move {
-        send(to, &CoordinatorMessage::Assign { worker, of: workers, job }).await;
-    });
-    join_all(assigned).await;
-
     let (mut stop, mut stopped, mut start) = (pin!(stop), false, None);
     let mut ready_timeout = pin!(tokio::time::sleep(READY_TIMEOUT));
     loop {
@@ -64,34 +60,33 @@ pub async fn coordinate<J: Serialize>(
             biased;
             () = &mut stop, if !stopped => {
                 stopped = true;
-                broadcast(&mut to_worker, &CoordinatorMessage::<()>::Stop).await;
+                stop_all(&links);
                 continue;
             }
             () = &mut ready_timeout, if start.is_none() => {
                 pool.lose_unready("timed out after 60 s waiting for it");
-                broadcast(&mut to_worker, &CoordinatorMessage::<()>::Stop).await;
+                note_losses(&pool, &mut lost_at);
+                stop_all(&links);
                 break;
             }
-            Some(incoming) = incoming.next() => incoming,
-            // All streams have ended.
-            else => break,
+            incoming = next_line(&mut links, &ended) => match incoming {
+                Some(incoming) => incoming,
+                None => break,
+            },
         };
+        ended.extend(line.is_none().then_some(worker));
         let next = match line.as_deref().map(read::<WorkerMessage>) {
             Some(Ok(message)) => pool.on_message(worker, message),
             Some(Err(error)) => pool.lose(worker, with_causes(&error)),
-            None => pool.lose(worker, "it exited before it reported"),
+            None => pool.lose(worker, EXITED),
         };
         note_losses(&pool, &mut lost_at);
         match next {
             Next::Wait => {}
             Next::Start if stopped => break,
-            Next::Start => {
-                let at = Mono::now().plus(START_DELAY);
-                start = Some(at);
-                broadcast(&mut to_worker, &CoordinatorMessage::<()>::Start { at }).await;
-            }
+            Next::Start => start = Some(start_all(&links, offsets.unwrap_or_default())),
             Next::Abort => {
-                broadcast(&mut to_worker, &CoordinatorMessage::<()>::Stop).await;
+                stop_all(&links);
                 break;
             }
             Next::Over => break,
@@ -100,29 +95,33 @@ pub async fn coordinate<J: Serialize>(
     Coordinated { merged: pool.merged(), start, lost_at }
 }
 
+/// Returns a worker with its next line, which is `None` if its link ends. Returns `None` if all have `ended`.
+async fn next_line(links: &mut [&mut Link], ended: &[u32]) -> Option<(u32, Option<String>)> {
+    let open = (0..).zip(links).filter(|(worker, _)| !ended.contains(worker));
+    let lines = open.map(|(worker, link)| async move { (worker, link.next().await) });
+    lines.collect::<FuturesUnordered<_>>().next().await
+}
+
+/// Sends each worker the start on its own clock, and returns the start on this one.
+fn start_all(links: &[&mut Link], offsets: &[Offset]) -> Mono {
+    // The error of an offset is half a round trip.
+    let remote = offsets.iter().map(|offset| REMOTE_START_DELAY + offset.error() * 4).max();
+    let start = Mono::now().plus(remote.unwrap_or(START_DELAY));
+    for (worker, link) in links.iter().enumerate() {
+        let at = offsets.get(worker).map_or(start, |offset| offset.on_other_clock(start));
+        link.send(&CoordinatorMessage::<()>::Start { at });
+    }
+    start
+}
+
+fn stop_all(links: &[&mut Link]) {
+    links.iter().for_each(|link| link.send(&CoordinatorMessage::<()>::Stop));
+}
+
 fn note_losses(pool: &WorkerPool, lost_at: &mut [Option<Mono>]) {
     for (worker, at) in (0..).zip(lost_at) {
         if at.is_none() && pool.is_lost(worker) {
             *at = Some(Mono::now());
         }
-    }
-}
-
-async fn broadcast(
-    to_worker: &mut [Box<dyn AsyncWrite + Send + Unpin>],
-    message: &CoordinatorMessage<()>,
-) {
-    join_all(to_worker.iter_mut().map(|to| send(to, message))).await;
-}
-
-/// Ignores write errors: the end of the worker's own stream reveals that it exited.
-async fn send<J: Serialize>(
-    to: &mut (dyn AsyncWrite + Send + Unpin),
-    message: &CoordinatorMessage<J>,
-) {
-    if let Ok(line) = write(message)
-        && to.write_all(line.as_bytes()).await.is_ok()
-    {
-        let _ = to.flush().await;
     }
 }

@@ -1,31 +1,38 @@
 //! Splits a load across workers, for rates that one process cannot send.
 //!
-//! Workers are child processes, or `pods` in a cluster with nodes. `coordinator` and `worker` are
-//! the two ends of the protocol that `kab_load` defines. `lost` accounts for workers that fail.
+//! Workers are child processes, `pods` on kind, or the worker pods of an existing cluster: `in_cluster`
+//! and `server`. `coordinator` and `worker` are the two ends of the protocol that `kab_load` defines.
+//! `lost` accounts for workers that fail.
 
 mod coordinator;
+mod in_cluster;
 mod lost;
 mod pods;
+mod server;
 #[cfg(test)]
 mod tests;
 mod worker;
 
 use std::time::Duration;
 
-use futures::stream::{self, StreamExt};
+use futures::stream;
+use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlError;
 use kab_lab::process::{Child, ChildSpec, ProcessError};
 use kab_load::workers::{Lost, Report};
 
 pub use pods::run_pod_worker;
-pub use worker::{WorkerError, run_worker};
+pub use server::run_worker_server;
+pub use worker::{WorkerError, run_process_worker};
 
 use super::job::{Job, JobError};
 use crate::cluster::Cluster;
+use crate::link::Link;
 use crate::recorder::CellRecorder;
 use crate::stop::Stop;
 use crate::system::System;
-use coordinator::{Coordinated, Link, coordinate};
+use crate::worker_pods::{PodsError, WorkerPods};
+use coordinator::{Coordinated, coordinate};
 use pods::Pods;
 
 /// How long a worker may take to exit after its report.
@@ -43,6 +50,8 @@ pub enum WorkersError {
     #[error(transparent)]
     Cluster(#[from] kab_backend::deploy::DeployError),
     #[error(transparent)]
+    Pods(#[from] PodsError),
+    #[error(transparent)]
     Job(#[from] JobError),
     #[error(transparent)]
     OpLog(#[from] JsonlError),
@@ -55,6 +64,18 @@ pub struct Outcome {
     pub report: Report,
     /// Workers that did not report. Any entry makes the measurements invalid.
     pub lost: Vec<Lost>,
+    /// When the schedule began.
+    pub start: Mono,
+}
+
+/// Like [`distribute`], with the worker pods of an existing cluster.
+pub async fn distribute_to_pods(
+    job: &Job,
+    pods: &WorkerPods,
+    recorder: &CellRecorder<'_>,
+    stop: &Stop,
+) -> Result<Option<Outcome>, WorkersError> {
+    outcome(in_cluster::send(job, pods, stop).await?, job, pods.count(), recorder, stop).await
 }
 
 /// Runs `job` on several workers. Returns `None` if the run was stopped before the load began.
@@ -69,10 +90,13 @@ pub async fn distribute(
     stop: &Stop,
 ) -> Result<Option<Outcome>, WorkersError> {
     if let Some(kind) = cluster.kind() {
-        let (pods, links) = Pods::start(job, workers, kind, cluster, system, stop).await?;
+        let (pods, mut links) = Pods::start(job, workers, kind, cluster, system, stop).await?;
         cluster.track_processes();
         recorder.status(&format!("the load is split across {workers} pods"));
-        let coordinated = coordinate(&pods.job_for_pods(job), links, stop.wait()).await;
+        let coordinated =
+            coordinate(&pods.job_for_pods(job), links.iter_mut().collect(), None, stop.wait())
+                .await;
+        drop(links);
         pods.end(job, workers).await?;
         return outcome(coordinated, job, workers, recorder, stop).await;
     }
@@ -85,7 +109,8 @@ pub async fn distribute(
     }
     cluster.track_processes();
     recorder.status(&format!("the load is split across {workers} processes"));
-    let coordinated = coordinate(job, links, stop.wait()).await;
+    let coordinated = coordinate(job, links.iter_mut().collect(), None, stop.wait()).await;
+    drop(links);
     // Only the exit of a worker that did not report is unexpected.
     for lost in &coordinated.merged.lost {
         let child = usize::try_from(lost.worker).ok().and_then(|worker| children.get(worker));
@@ -118,7 +143,7 @@ async fn outcome(
         let worker_log = job.oplog_of(lost.worker);
         report.merge(&lost::account_for(&spec, workers, &worker_log, at, &recorder.oplog)?);
     }
-    Ok(Some(Outcome { report, lost: merged.lost }))
+    Ok(Some(Outcome { report, lost: merged.lost, start }))
 }
 
 /// Starts a worker process, linked through its stdin and stdout.
@@ -144,5 +169,5 @@ fn start(
             lines,
             |mut lines| async move { lines.recv().await.map(|line| (line, lines)) },
         );
-    Ok((child, Link { from_worker: from_worker.boxed(), to_worker: Box::new(input) }))
+    Ok((child, Link::new(from_worker, input)))
 }

@@ -1,4 +1,5 @@
-//! Runs load workers as the pods of an Indexed Job. Each pod connects to the coordinator over TCP.
+//! Runs the workers of one load as pods on kind. They share this machine's clock and a folder, and connect
+//! to the coordinator over TCP, so they keep working while a scenario disrupts the API server.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -6,7 +7,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
-use futures::stream::{self, StreamExt};
 use kab_backend::deploy::{DeployError, apply};
 use kab_cluster::client::connect;
 use kab_lab::kind::Kind;
@@ -14,15 +14,16 @@ use kab_load::payload::resource_name;
 use kube::api::{Api, DeleteParams};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
-use super::coordinator::Link;
-use super::{Job, WorkerError, WorkersError, run_worker};
+use super::worker::run_worker;
+use super::{Job, WorkerError, WorkersError};
 use crate::cluster::Cluster;
 use crate::cluster::IMAGES;
+use crate::link::Link;
 use crate::stop::Stop;
 use crate::system::System;
+use crate::worker_pods::manifest;
 
 /// How long the pods may take to connect.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -65,7 +66,7 @@ impl<'a> Pods<'a> {
             name: format!("load-{}", resource_name(&job.step)),
             jobs: Api::namespaced(client, &namespace),
         };
-        apply(&pods.jobs, "kab", &pods.name, &pods.manifest(&namespace, workers, address)).await?;
+        apply(&pods.jobs, "kab", &pods.name, &pods.manifest(workers, address)).await?;
         let arrive = async {
             let mut links = BTreeMap::new();
             while links.len() < usize::try_from(workers).unwrap_or_default() {
@@ -113,41 +114,23 @@ impl<'a> Pods<'a> {
         Ok(())
     }
 
-    fn manifest(&self, namespace: &str, workers: u32, address: SocketAddr) -> serde_json::Value {
+    fn manifest(&self, workers: u32, address: SocketAddr) -> serde_json::Value {
         let evidence = self.kind.evidence_on_nodes();
-        let labels = json!({ "app.kubernetes.io/name": self.name });
-        json!({
-            "apiVersion": "batch/v1", "kind": "Job",
-            "metadata": { "name": self.name, "namespace": namespace },
-            "spec": {
-                "completionMode": "Indexed", "completions": workers, "parallelism": workers,
-                // A worker that is lost is accounted for, not replaced.
-                "backoffLimit": 0,
-                "template": {
-                    "metadata": { "labels": labels },
-                    "spec": {
-                        "restartPolicy": "Never",
-                        "topologySpreadConstraints": [{
-                            "maxSkew": 1, "topologyKey": "kubernetes.io/hostname",
-                            "whenUnsatisfiable": "ScheduleAnyway",
-                            "labelSelector": { "matchLabels": labels },
-                        }],
-                        "containers": [{
-                            "name": "worker",
-                            "image": IMAGES[0],
-                            "imagePullPolicy": "IfNotPresent",
-                            "args": ["worker", "--connect", address.to_string()],
-                            "resources": { "requests": { "cpu": "200m", "memory": "64Mi" } },
-                            "volumeMounts": [{ "name": "evidence", "mountPath": evidence }],
-                        }],
-                        "volumes": [{
-                            "name": "evidence",
-                            "hostPath": { "path": evidence, "type": "DirectoryOrCreate" },
-                        }],
-                    },
-                },
-            },
-        })
+        let pod = json!({
+            "containers": [{
+                "name": "worker",
+                "image": IMAGES[0],
+                "imagePullPolicy": "IfNotPresent",
+                "args": ["worker", "--connect", address.to_string()],
+                "resources": { "requests": { "cpu": "200m", "memory": "64Mi" } },
+                "volumeMounts": [{ "name": "evidence", "mountPath": evidence }],
+            }],
+            "volumes": [{
+                "name": "evidence",
+                "hostPath": { "path": evidence, "type": "DirectoryOrCreate" },
+            }],
+        });
+        manifest::job(&self.name, workers, pod)
     }
 }
 
@@ -159,16 +142,9 @@ fn oplog(step: &str, worker: &str) -> std::path::PathBuf {
 /// Reads the index of a worker that has connected.
 async fn accept_worker(stream: TcpStream) -> std::io::Result<(u32, Link)> {
     stream.set_nodelay(true)?;
-    let (reader, writer) = stream.into_split();
-    let mut lines = BufReader::new(reader).lines();
-    let hello = lines.next_line().await?.unwrap_or_default();
-    let Hello { worker } = serde_json::from_str(&hello)?;
-    let from_worker =
-        stream::unfold(
-            lines,
-            |mut lines| async move { Some((lines.next_line().await.ok()??, lines)) },
-        );
-    Ok((worker, Link { from_worker: from_worker.boxed(), to_worker: Box::new(writer) }))
+    let mut link = Link::over(stream);
+    let Hello { worker } = serde_json::from_str(&link.next().await.unwrap_or_default())?;
+    Ok((worker, link))
 }
 
 /// Runs a load worker in a pod, with its coordinator at `address`.
@@ -177,8 +153,7 @@ pub async fn run_pod_worker(address: SocketAddr) -> Result<(), WorkerError> {
     let index = std::env::var(INDEX).ok().and_then(|index| index.parse().ok());
     let stream = TcpStream::connect(address).await?;
     stream.set_nodelay(true)?;
-    let (reader, mut writer) = stream.into_split();
-    let hello = serde_json::to_string(&Hello { worker: index.unwrap_or(0) })?;
-    writer.write_all(format!("{hello}\n").as_bytes()).await?;
-    run_worker(BufReader::new(reader), writer).await
+    let link = Link::over(stream);
+    link.send(&Hello { worker: index.unwrap_or(0) });
+    run_worker(link).await
 }

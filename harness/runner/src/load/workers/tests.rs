@@ -13,13 +13,15 @@ use kab_evidence::jsonl::{self, JsonlWriter};
 use kab_evidence::oplog::{OpRecord, Outcome};
 use kab_load::workers::{WorkerMessage, read};
 use serde_json::json;
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader, DuplexStream, duplex};
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader, duplex};
 use tokio::net::TcpListener;
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
+use super::worker::run_worker;
 use super::*;
 use crate::load::job::Endpoint;
+use crate::worker_pods::Session;
 
 /// Responds to every request with 201, and counts them.
 #[derive(Default)]
@@ -90,6 +92,7 @@ fn job(address: SocketAddr, dir: &Path, seconds: f64) -> Job {
         nonce: 9,
         first_sequence: 1_000,
         endpoint: Endpoint::Gateway { address, one_status: true },
+        label: None,
         existing: None,
         entity: None,
         oplog: dir.join("ops-write-{}.jsonl"),
@@ -98,19 +101,17 @@ fn job(address: SocketAddr, dir: &Path, seconds: f64) -> Job {
 
 /// Starts a worker as a task.
 fn worker() -> (Link, JoinHandle<Result<(), WorkerError>>) {
-    let (to_worker, worker_input) = duplex(1 << 16);
-    let (worker_output, from_worker) = duplex(1 << 16);
-    let task =
-        tokio::spawn(async move { run_worker(BufReader::new(worker_input), worker_output).await });
-    (Link { from_worker: lines(from_worker), to_worker: Box::new(to_worker) }, task)
+    let (own, other) = duplex(1 << 16);
+    (Link::over(own), tokio::spawn(run_worker(Link::over(other))))
 }
 
-fn lines(from: DuplexStream) -> futures::stream::BoxStream<'static, String> {
-    let lines = BufReader::new(from).lines();
-    stream::unfold(lines, |mut lines| async move {
-        lines.next_line().await.ok().flatten().map(|line| (line, lines))
-    })
-    .boxed()
+/// Coordinates workers with this clock, and then closes their links.
+async fn coordinate(
+    job: &Job,
+    mut links: Vec<Link>,
+    stop: impl Future<Output = ()>,
+) -> Coordinated {
+    super::coordinate(job, links.iter_mut().collect(), None, stop).await
 }
 
 fn oplogs(dir: &Path) -> Vec<OpRecord> {
@@ -235,13 +236,33 @@ async fn an_invalid_job_cancels_the_load() {
 
 #[tokio::test]
 async fn another_protocol_version_is_rejected() {
-    let (mut to_worker, worker_input) = duplex(1 << 16);
-    let (worker_output, from_worker) = duplex(1 << 16);
-    let task =
-        tokio::spawn(async move { run_worker(BufReader::new(worker_input), worker_output).await });
-    to_worker.write_all(b"{\"protocol\":2,\"message\":\"assign\"}\n").await.unwrap();
-    let line = lines(from_worker).next().await.unwrap();
+    let (mut own, other) = duplex(1 << 16);
+    let task = tokio::spawn(run_worker(Link::over(other)));
+    own.write_all(b"{\"protocol\":2,\"message\":\"assign\"}\n").await.unwrap();
+    let line = Link::over(own).next().await.unwrap();
     let WorkerMessage::Failed { reason } = read(&line).unwrap() else { panic!("{line}") };
     assert!(reason.contains("version 2"), "{reason}");
     assert!(matches!(task.await.unwrap(), Err(WorkerError::Protocol(_))));
+}
+
+#[tokio::test]
+async fn a_worker_in_a_pod_keeps_its_log_until_it_is_fetched() {
+    let (_server, address) = Server::start().await;
+    let dir = tempfile::tempdir().unwrap();
+    let (job, (own, other)) = (job(address, dir.path(), 0.5), duplex(1 << 16));
+    let coordinator = async {
+        let mut session = Session::open(Link::over(own)).await.unwrap();
+        let offsets = [session.offset];
+        let links = vec![&mut session.link];
+        let start = super::coordinate(&job, links, Some(&offsets), pending()).await.start;
+        assert!(oplogs(dir.path()).is_empty());
+        // A stop can cross the report.
+        session.link.send(&kab_load::workers::CoordinatorMessage::<()>::Stop);
+        session.fetch_log(&job.oplog_of(0)).await.unwrap().unwrap();
+        start
+    };
+    let worker = server::serve(Link::over(other), tempfile::tempdir().unwrap());
+    let (start, ()) = tokio::join!(coordinator, worker);
+    let ops = oplogs(dir.path());
+    assert_eq!((ops.len(), Some(ops[0].intended)), (100, start));
 }

@@ -1,18 +1,18 @@
-//! A load worker: receives a job, sends its part of the load, and reports the result. It needs only
-//! two streams, so it works over both pipes and TCP.
+//! A load worker: receives a job, sends its part of the load, and reports the result.
 
 use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kab_evidence::clock::origin;
+use kab_evidence::clock::{Mono, origin};
 use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::{JsonlError, JsonlWriter};
-use kab_load::workers::{CoordinatorMessage, ProtocolError, Report, WorkerMessage, read, write};
+use kab_load::workers::{CoordinatorMessage, ProtocolError, Report, WorkerMessage, read};
 use kab_load::{LoadError, run_load};
-use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, Lines};
 
+use crate::link::{Link, lines_of};
 use crate::load::job::{Job, JobError};
+use crate::load::watchers::WatchersError;
 
 /// How long a worker waits for its job.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -34,78 +34,72 @@ pub enum WorkerError {
     OpLog(#[from] JsonlError),
     #[error(transparent)]
     Load(#[from] LoadError),
-    #[error("cannot write a message: {0}")]
-    Message(#[from] serde_json::Error),
+    #[error(transparent)]
+    Watchers(#[from] WatchersError),
+    #[error("cannot read the evidence in the pod: {0}")]
+    Evidence(std::io::Error),
 }
 
-/// Runs a load worker that reads the coordinator's messages from `input` and responds on `output`.
-///
-/// Returns when the coordinator closes `input`. Errors are also sent to the coordinator if
-/// possible.
-pub async fn run_worker(
-    input: impl AsyncBufRead + Unpin,
-    mut output: impl AsyncWrite + Unpin,
-) -> Result<(), WorkerError> {
-    let mut input = input.lines();
-    let done = run_job(&mut input, &mut output).await;
-    let last = match &done {
-        Ok(report) => WorkerMessage::Done { report: Box::new(report.clone()) },
-        Err(error) => WorkerMessage::Failed { reason: with_causes(&error) },
+/// Runs a load worker whose coordinator is at the other end of stdin and stdout.
+pub async fn run_process_worker() -> Result<(), WorkerError> {
+    run_worker(Link::new(lines_of(tokio::io::stdin()), tokio::io::stdout())).await
+}
+
+/// Runs a worker for one load. Returns when the coordinator closes `link`. Errors are also sent to the
+/// coordinator if possible.
+pub(super) async fn run_worker(mut link: Link) -> Result<(), WorkerError> {
+    let done = match tokio::time::timeout(TIMEOUT, next(&mut link)).await.unwrap_or(Ok(None)) {
+        Ok(Some(CoordinatorMessage::Assign { worker, of, job })) => {
+            send_part(&job, worker, of, &mut link).await
+        }
+        Ok(Some(other)) => Err(unexpected(&other, "a job")),
+        Ok(None) => Err(WorkerError::Cancelled),
+        Err(error) => Err(error),
     };
-    let sent = send(&mut output, &last).await;
-    // An error of the load matters more than a failure to report it.
-    done?;
-    sent?;
+    match done {
+        Ok(report) => link.send(&WorkerMessage::Done { report: Box::new(report) }),
+        Err(error) => {
+            link.send(&WorkerMessage::Failed { reason: with_causes(&error) });
+            link.close().await;
+            return Err(error);
+        }
+    }
     // Wait for the coordinator: an earlier exit would look like a crash.
-    while input.next_line().await?.is_some() {}
+    while link.next().await.is_some() {}
     Ok(())
 }
 
-async fn run_job(
-    input: &mut Lines<impl AsyncBufRead + Unpin>,
-    output: &mut (impl AsyncWrite + Unpin),
+/// Reports readiness, and sends the part of `worker` from the start that the coordinator sets.
+pub(super) async fn send_part(
+    job: &Job,
+    worker: u32,
+    workers: u32,
+    link: &mut Link,
 ) -> Result<Report, WorkerError> {
-    let first = tokio::time::timeout(TIMEOUT, next(input)).await;
-    let (worker, workers, job) = match first.unwrap_or(Ok(None))? {
-        Some(CoordinatorMessage::Assign { worker, of: workers, job }) => (worker, workers, job),
-        Some(other) => return Err(unexpected(&other, "a job")),
-        None => return Err(WorkerError::Cancelled),
-    };
-    // Prepare everything before reporting readiness; only the start time is set later.
-    let mut spec = job.spec(worker, workers, kab_evidence::clock::Mono::from_nanos(0)).await?;
+    let mut spec = job.spec(worker, workers, Mono::from_nanos(0)).await?;
     let oplog = Arc::new(JsonlWriter::append_to(&job.oplog_of(worker))?);
     let scheduled = spec.arrivals.count().unwrap_or(0);
-    send(output, &WorkerMessage::Ready { clock: origin(), scheduled }).await?;
-    spec.start = match next(input).await? {
+    link.send(&WorkerMessage::Ready { clock: origin(), scheduled });
+    spec.start = match next(link).await? {
         Some(CoordinatorMessage::Start { at }) => at,
         Some(CoordinatorMessage::Stop) | None => return Err(WorkerError::Cancelled),
         Some(other) => return Err(unexpected(&other, "the start")),
     };
-    let summary = run_load(&spec, &oplog, stopped(input)).await?;
+    let summary = run_load(&spec, &oplog, stopped(link)).await?;
     let lines = Arc::into_inner(oplog).map_or(Ok(0), JsonlWriter::finish)?;
     Ok(Report::of(&summary, job.first_sequence, workers, lines))
 }
 
 /// Waits until the coordinator sends a stop or disconnects.
-async fn stopped(input: &mut Lines<impl AsyncBufRead + Unpin>) {
-    match next(input).await {
+async fn stopped(link: &mut Link) {
+    match next(link).await {
         Ok(Some(CoordinatorMessage::Stop) | None) | Err(_) => {}
         Ok(Some(_)) => pending().await,
     }
 }
 
-async fn next(
-    input: &mut Lines<impl AsyncBufRead + Unpin>,
-) -> Result<Option<CoordinatorMessage<Job>>, WorkerError> {
-    Ok(input.next_line().await?.map(|line| read(&line)).transpose()?)
-}
-
-async fn send(
-    to: &mut (impl AsyncWrite + Unpin),
-    message: &WorkerMessage,
-) -> Result<(), WorkerError> {
-    to.write_all(write(message)?.as_bytes()).await?;
-    Ok(to.flush().await?)
+async fn next(link: &mut Link) -> Result<Option<CoordinatorMessage<Job>>, WorkerError> {
+    Ok(link.next().await.map(|line| read(&line)).transpose()?)
 }
 
 fn unexpected(got: &CoordinatorMessage<Job>, wanted: &'static str) -> WorkerError {

@@ -38,10 +38,13 @@ pub async fn find(
         if !done.contains(&cell.id) {
             // Keep operation ids unique across cells.
             let nonce = cx.nonce.wrapping_add(number << 32);
-            match cell::run(&CellContext { nonce, ..*cx }, &cell).boxed_local().await? {
+            let state = cell::run(&CellContext { nonce, ..*cx }, &cell).boxed_local().await?;
+            let has_lost_worker =
+                recorder.cell(&cell.id).is_some_and(|cell| cell.has_lost_worker());
+            match state {
                 RunState::Complete => {}
                 // The same steps worked with a lower value, so this failure marks the limit.
-                RunState::Failed { reason } if narrowing.passed().is_some() => {
+                RunState::Failed { reason } if narrowing.passed().is_some() && !has_lost_worker => {
                     let claim = searched.claim.clone();
                     recorder
                         .update_cell(|cell| cell.limit = Some(LimitRecord { claim, reason }))?;
@@ -91,6 +94,9 @@ fn outcome(
     let claims = &cx.request.loaded.scenario.spec.claims;
     let claim = claims.iter().find(|claim| claim.id == searched.claim);
     let (Some(claim), None) = (claim, &record.limit) else { return Ok((Verdict::Refuted, None)) };
+    if record.has_lost_worker() {
+        return Ok((Verdict::Inconclusive, None));
+    }
     let folder = cx.recorder.folder().cell(&record.id);
     let measured = CellMeasurements::read(&folder, record).map_err(RecorderError::from)?;
     let verdict = evaluate_claim(claim, &measured, &[]).verdict;

@@ -16,10 +16,10 @@ use crate::parse::tree::Node;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Subscribe {
-    /// Number of subscribers: up to 100 informers, or up to 20,000 other clients. With 0 other
-    /// clients, kab leaves out the claims about `watch`.
+    /// Number of subscribers: up to 100 informers, or up to 20,000 other clients for each of
+    /// `cluster.workerPods`. With 0 other clients, kab leaves out the claims about `watch`.
     #[serde(default = "one")]
-    #[schemars(range(min = 0, max = 20_000))]
+    #[schemars(range(min = 0, max = 1_000_000))]
     pub count: u32,
     /// Type of the subscribers.
     #[serde(default)]
@@ -58,6 +58,8 @@ pub struct Stall {
 
 /// Informers are limited, because each is a separate process.
 pub const MAX_INFORMERS: u32 = 100;
+
+const MAX_WATCHERS_PER_PROCESS: u64 = 20_000;
 
 /// Type of the subscribers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -116,6 +118,7 @@ impl Action for Subscribe {
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
         let mut problems = unsupported_by_client(step);
         problems.extend(too_many_informers(step));
+        problems.extend(too_many_watchers(step, context));
         problems.extend(no_informers(step));
         problems.extend(unsupported_replicas(step));
         problems.extend(condition_problems(step, context));
@@ -145,6 +148,15 @@ fn too_many_informers(subscribe: &Node) -> Option<Problem> {
         let message = format!("the maximum is {max} informers");
         let help = "each informer is a separate process; for more watchers, add `client: raw`";
         count.problem(message).help(help)
+    })
+}
+
+fn too_many_watchers(subscribe: &Node, context: &Context<'_>) -> Option<Problem> {
+    let pods = context.spec.at("/cluster/workerPods/count").and_then(|pods| pods.node.count());
+    let (count, max) = (subscribe.get("count")?, MAX_WATCHERS_PER_PROCESS * pods.unwrap_or(1));
+    (count.count()? > max && !starts_informers(subscribe)).then(|| {
+        let help = "on your own cluster, `--workers` with `--worker-image` splits them across pods";
+        count.problem(format!("`count` must be at most {max}")).help(help)
     })
 }
 

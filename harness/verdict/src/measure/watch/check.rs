@@ -38,6 +38,7 @@ pub(super) fn check(
     files: &[WatchFile],
     joined: &Joined,
     wrote: impl Fn(u16, &str) -> bool,
+    clock_error: Option<Duration>,
 ) -> Result<Watch, JsonlError> {
     let mut by_path: BTreeMap<&str, Vec<&WatchFile>> = BTreeMap::new();
     for file in files {
@@ -54,15 +55,19 @@ pub(super) fn check(
 
     let seen: HashSet<OpId> =
         files.iter().flat_map(|file| &file.events).filter_map(|event| event.op).collect();
+    let tolerance = clock_error.unwrap_or_default();
     let find = |objects: &Objects<'_>| {
-        logged.values().find_map(|writes| Rollback::find(writes.acknowledged(), &seen, objects))
+        let find = |writes: &LoggedWrites<'_>| {
+            Rollback::find(writes.acknowledged(), &seen, objects, tolerance)
+        };
+        logged.values().find_map(find)
     };
     // Most runs have only growing revisions, and need no second pass over the operation log.
     let rollback = match find(&Objects::default()) {
         Some(_) => find(&Objects::read(folder, files)?),
         None => None,
     };
-    let mut totals = Totals { rolled_back: rollback.is_some(), ..Totals::default() };
+    let mut totals = Totals { rolled_back: rollback.is_some(), tolerance, ..Totals::default() };
     let mut watch = Watch { rollback, ..Watch::default() };
     for file in files {
         let Some(history) = histories.get(file.group.path.as_str()) else { continue };
@@ -80,7 +85,8 @@ pub(super) fn check(
         totals.lag_by_step.iter().filter_map(|(step, lags)| Some((name(*step)?, summary(lags))));
     watch.lag_by_step = lag_by_step.collect();
     watch.outages = totals.outages;
-    watch.across = across(files)?;
+    // The order of receipts needs one clock.
+    watch.across = if clock_error.is_none() { across(files)? } else { None };
     watch.negative_lags = totals.negative_lags;
     watch.foreign = totals.foreign;
     let is_nats = files.iter().any(|file| file.group.client == WatchClient::Nats);
@@ -101,6 +107,8 @@ pub(super) fn check(
 struct Totals {
     /// Whether revisions went back.
     rolled_back: bool,
+    /// The maximum error of a time between two machines.
+    tolerance: Duration,
     tallies: HashMap<Guarantee, Tally>,
     lags: Latencies,
     /// Delivery latencies by the index of the step that wrote.
@@ -244,6 +252,8 @@ impl<'a> Replay<'a> {
         }
         let intended = history.get(index).and_then(|change| change.intended);
         if let Some((intended, step)) = intended.filter(|_| first) {
+            // Leaving out the latencies that the clocks made negative would raise the percentiles.
+            let at = if at.plus(self.totals.tolerance) < intended { at } else { at.max(intended) };
             match u64::try_from(at.signed_since(intended)) {
                 Ok(nanos) => {
                     self.lags.record_nanos(nanos);

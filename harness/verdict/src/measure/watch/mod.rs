@@ -9,6 +9,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::time::Duration;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::folder::CellFolder;
@@ -194,6 +195,7 @@ impl Watch {
 
 /// Checks the watch files of `folder`. `steps` give the kind of object that each load wrote.
 /// Returns `None` without watch files, as in runs without watchers or of older versions.
+/// `clock_error` is that of [`kab_evidence::record::CellRecord::clock_error`].
 ///
 /// # Errors
 /// If a file cannot be read, or is malformed.
@@ -201,6 +203,7 @@ pub fn read(
     folder: &CellFolder,
     joined: &Joined,
     steps: &[StepRecord],
+    clock_error: Option<Duration>,
 ) -> Result<Option<Watch>, JsonlError> {
     let files = files::read(&folder.watch_dir())?;
     if files.is_empty() {
@@ -214,7 +217,7 @@ pub fn read(
         let plural = plurals.get(usize::from(step)).copied();
         plural.is_none_or(|plural| plural.is_empty() || path.ends_with(plural))
     };
-    let mut watch = check::check(folder, &files, joined, wrote)?;
+    let mut watch = check::check(folder, &files, joined, wrote, clock_error)?;
     let relative =
         |path: &Path| path.strip_prefix(folder.path()).unwrap_or(path).display().to_string();
     watch.truncated = files.iter().filter(|f| f.truncated).map(|f| relative(&f.path)).collect();

@@ -6,6 +6,7 @@
 
 use std::collections::{HashMap, HashSet};
 use std::fmt;
+use std::time::Duration;
 
 use kab_evidence::folder::CellFolder;
 use kab_evidence::id::OpId;
@@ -61,16 +62,19 @@ impl<'a> Objects<'a> {
 
 impl Rollback {
     /// Finds the first rollback among the `acknowledged` writes of one collection. `seen` has the
-    /// operations that any watcher received.
+    /// operations that any watcher received. Writes less than `clock_error` apart count as concurrent.
     pub(super) fn find<'a>(
         acknowledged: impl Iterator<Item = &'a Trace>,
         seen: &HashSet<OpId>,
         objects: &Objects<'_>,
+        clock_error: Duration,
     ) -> Option<Self> {
         let mut sent: Vec<&Trace> = acknowledged.collect();
         sent.sort_unstable_by_key(|trace| (trace.sent, trace.op));
-        let mut done: Vec<_> =
-            sent.iter().filter_map(|t| Some((t.done?, t.revision?.get(), t.op))).collect();
+        let mut done: Vec<_> = sent
+            .iter()
+            .filter_map(|t| Some((t.done?.plus(clock_error), t.revision?.get(), t.op)))
+            .collect();
         done.sort_unstable();
         let mut done = done.into_iter().peekable();
         let mut from = 0;

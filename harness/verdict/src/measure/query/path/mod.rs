@@ -150,6 +150,15 @@ impl Paths {
         longer
     }
 
+    /// Returns a copy in which the duration at `path` is longer by `change`, but not negative.
+    pub(crate) fn with_added(&self, path: &str, change: Nanos) -> Self {
+        let mut changed = self.clone();
+        if let Some(Some(Value::Duration(time))) = changed.0.get_mut(path) {
+            time.0 = (time.0 + change.0).max(0);
+        }
+        changed
+    }
+
     /// Whether `path` names a measurement, with or without a value.
     pub fn is_measurement(&self, path: &str) -> bool {
         self.0.contains_key(path) || path.contains(".classes.")

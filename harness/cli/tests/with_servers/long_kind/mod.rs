@@ -1,11 +1,34 @@
 //! Tests on kind that need several clusters, or wait for a timeout.
 
+mod worker_pods;
+
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::Verdict;
 use kab_lab::engine::Engine;
 use kab_test_needs::needs;
 
 use crate::common::{Sandbox, assert_exit, engine_resources};
+
+/// The cluster `mine` from `kab up`. It is deleted also if the test fails.
+struct KeptCluster<'a> {
+    sandbox: &'a Sandbox,
+    kubeconfig: String,
+}
+
+impl<'a> KeptCluster<'a> {
+    fn start(sandbox: &'a Sandbox, workers: &str) -> Self {
+        let up =
+            sandbox.output(&["up", "--provider", "kind", "--name", "mine", "--workers", workers]);
+        assert_exit(&up, 0);
+        Self { sandbox, kubeconfig: String::from_utf8(up.stdout).unwrap().trim().to_owned() }
+    }
+}
+
+impl Drop for KeptCluster<'_> {
+    fn drop(&mut self) {
+        self.sandbox.output(&["down", "--name", "mine"]);
+    }
+}
 
 /// Writes a scenario that expects no ConfigMap `left`, and then creates one.
 fn scenario(sandbox: &Sandbox) -> String {
@@ -67,7 +90,7 @@ spec:
 fn a_broken_network_is_named_and_an_unfit_cluster_is_not_used() {
     let (engine, sandbox) = (Engine::find().unwrap(), Sandbox::with_containers());
     let (before, file, out) = (engine_resources(&engine), scenario(&sandbox), sandbox.out());
-    assert_exit(&sandbox.output(&["up", "--provider", "kind", "--name", "mine"]), 0);
+    let kept = KeptCluster::start(&sandbox, "0");
     let run = |more: &[&str], code| {
         let _ = std::fs::remove_dir_all(&out);
         let args = ["run", &file, "--lab", "mine", "--out", out.to_str().unwrap()];
@@ -79,7 +102,7 @@ fn a_broken_network_is_named_and_an_unfit_cluster_is_not_used() {
         ("-i eth0 -p tcp --syn", "this machine cannot reach a pod"),
     ] {
         let firewall = |action: &str| {
-            let command = format!("iptables -t mangle {action} FORWARD {rule} -j DROP");
+            let command = format!("iptables -w -t mangle {action} FORWARD {rule} -j DROP");
             engine.run(["exec", "kab-mine-control-plane", "sh", "-c", &command]).unwrap();
         };
         firewall("-I");
@@ -99,6 +122,6 @@ fn a_broken_network_is_named_and_an_unfit_cluster_is_not_used() {
     // The kept cluster is still broken, so this run can only succeed on a new one.
     let message = run(&["--set", "cluster.apiserver.flags.max-requests-inflight=\"399\""], 0);
     assert!(message.contains("lacks kube-apiserver --max-requests-inflight=399"), "{message}");
-    assert_exit(&sandbox.output(&["down", "--name", "mine"]), 0);
+    drop(kept);
     assert_eq!(engine_resources(&engine), before);
 }

@@ -12,9 +12,9 @@ fn fixture(name: &str) -> String {
     format!("{FIXTURES}/{name}")
 }
 
-/// Copies the stored suite, and changes one verdict from good to bad.
-fn regressed_suite(sandbox: &Sandbox) -> PathBuf {
-    let to = sandbox.path().join("worse");
+/// Copies the stored suite, and changes one good verdict to `verdict`.
+fn suite_with(sandbox: &Sandbox, verdict: &str) -> PathBuf {
+    let to = sandbox.path().join(verdict);
     for run in ["write-anatomy", "object-size-ceiling", "cluster-admin-operator", "no-transactions"]
     {
         fs::create_dir_all(to.join(run)).unwrap();
@@ -31,7 +31,7 @@ fn regressed_suite(sandbox: &Sandbox) -> PathBuf {
     let risk = verdicts
         .iter_mut()
         .find(|verdict| verdict["system"] == "hardened" && verdict["verdict"] == "refuted");
-    risk.unwrap()["verdict"] = "confirmed".into();
+    risk.unwrap()["verdict"] = verdict.into();
     fs::write(&report, json.to_string()).unwrap();
     to
 }
@@ -39,7 +39,7 @@ fn regressed_suite(sandbox: &Sandbox) -> PathBuf {
 #[test]
 fn only_fail_on_turns_a_regression_into_an_exit_code() {
     let sandbox = Sandbox::new();
-    let (good, bad) = (fixture("suite"), regressed_suite(&sandbox));
+    let (good, bad) = (fixture("suite"), suite_with(&sandbox, "confirmed"));
     let bad = bad.to_str().unwrap();
     let junit = sandbox.path().join("compare.xml");
     let fail_on = ["--fail-on", "regression", "--junit", junit.to_str().unwrap()];
@@ -55,6 +55,45 @@ fn only_fail_on_turns_a_regression_into_an_exit_code() {
     // Neither an improvement nor an unchanged suite is a regression.
     assert_eq!(code(&[&[bad, good.as_str()], fail_on.as_slice()].concat()).0, Some(0));
     assert_eq!(code(&[&[good.as_str(), &good], fail_on.as_slice()].concat()).0, Some(0));
+}
+
+#[test]
+fn all_counts_as_agreeing_only_equal_verdicts_that_are_decided() {
+    let sandbox = Sandbox::new();
+    let all = |a: &Path, b: &Path| {
+        let out = sandbox.output(&["compare", a.to_str().unwrap(), b.to_str().unwrap(), "--all"]);
+        assert_exit(&out, 0);
+        String::from_utf8(out.stdout).unwrap()
+    };
+    let [same, opposite, undecided] =
+        ["refuted", "confirmed", "inconclusive"].map(|verdict| suite_with(&sandbox, verdict));
+    let page = all(&same, &same);
+    assert!(page.starts_with("**26 of 26 verdicts agree.** Opposite verdicts: 0."), "{page}");
+    assert!(!page.contains("## Verdicts that do not agree"), "{page}");
+    assert!(page.contains("\n| write-anatomy | mean time of a write |"), "{page}");
+    let page = all(&same, &opposite);
+    assert!(page.starts_with("**25 of 26 verdicts agree.** Opposite verdicts: 1."), "{page}");
+    let row = page.lines().find(|line| line.starts_with("| cluster-admin-operator |")).unwrap();
+    assert!(row.contains("| refuted: ") && row.contains("| confirmed: "), "{row}");
+    let page = all(&undecided, &undecided);
+    let counts = "**25 of 26 verdicts agree.** Opposite verdicts: 0. Inconclusive on one side or on both: 1.";
+    assert!(page.starts_with(counts), "{page}");
+}
+
+#[test]
+fn published_pages_equal_the_suite_that_they_were_made_from() {
+    let sandbox = Sandbox::new();
+    let (suite, pages) = (fixture("suite"), sandbox.path().join("pages"));
+    let pages = pages.to_str().unwrap();
+    assert_exit(&sandbox.output(&["publish", &suite, pages]), 0);
+    let first_line = |a: &str, b: &str| {
+        let out = sandbox.output(&["compare", a, b]);
+        assert_exit(&out, 0);
+        String::from_utf8(out.stdout).unwrap().lines().next().unwrap().to_owned()
+    };
+    assert_eq!(first_line(pages, &suite), first_line(&suite, &suite));
+    let worse = suite_with(&sandbox, "confirmed");
+    assert_eq!(first_line(pages, worse.to_str().unwrap()), "**Worse: 1 verdict.**");
 }
 
 #[test]

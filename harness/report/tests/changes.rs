@@ -12,12 +12,12 @@ use serde_json::Value;
 use crate::files::copy_fixture;
 
 fn compared(a: &Path, b: &Path) -> Compared {
-    let [of_a, of_b] = [a, b].map(|path| {
+    let runs = [a, b].map(|path| {
         let (folder, record) = SuiteFolder::open(path).unwrap();
         past::runs(&folder, &record).unwrap()
     });
-    let changes = changes(&of_a, &of_b).unwrap();
-    Compared { a: "before".into(), b: "after".into(), changes, latencies: None }
+    let changes = changes(&runs[0], &runs[1]).unwrap();
+    Compared { a: "before".into(), b: "after".into(), runs, changes, latencies: None }
 }
 
 /// Changes the report of `run` in the suite `dir`.

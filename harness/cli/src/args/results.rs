@@ -41,12 +41,15 @@ pub struct Publish {
                   kab compare reports/main reports/pull-request --fail-on regression > comment.md"
 )]
 pub struct Compare {
-    /// Folder of the first run or suite.
+    /// Folder of the first run or suite, or of published pages.
     #[arg(value_name = "A")]
     pub a: PathBuf,
     /// Folder of the second one; kab reports how it differs from the first.
     #[arg(value_name = "B")]
     pub b: PathBuf,
+    /// Print all verdicts and headline numbers side by side, also those that did not change.
+    #[arg(long, conflicts_with = "json")]
+    pub all: bool,
     /// Print JSON instead of Markdown.
     #[arg(long)]
     pub json: bool,

@@ -6,6 +6,7 @@ use kab_evidence::folder::{RunFolder, replace};
 use kab_evidence::suite::SuiteFolder;
 use kab_report::changes::Compared;
 use kab_report::past;
+use kab_report::publish::Publication;
 use kab_verdict::Evaluation;
 use kab_verdict::change::changes;
 use kab_verdict::compare::{CompareError, compare_evaluated, valid};
@@ -16,7 +17,7 @@ use crate::args::{Compare, FailOn};
 use crate::exit::{Exit, Failure, OrExit};
 
 pub fn run(args: &Compare) -> Result<Exit, Failure> {
-    let compared = match [&args.a, &args.b].map(|path| SuiteFolder::exists(path)) {
+    let compared = match [&args.a, &args.b].map(|path| is_suite(path)) {
         [true, true] => compare_suites(&args.a, &args.b)?,
         [false, false] => compare_runs(&args.a, &args.b)?,
         [true, false] => return Err(suite_and_run_error(&args.a, &args.b)),
@@ -28,11 +29,17 @@ pub fn run(args: &Compare) -> Result<Exit, Failure> {
     }
     if args.json {
         print(&compared.json().or_exit(Exit::Environment)?)?;
+    } else if args.all {
+        print(compared.all().trim_end())?;
     } else {
         print(compared.markdown().trim_end())?;
     }
     let is_worse = compared.changes.regression && args.fail_on == Some(FailOn::Regression);
     Ok(if is_worse { Exit::Unexpected } else { Exit::AsExpected })
+}
+
+fn is_suite(path: &Path) -> bool {
+    SuiteFolder::exists(path) || Publication::is_in(path)
 }
 
 /// Builds the error for comparing a suite with a run. Suggests the suite's run of the same scenario, if any.
@@ -50,15 +57,24 @@ fn suite_and_run_error(suite: &Path, run: &Path) -> Failure {
     Failure::usage(format!("{suite} is a suite, but {run} is a single run; {hint}"))
 }
 
-fn compare_suites(a: &Path, b: &Path) -> Result<Compared, Failure> {
-    let read = |path: &Path| {
+/// Returns the display name and the results of a suite folder or of published pages.
+fn read_suite(path: &Path) -> Result<(String, Vec<RunResults>), Failure> {
+    let (record, runs) = if Publication::is_in(path)
+        && let Some(published) = Publication::read(path).or_exit(Exit::Usage)?
+    {
+        let runs = published.results(kab_verdict::reevaluate);
+        (published.record, runs)
+    } else {
         let (folder, record) = SuiteFolder::open(path).or_exit(Exit::Usage)?;
         let runs = past::started(&folder, &record).map(|(name, run)| results(name, &run));
         let runs = runs.collect::<Result<Vec<_>, _>>()?;
-        let (suite, began) = (record.suite, record.began.wall);
-        Ok::<_, Failure>((format!("{} (suite {suite}, {began})", path.display()), runs))
+        (record, runs)
     };
-    let ((name_a, results_a), (name_b, results_b)) = (read(a)?, read(b)?);
+    Ok((format!("{} (suite {}, {})", path.display(), record.suite, record.began.wall), runs))
+}
+
+fn compare_suites(a: &Path, b: &Path) -> Result<Compared, Failure> {
+    let ((name_a, results_a), (name_b, results_b)) = (read_suite(a)?, read_suite(b)?);
     let changes = changes(&results_a, &results_b).ok_or_else(|| {
         let (a, b) = (a.display(), b.display());
         anyhow::anyhow!(
@@ -67,7 +83,7 @@ fn compare_suites(a: &Path, b: &Path) -> Result<Compared, Failure> {
         )
     });
     let changes = changes.or_exit(Exit::Usage)?;
-    Ok(Compared { a: name_a, b: name_b, changes, latencies: None })
+    Ok(Compared { a: name_a, b: name_b, runs: [results_a, results_b], changes, latencies: None })
 }
 
 /// Loads the results of a run from its report, or else evaluates its evidence. Writes nothing.
@@ -93,16 +109,16 @@ fn compare_runs(a: &Path, b: &Path) -> Result<Compared, Failure> {
     // Runs are paired by name, so give both the same one even if their scenarios differ.
     let name = results_a.record.scenario.name.clone();
     let as_suite = |folder: &RunFolder, run: Evaluation| {
-        [RunResults::new(&name, folder, run.record, run.cells)]
+        vec![RunResults::new(&name, folder, run.record, run.cells)]
     };
-    let changes = changes(&as_suite(&folder_a, results_a), &as_suite(&folder_b, results_b));
-    match (changes, latencies) {
+    let runs = [as_suite(&folder_a, results_a), as_suite(&folder_b, results_b)];
+    match (changes(&runs[0], &runs[1]), latencies) {
         (Some(changes), Ok(latencies)) => {
-            Ok(Compared { a: names.0, b: names.1, changes, latencies: Some(latencies) })
+            Ok(Compared { a: names.0, b: names.1, runs, changes, latencies: Some(latencies) })
         }
         // Not every scenario measures latencies.
         (Some(changes), Err(CompareError::NothingInCommon { .. })) => {
-            Ok(Compared { a: names.0, b: names.1, changes, latencies: None })
+            Ok(Compared { a: names.0, b: names.1, runs, changes, latencies: None })
         }
         (None, Ok(_)) => {
             let (a, b) = names;

@@ -66,7 +66,7 @@ fn write(out: &mut String, compared: &Compared) -> std::fmt::Result {
 }
 
 /// Writes a collapsed section. Markdown inside it needs the empty lines.
-fn collapsed(
+pub(super) fn collapsed(
     out: &mut String,
     title: &str,
     content: impl FnOnce(&mut String) -> std::fmt::Result,

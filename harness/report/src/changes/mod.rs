@@ -2,16 +2,19 @@
 //!
 //! ```text
 //! run folders ─ past ─> RunResults ─ kab_verdict::change ─> Changes ─┬─ markdown
+//!                                                                  ├─ all
 //!                                                                  ├─ json
 //!                                                                  └─ junit
 //! ```
 
+mod all;
 mod junit;
 pub mod latencies;
 mod markdown;
 
 use kab_verdict::Comparison;
 use kab_verdict::change::Changes;
+use kab_verdict::results::RunResults;
 use kab_verdict::value::{percent, significant};
 use serde_json::Value;
 
@@ -24,6 +27,8 @@ pub struct Compared {
     pub a: String,
     /// Display name of B.
     pub b: String,
+    /// The runs of A and of B.
+    pub runs: [Vec<RunResults>; 2],
     pub changes: Changes,
     /// The comparison of all latencies. Only single runs have one.
     pub latencies: Option<Comparison>,
@@ -33,6 +38,11 @@ impl Compared {
     /// Renders a comment for a pull request.
     pub fn markdown(&self) -> String {
         markdown::markdown(self)
+    }
+
+    /// Renders a Markdown page with all verdicts and headline numbers of both.
+    pub fn all(&self) -> String {
+        all::markdown(self)
     }
 
     /// Renders JUnit XML with a test case for each run and system.

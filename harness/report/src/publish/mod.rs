@@ -24,6 +24,7 @@ use std::path::Path;
 use kab_evidence::folder::FolderError;
 use kab_evidence::suite::{SuiteFolder, SuiteRecord};
 use kab_scenario::LoadedSuite;
+use kab_verdict::results::RunResults;
 use kab_verdict::{Evaluation, StoredRun};
 
 pub use data::RunData;
@@ -126,6 +127,13 @@ impl Publication {
         });
         let outdated: Vec<_> = outdated.map(|run| run.name.clone()).collect();
         if outdated.is_empty() { Ok(()) } else { Err(PublishError::Outdated(outdated)) }
+    }
+
+    /// Returns the results of the runs, in the order of the suite, as [`Self::write`] would show them.
+    pub fn results(&self, evaluate: impl Fn(StoredRun) -> Evaluation) -> Vec<RunResults> {
+        let names = self.record.runs.iter().map(|entry| &entry.name);
+        let runs = names.filter_map(|name| self.runs.get_key_value(name));
+        runs.map(|(name, data)| data.results(name, data.evaluated_by(&evaluate))).collect()
     }
 
     /// Writes all pages to `to`, replacing an earlier publication but keeping its scaling limits for comparison.

@@ -8,8 +8,8 @@ metadata:
 spec:
   question: >-
     Every client that watches a kind receives every event. Up to how many watchers do 99 % of the events
-    arrive within 1 s? Each event has 1 kB of payload, and the watchers run on the same machine. etcd
-    runs without fsync.
+    arrive within 1 s? Each event has 1 kB of payload. The watchers run on kab's machine, unless
+    `--worker-image` puts them into pods. etcd runs without fsync.
   tier: nightly
   systems: [bare]
   entity:

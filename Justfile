@@ -8,9 +8,9 @@ run-scenario NAME *ARGS:
 test-fast *ARGS:
     cargo test-fast {{ARGS}}
 
-# Run those, and the tests with real servers.
+# Run those, and the tests with real servers. Shares its build with `run-scenario`.
 test *ARGS:
-    cargo test --workspace {{ARGS}}
+    cargo test --workspace --release {{ARGS}}
 
 # Check formatting, lints, and the licences and sources of dependencies.
 lint:

@@ -93,6 +93,21 @@ fn an_indirect_dependency_a_misspelt_crate_and_a_missing_row_are_found() {
     assert_eq!(violations(&page), expected);
 }
 
+/// Returns each crate of a build with its features.
+fn compiled(selection: &[&str]) -> BTreeSet<String> {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(["tree", "--prefix=none", "--format={p} {f}"]).args(selection).current_dir(ROOT);
+    let tree = String::from_utf8(cargo.output().unwrap().stdout).unwrap();
+    tree.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
+#[test]
+fn the_tests_reuse_every_crate_that_was_compiled_for_kab() {
+    let kab = compiled(&["--package=kab", "--edges=no-dev"]);
+    let again: Vec<_> = kab.difference(&compiled(&["--workspace"])).cloned().collect();
+    assert!(kab.len() > 100 && again.is_empty(), "the tests add features to {again:#?}");
+}
+
 #[test]
 fn each_path_exists() {
     let is_path = |text: &&str| text.starts_with("harness/") || text.starts_with("docs/");

@@ -3,7 +3,7 @@
 //! Tests share a cluster but use it one at a time, because the Todo CRD is cluster-wide.
 
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
 use kab_backend::deploy::DeploySpec;
@@ -57,7 +57,9 @@ struct Shared {
     turn: Mutex<()>,
 }
 
-static PROCESSES: Shared = Shared::new();
+/// The tests mostly wait, so two control planes halve their time.
+static PROCESSES: [Shared; 2] = [Shared::new(), Shared::new()];
+static TAKEN: AtomicUsize = AtomicUsize::new(0);
 static NODES: Shared = Shared::new();
 
 impl Shared {
@@ -87,7 +89,9 @@ impl Cluster {
     /// Waits for exclusive use of a cluster.
     pub async fn take(runtime: PodRuntime) -> (Arc<Self>, MutexGuard<'static, ()>) {
         let shared = match runtime {
-            PodRuntime::Processes => &PROCESSES,
+            PodRuntime::Processes => {
+                &PROCESSES[TAKEN.fetch_add(1, Ordering::Relaxed) % PROCESSES.len()]
+            }
             PodRuntime::Nodes => &NODES,
         };
         // Hold a reference while waiting, or the cluster would stop with the previous test.
@@ -133,7 +137,8 @@ async fn local() -> Provider {
     let dir = tempfile::tempdir().unwrap();
     let supervisor = Supervisor::new().unwrap();
     let assets = Finder::from_env(Vec::new()).unwrap().find(false, &Silent).unwrap();
-    let spec = LocalSpec::default();
+    let mut spec = LocalSpec::default();
+    spec.etcd.fsync = false;
     let local = Local::start(&spec, &assets, dir.path(), &supervisor, &Silent).await.unwrap();
     Provider::Local { local: Box::new(local), _supervisor: supervisor, _dir: dir }
 }

@@ -46,11 +46,24 @@ fn kab_binary() -> PathBuf {
     here.ancestors().nth(2).unwrap_or(&here).join("release").join("kab")
 }
 
+/// Returns `cargo build` without the variables in which `cargo run` describes this wrapper. ring's build script depends
+/// on them, so any other cargo command would compile ring again, and with it most of kab.
+fn build_command() -> Command {
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo.args(["build", "--release", "--package", "kab"]);
+    for name in env::vars_os().filter_map(|(name, _)| name.into_string().ok()) {
+        if name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") {
+            cargo.env_remove(name);
+        }
+    }
+    cargo
+}
+
 /// Runs `cargo build`, forwards its output, and prints the elapsed time while it is silent.
 fn build() -> io::Result<ExitStatus> {
     let terminal = io::stderr().is_terminal();
-    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo.args(["build", "--release", "--package", "kab"]).stderr(Stdio::piped());
+    let mut cargo = build_command();
+    cargo.stderr(Stdio::piped());
     if terminal {
         // cargo writes to a pipe here, so its progress bar must be forced on.
         let width = columns().saturating_sub(TIME_WIDTH).to_string();
@@ -113,4 +126,18 @@ fn columns() -> usize {
     let size = size.map(|output| String::from_utf8_lossy(&output.stdout).into_owned());
     let columns = size.ok().and_then(|size| size.split_whitespace().nth(1)?.parse().ok());
     columns.filter(|columns| *columns > 0).unwrap_or(80)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// `cargo test` sets the same variables as `cargo run`.
+    #[test]
+    fn the_build_inherits_cargos_settings_but_not_the_description_of_this_package() {
+        let cargo = build_command();
+        let is_removed = |name: &str| cargo.get_envs().any(|set| set == (name.as_ref(), None));
+        let names = ["CARGO_PKG_NAME", "CARGO_MANIFEST_DIR", "CARGO_HOME"];
+        assert_eq!(names.map(is_removed), [true, true, false]);
+    }
 }

@@ -17,6 +17,8 @@ fn leftover(labs: &Labs, name: &str) -> PathBuf {
 }
 
 fn leftover_of(dir: LabDir) -> PathBuf {
+    // A process that another test is starting has a copy of the file, so closing it would not release the lock.
+    dir._lock.unlock().unwrap();
     let path = dir.path().to_owned();
     fs::rename(&path, path.with_extension("aside")).unwrap();
     drop(dir);

@@ -57,7 +57,7 @@ struct Shared {
     turn: Mutex<()>,
 }
 
-/// The tests mostly wait, so two control planes halve their time.
+/// The tests mostly wait, so two of them can run at once, each on its own control plane.
 static PROCESSES: [Shared; 2] = [Shared::new(), Shared::new()];
 static TAKEN: AtomicUsize = AtomicUsize::new(0);
 static NODES: Shared = Shared::new();

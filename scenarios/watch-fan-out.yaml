@@ -28,9 +28,8 @@ spec:
       url: https://github.com/kubernetes/kubernetes/issues/124680
   mitigation: >-
     Keep the product of watchers and changes per second below what your machine can deliver.
-    `threshold-watchers` finds that limit; on the two cores of the published run, it was about 56,000
-    events/s. Not tested: selectors that give each watcher only its own objects, more API servers, or one
-    informer that forwards changes through a broker.
+    `threshold-watchers` finds that limit. Not tested: selectors that give each watcher only its own
+    objects, more API servers, or one informer that forwards changes through a broker.
   impact: delay
   affects: { when: thousands of clients watch the same frequently changing objects }
   headline: { what: "delivery latency of received events, p99 (under overload, the length of the backlog)", value: watch.lag.p99 }

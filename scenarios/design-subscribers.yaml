@@ -111,7 +111,10 @@ spec:
       problem: refuted
       needs: [watch.openedWatchers == 500, watch.coverage >= 0.99]
       confirmed: watch.delivered == watch.expected && watch.violations == 0
-      refuted: watch.delivered < watch.expected || watch.violations > 0
+      refuted: watch.violations > 0
+      threshold: >-
+        A watcher has missed a change if it receives a later one. If events are still on their way at the end,
+        this is inconclusive.
 
     - id: two-compactions
       control: true

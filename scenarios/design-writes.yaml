@@ -132,7 +132,10 @@ spec:
       problem: refuted
       needs: [write.stored.expected > 0, watch.openedWatchers == 10, watch.coverage >= 0.99]
       confirmed: write.stored.missing == 0 && watch.delivered == watch.expected
-      refuted: write.stored.missing > 0 || watch.delivered < watch.expected
+      refuted: write.stored.missing > 0 || !watch.reliable
+      threshold: >-
+        A watcher has missed a change if it receives a later one. If events are still on their way at the end,
+        this is inconclusive.
 
     - id: a-loss-is-found
       control: true

@@ -81,9 +81,8 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     }
     writeln!(
         out,
-        "\nMeasured from {} on, with {}. Single scenarios can be from another machine, which their report \
-         names. Open `index.html` for all results, with charts and the cost of each remedy. \
-         `kab publish` made these pages.",
+        "\nMeasured from {} on, with {}. Each report gives its own date and machine. Open `index.html` \
+         for all results, with charts and the cost of each remedy. `kab publish` made these pages.",
         matrix.began.split('T').next().unwrap_or_default(),
         escape(&matrix.conditions)
     )

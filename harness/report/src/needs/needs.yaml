@@ -465,7 +465,7 @@ needs:
 withoutDesign: A test with the whole recommended design is missing.
 saturated: >-
   Its five servers and the clients used {cores}, so the machine was saturated. Whether a larger one suffices is not
-  tested, and the short runs can be from another machine.
+  tested.
 
 caption: >-
   kab provoked the faults and races, so the counts show what can happen, not how often. The recommended design

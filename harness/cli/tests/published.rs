@@ -104,7 +104,8 @@ fn the_readme_shows_what_is_published() {
     assert!(readme.lines().count() <= 120 && readme.len() <= 7000, "{} bytes", readme.len());
 }
 
-/// `needs.yaml` and the scenario `watch-fan-out` cite these results, which their own suite does not have.
+/// `needs.yaml` cites the first two results, which its own suite does not have.
+/// The third is the limit that `watch-fan-out` refers to.
 #[test]
 fn results_that_the_front_page_cites_from_other_suites_still_hold() {
     for (page, result) in [

@@ -71,6 +71,7 @@ pub fn instance_spec(spec: &DeploySpec) -> BackendSpec {
         variant: spec.variant,
         defects: Some(spec.defects.clone()),
         no_informer: false,
+        unique_messages: spec.limits.unique_messages,
         subscriber_url: None,
     }
 }

@@ -56,6 +56,9 @@ pub struct BackendSpec {
     /// Leaves out the informer that notifies the app itself.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_informer: bool,
+    /// Rejects a Todo that has the same message as another.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unique_messages: bool,
     /// Whom the informers notify; the app itself, unless this says otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subscriber_url: Option<String>,

@@ -71,7 +71,7 @@ impl Endpoints {
     /// Configures a consumer that posts the changes of `tenant` to subscriber `index` at `url`.
     pub(crate) fn consumer_config(&self, tenant: &str, index: u32, url: &str) -> ConsumerConfig {
         ConsumerConfig {
-            broker: self.broker.clone(),
+            broker: BrokerConfig { user: SUBSCRIBER.to_owned(), ..self.broker.clone() },
             tenant: tenant.to_owned(),
             subscriber: index,
             subscriber_url: url.to_owned(),
@@ -160,8 +160,7 @@ impl ConventionalSystem {
             replica => format!("consumer-{index}-{replica}"),
         };
         self.processes.remove_replicas(&name(0)).await;
-        let mut config = self.endpoints.consumer_config(self.namespace(), index, subscriber_url);
-        config.broker.user = SUBSCRIBER.to_owned();
+        let config = self.endpoints.consumer_config(self.namespace(), index, subscriber_url);
         for replica in 0..replicas.max(1) {
             let name = name(replica);
             let running = start(&self.spec, supervisor, "consumer", &name, &config).await?;

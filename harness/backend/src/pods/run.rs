@@ -14,6 +14,9 @@ use super::{PodsSpec, health};
 use crate::deploy::container::{app_container, enable_spans, spans_volume};
 use crate::deploy::{DeployError, GRACE, MANAGER, POLL_INTERVAL, TIMEOUT, apply};
 
+/// The CPU request of a subscriber's pod. Beside the control plane and the system, 15 fit on a node with two cores.
+const SUBSCRIBER_CPU: &str = "50m";
+
 /// An app to run as a Deployment.
 pub(super) struct App<'a, C> {
     /// The argument of `kab app`, such as `informer`.
@@ -48,6 +51,9 @@ pub(super) async fn run<C: Serialize>(
     });
     let (config_file, mounts) = (format!("/etc/kab/{name}.json"), [("config", "/etc/kab")]);
     let mut container = app_container(app.app, &spec.image, &config_file, &mounts);
+    if ["informer", "consumer"].contains(&app.app) {
+        container["resources"]["requests"]["cpu"] = json!(SUBSCRIBER_CPU);
+    }
     enable_spans(&mut container, namespace, &spec.spans);
     let labels = labels(name);
     let mut pod = json!({

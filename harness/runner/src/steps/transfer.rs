@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use kab_backend::app::Readiness;
 use kab_backend::app::transfer::{Phase, Progress, TransferConfig, account};
-use kab_backend::system::Deployed;
 use kab_evidence::attempt::{Class, Selected};
 use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
@@ -77,7 +76,7 @@ pub async fn run(
     recorder: &CellRecorder<'_>,
 ) -> Result<TransferResults, StepError> {
     let url = system.read().await.gateway_url()?;
-    let together = matches!(&*system.read().await, Deployed::Conventional(_));
+    let together = system.read().await.database().is_some();
     let client = api::plain(&url)?;
     let draws = Draws::new(workload.seed, &format!("{name}/kill"));
     let mut ended = Vec::new();

@@ -39,6 +39,7 @@ impl InstancePlan<'_> {
             "defects": self.defects,
             "podName": "$(POD_NAME)",
             "listen": format!("0.0.0.0:{APP_PORT}"),
+            "uniqueMessages": self.spec.unique_messages,
         });
         let own = format!("http://{}:80", self.names.host(APP));
         let informer = json!({

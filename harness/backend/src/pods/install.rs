@@ -45,7 +45,7 @@ impl KubernetesPods {
             None => {}
         }
         let system = kubernetes::KubernetesSystem::attach(deploy, gateway).await?;
-        Ok(Self { spec: spec.clone(), client, system })
+        Ok(Self { spec: spec.clone(), client, system, routing: tokio::sync::Mutex::default() })
     }
 }
 

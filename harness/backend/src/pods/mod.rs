@@ -51,6 +51,8 @@ pub struct KubernetesPods {
     spec: PodsSpec,
     client: Client,
     system: kubernetes::KubernetesSystem,
+    /// Parallel recoveries take turns, because they open and close the same node port.
+    routing: tokio::sync::Mutex<()>,
 }
 
 impl fmt::Debug for KubernetesPods {
@@ -93,6 +95,7 @@ impl KubernetesPods {
             pods.is_ok_and(|pods| !pods.items.is_empty() && pods.iter().all(ready))
         })
         .await?;
+        let _turn = self.routing.lock().await;
         node_port::await_routing(self.spec.node, self.system.namespace(), &self.client).await
     }
 

@@ -204,6 +204,7 @@ impl Injector<'_> {
         before: ProcessId,
         cgroup: &str,
     ) -> Result<(), StepError> {
+        let mut last_error = None;
         let recovery = async {
             while self.on_node(name).is_none_or(|now| now == before) {
                 tokio::time::sleep(POLL_INTERVAL).await;
@@ -214,13 +215,17 @@ impl Injector<'_> {
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
             if let Deployed::Pods(system) = &*self.system.read().await {
-                system.await_recovery(cgroup).await?;
+                // A parallel step can kill etcd or the API server in the meantime.
+                while let Err(error) = system.await_recovery(cgroup).await {
+                    last_error = Some(error);
+                    tokio::time::sleep(POLL_INTERVAL).await;
+                }
             }
             Ok(())
         };
         let recovery = tokio::time::timeout(TIMEOUT, recovery).await;
-        recovery
-            .unwrap_or_else(|_| Err(StepError::Timeout(format!("{name} is replaced and ready"))))
+        let timeout = || StepError::Timeout(format!("{name} is replaced and ready"));
+        recovery.unwrap_or_else(|_| Err(last_error.map_or_else(timeout, StepError::from)))
     }
 }
 

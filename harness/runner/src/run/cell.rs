@@ -112,7 +112,7 @@ async fn lifecycle(
     run.event(EventKind::Ready { what: planned.system.to_string() });
     let gateway = system.read().await.gateway().map(|gateway| format!(": gateway {gateway}"));
     progress.status(&format!("system {} ready{}", planned.system, gateway.unwrap_or_default()));
-    let mut workload = Workload::new(request.plan.seed, nonce);
+    let mut workload = Workload::new(request.plan.seed, nonce, &spec.steps);
     if let Some(wanted) = &spec.cluster.worker_pods {
         let pods = WorkerPods::start(wanted, connect(cluster.admin()?).await?, NAMESPACE, progress);
         let Some(pods) = stop.interrupt(pods.boxed_local()).await else {

@@ -43,7 +43,8 @@ pub async fn run(
         }
         (None, 0 | 1) => run_in_process(&job, workload, recorder, stop).await?,
         (None, workers) => {
-            let outcome = distribute(&job, workers, cluster, system, recorder, stop).await?;
+            let outcome =
+                distribute(&job, workers, cluster, system, workload, recorder, stop).await?;
             results_of_workers(outcome, &job, workers, workload, recorder)
         }
     };

@@ -9,7 +9,7 @@ use std::ops::RangeInclusive;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use kab_scenario::model::Payload;
+use kab_scenario::model::{Payload, Step, Verb};
 
 pub use self::subscriptions::{Subscriptions, WatcherGroup};
 use crate::sync::locked;
@@ -32,11 +32,17 @@ pub struct Workload {
     pub subscriptions: Subscriptions,
     /// If set, they send all loads and run all watchers.
     pub pods: Option<WorkerPods>,
+    /// True if a load with several workers runs in parallel with another step.
+    pub has_parallel_workers: bool,
 }
 
 impl Workload {
-    pub fn new(seed: u64, nonce: u64) -> Self {
-        Self { seed, nonce, ..Self::default() }
+    pub fn new(seed: u64, nonce: u64, steps: &[Step]) -> Self {
+        let has_workers =
+            |step: &Step| matches!(&step.verb, Verb::Load(load) if load.traffic.workers > 1);
+        let has_parallel_workers =
+            Step::groups(steps).any(|group| group.len() > 1 && group.iter().any(has_workers));
+        Self { seed, nonce, has_parallel_workers, ..Self::default() }
     }
 
     /// Reserves `count` operation ids, and returns the sequence number of the first.
@@ -52,5 +58,21 @@ impl Workload {
             Some(number) => number.parse().ok().map(instances::name),
             None => locked(&self.selected).get(name).cloned(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn workers_are_parallel_only_beside_another_step() {
+        let are_parallel = |scenario, sets: &[String]| {
+            let steps = kab_scenario::load(scenario, sets).unwrap().scenario.spec.steps;
+            Workload::new(1, 1, &steps).has_parallel_workers
+        };
+        assert!(are_parallel("tenant-against-tenant", &[]) && are_parallel("noisy-neighbour", &[]));
+        assert!(!are_parallel("quickstart", &["steps.write.load.workers=2".to_owned()]));
+        assert!(!are_parallel("crash-durability", &[]));
     }
 }

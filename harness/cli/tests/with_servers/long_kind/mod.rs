@@ -85,6 +85,26 @@ spec:
     assert_eq!(sandbox.lab_files(), Vec::<std::path::PathBuf>::new());
 }
 
+/// Each of these needs something that kab does in another way for pods than for processes.
+#[needs(long-kind)]
+#[test]
+fn verdicts_with_pods_are_those_with_processes() {
+    for (scenario, system, claim, expected) in [
+        ("uniqueness-race", "hardened", "the-rule-is-in-force", Verdict::Confirmed),
+        ("no-transactions", "conventional", "readers-see-half-a-transfer", Verdict::Refuted),
+        ("revocation-latency", "conventional", "open-subscriptions-go-on", Verdict::Refuted),
+        ("restore-time-travel", "conventional", "the-volumes-are-restored", Verdict::Confirmed),
+        ("crash-durability", "hardened", "writes-work-again", Verdict::Confirmed),
+        ("client-throttling", "naive", "dependents-remain", Verdict::Refuted),
+    ] {
+        let sandbox = Sandbox::with_containers();
+        let args = [scenario, "--provider=kind", "--system", system];
+        let record = sandbox.completed_record(&sandbox.run(&args, &["remedies=[]"]).wait());
+        let found = record.verdicts.iter().find(|verdict| verdict.claim == claim).unwrap();
+        assert_eq!(found.verdict, expected, "{scenario}: {}", found.reason);
+    }
+}
+
 #[needs(long-kind)]
 #[test]
 fn a_broken_network_is_named_and_an_unfit_cluster_is_not_used() {

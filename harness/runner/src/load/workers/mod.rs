@@ -32,6 +32,7 @@ use crate::recorder::CellRecorder;
 use crate::stop::Stop;
 use crate::system::System;
 use crate::worker_pods::{PodsError, WorkerPods};
+use crate::workload::Workload;
 use coordinator::{Coordinated, coordinate};
 use pods::Pods;
 
@@ -86,10 +87,13 @@ pub async fn distribute(
     workers: u32,
     cluster: &Cluster<'_>,
     system: &System,
+    workload: &Workload,
     recorder: &CellRecorder<'_>,
     stop: &Stop,
 ) -> Result<Option<Outcome>, WorkersError> {
-    if let Some(kind) = cluster.kind() {
+    // On a busy node, pods can start after the parallel steps have ended. The scenario's other loads
+    // use processes too, so that they take the same path and can be compared.
+    if let Some(kind) = cluster.kind().filter(|_| !workload.has_parallel_workers) {
         let (pods, mut links) = Pods::start(job, workers, kind, cluster, system, stop).await?;
         cluster.track_processes();
         recorder.status(&format!("the load is split across {workers} pods"));

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use kab_evidence::error::with_causes;
 use kab_lab::progress::Progress;
-use kab_lab::state::{Labs, StateError, Swept};
+use kab_lab::state::{LabEntry, Labs, StateError, Swept};
 use kab_runner::{Request, given_servers, server_of};
 
 use super::{block_on, print};
@@ -64,14 +64,17 @@ async fn remove_leftovers(
              --forget {name}"
         )
     };
-    for lab in labs.list().or_exit(Exit::Environment)? {
+    let all = labs.list().or_exit(Exit::Environment)?;
+    for lab in &all {
         let Some(kubeconfig) = lab.external_cluster() else { continue };
-        if kubeconfig.exists() && !may_contact(&lab.name, &kubeconfig) {
+        // The objects disappear with a cluster that was deleted, or that the sweep below deletes.
+        let is_doomed =
+            |other: &LabEntry| other.is_removable() && kubeconfig.starts_with(&other.path);
+        let remains = kubeconfig.exists() && !all.iter().any(is_doomed);
+        if remains && !may_contact(&lab.name, &kubeconfig) {
             continue;
         }
-        // If a cluster of `kab up` was deleted, its objects were deleted with it.
-        let restored =
-            if kubeconfig.exists() { restore_cluster(&kubeconfig, progress).await } else { Ok(()) };
+        let restored = if remains { restore_cluster(&kubeconfig, progress).await } else { Ok(()) };
         match restored {
             Ok(()) => lab.clear_external_cluster(),
             Err(error) => failures.push(forget(&lab.name, &*error)),

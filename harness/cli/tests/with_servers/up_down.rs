@@ -91,3 +91,24 @@ fn down_does_not_stop_the_cluster_of_a_run() {
     let died = |event| matches!(event, EventKind::ChildDied { .. });
     assert!(!sandbox.events().into_iter().any(|event| died(event.what)));
 }
+
+/// A killed suite on kind leaves two folders: that of the shared cluster, and that of the cell with objects in it.
+#[test]
+fn clean_does_not_contact_a_cluster_that_it_deletes() {
+    let sandbox = Sandbox::new();
+    let labs = sandbox.path().join("state/labs");
+    let leave_objects_in = |folder: &std::path::Path| {
+        std::fs::create_dir_all(folder).unwrap();
+        std::fs::write(folder.join("kubeconfig"), "unusable").unwrap();
+        std::fs::create_dir(labs.join("cell")).unwrap();
+        let kubeconfig = folder.join("kubeconfig");
+        std::fs::write(labs.join("cell/visits"), kubeconfig.to_str().unwrap()).unwrap();
+    };
+    leave_objects_in(&labs.join("shared"));
+    assert_exit(&sandbox.output(&["clean"]), 0);
+    assert_eq!(sandbox.lab_files(), Vec::<std::path::PathBuf>::new());
+
+    leave_objects_in(&sandbox.path().join("theirs"));
+    let message = assert_exit(&sandbox.output(&["clean"]), 4);
+    assert!(message.contains("cannot remove what cell left behind"), "{message}");
+}

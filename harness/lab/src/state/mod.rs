@@ -135,6 +135,11 @@ impl LabEntry {
         read_external_cluster(&self.path).filter(|_| !self.held)
     }
 
+    /// Returns true for a leftover that has no objects in an external cluster.
+    pub fn is_removable(&self) -> bool {
+        !self.held && self.external_cluster().is_none()
+    }
+
     /// Records that the external cluster has been cleaned up.
     pub fn clear_external_cluster(&self) {
         let _ = fs::remove_file(self.path.join(EXTERNAL_CLUSTER_FILE));

@@ -25,8 +25,7 @@ impl Labs {
             return Ok(vec![]);
         }
         let _all = self.lock_all()?;
-        let leftovers =
-            self.list()?.into_iter().filter(|lab| !lab.held && lab.external_cluster().is_none());
+        let leftovers = self.list()?.into_iter().filter(LabEntry::is_removable);
         Ok(leftovers.map(|lab| (lab.name.clone(), self.remove(&lab))).collect())
     }
 

@@ -57,10 +57,17 @@ spec:
         body:
           metadata:
             name: "dependent-{i}"
+            labels: { role: dependent }
             ownerReferences:
               - { apiVersion: v1, kind: ConfigMap, name: owner, uid: "{owner}", blockOwnerDeletion: true }
         repeat: 150
         inFlight: 8
+    - name: listed
+      request:
+        via: apiserver
+        as: admin
+        path: "/api/v1/namespaces/{namespace}/configmaps?labelSelector=role%3Ddependent"
+        select: /items
     # Wait until the garbage collector has received the objects and its burst allowance is full
     # again.
     - name: seen
@@ -79,11 +86,12 @@ spec:
         as: admin
         path: "/api/v1/namespaces/{namespace}/configmaps/owner"
         until: { status: 404, atMost: 120s }
+    # In a cluster with nodes, the namespace also has other ConfigMaps.
     - name: left
       request:
         via: apiserver
         as: admin
-        path: "/api/v1/namespaces/{namespace}/configmaps"
+        path: "/api/v1/namespaces/{namespace}/configmaps?labelSelector=role%3Ddependent"
         select: /items
 
   claims:
@@ -102,7 +110,7 @@ spec:
       statement: The garbage collector does not delete all objects within 2 minutes.
       otherwise: The garbage collector deletes all objects.
       problem: confirmed
-      needs: [run.valid]
+      needs: [run.valid, listed.count == 150]
       confirmed: left.count > 0
       refuted: left.count == 0
       expect: { naive: refuted }

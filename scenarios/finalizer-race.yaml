@@ -11,7 +11,7 @@ spec:
   question: >-
     A controller adds a finalizer to an object before it creates something that needs a cleanup.
     Another client deletes the object at the same time. For 300 objects, kab schedules the PATCH and
-    the DELETE up to about 25 ms apart. No client removes a finalizer. Does every object with an
+    the DELETE up to about 25 ms apart. No client removes a finalizer during the race. Does every object with an
     acknowledged finalizer still exist?
     PostgreSQL has no finalizers. There, a row with a foreign key blocks the delete, and two sessions
     follow the same schedule.
@@ -163,6 +163,24 @@ spec:
         via: apiserver
         path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings/calm"
         select: /metadata/deletionTimestamp
+
+    # The finalizers would block the clean-up of a cluster that outlives the run.
+    - name: released
+      systems: [bare]
+      request:
+        via: apiserver
+        method: PATCH
+        path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings/b-{i}"
+        body: { metadata: { finalizers: null } }
+        repeat: 300
+        inFlight: 8
+    - name: calmReleased
+      systems: [bare]
+      request:
+        via: apiserver
+        method: PATCH
+        path: "/apis/shop.example.com/v1/namespaces/{namespace}/bookings/calm"
+        body: { metadata: { finalizers: null } }
 
     # Each session logs the result and the time of its transactions.
     - name: tables

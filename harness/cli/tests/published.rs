@@ -133,6 +133,9 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
             fs::copy(folder(name).join(file), again.path().join(name).join(file)).unwrap();
         }
     }
+    for page in ["kine-lost-creates.md", "local-and-kind.md"] {
+        fs::copy(folder(page), again.path().join(page)).unwrap();
+    }
     for (suite, name) in SUITES {
         let mut publication = Publication::read(&folder(name)).unwrap().unwrap();
         publication.revise(&load_suite(suite, &[], &[]).unwrap()).unwrap();

@@ -66,6 +66,8 @@ pub struct Matrix {
     pub costs: Option<CostModel>,
     #[serde(skip)]
     related: Vec<related::RelatedSuite>,
+    #[serde(skip)]
+    pages: Vec<related::RelatedPage>,
     /// The link to the published results, if they are beside this suite.
     #[serde(skip)]
     published: Option<&'static str>,
@@ -148,6 +150,7 @@ impl Matrix {
             needs: needs::evaluate(&runs.iter().filter(is_current).collect::<Vec<_>>()),
             costs: CostModel::fit(runs),
             related: Vec::new(),
+            pages: Vec::new(),
             published: None,
             suite: record.suite.clone(),
             summary: record.summary.clone(),
@@ -172,7 +175,7 @@ impl Matrix {
         &mut self,
         to: &Path,
     ) -> Result<Vec<(&'static str, String)>, ReportError> {
-        self.related = related::beside(to, &self.suite);
+        (self.related, self.pages) = (related::suites(to, &self.suite), related::pages(to));
         let mut files = vec![
             ("README.md", readme::readme(self)),
             ("index.html", html::html(self)?),

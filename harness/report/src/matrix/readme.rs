@@ -55,6 +55,9 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
         writeln!(out)?;
     }
     writeln!(out, "## More results\n")?;
+    for page in &matrix.pages {
+        writeln!(out, "- [**{}**](../{})", escape(&page.title), page.file)?;
+    }
     for other in &matrix.related {
         writeln!(
             out,

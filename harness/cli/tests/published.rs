@@ -112,11 +112,11 @@ fn results_that_the_front_page_cites_from_other_suites_still_hold() {
         ("consistency/consistency-kine/report.md", "**✗ Problem found**"),
         (
             "thresholds/threshold-bytes/report.md",
-            "a problem from 40,000 objects on; none at 25,000",
+            "a problem from 16,000 objects on; none at 10,000",
         ),
         (
             "thresholds/threshold-watchers/report.md",
-            "10/s: a problem from 6,800 watchers on; none at 5,600",
+            "10/s: a problem from 5,600 watchers on; none at 4,600",
         ),
     ] {
         assert!(read(&format!("reports/{page}")).contains(result), "{page}: {result}");

@@ -1,7 +1,7 @@
 // Decides "Your case" from the table of needs and the cost model. docs/front-page.md explains the rules.
 
 const GIB = 2 ** 30, DAY = 86400;
-const DEFAULT_QUOTA = 2 * GIB, MAX_QUOTA = 8 * GIB, MAX_RECORD = 1.5 * 2 ** 20, STALLING_SIZE = 1.25e9;
+const DEFAULT_QUOTA = 2 * GIB, MAX_QUOTA = 8 * GIB, MAX_RECORD = 1.5 * 2 ** 20, STALLING_SIZE = 0.5e9;
 const PLANNED_DAYS = 730;
 // The share of the fitted CPU time that a write can cost at high rates. docs/costs.md has the measurement.
 const BUSY_WRITE_SHARE = 1 / 3;

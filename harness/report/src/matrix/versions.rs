@@ -255,15 +255,13 @@ impl VersionComparison {
         }
         let same =
             format!("{} without such a change", counted(self.unchanged.len() as u64, "scenario"));
-        match self.changes.len() as u64 {
+        match self.changes.len() {
             0 => {
                 let noun = self.compared.noun();
                 format!("No {noun} changed an answer or a headline number beyond noise: {same}.")
             }
-            count => {
-                let results = counted(count, "answer or headline number");
-                format!("{results} changed beyond noise; {same}.")
-            }
+            1 => format!("1 answer or headline number changed beyond noise; {same}."),
+            count => format!("{count} answers or headline numbers changed beyond noise; {same}."),
         }
     }
 }

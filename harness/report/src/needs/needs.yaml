@@ -488,7 +488,7 @@ background:
   - title: How large etcd can be
     text: >-
       etcd advises 8 GiB at most, but it can be slow long before. In kab's published `suite:thresholds`, one compaction
-      stalled requests for seconds with 2 GB of objects. That depends on the disk.
+      stalled requests for seconds with 0.8 GB of objects. That depends on the disk, and varies between runs.
   - title: The data die with the cluster (not tested)
     text: >-
       All objects are in the cluster's etcd, so deleting or replacing the cluster deletes them. A snapshot restores the

@@ -12,11 +12,11 @@ target=$(rustc --version --verbose | sed -n 's/^host: //p')
 [[ $target == *-musl* ]] || release/check-nss.sh
 
 RUSTFLAGS="-C target-feature=+crt-static" \
-    cargo build --release --locked --package kab --target "$target"
+    cargo build --profile dist --locked --package kab --target "$target"
 
 name=kab-$target
 mkdir -p "$out/$name"
-install "${CARGO_TARGET_DIR:-target}/$target/release/kab" "$out/$name/kab"
+install "${CARGO_TARGET_DIR:-target}/$target/dist/kab" "$out/$name/kab"
 cp LICENSE-* README.md "$out/$name/"
 tar --directory "$out" --owner 0 --group 0 --sort=name -czf "$out/$name.tar.gz" "$name"
 (cd "$out" && sha256sum "$name.tar.gz" > "$name.tar.gz.sha256")

@@ -111,6 +111,25 @@ spec:
               webhook:
                 conversionReviewVersions: [v1]
                 clientConfig: { url: null, service: { namespace: default, name: deleted } }
+    # The API server applies a changed CRD later. This dry run fails as soon as it has.
+    - name: convertedInForce
+      arms: [problem]
+      request:
+        via: apiserver
+        as: admin
+        method: POST
+        path: /apis/shop.example.com/v2/namespaces/other/orders?dryRun=All
+        body: { apiVersion: shop.example.com/v2, kind: Order, metadata: { name: probe }, spec: { article: tea } }
+        until: { status: 500, atMost: 30s }
+    - name: convertedInForceForOld
+      arms: [store-preferred-version]
+      request:
+        via: apiserver
+        as: admin
+        method: POST
+        path: /apis/shop.example.com/v1/namespaces/other/orders?dryRun=All
+        body: { apiVersion: shop.example.com/v1, kind: Order, metadata: { name: probe }, spec: { article: tea } }
+        until: { status: 500, atMost: 30s }
     # Old connections to the storage end within seconds.
     - name: replaced
       wait: { until: elapsed, atMost: 3s }

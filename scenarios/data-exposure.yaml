@@ -109,6 +109,15 @@ spec:
     - name: published
       systems: [conventional]
       wait: { until: elapsed, atMost: 1s }
+    - name: allPublished
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: >-
+          DO $$ BEGIN
+          WHILE EXISTS (SELECT FROM kab.outbox WHERE published IS NULL) LOOP PERFORM pg_sleep(0.1); END LOOP;
+          END $$
+        deadline: 1m
     - name: pruned
       systems: [conventional]
       sql: { as: admin, statement: DELETE FROM kab.outbox WHERE published IS NOT NULL }

@@ -254,7 +254,12 @@ spec:
         until: { status: 200, value: "3", atMost: 5m }
     - name: heartbeatAgain
       arms: [problem]
-      request: *heartbeat
+      request:
+        via: apiserver
+        as: admin
+        path: "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/{node}"
+        select: /spec/renewTime
+        until: { status: 200, otherThan: "{heartbeatLater}", atMost: 5m }
 
     # What the limits do not cover: each update leaves an old version until the next compaction.
     - name: updates
@@ -389,7 +394,7 @@ spec:
     - id: the-cluster-recovers
       arms: [problem]
       statement: After you disarm the alarm, heartbeats resume and new pods start, without any other action.
-      otherwise: After you disarm the alarm, heartbeats do not resume, or no new pod starts within 5 minutes.
+      otherwise: After you disarm the alarm, heartbeats do not resume within 5 minutes, or no new pod starts in that time.
       problem: refuted
       needs: [full.alarms > 0, scaledAgain.status == 200, heartbeatAgain.status == 200]
       confirmed: podsStarted.value == "3" && heartbeatAgain.value != heartbeatLater.value

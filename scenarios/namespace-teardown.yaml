@@ -44,7 +44,12 @@ spec:
     - name: stopping
       wait: { until: elapsed, atMost: 10s }
     - name: operators
-      request: { via: apiserver, as: admin, path: /api/v1/namespaces/kab-system/pods, select: /items }
+      request:
+        via: apiserver
+        as: admin
+        path: /api/v1/namespaces/kab-system/pods
+        select: /items
+        until: { status: 200, value: "0", atMost: 2m }
     - name: deleted
       request: { via: apiserver, as: admin, method: DELETE, path: "/api/v1/namespaces/{namespace}" }
     - name: orphaned

@@ -66,6 +66,7 @@ spec:
         as: admin
         path: /api/v1/events?fieldSelector=reason%3DNodeNotReady
         select: /items
+        until: { status: 200, otherThan: "{before}", atMost: 2m }
     - name: back
       fault: { node: { name: worker, becomes: healthy } }
 

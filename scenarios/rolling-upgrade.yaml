@@ -107,6 +107,7 @@ spec:
         as: admin
         path: "/apis/k8s-as-backend.example.com/v1alpha1/namespaces/{namespace}/k8sasbackends/kab01"
         select: /status/productVersion
+        until: { status: 200, value: 1.1.0, atMost: 2m }
 
   claims:
     - id: it-is-felt

@@ -74,6 +74,7 @@ spec:
         via: apiserver
         path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/seen?resourceVersion=0"
         select: /spec/message
+        until: { status: 200, value: new, atMost: 30s }
     - name: second
       request:
         via: apiserver
@@ -119,6 +120,7 @@ spec:
         server: 1
         path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/seen?resourceVersion=0"
         select: /spec/message
+        until: { status: 200, value: new, atMost: 1m }
 
   claims:
     - id: back-in-time

@@ -99,6 +99,21 @@ spec:
     - name: guarded
       arms: [finalizer]
       wait: { until: elapsed, atMost: 6s }
+    - name: guardInForce
+      arms: [finalizer]
+      systems: [hardened]
+      request:
+        via: apiserver
+        as: admin
+        method: POST
+        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?dryRun=All"
+        body:
+          apiVersion: k8sasbackend.com/v1
+          kind: Todo
+          metadata: { name: probe }
+          spec: { message: probe, when: "2030-01-01T00:00:00Z" }
+        select: /metadata/finalizers/0
+        until: { status: 201, found: true, atMost: 1m }
     - name: listen
       subscribe: { count: 1 }
     - name: fill

@@ -147,6 +147,13 @@ spec:
         method: PATCH
         path: /apis/apiextensions.k8s.io/v1/customresourcedefinitions/todos.k8sasbackend.com
         body: { spec: { names: { shortNames: [td, tdo] } } }
+    - name: editedInForce
+      request:
+        via: apiserver
+        as: admin
+        path: /apis/k8sasbackend.com/v1
+        select: /resources/0/shortNames/1
+        until: { status: 200, value: tdo, atMost: 30s }
     # The API server keeps the old storage until its requests have ended.
     - name: replaced
       wait: { until: elapsed, atMost: 3s }

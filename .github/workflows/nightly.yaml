@@ -16,7 +16,7 @@ jobs:
       - uses: actions/setup-go@v6
         with: { go-version: "1.26", cache: false }
       - name: Get the results of the night before
-        uses: actions/cache/restore@v4
+        uses: actions/cache/restore@v5
         with: { path: earlier, key: night-, restore-keys: night- }
       - name: Run the suites
         id: run
@@ -38,13 +38,13 @@ jobs:
         run: |
           sudo chown -R "$USER" night
           rm -rf earlier && mv night earlier
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v5
         if: always()
         with: { path: earlier, key: "night-${{ github.run_id }}" }
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         if: always()
         with: { path: earlier/pages }
-      - uses: actions/deploy-pages@v4
+      - uses: actions/deploy-pages@v5
         id: pages
         if: always()
 
@@ -62,7 +62,7 @@ jobs:
           sudo apt-get install -qq -y nghttp2-client wrk
           cargo install --locked oha@1.17.0
       - name: Get the results of the night before
-        uses: actions/cache/restore@v4
+        uses: actions/cache/restore@v5
         with: { path: earlier/bench.json, key: bench-, restore-keys: bench- }
       - name: Run the benchmarks
         id: run
@@ -71,7 +71,7 @@ jobs:
         if: failure() && steps.run.outcome == 'failure'
         env: { GH_TOKEN: "${{ github.token }}" }
         run: gh issue create --title "Nightly benchmarks $(date -I)" --body-file night/summary.md
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with: { name: benchmarks, path: night }
       - name: Keep the results for the next night
@@ -80,7 +80,7 @@ jobs:
         run: |
           cat night/summary.md >> "$GITHUB_STEP_SUMMARY"
           mkdir -p earlier && cp night/bench.json earlier/
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v5
         if: always() && steps.keep.outcome == 'success'
         with: { path: earlier/bench.json, key: "bench-${{ github.run_id }}" }
 
@@ -94,7 +94,7 @@ jobs:
       - uses: actions/setup-java@v5
         with: { distribution: temurin, java-version: "17" }
       - run: nightly/operators.sh night
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: operators

@@ -32,10 +32,19 @@ const LIST_TIMEOUT: Duration = Duration::from_secs(10);
 
 const MAX_CONCURRENT: usize = 8;
 
+/// What [`sweep`] did.
+#[derive(Debug)]
+pub struct Swept {
+    /// The objects, as `Kind name`.
+    pub deleted: Vec<String>,
+    /// The kinds that did not respond to a LIST, and so may still have objects of kab.
+    pub unlisted: Vec<String>,
+}
+
 /// Deletes all objects of kab and its operator, and waits until they are removed.
-/// Returns them as `Kind name`. A deletion can be stuck forever, so the caller must limit the time.
+/// A deletion can be stuck forever, so the caller must limit the time.
 #[boxed(?Send)]
-pub async fn sweep(client: &Client) -> Result<Vec<String>, DeployError> {
+pub async fn sweep(client: &Client) -> Result<Swept, DeployError> {
     let mut deleted = Vec::new();
     uncordon(client).await?;
     stop_operator(client).await?;
@@ -51,13 +60,16 @@ pub async fn sweep(client: &Client) -> Result<Vec<String>, DeployError> {
     delete_all::<ClusterRoleBinding>(client, &mut deleted).await?;
     delete_all::<ClusterRole>(client, &mut deleted).await?;
     delete_all::<Namespace>(client, &mut deleted).await?;
-    delete_other_kinds(client, &mut deleted).await?;
-    Ok(deleted)
+    let unlisted = delete_other_kinds(client, &mut deleted).await?;
+    Ok(Swept { deleted, unlisted })
 }
 
-/// Deletes what a scenario applied outside kab's namespaces, which can be of any kind. Skips the kinds
-/// that cannot be listed, so that a broken API of the user does not block the clean-up.
-async fn delete_other_kinds(client: &Client, deleted: &mut Vec<String>) -> Result<(), DeployError> {
+/// Deletes what a scenario applied outside kab's namespaces, which can be of any kind. Skips and returns the
+/// kinds that cannot be listed, so that a broken API of the user does not block the clean-up.
+async fn delete_other_kinds(
+    client: &Client,
+    deleted: &mut Vec<String>,
+) -> Result<Vec<String>, DeployError> {
     let apis =
         discover(client).await.map_err(DeployError::api("reading the API server's resources"))?;
     // A node has the label only while kab has cordoned it.
@@ -66,10 +78,20 @@ async fn delete_other_kinds(client: &Client, deleted: &mut Vec<String>) -> Resul
     let lists = stream::iter(kinds).map(|kind| async move {
         let all: Api<DynamicObject> = Api::all_with(client.clone(), &kind.api());
         let listed = tokio::time::timeout(LIST_TIMEOUT, all.list_metadata(labelled)).await;
-        (kind, listed.ok().and_then(Result::ok).map(|list| list.items).unwrap_or_default())
+        let objects = match listed {
+            Ok(Ok(list)) => Some(list.items),
+            // kab cannot have created such objects, or their CRD was just deleted.
+            Ok(Err(kube::Error::Api(status))) if [403, 404, 405].contains(&status.code) => {
+                Some(Vec::new())
+            }
+            _ => None,
+        };
+        (kind, objects)
     });
+    let mut unlisted = Vec::new();
     for (kind, objects) in lists.buffered(MAX_CONCURRENT).collect::<Vec<_>>().await {
-        for object in objects {
+        unlisted.extend(objects.is_none().then(|| kind.kind.clone()));
+        for object in objects.into_iter().flatten() {
             let api: Api<DynamicObject> = match object.namespace() {
                 Some(namespace) => Api::namespaced_with(client.clone(), &namespace, &kind.api()),
                 None => Api::all_with(client.clone(), &kind.api()),
@@ -84,7 +106,7 @@ async fn delete_other_kinds(client: &Client, deleted: &mut Vec<String>) -> Resul
             }
         }
     }
-    Ok(())
+    Ok(unlisted)
 }
 
 /// Returns true if `object` has one of the labels that [`sweep`] selects.

@@ -19,7 +19,6 @@ use kab_lab::process::Supervisor;
 use kab_lab::progress::Progress;
 use kube::Client;
 use kube::api::{Api, ListParams};
-use kube::config::Kubeconfig;
 
 use crate::worker::Target;
 
@@ -42,8 +41,6 @@ pub enum SetupError {
     Deploy(#[from] DeployError),
     #[error(transparent)]
     Client(#[from] kab_cluster::client::ClientError),
-    #[error(transparent)]
-    Kubeconfig(#[from] Box<kube::config::KubeconfigError>),
     #[error("the kubeconfig {} has no token", .0.display())]
     NoToken(PathBuf),
     #[error("cannot write {}: {source}", path.display())]
@@ -167,7 +164,7 @@ impl Cluster {
 
 fn token(kubeconfig: &Path) -> Result<String, SetupError> {
     use secrecy::ExposeSecret;
-    let config = Kubeconfig::read_from(kubeconfig).map_err(Box::new)?;
+    let config = kab_cluster::client::read(kubeconfig)?;
     let user = config.auth_infos.into_iter().next().and_then(|user| user.auth_info);
     let token = user.and_then(|user| user.token.map(|token| token.expose_secret().to_owned()));
     token.ok_or_else(|| SetupError::NoToken(kubeconfig.to_owned()))

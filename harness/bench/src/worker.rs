@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use async_recursion::async_recursion as boxed;
 use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_backend::peer::{PeerError, peer};
 use kab_calibrate::engine::tls_peer;
@@ -120,6 +121,7 @@ pub enum WorkerError {
 }
 
 /// Runs the task of `config`. Failed requests are counted in the report, and are not an error.
+#[boxed(?Send)]
 pub async fn work(config: &WorkerConfig) -> Result<WorkerReport, WorkerError> {
     let todos = config.todos()?;
     let (arrivals, mix) = arrivals(config.task)?;
@@ -155,6 +157,7 @@ pub async fn work(config: &WorkerConfig) -> Result<WorkerReport, WorkerError> {
 
 /// Like [`work`], with hyper's client. Returns the number of successful requests. The caller's
 /// runtime must have one thread.
+#[boxed(?Send)]
 pub async fn work_with_hyper(config: &WorkerConfig) -> Result<u64, WorkerError> {
     let (kind, count, in_flight) = match config.task {
         Task::Create { count, in_flight } => (OpKind::Create, count, in_flight),

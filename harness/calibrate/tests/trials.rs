@@ -26,7 +26,7 @@ const RATE: f64 = 400.0;
 const DURATION: Duration = Duration::from_millis(500);
 
 fn program() -> Program {
-    Program { path: env!("CARGO_BIN_EXE_kab-null").into(), leading_args: Vec::new() }
+    Program { path: env!("CARGO_BIN_EXE_kab_null").into(), leading_args: Vec::new() }
 }
 
 /// Sends 200 operations to a server with `script`.

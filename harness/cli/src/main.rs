@@ -5,6 +5,7 @@ mod commands;
 mod exit;
 #[cfg(target_env = "gnu")]
 mod nss;
+mod open_files;
 mod progress;
 #[cfg(test)]
 mod reference;
@@ -21,8 +22,10 @@ use exit::{Exit, Failure};
 fn main() -> ExitCode {
     #[cfg(target_env = "gnu")]
     nss::ignore_host_modules();
+    kab_scenario::built_in::install(include!(concat!(env!("OUT_DIR"), "/built_in.rs")));
     let cli = Cli::parse();
     init_logging(cli.verbose);
+    open_files::raise_limit();
     match dispatch(cli.command) {
         Ok(exit) => exit.into(),
         Err(Failure { exit, error }) => {

@@ -8,6 +8,7 @@ use std::time::Duration;
 use anstream::{AutoStream, ColorChoice};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use kab_evidence::clock::Mono;
+use kab_evidence::credentials::redact;
 use kab_lab::progress::Progress;
 
 /// Without a terminal, the last message is repeated after this much silence.
@@ -105,7 +106,7 @@ impl Drop for StderrProgress {
 }
 
 fn print(start: Mono, now: Mono, message: &str) {
-    anstream::eprintln!("{:>6.1}s  {message}", now.since(start).as_secs_f64());
+    anstream::eprintln!("{:>6.1}s  {}", now.since(start).as_secs_f64(), redact(message));
 }
 
 /// Repeats the last message with its age after each silence, until the [`StderrProgress`] is dropped.

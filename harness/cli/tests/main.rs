@@ -11,17 +11,21 @@ mod blocks;
 mod causes;
 mod common;
 mod compare;
+mod credentials;
 mod export;
 mod init;
 mod inspect;
 mod language;
 mod links;
-mod manual;
+mod open_files;
 mod publish;
-mod published;
 mod repetition;
 mod terminal;
 mod with_downloads {
     mod duckdb;
 }
 mod with_servers;
+mod slow {
+    pub mod manual;
+    mod published;
+}

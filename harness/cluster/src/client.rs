@@ -10,9 +10,10 @@ use http::Uri;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use kube::Client;
 use kube::client::{Body, ConfigExt};
-use kube::config::{AuthInfo, Config, KubeConfigOptions, Kubeconfig};
-use tower::{BoxError, Layer, ServiceExt, util::option_layer};
+use kube::config::{AuthInfo, Config, KubeConfigOptions, Kubeconfig, KubeconfigError};
+use tower::{BoxError, Layer, ServiceExt};
 
+use crate::credentials::{ReadError, authenticated};
 use crate::route::{Route, RouteError};
 
 /// Failed to create a client.
@@ -20,7 +21,7 @@ use crate::route::{Route, RouteError};
 pub enum ClientError {
     #[error(
         "cannot read kubeconfig {}: {source}; check that it has a current context", path.display())]
-    Kubeconfig { path: PathBuf, source: Box<kube::config::KubeconfigError> },
+    Kubeconfig { path: PathBuf, source: ReadError },
     #[error(
         "no kubeconfig is set, and this process does not run in a pod with a service account: {0}; \
          set one in the configuration or in KUBECONFIG"
@@ -92,10 +93,7 @@ pub async fn connect_with_token(path: &Path, token: String) -> Result<Client, Cl
 #[boxed]
 pub async fn connect_with(kubeconfig: Kubeconfig) -> Result<Client, ClientError> {
     let name = format!("context {:?}", kubeconfig.current_context.as_deref().unwrap_or_default());
-    let config = current_context(kubeconfig).await.map_err(|source| ClientError::Kubeconfig {
-        path: PathBuf::from(&name),
-        source: Box::new(source),
-    })?;
+    let config = current_context(kubeconfig).await.map_err(unreadable(Path::new(&name)))?;
     client_for(Path::new(&name), &config)
 }
 
@@ -107,30 +105,29 @@ pub fn connect_plain(base: Uri) -> Result<Client, RouteError> {
 /// Loads the current context of the kubeconfig at `path`.
 #[boxed]
 pub async fn config(path: &Path) -> Result<Config, ClientError> {
-    let kubeconfig_error = |source: kube::config::KubeconfigError| ClientError::Kubeconfig {
-        path: path.to_owned(),
-        source: Box::new(source),
-    };
-    let kubeconfig = Kubeconfig::read_from(path).map_err(kubeconfig_error)?;
-    current_context(kubeconfig).await.map_err(kubeconfig_error)
+    current_context(read(path)?).await.map_err(unreadable(path))
+}
+
+/// Reads the whole kubeconfig at `path`.
+pub fn read(path: &Path) -> Result<Kubeconfig, ClientError> {
+    Kubeconfig::read_from(path).map_err(unreadable(path))
 }
 
 /// Parses the current context of the kubeconfig `text`. Errors call the file `name`.
 #[boxed]
 pub async fn config_of(name: &Path, text: &str) -> Result<Config, ClientError> {
-    let kubeconfig_error = |source: kube::config::KubeconfigError| ClientError::Kubeconfig {
-        path: name.to_owned(),
-        source: Box::new(source),
-    };
-    current_context(Kubeconfig::from_yaml(text).map_err(kubeconfig_error)?)
-        .await
-        .map_err(kubeconfig_error)
+    let kubeconfig = Kubeconfig::from_yaml(text).map_err(unreadable(name))?;
+    current_context(kubeconfig).await.map_err(unreadable(name))
+}
+
+fn unreadable(path: &Path) -> impl FnOnce(KubeconfigError) -> ClientError {
+    |source| ClientError::Kubeconfig { path: path.to_owned(), source: source.into() }
 }
 
 /// Resolves the current context, with a proxy only if `proxy-url` sets one. kube would also apply
 /// `HTTPS_PROXY` to kab's own clusters. For a user's cluster, [`crate::kubeconfig`] writes that proxy
 /// into its copy of the kubeconfig.
-async fn current_context(kubeconfig: Kubeconfig) -> Result<Config, kube::config::KubeconfigError> {
+async fn current_context(kubeconfig: Kubeconfig) -> Result<Config, KubeconfigError> {
     let clusters = kubeconfig.clusters.iter().filter_map(|named| named.cluster.as_ref());
     let proxies: Vec<Uri> =
         clusters.filter_map(|cluster| cluster.proxy_url.as_ref()?.parse().ok()).collect();
@@ -154,8 +151,7 @@ fn client(config: &Config) -> Result<Client, RouteError> {
     let http = hyper_util::client::legacy::Client::builder(TokioExecutor::new())
         .pool_timer(TokioTimer::new())
         .build::<_, Body>(https);
-    let stack = http.map_err(BoxError::from);
-    let stack = option_layer(config.auth_layer()?).layer(stack);
+    let stack = authenticated(config, http.map_err(BoxError::from))?;
     // Adds the impersonation headers that the kubeconfig sets.
     let stack = config.extra_headers_layer()?.layer(stack);
     let stack = config.base_uri_layer().layer(stack);

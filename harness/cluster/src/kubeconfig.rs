@@ -1,16 +1,19 @@
 //! Reduces the user's kubeconfig to the one context from which all of kab's clients and
 //! applications get their settings. Rejects each setting that one of them would ignore.
 
-use http::Uri;
-use kube::config::{AuthInfo, Cluster, Kubeconfig, KubeconfigError};
+use std::io::{IsTerminal, stderr, stdin};
 
+use http::Uri;
+use kube::config::{AuthInfo, Cluster, ExecInteractiveMode, Kubeconfig};
+
+use crate::credentials::ReadError;
 use crate::proxy::proxy_from_environment;
 
 /// The user's kubeconfig has no usable context of the given name.
 #[derive(Debug, thiserror::Error)]
 pub enum ContextError {
     #[error("reading your kubeconfig: {0}; is KUBECONFIG right?")]
-    Kubeconfig(Box<KubeconfigError>),
+    Kubeconfig(ReadError),
     #[error(
         "your kubeconfig has no context {name:?}; it has {}. Is KUBECONFIG right?",
         if there.is_empty() { "none".to_owned() } else { there.join(", ") }
@@ -22,7 +25,7 @@ pub enum ContextError {
 
 /// Reads the user's kubeconfig from `KUBECONFIG` or `~/.kube/config`, and reduces it to `context`.
 pub fn select(context: &str) -> Result<Kubeconfig, ContextError> {
-    resolve(Kubeconfig::read().map_err(|error| ContextError::Kubeconfig(Box::new(error)))?, context)
+    resolve(Kubeconfig::read().map_err(|error| ContextError::Kubeconfig(error.into()))?, context)
 }
 
 /// Returns `context` with its cluster and user, and with the proxy of the environment.
@@ -87,6 +90,12 @@ fn resolve_user(user: &mut AuthInfo) -> Result<(), &'static str> {
     }
     if user.username.is_some() != user.password.is_some() {
         return Err("`username` and `password` work only together; set both, or neither");
+    }
+    // An interactive plugin writes to kab's stderr. Without a terminal, that is a log, and no user can log in.
+    if let Some(exec) =
+        user.exec.as_mut().filter(|_| !stdin().is_terminal() && !stderr().is_terminal())
+    {
+        exec.interactive_mode = Some(ExecInteractiveMode::Never);
     }
     // kubectl prefers the file, and kube the token.
     if user.token_file.as_ref().is_some_and(|file| std::path::Path::new(file).is_file()) {

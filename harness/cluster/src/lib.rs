@@ -4,10 +4,12 @@
 //! |---|---|
 //! | [`kubeconfig`] | selects one context of the user's kubeconfig |
 //! | [`route`] | the proxy and TLS settings of that context |
+//! | [`credentials`] | authentication, with errors that reveal no credential |
 //! | [`client`] | the `kube::Client` |
 //! | [`discovery`] | the resources that the API server serves |
 
 pub mod client;
+pub mod credentials;
 pub mod discovery;
 pub mod kubeconfig;
 mod proxy;

@@ -39,7 +39,7 @@ pub enum RouteError {
     ServerName(String),
     /// The certificates or credentials are unusable.
     #[error(transparent)]
-    Credentials(Box<kube::Error>),
+    Credentials(BoxError),
 }
 
 impl From<kube::Error> for RouteError {

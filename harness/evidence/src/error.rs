@@ -6,7 +6,9 @@
 use std::error::Error;
 use std::iter::successors;
 
-/// Returns the message of `error` with each cause once.
+use crate::credentials::redact;
+
+/// Returns the message of `error` with each cause once, and without credentials.
 ///
 /// A cause that the message lacks is inserted after the error that it caused, so advice stays last.
 pub fn with_causes(error: &dyn Error) -> String {
@@ -31,7 +33,7 @@ pub fn with_causes(error: &dyn Error) -> String {
             end += addition.len();
         }
     }
-    text
+    redact(&text)
 }
 
 #[cfg(test)]

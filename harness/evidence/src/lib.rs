@@ -10,7 +10,7 @@
 //! | summarise (`summary/`) | [`record`], [`capacity`], [`calibration`], [`host`]; [`results`] of steps, with their units in [`measure`] |
 //! | store (`storage/`) | [`folder`], [`suite`], [`jsonl`], [`lock`] |
 //! | read back | [`join`]: one trace per operation |
-//! | report a failure | [`error`]: an error with its causes, as text |
+//! | report a failure | [`error`]: an error with its causes, as text; [`credentials`]: what no text may contain |
 
 pub mod clock;
 pub mod error;
@@ -25,6 +25,7 @@ pub mod results;
 mod storage;
 mod summary;
 
+pub use kab_terms::{counts, credentials};
 pub use raw::{attempt, event, oplog, series, span, store, watch};
 pub use storage::{folder, jsonl, lock, suite};
 pub use summary::{calibration, capacity, host, record};

@@ -1,39 +1,37 @@
-//! The published reports that findings link to. They are part of the binary, so that the links work
-//! offline and match this version of kab.
+//! The scenarios whose published reports the findings link to.
 
-/// The published report of one scenario.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// The name of a scenario.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
+#[serde(transparent)]
 pub struct Evidence {
     pub scenario: &'static str,
-    pub html: &'static str,
 }
 
-impl serde::Serialize for Evidence {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(self.scenario)
-    }
+/// Calls `$apply` with the list. The crate `kab` embeds these reports, so that publishing one compiles no other crate.
+#[macro_export]
+macro_rules! with_evidence {
+    ($apply:ident) => {
+        $apply! {
+            ADMISSION_OUTAGE = "admission-outage",
+            APPLY_AFTER_VERSION_REMOVAL = "apply-after-version-removal",
+            CASCADE_DELETE = "cascade-delete",
+            CONVERSION_OUTAGE = "conversion-outage",
+            ETCD_QUOTA_BROWNOUT = "etcd-quota-brownout",
+            OBJECT_SIZE_CEILING = "object-size-ceiling",
+            RBAC_LEAK = "rbac-leak",
+            RESTORE_ONE_APPLICATION = "restore-one-application",
+            REVISION_GROWTH = "revision-growth",
+            SCHEMA_EVOLUTION_LOSS = "schema-evolution-loss",
+            STUCK_DELETES = "stuck-deletes",
+            WEBHOOK_FAILURES = "webhook-failures",
+        }
+    };
 }
 
-macro_rules! published {
-    ($($name:ident = $scenario:literal,)*) => {$(
-        pub const $name: Evidence = Evidence {
-            scenario: $scenario,
-            html: include_str!(concat!("../../../reports/published/", $scenario, "/report.html")),
-        };
-    )*};
+macro_rules! constants {
+    ($($name:ident = $scenario:literal,)*) => {
+        $(pub const $name: Evidence = Evidence { scenario: $scenario };)*
+    };
 }
 
-published! {
-    ADMISSION_OUTAGE = "admission-outage",
-    APPLY_AFTER_VERSION_REMOVAL = "apply-after-version-removal",
-    CASCADE_DELETE = "cascade-delete",
-    CONVERSION_OUTAGE = "conversion-outage",
-    ETCD_QUOTA_BROWNOUT = "etcd-quota-brownout",
-    OBJECT_SIZE_CEILING = "object-size-ceiling",
-    RBAC_LEAK = "rbac-leak",
-    RESTORE_ONE_APPLICATION = "restore-one-application",
-    REVISION_GROWTH = "revision-growth",
-    SCHEMA_EVOLUTION_LOSS = "schema-evolution-loss",
-    STUCK_DELETES = "stuck-deletes",
-    WEBHOOK_FAILURES = "webhook-failures",
-}
+with_evidence!(constants);

@@ -4,11 +4,12 @@ use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use kab_evidence::clock::Mono;
 use kab_lab::progress::Progress;
-use kab_report::display::numbers::pluralize;
+use kab_report::display::numbers::counted;
 
 use crate::change::{self, Upgrade};
+use crate::read::Snapshot;
 use crate::read::files::{CrdFiles, ObjectFiles};
-use crate::read::{Snapshot, Unseen};
+use crate::seen::Unseen;
 use crate::trial::{self, Copies, TrialServer};
 use crate::{Cluster, InspectError, Inspection, checks};
 
@@ -24,10 +25,10 @@ pub fn cluster<'a>(
         inspection.storage = Some(snapshot.storage());
         inspection.scope.push(format!(
             "Read {} and {} in {} s, with {}. Nothing was changed.",
-            pluralize(snapshot.crds.as_ref().map_or(0, Vec::len) as u64, "CRD"),
-            pluralize(snapshot.kinds.iter().map(|kind| kind.objects.read).sum(), "object"),
+            counted(snapshot.crds.as_ref().map_or(0, Vec::len) as u64, "CRD"),
+            counted(snapshot.kinds.iter().map(|kind| kind.objects.read).sum(), "object"),
             Mono::now().since(start).as_secs().max(1),
-            pluralize(cluster.requests(), "GET request"),
+            counted(cluster.requests(), "GET request"),
         ));
         Ok(inspection)
     }
@@ -40,11 +41,11 @@ pub fn files(files: &CrdFiles) -> Inspection {
     checks::check_crds(&files.crds.iter().collect::<Vec<_>>(), &mut inspection);
     inspection.scope.push(format!(
         "Read {} in {}. No API server validated the files.",
-        pluralize(files.crds.len() as u64, "CRD"),
+        counted(files.crds.len() as u64, "CRD"),
         files.path
     ));
     if files.others > 0 {
-        let others = pluralize(files.others, "other object");
+        let others = counted(files.others, "other object");
         inspection.scope.push(format!("In files, kab checks only CRDs, so it skipped {others}."));
     }
     inspection
@@ -83,7 +84,7 @@ pub fn change<'a>(
             check_related(new, crds, objects)?;
             dropped.extend(crds.crds.iter().filter(|crd| new.get(crd.name()).is_none()));
         }
-        let count = pluralize(upgrades.len() as u64, "CRD");
+        let count = counted(upgrades.len() as u64, "CRD");
         inspection.scope.push(format!("Compared {count} in {} with {old_name}.", new.path));
 
         for upgrade in upgrades.iter_mut().filter(|upgrade| upgrade.differs()) {

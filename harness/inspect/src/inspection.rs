@@ -6,13 +6,11 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::evidence::Evidence;
-use crate::read::{Seen, Unseen};
+use crate::names::{Examples, file_name};
+use crate::seen::{Seen, Unseen};
 
 /// Raised when a field of `inspection.json` is removed or changes its meaning.
 const SCHEMA_VERSION: u32 = 1;
-
-/// How many objects a finding names.
-pub const MAX_NAMES: usize = 10;
 
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -94,7 +92,7 @@ impl Finding {
     pub fn manifest(&mut self, name: &str, documents: &[Value]) -> &mut Self {
         let yaml = |document| serde_saphyr::to_string(document).unwrap_or_default();
         self.manifest = Some(Manifest {
-            file: format!("remedies/{}.yaml", crate::output::file_name(name)),
+            file: format!("remedies/{}.yaml", file_name(name)),
             text: documents.iter().map(yaml).collect::<Vec<_>>().join("---\n"),
         });
         self
@@ -112,30 +110,6 @@ pub struct Manifest {
     /// Relative to the output folder.
     pub file: String,
     pub text: String,
-}
-
-/// A number of objects, and the names of the first.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-pub struct Examples {
-    pub count: u64,
-    pub names: Vec<String>,
-}
-
-impl Examples {
-    pub fn add(&mut self, name: impl FnOnce() -> String) {
-        self.count += 1;
-        if self.names.len() < MAX_NAMES {
-            self.names.push(name());
-        }
-    }
-}
-
-impl<T: ToString> FromIterator<T> for Examples {
-    fn from_iter<I: IntoIterator<Item = T>>(names: I) -> Self {
-        let mut examples = Self::default();
-        names.into_iter().for_each(|name| examples.add(|| name.to_string()));
-        examples
-    }
 }
 
 /// Something that kab could not see.

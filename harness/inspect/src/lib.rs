@@ -25,13 +25,16 @@ mod error;
 mod evidence;
 pub mod inspect;
 mod inspection;
+mod names;
 pub mod output;
 mod read;
+mod seen;
 mod trial;
 
 pub use accept::Accepted;
 pub use error::InspectError;
 pub use inspection::{Inspection, Outcome};
+pub use names::file_name;
 pub use read::files::{read_crds, read_stored_objects};
 pub use read::role::role;
 pub use read::{Cluster, Settings};

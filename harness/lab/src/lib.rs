@@ -21,7 +21,7 @@ pub mod image;
 pub mod k3s;
 pub mod kind;
 pub mod local;
-mod net;
+mod ports;
 pub mod process;
 pub mod progress;
 mod secrets;

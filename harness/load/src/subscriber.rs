@@ -10,6 +10,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use async_recursion::async_recursion as boxed;
 use http::{Method, Request, Response, StatusCode};
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper::body::{Bytes, Incoming};
@@ -86,6 +87,7 @@ struct Shared {
 impl Subscriber {
     /// Starts a subscriber on a free port of the local address `host`. It writes its spans to
     /// `subscriber-<index>.jsonl` in `spans_dir`.
+    #[boxed]
     pub async fn start(
         index: u32,
         host: IpAddr,

@@ -22,8 +22,8 @@ pub enum PastError {
 /// Reads `report.json`. Returns `None` if the run has not written one yet.
 pub(crate) fn report(folder: &Path) -> Result<Option<Document<'static>>, PastError> {
     let path = folder.join("report.json");
-    let bytes = match fs::read(&path) {
-        Ok(bytes) => bytes,
+    let text = match fs::read_to_string(&path) {
+        Ok(text) => text,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
         Err(source) => return Err(PastError::Io { path, source }),
     };
@@ -32,7 +32,7 @@ pub(crate) fn report(folder: &Path) -> Result<Option<Document<'static>>, PastErr
         PastError::Unreadable { path, folder, why }
     };
     let document: Document<'static> =
-        serde_json::from_slice(&bytes).map_err(|error| unreadable(error.to_string()))?;
+        serde_json::from_str(&text).map_err(|error| unreadable(error.to_string()))?;
     if document.schema_version > REPORT_VERSION {
         return Err(unreadable(format!("a newer kab wrote version {}", document.schema_version)));
     }

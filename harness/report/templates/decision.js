@@ -1,4 +1,4 @@
-// Decides "Your case" from the table of needs and the cost model. docs/front-page.md explains the rules.
+// Decides "Your case" from the table of needs and the cost model. docs/results.md explains the rules.
 
 const GIB = 2 ** 30, DAY = 86400;
 const DEFAULT_QUOTA = 2 * GIB, MAX_QUOTA = 8 * GIB, MAX_RECORD = 1.5 * 2 ** 20, STALLING_SIZE = 0.5e9;

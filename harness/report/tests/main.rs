@@ -3,24 +3,26 @@
 // clippy's exemptions for tests do not cover their helper functions.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
 
-mod arms;
-mod browser;
 mod changes;
 mod charts;
 mod compatibility;
 mod consistency;
 mod contrast;
-mod costs;
 mod files;
 mod history;
-mod hostile;
 mod latencies;
 mod report;
 mod schemas;
 mod search;
-mod suite;
 #[path = "../../verdict/tests/support/mod.rs"]
 mod support;
 mod systems;
 mod versions;
-mod your_case;
+mod slow {
+    mod arms;
+    pub mod browser;
+    mod costs;
+    mod hostile;
+    pub mod suite;
+    mod your_case;
+}

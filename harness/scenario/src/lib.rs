@@ -11,7 +11,6 @@
 //! All errors are reported at once, each with its place in the text.
 
 mod check;
-pub mod condition;
 mod diagnostic;
 mod expand;
 pub mod init;
@@ -28,6 +27,7 @@ mod testing;
 pub use diagnostic::problem::{self, Problem, Problems, Style};
 pub use diagnostic::source;
 pub use expand::axis;
+pub use kab_condition as condition;
 pub use listing::{Entry, catalogue};
 pub use load::{Loaded, load, load_stored, load_text, parse_yaml};
 pub use measure::measured;
@@ -35,7 +35,7 @@ pub use model::schema::{self, schema};
 pub use model::{cost, unit};
 pub use parse::objects::{ObjectInFile, read_objects};
 pub use parse::read::{read, read_manifests};
-pub use parse::{catalogue, renamed};
+pub use parse::{built_in, catalogue, renamed};
 pub use plan::aggregation::{aggregates, needs_aggregation};
 pub use plan::{Cell, Plan, PlanError, describe};
 pub use suite::{LoadedSuite, SuiteRun, load_suite};

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use crate::diagnostic::problem::Problems;
 use crate::load::{Loaded, load, load_text};
 use crate::model::Tier;
-use crate::parse::catalogue::{SCENARIOS, stem};
+use crate::parse::built_in;
+use crate::parse::catalogue::stem;
 use crate::parse::read::yaml_files;
 
 /// A scenario that can be run by its name.
@@ -44,7 +45,7 @@ pub fn catalogue(dir: &Path) -> Vec<Entry> {
         Entry { name: stem(&file).to_owned(), path: Some(path), about }
     });
     let mut entries: Vec<_> = files.collect();
-    for &(name, text) in SCENARIOS {
+    for (name, text) in built_in::scenarios() {
         if entries.iter().all(|entry| entry.name != name) {
             let about = load_text(name, text.to_owned(), None, &[]).map(About::from);
             entries.push(Entry { name: name.to_owned(), path: None, about });

@@ -7,7 +7,8 @@ use crate::diagnostic::problem::{Problem, Problems};
 use crate::diagnostic::source::{Place, Source};
 use crate::diagnostic::suggest::suggestion;
 use crate::load::{Loaded, load};
-use crate::parse::catalogue::{self, FOLDER, SUITES};
+use crate::parse::built_in;
+use crate::parse::catalogue::{self, FOLDER};
 use crate::parse::read::{read, yaml_files};
 use crate::parse::tree::{Data, Node};
 use crate::parse::yaml;
@@ -137,7 +138,7 @@ fn stem(scenario: &str) -> String {
 /// Returns the sorted names of all local and built-in suites.
 pub fn suites(scenarios: &Path) -> Vec<String> {
     let files = yaml_files(&scenarios.join("suites"));
-    let built_in = SUITES.iter().map(|(name, _)| (*name).to_owned());
+    let built_in = built_in::suites().map(|(name, _)| name.to_owned());
     let mut names: Vec<_> = files.iter().map(|file| stem(file)).chain(built_in).collect();
     names.sort_unstable();
     names.dedup();
@@ -153,8 +154,8 @@ fn find(path_or_name: &str) -> Result<(String, String), Problem> {
     if path.exists() {
         return Ok((path.display().to_string(), read(&path)?));
     }
-    if let Some((name, text)) = SUITES.iter().find(|(name, _)| *name == path_or_name) {
-        return Ok((format!("built-in/suites/{name}.yaml"), (*text).to_owned()));
+    if let Some((name, text)) = built_in::suites().find(|(name, _)| *name == path_or_name) {
+        return Ok((format!("built-in/suites/{name}.yaml"), text.to_owned()));
     }
     let names = suites(Path::new(catalogue::FOLDER));
     let source = Source::new("SUITE", path_or_name);

@@ -9,7 +9,6 @@ mod bad;
 mod blocks;
 mod entity;
 mod guide;
-mod kept;
 mod messages;
 mod objects;
 mod parameters;
@@ -18,3 +17,6 @@ mod rates;
 mod remedies;
 mod robust;
 mod shipped;
+mod slow {
+    mod kept;
+}

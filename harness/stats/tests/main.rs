@@ -3,10 +3,12 @@
 // Clippy does not treat test helpers as test code.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stderr)]
 
-mod bounds;
 mod contention;
-mod coverage;
-mod difference;
-mod ratio;
 mod rules;
 mod support;
+mod slow {
+    mod bounds;
+    mod coverage;
+    mod difference;
+    mod ratio;
+}

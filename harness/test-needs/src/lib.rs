@@ -59,6 +59,7 @@ const NEEDS: &[Need] = {
         ),
         need("oldest", "time to download or build the oldest supported Kubernetes", OnRequest),
         need("kine", "time to download or build kine", OnRequest),
+        need("releases", "access to the sites from which kab downloads", OnRequest),
         need("both-systems", "time to look for each known defect in a second system", OnRequest),
     ]
 };

@@ -12,7 +12,6 @@ use k8s_openapi::api::rbac::v1::{ClusterRoleBinding, Role, RoleBinding};
 use kab_cluster::client::{connect, connect_with_token};
 use kube::Client;
 use kube::api::{Api, Patch, PatchParams, PostParams};
-use kube::config::Kubeconfig;
 use serde_json::json;
 
 use super::{DeployError, DeploySpec, MANAGER, apply, delete, poll_until, write_json};
@@ -245,10 +244,7 @@ pub(crate) fn kubeconfig(
     user: &str,
     token: &str,
 ) -> Result<serde_json::Value, DeployError> {
-    let admin = Kubeconfig::read_from(path).map_err(|source| {
-        let (path, source) = (path.to_owned(), Box::new(source));
-        DeployError::Client(kab_cluster::client::ClientError::Kubeconfig { path, source })
-    })?;
+    let admin = kab_cluster::client::read(path)?;
     let current = admin.contexts.iter().find(|c| Some(&c.name) == admin.current_context.as_ref());
     let name = current.and_then(|named| Some(&named.context.as_ref()?.cluster));
     let cluster = admin.clusters.iter().find(|cluster| Some(&cluster.name) == name);

@@ -2,6 +2,7 @@
 
 use std::fmt::Debug;
 
+use async_recursion::async_recursion as boxed;
 use k8s_openapi::api::core::v1::Namespace;
 use kab_evidence::id::OP_ANNOTATION;
 use kab_evidence::store::StoredEntity;
@@ -65,7 +66,8 @@ where
     K: Resource<DynamicType = ()> + Clone + DeserializeOwned + Debug,
 {
     let params = PatchParams::apply(manager).force();
-    let applied = api.patch(name, &params, &Patch::Apply(&labelled(object))).await;
+    // Only the metadata, so that no code is compiled to decode `K`.
+    let applied = api.patch_metadata(name, &params, &Patch::Apply(&labelled(object))).await;
     let action = || format!("applying {} {name}", K::kind(&()));
     applied.map(drop).map_err(|e| DeployError::api(action())(e))
 }
@@ -90,6 +92,7 @@ where
 }
 
 /// Waits until the Todo CRD is established and Todos can be listed.
+#[boxed(?Send)]
 pub async fn await_served(client: &Client, namespace: &str) -> Result<(), DeployError> {
     await_established(client, CRD_NAME).await?;
     let todos: Api<Todo> = Api::namespaced(client.clone(), namespace);

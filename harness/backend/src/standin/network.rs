@@ -4,6 +4,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use http::Uri;
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
@@ -45,13 +46,10 @@ impl PodNetwork<'_> {
 
     /// Rewrites `host:port` or a URL if it points to a Service or to the pod itself.
     async fn address(&self, shared: &Shared, string: &str) -> Result<String, StandInError> {
-        let (scheme, rest) = string
-            .split_once("://")
-            .map_or(("", string), |(scheme, rest)| (&string[..scheme.len() + 3], rest));
-        let end = rest.find('/').unwrap_or(rest.len());
-        let (authority, path) = rest.split_at(end);
-        let Some((host, port)) = authority.rsplit_once(':') else { return Ok(string.to_owned()) };
-        let Ok(port) = port.parse::<u16>() else { return Ok(string.to_owned()) };
+        let uri = string.parse::<Uri>().unwrap_or_default();
+        let (Some(host), Some(port)) = (uri.host(), uri.port_u16()) else {
+            return Ok(string.to_owned());
+        };
         let local = match host.split('.').collect::<Vec<_>>()[..] {
             [service, namespace, "svc"] => Some(resolve(shared, namespace, service, port).await?),
             _ if host == "0.0.0.0" || host == "127.0.0.1" => {
@@ -59,7 +57,9 @@ impl PodNetwork<'_> {
             }
             _ => None,
         };
-        Ok(local.map_or_else(|| string.to_owned(), |local| format!("{scheme}{local}{path}")))
+        let rewrite =
+            |local: SocketAddr| string.replacen(&format!("{host}:{port}"), &local.to_string(), 1);
+        Ok(local.map_or_else(|| string.to_owned(), rewrite))
     }
 }
 
@@ -93,8 +93,8 @@ async fn resolve(
     let missing = || StandInError::Missing(format!("Service {namespace}/{name}"));
     let spec = service.and_then(|service| service.spec).ok_or_else(missing)?;
     let ports = spec.ports.unwrap_or_default();
-    let found = ports.into_iter().find(|found| found.port == i32::from(port));
-    let target = match found.and_then(|found| found.target_port) {
+    let exposed = ports.into_iter().find(|candidate| candidate.port == i32::from(port));
+    let target = match exposed.and_then(|exposed| exposed.target_port) {
         Some(IntOrString::Int(target)) => u16::try_from(target).ok(),
         _ => None,
     };

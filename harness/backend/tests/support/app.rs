@@ -1,5 +1,5 @@
 //! Runs one app of the reference system as a process, for this crate's tests:
-//! `kab-app app NAME --config FILE`.
+//! `kab_app app NAME --config FILE`.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -14,7 +14,7 @@ fn main() -> ExitCode {
                 runtime.block_on(app).map_err(|e| e.to_string())
             })
         }
-        _ => Err("usage: kab-app app NAME --config FILE".to_owned()),
+        _ => Err("usage: kab_app app NAME --config FILE".to_owned()),
     };
     match outcome {
         Ok(()) => ExitCode::SUCCESS,

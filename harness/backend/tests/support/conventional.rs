@@ -116,7 +116,7 @@ pub async fn app<C: Serialize>(
     let file = dir.join(format!("{name}.json"));
     std::fs::write(&file, serde_json::to_vec(config).unwrap()).unwrap();
     let log = dir.join(format!("{name}.log"));
-    let spec = ChildSpec::new(name, env!("CARGO_BIN_EXE_kab-app"), log)
+    let spec = ChildSpec::new(name, env!("CARGO_BIN_EXE_kab_app"), log)
         .args(["app", app, "--config"])
         .args([file])
         .env("KAB_SPANS_DIR", dir.join("spans"))
@@ -138,7 +138,7 @@ pub fn spec(tenant: &str, dir: &Path) -> DeploySpec {
         limits: Limits::default(),
         prefix: String::new(),
         namespace: tenant.to_owned(),
-        program: env!("CARGO_BIN_EXE_kab-app").into(),
+        program: env!("CARGO_BIN_EXE_kab_app").into(),
         leading_args: Vec::new(),
         work_dir: dir.join("work"),
         spans_dir: dir.join("spans"),

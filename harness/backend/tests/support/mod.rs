@@ -24,10 +24,10 @@ use kab_evidence::id::{OpId, RESOURCE_VERSION, TRACEPARENT};
 use kab_evidence::jsonl;
 use kab_evidence::span::Span;
 use kab_lab::assets::Finder;
-use kab_lab::local::{EtcdSpec, Local, LocalSpec};
+use kab_lab::local::{Local, LocalSpec};
 use kab_lab::process::Supervisor;
 use kab_lab::progress::Silent;
-use kube::runtime::{WatchStreamExt, watcher};
+use kube::runtime::{WatchStreamExt, wait, watcher};
 use serde_json::{Value, json};
 use tokio::sync::{Mutex, mpsc};
 
@@ -70,10 +70,9 @@ async fn plane(system: &SystemConfig) -> Arc<ControlPlane> {
     let dir = tempfile::tempdir().unwrap();
     let supervisor = Supervisor::new().unwrap();
     let assets = Finder::from_env(Vec::new()).unwrap().find(false, &Silent).unwrap();
-    // Disable fsync, so that a busy disk cannot fail tests: an informer that cannot renew its
-    // Lease within 1.5 s loses it and sends duplicates.
-    let etcd = EtcdSpec { fsync: false, ..EtcdSpec::default() };
-    let local = LocalSpec { etcd, ..LocalSpec::default() };
+    // With fsync, a busy disk could fail tests: an informer that cannot renew its Lease within 1.5 s
+    // loses it and sends duplicates.
+    let local = LocalSpec::unmeasured();
     let local = Local::start(&local, &assets, dir.path(), &supervisor, &Silent).await.unwrap();
     let plane = Arc::new(ControlPlane { local, _supervisor: supervisor, dir });
     // This instance creates the CRD, so that no test's teardown deletes it. Its webhook stops
@@ -134,7 +133,7 @@ fn spec(plane: &ControlPlane, system: &SystemConfig, namespace: &str, dir: &Path
         limits: Limits { webhook_seconds: Some(30), ..system.limits.clone() },
         namespace: namespace.to_owned(),
         prefix: String::new(),
-        program: env!("CARGO_BIN_EXE_kab-app").into(),
+        program: env!("CARGO_BIN_EXE_kab_app").into(),
         leading_args: Vec::new(),
         work_dir: dir.join("work"),
         spans_dir: dir.join("spans"),
@@ -372,4 +371,17 @@ async fn receive(
     let status = StatusCode::from_u16(response_status.load(Ordering::SeqCst)).unwrap();
     sender.send(notification).unwrap();
     status
+}
+
+/// Waits until the object `name` meets `condition`, and returns it. Panics after [`TIMEOUT`].
+pub async fn await_condition<K>(
+    api: kube::Api<K>,
+    name: &str,
+    condition: impl wait::Condition<K>,
+) -> Option<K>
+where
+    K: kube::Resource + Clone + serde::de::DeserializeOwned + std::fmt::Debug + Send + 'static,
+{
+    let met = tokio::time::timeout(TIMEOUT, wait::await_condition(api, name, condition)).await;
+    met.unwrap_or_else(|_| panic!("{name} did not meet the condition")).unwrap()
 }

@@ -1,4 +1,4 @@
-//! `kab-null CONFIG`: the null server as a binary, so that this crate's tests do not need `kab`.
+//! `kab_null CONFIG`: the null server as a binary, so that this crate's tests do not need `kab`.
 //! Users get the same server with `kab app null --config CONFIG`.
 
 use std::io::Write;
@@ -18,6 +18,6 @@ fn main() -> ExitCode {
 
 fn fail(message: &str) -> ExitCode {
     // There is nowhere to report a failure to write to stderr.
-    let _ = writeln!(std::io::stderr(), "kab-null: {message}");
+    let _ = writeln!(std::io::stderr(), "kab_null: {message}");
     ExitCode::FAILURE
 }

@@ -88,7 +88,7 @@ pub struct History {
 /// Arguments of `kab export`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "docs/data.md describes all columns, with examples in SQL. The last line of stdout is the path \
+    after_help = "docs/results.md describes all columns, with examples in SQL. The last line of stdout is the path \
                   of the tables.\n\nExamples:\n  kab export reports/fast\n  \
                   kab export reports/nightly --prometheus > /var/lib/node_exporter/kab.prom"
 )]

@@ -3,8 +3,9 @@
 use std::num::NonZeroU32;
 
 use kab_evidence::clock::ClockAnchor;
+use kab_inspect::file_name;
 use kab_inspect::inspect::{self, Before};
-use kab_inspect::output::{Folder, file_name, terminal};
+use kab_inspect::output::{Folder, terminal};
 use kab_inspect::{
     Accepted, Cluster, InspectError, Inspection, Outcome, Settings, TrialServer, read_crds,
     read_stored_objects, role,
@@ -17,6 +18,16 @@ use super::{block_on, print, problem_style};
 use crate::args::Inspect;
 use crate::exit::{Exit, Failure, OrExit};
 use crate::progress::StderrProgress;
+
+macro_rules! embedded {
+    ($($name:ident = $scenario:literal,)*) => {
+        &[$(($scenario, include_str!(concat!("../../../../reports/published/", $scenario, "/report.html")))),*]
+    };
+}
+
+/// The reports that findings link to are part of the binary, so that the links work offline and match this
+/// version of kab.
+const REPORTS: &[(&str, &str)] = kab_inspect::with_evidence!(embedded);
 
 pub fn run(args: &Inspect) -> Result<Exit, Failure> {
     if args.print_role {
@@ -32,7 +43,7 @@ pub fn run(args: &Inspect) -> Result<Exit, Failure> {
     };
     accepted.apply(&mut inspection);
     print(&terminal(&inspection))?;
-    folder.write(&inspection)?;
+    folder.write(&inspection, REPORTS)?;
     print(&folder.path().display().to_string())?;
     Ok(match inspection.outcome() {
         Outcome::NoProblem => Exit::AsExpected,

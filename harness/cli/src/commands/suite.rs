@@ -11,6 +11,7 @@ use kab_evidence::record::RunState;
 use kab_evidence::suite::{SUITE_VERSION, SuiteEntry, SuiteFolder, SuiteRecord};
 use kab_report::matrix::{RenderedMatrix, render_matrix};
 use kab_report::output::terminal;
+use kab_report::past;
 use kab_scenario::cost::Cost;
 use kab_scenario::describe::counted;
 use kab_scenario::model::System;
@@ -28,17 +29,44 @@ use crate::progress::StderrProgress;
 const NO_BASELINE: &str =
     "The comparison with PostgreSQL and NATS is left out, because kab could not get them.";
 
+/// A suite whose runs are all planned, so that an invalid one is reported before anything starts.
+struct PlannedSuite {
+    suite: LoadedSuite,
+    plans: Vec<Plan>,
+    seed: u64,
+    /// The baseline is optional, and kab could not get its servers.
+    lacks_baseline: bool,
+}
+
 /// Runs the suite `name`, or prints its plan with `--dry-run`.
 pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     let started = ClockAnchor::now();
-    let Ok(mut suite) = load(name, args).inspect_err(print_problems) else {
+    let Ok(suite) = load(name, args).inspect_err(print_problems) else {
         return Ok(Exit::Usage);
     };
     for line in suite.left_out_lines() {
         anstream::eprintln!("{line}");
     }
+    let planned = plan(suite, args)?;
+    let (metadata, runs) = (&planned.suite.suite.metadata, &planned.suite.runs);
+    let names = runs.iter().map(|run| &run.name);
+    let requirements = Requirements::of(names.zip(&planned.plans), &args.assets)?;
+    if args.dry_run {
+        print(&format!("suite {}: {}\n", metadata.name, metadata.summary))?;
+        print_plans(runs, &planned.plans)?;
+        print(&requirements.describe())?;
+        return Ok(Exit::AsExpected);
+    }
+    requirements.announce();
+    let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &started));
+    let record = planned.record(started, &requirements);
+    let folder = SuiteFolder::create(&out, &record).or_exit(Exit::Usage)?;
+    let exits = run_all(planned, &folder, &record, args)?;
+    finish(&folder, &record, &exits)
+}
+
+fn plan(mut suite: LoadedSuite, args: &Run) -> Result<PlannedSuite, Failure> {
     let seed = seed(args);
-    // Plan all runs first, so that an invalid one is reported before anything starts.
     let mut plans = plan_all(&suite, seed)?;
     let lacks_baseline = suite.suite.spec.baseline_is_optional
         && !args.dry_run
@@ -47,30 +75,36 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         drop_baseline(&mut suite)?;
         plans = plan_all(&suite, seed)?;
     }
-    let metadata = &suite.suite.metadata;
-    let names = suite.runs.iter().map(|run| &run.name);
-    let requirements = Requirements::of(names.zip(&plans), &args.assets)?;
-    if args.dry_run {
-        print(&format!("suite {}: {}\n", metadata.name, metadata.summary))?;
-        print_plans(&suite.runs, &plans)?;
-        print(&requirements.describe())?;
-        return Ok(Exit::AsExpected);
+    Ok(PlannedSuite { suite, plans, seed, lacks_baseline })
+}
+
+impl PlannedSuite {
+    /// Builds `suite.json`, with the reason for each run that this machine cannot start.
+    fn record(&self, began: ClockAnchor, requirements: &Requirements) -> SuiteRecord {
+        let mut record = record(&self.suite, began, self.seed);
+        record.lacks_baseline = self.lacks_baseline;
+        for (entry, run) in record.runs.iter_mut().zip(&self.suite.runs) {
+            let lacks_servers = self.lacks_baseline
+                && run.loaded.scenario.spec.systems.contains(&System::Conventional);
+            entry.not_run = requirements
+                .unmet(&entry.name)
+                .or_else(|| lacks_servers.then(|| "It needs PostgreSQL and NATS.".to_owned()));
+        }
+        record
     }
-    requirements.announce();
-    let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &started));
-    let mut record = record(&suite, started, seed);
-    for (entry, run) in record.runs.iter_mut().zip(&suite.runs) {
-        let lacks_servers =
-            lacks_baseline && run.loaded.scenario.spec.systems.contains(&System::Conventional);
-        entry.not_run = requirements
-            .unmet(&entry.name)
-            .or_else(|| lacks_servers.then(|| "It needs PostgreSQL and NATS.".to_owned()));
-    }
-    let folder = SuiteFolder::create(&out, &record).or_exit(Exit::Usage)?;
-    let work = suite.runs.into_iter().zip(plans);
+}
+
+/// Returns the exit code of each run. The shared cluster is deleted by then, because its messages must
+/// not follow the results.
+fn run_all(
+    planned: PlannedSuite,
+    folder: &SuiteFolder,
+    record: &SuiteRecord,
+    args: &Run,
+) -> Result<Vec<Exit>, Failure> {
     let mut exits = Vec::new();
     let reuse = Reuse::for_suite(args.cluster.lab()?);
-    for (index, (run, plan)) in work.enumerate() {
+    for (index, (run, plan)) in planned.suite.runs.into_iter().zip(planned.plans).enumerate() {
         print_heading(index, &run.name, record.runs.len());
         let outcome = match &record.runs[index].not_run {
             Some(reason) => Ok(skip(reason)),
@@ -79,11 +113,9 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         if !record_exit(&run.name, outcome, &mut exits) {
             break;
         }
-        render_matrix(&folder, &record).or_exit(Exit::Environment)?;
+        render_matrix(folder, record).or_exit(Exit::Environment)?;
     }
-    // Deletes the shared cluster, whose messages must not follow the results.
-    drop(reuse);
-    finish(&folder, &record, &exits)
+    Ok(exits)
 }
 
 fn load(name: &str, args: &Run) -> Result<LoadedSuite, Problems> {
@@ -132,6 +164,7 @@ pub(super) fn record(suite: &LoadedSuite, began: ClockAnchor, seed: u64) -> Suit
         suite: suite.suite.metadata.name.clone(),
         summary: suite.suite.metadata.summary.clone(),
         began,
+        lacks_baseline: false,
         runs: suite.runs.iter().map(|run| entry(run, seed)).collect(),
     }
 }
@@ -143,7 +176,7 @@ fn entry(run: &SuiteRun, seed: u64) -> SuiteEntry {
         name: run.name.clone(),
         question: loaded.scenario.spec.question.clone(),
         scenario: source(loaded),
-        set: loaded.sets.clone(),
+        set: loaded.stored_sets(),
         seed,
         not_run: None,
     }
@@ -184,15 +217,20 @@ fn finish(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Result<
             anstream::eprintln!("Not run: {}. {reason}", row.name);
         }
     }
-    if record.summary.ends_with(NO_BASELINE) {
+    if record.lacks_baseline {
         anstream::eprintln!("{NO_BASELINE}");
     }
-    anstream::eprintln!("findings: {}", html.display());
-    print(&folder.path().display().to_string())?;
     let worst = [Exit::Interrupted, Exit::Environment, Exit::Unexpected, Exit::Inconclusive];
     let missing = exits.len() < record.runs.len();
     let open = if missing { Exit::Inconclusive } else { Exit::AsExpected };
-    let outcome = Ok(worst.into_iter().find(|exit| exits.contains(exit)).unwrap_or(open));
+    let exit = worst.into_iter().find(|exit| exits.contains(exit)).unwrap_or(open);
+    for (name, run) in past::started(folder, record) {
+        let Ok(run) = run.read_record() else { continue };
+        anstream::eprint!("{}", terminal::exit_reasons(name, &run, exit == Exit::Inconclusive));
+    }
+    anstream::eprintln!("findings: {}", html.display());
+    print(&folder.path().display().to_string())?;
+    let outcome = Ok(exit);
     suggest_resume(&outcome, folder.path());
     outcome
 }

@@ -295,3 +295,8 @@ pub fn engine_resources(engine: &Engine) -> BTreeSet<String> {
     let own = std::fs::read_to_string(home.join(".kube/config"));
     lines.chain([format!("kubeconfig {}", own.unwrap_or_default())]).collect()
 }
+
+pub fn files_below(folder: &Path) -> Vec<PathBuf> {
+    let paths = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    paths.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect()
+}

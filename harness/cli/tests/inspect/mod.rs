@@ -8,16 +8,18 @@ mod with_servers {
     mod story;
 }
 
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::common::Sandbox;
+use crate::common::{Sandbox, files_below};
 
 /// Planted in objects, as a value and as a key of a map. No output may contain it.
 const CONTENT: &str = "hunter2";
+
+const SAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/inspect/2e1251f");
 
 /// Everything that one `kab inspect` printed and wrote.
 struct Inspected {
@@ -47,11 +49,6 @@ fn inspect(sandbox: &Sandbox, args: &[&str]) -> Inspected {
     let json = files.get("inspection.json").map(|text| serde_json::from_str(text).unwrap());
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     Inspected { code: output.status.code(), text, files, json: json.unwrap_or_default() }
-}
-
-fn files_below(folder: &Path) -> Vec<PathBuf> {
-    let paths = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    paths.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect()
 }
 
 impl Inspected {
@@ -88,6 +85,25 @@ impl Inspected {
     #[track_caller]
     fn assert_exit(&self, code: i32) {
         assert_eq!(self.code, Some(code), "{}", self.text);
+    }
+
+    /// Asserts that `inspection.json` has each field of the sample `name`, which commit 2e1251f wrote.
+    #[track_caller]
+    fn assert_has_fields_of(&self, name: &str) {
+        fn fields(value: &Value, at: &str) -> BTreeSet<String> {
+            let below: Vec<_> = match value {
+                Value::Object(all) => {
+                    all.iter().map(|(key, value)| (key.as_str(), value)).collect()
+                }
+                Value::Array(all) => all.iter().map(|value| ("*", value)).collect(),
+                _ => Vec::new(),
+            };
+            let below =
+                below.into_iter().flat_map(|(key, value)| fields(value, &format!("{at}/{key}")));
+            below.chain([at.to_owned()]).collect()
+        }
+        let sample = yaml(&std::fs::read_to_string(format!("{SAMPLES}/{name}")).unwrap());
+        assert_eq!(&fields(&sample, "") - &fields(&self.json, ""), BTreeSet::new());
     }
 
     #[track_caller]

@@ -23,7 +23,7 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     pub fn start(sandbox: &Sandbox, controller_manager: Option<ComponentSpec>) -> Self {
-        Self::with(sandbox, &LocalSpec { controller_manager, ..LocalSpec::default() })
+        Self::with(sandbox, &LocalSpec { controller_manager, ..LocalSpec::unmeasured() })
     }
 
     pub fn with(sandbox: &Sandbox, spec: &LocalSpec) -> Self {

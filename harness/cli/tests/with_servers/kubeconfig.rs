@@ -34,7 +34,7 @@ struct Setup {
 
 impl Setup {
     fn start(sandbox: Sandbox, flag: &str, value: &str) -> Self {
-        let mut spec = LocalSpec::default();
+        let mut spec = LocalSpec::unmeasured();
         spec.apiserver.flags.insert(flag.into(), value.into());
         let cluster = Cluster::with(&sandbox, &spec);
         cluster.create_default_account();

@@ -5,7 +5,7 @@ use std::fs;
 use kab_evidence::record::Verdict;
 
 use crate::common::{KabProcess, Sandbox, assert_exit};
-use crate::manual::example_files;
+use crate::slow::manual::example_files;
 
 /// Runs `scenario` of the manual, and expects that every claim is confirmed.
 fn run(sandbox: &Sandbox, scenario: &str, extra_args: &[&str]) {

@@ -11,7 +11,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use kab_backend::defect::Defect;
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::{RunState, Verdict};
-use kab_lab::local::LocalSpec;
 use kab_test_needs::needs;
 
 use super::existing::Cluster;
@@ -87,9 +86,7 @@ fn check_detection(
 #[test]
 fn each_defect_is_found_in_the_hardened_system() {
     assert_all_detected("hardened", |sandbox| {
-        let mut spec = LocalSpec::default();
-        spec.etcd.fsync = false;
-        let cluster = Cluster::with(sandbox, &spec);
+        let cluster = Cluster::start(sandbox, None);
         cluster.create_default_account();
         Some(cluster)
     });

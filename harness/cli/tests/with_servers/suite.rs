@@ -71,6 +71,10 @@ fn a_suite_has_a_front_page_and_the_exit_code_of_its_worst_run() {
     let ended = sandbox.output(&["run", &name, "--seed", "1", "--out", out.to_str().unwrap()]);
     let message = String::from_utf8_lossy(&ended.stderr);
     assert_eq!(ended.status.code(), Some(1), "one verdict is not as expected: {message}");
+    let reasons: Vec<_> =
+        message.lines().filter(|line| line.starts_with("Not as expected:")).collect();
+    let reason = "Not as expected: bad [conventional], claim `risk` was refuted: \"The list is answered with 201.\"";
+    assert_eq!((&reasons[..], message.lines().nth_back(1)), (&[reason][..], Some(reason)));
 
     let read = |name: &str| std::fs::read_to_string(out.join(name)).unwrap();
     let matrix: serde_json::Value = serde_json::from_str(&read("matrix.json")).unwrap();
@@ -198,7 +202,8 @@ fn an_optional_baseline_is_left_out_if_postgresql_is_missing() {
     let mut kab = sandbox.kab(&["run", &name, "--out", sandbox.out().to_str().unwrap()]);
     // A run that has nothing left to test counts as not run.
     let message = assert_exit(&kab.env("KAB_POSTGRES_BIN", "/nonexistent").output().unwrap(), 3);
-    assert!(message.contains("Not run: only."), "{message}");
+    let (_, last_lines) = message.split_once("Not run: only.").expect(&message);
+    assert!(last_lines.contains("PostgreSQL and NATS is left out"), "{message}");
     let record = RunFolder::open(&sandbox.out().join("both")).unwrap().read_record().unwrap();
     assert_eq!((record.state, record.cells.len()), (RunState::Complete, 1));
     assert!(sandbox.read("index.html").contains("PostgreSQL and NATS is left out"));

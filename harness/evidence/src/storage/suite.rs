@@ -28,6 +28,9 @@ pub struct SuiteRecord {
     pub summary: String,
     /// When it began.
     pub began: ClockAnchor,
+    /// Whether it ran without PostgreSQL and NATS, because kab could not get them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_baseline: bool,
     /// Its runs, in order.
     pub runs: Vec<SuiteEntry>,
 }

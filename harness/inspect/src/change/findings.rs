@@ -5,14 +5,15 @@
 
 use std::collections::BTreeMap;
 
-use kab_report::display::numbers::pluralize;
+use kab_report::display::numbers::counted;
 
 use super::schema::shown;
 use super::{Change, Harm, Upgrade};
 use crate::crd::Crd;
 use crate::evidence;
-use crate::inspection::{Examples, Findings, Severity};
-use crate::read::Unseen;
+use crate::inspection::{Findings, Severity};
+use crate::names::Examples;
+use crate::seen::Unseen;
 use crate::trial::{Effect, Trial};
 
 /// The effects of a trial at or below one path.
@@ -210,7 +211,7 @@ impl<'a> Report<'a, '_> {
 }
 
 fn describe(path: &str, effect: Effect, objects: &Examples) -> String {
-    let count = pluralize(objects.count, "object");
+    let count = counted(objects.count, "object");
     let field = if path.is_empty() { "the object".to_owned() } else { shown(path) };
     match effect {
         Effect::Lost => format!(

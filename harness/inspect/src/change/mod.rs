@@ -10,7 +10,7 @@ pub use findings::report;
 use crate::crd::Crd;
 use crate::evidence;
 use crate::inspection::About;
-use crate::read::Seen;
+use crate::seen::Seen;
 use crate::trial::Trial;
 
 pub const ABOUT: About = About {

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use crate::evidence;
 use crate::inspection::{About, Findings, Severity};
+use crate::read::Snapshot;
 use crate::read::webhooks::{Backend, Webhook};
-use crate::read::{Snapshot, Unseen};
+use crate::seen::Unseen;
 
 pub const ABOUT: About = About {
     id: "admission-webhooks",

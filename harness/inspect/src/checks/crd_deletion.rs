@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 use super::code_list;
 use super::rbac::{Account, Grant, crds_in_use, grants};
 use crate::evidence;
-use crate::inspection::{About, Examples, Findings};
+use crate::inspection::{About, Findings};
+use crate::names::Examples;
 use crate::read::Snapshot;
 
 pub const ABOUT: About = About {

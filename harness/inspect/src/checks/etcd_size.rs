@@ -5,7 +5,8 @@ use kab_report::display::numbers::byte_size;
 use super::object_size::MAX_OBJECT_BYTES;
 use crate::evidence;
 use crate::inspection::{About, Findings, Severity, Storage};
-use crate::read::{Snapshot, Unseen};
+use crate::read::Snapshot;
+use crate::seen::Unseen;
 
 pub const ABOUT: About = About {
     id: "etcd-size",

@@ -1,6 +1,6 @@
 //! Kinds that are large, or whose objects pile up.
 
-use kab_report::display::numbers::{byte_size, pluralize};
+use kab_report::display::numbers::{byte_size, counted};
 use kab_verdict::value::grouped;
 use serde_json::{Value, json};
 
@@ -8,9 +8,10 @@ use super::etcd_size::describe_quota;
 use super::{kinds, roughly};
 use crate::evidence;
 use crate::inspection::{About, Findings, Storage};
+use crate::read::Snapshot;
 use crate::read::kinds::Kind;
 use crate::read::objects::{DAY_SECONDS, Objects};
-use crate::read::{Snapshot, Unseen};
+use crate::seen::Unseen;
 
 pub const ABOUT: About = About {
     id: "growth",
@@ -45,7 +46,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         let (name, size) = (&usage.name, byte_size(usage.bytes));
         let kind = custom.iter().find(|kind| kind.name == *name);
         let trend = kind.and_then(|kind| trend(snapshot, &storage, kind, out));
-        let count = usage.objects.map(|count| pluralize(count, "object"));
+        let count = usage.objects.map(|count| counted(count, "object"));
         let title = match (&trend, count) {
             (Some(_), Some(count)) => format!("Objects of {name} pile up: {count} use {size}"),
             _ if usage.bytes >= large_bytes => {

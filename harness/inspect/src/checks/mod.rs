@@ -22,7 +22,7 @@ mod tenant_access;
 mod version_schemas;
 mod webhook_replicas;
 
-use kab_report::display::numbers::pluralize;
+use kab_report::display::numbers::counted;
 
 use crate::crd::{ClientConfig, Crd};
 use crate::inspection::{About, Findings, Inspection};
@@ -147,7 +147,7 @@ fn roughly(seconds: u64) -> String {
     let units = [(86_400, "day"), (3600, "hour"), (60, "minute")];
     let (size, unit) =
         units.into_iter().find(|(size, _)| seconds >= 2 * size).unwrap_or((1, "second"));
-    pluralize(seconds / size, unit)
+    counted(seconds / size, unit)
 }
 
 /// Joins `names` with commas, each as code.

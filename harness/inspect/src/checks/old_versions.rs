@@ -1,6 +1,6 @@
 //! Write rates whose old versions use much of etcd between two compactions.
 
-use kab_report::display::numbers::{byte_size, pluralize};
+use kab_report::display::numbers::{byte_size, counted};
 
 use super::custom_kinds;
 use super::etcd_size::describe_quota;
@@ -27,7 +27,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         out.warning(name, format!("The write rate of {name} keeps {size} of old versions in etcd"))
             .detail(format!(
                 "kab extrapolates from {} in {} s: etcd keeps each old version for up to ten minutes.",
-                pluralize(writes.updates + writes.deletes, "write"),
+                counted(writes.updates + writes.deletes, "write"),
                 writes.seconds
             ))
             .detail(describe_quota(&storage))

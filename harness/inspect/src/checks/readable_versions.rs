@@ -4,10 +4,11 @@ use super::{code_list, crds};
 use crate::crd::Crd;
 use crate::evidence;
 use crate::inspection::{About, Findings, Severity};
+use crate::read::Snapshot;
 use crate::read::api::Failure;
 use crate::read::kinds::Custom;
 use crate::read::webhooks::Backend;
-use crate::read::{Snapshot, Unseen};
+use crate::seen::Unseen;
 
 pub const ABOUT: About = About {
     id: "readable-versions",

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use super::{code_list, custom_kinds};
 use crate::evidence;
-use crate::inspection::{About, Findings, MAX_NAMES};
+use crate::inspection::{About, Findings};
+use crate::names::MAX_NAMES;
 use crate::read::Snapshot;
 
 pub const ABOUT: About = About {

@@ -1,6 +1,6 @@
 //! Objects and namespaces whose deletion does not finish.
 
-use kab_report::display::numbers::pluralize;
+use kab_report::display::numbers::counted;
 
 use super::{code_list, kinds, roughly};
 use crate::evidence;
@@ -37,10 +37,10 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         let slow = || objects.deletions.at_least(SLOW_SECONDS).filter(|_| warns_early);
         let Some(waiting) = stuck.or_else(slow) else { continue };
 
-        let (count, time) = (pluralize(waiting.count, "object"), roughly(objects.deletions.max()));
+        let (count, time) = (counted(waiting.count, "object"), roughly(objects.deletions.max()));
         let title = match name.as_str() {
             NAMESPACES => {
-                let count = pluralize(waiting.count, "namespace");
+                let count = counted(waiting.count, "namespace");
                 format!("The deletion of {count} has not finished after {time}")
             }
             _ => format!("The deletion of {count} of {name} has not finished after {time}"),

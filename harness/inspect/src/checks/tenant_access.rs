@@ -6,7 +6,8 @@ use super::code_list;
 use super::rbac::{Account, Grant, crds_in_use, grants};
 use crate::crd::Crd;
 use crate::evidence;
-use crate::inspection::{About, Examples, Findings};
+use crate::inspection::{About, Findings};
+use crate::names::Examples;
 use crate::read::Snapshot;
 
 pub const ABOUT: About = About {

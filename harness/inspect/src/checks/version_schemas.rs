@@ -4,7 +4,8 @@ use crate::change::Harm;
 use crate::change::schema::compare;
 use crate::crd::Crd;
 use crate::evidence;
-use crate::inspection::{About, Examples, Findings};
+use crate::inspection::{About, Findings};
+use crate::names::Examples;
 
 pub const ABOUT: About = About {
     id: "version-schemas",

@@ -10,7 +10,8 @@ use kab_verdict::tone::Tone;
 use kab_verdict::value::grouped;
 
 use super::{evidence_file, name_list, totals};
-use crate::inspection::{CheckStatus, Finding, KindUsage, MAX_NAMES, Severity, Storage};
+use crate::inspection::{CheckStatus, Finding, KindUsage, Severity, Storage};
+use crate::names::MAX_NAMES;
 use crate::{Inspection, Outcome};
 
 const MAX_BARS: usize = 10;

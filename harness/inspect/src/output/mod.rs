@@ -16,12 +16,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use kab_evidence::folder::{RunFolder, replace};
-use kab_report::display::numbers::pluralize;
+use kab_report::display::numbers::counted;
 use kab_report::output::html::{STYLE, STYLE_FILE};
 use kab_verdict::value::grouped;
 pub use terminal::terminal;
 
-use crate::inspection::{CheckStatus, Examples, Severity};
+use crate::inspection::{CheckStatus, Severity};
+use crate::names::Examples;
 use crate::{InspectError, Inspection};
 
 const JSON_FILE: &str = "inspection.json";
@@ -47,14 +48,22 @@ impl Folder {
         &self.path
     }
 
-    pub fn write(&self, inspection: &Inspection) -> Result<(), InspectError> {
+    /// `reports` has the published page of each scenario in [`crate::with_evidence`].
+    pub fn write(
+        &self,
+        inspection: &Inspection,
+        reports: &[(&str, &str)],
+    ) -> Result<(), InspectError> {
         let mut files = std::collections::BTreeMap::new();
         for finding in &inspection.findings {
             files.extend(finding.manifest.iter().map(|one| (one.file.clone(), one.text.clone())));
-            // A published page links to the front page of its suite, which is not here.
-            let page =
-                || finding.evidence.html.replace("\"../index.html\"", "\"../../report.html\"");
-            files.entry(evidence_file(finding.evidence.scenario)).or_insert_with(page);
+            for (scenario, html) in
+                reports.iter().filter(|(name, _)| *name == finding.evidence.scenario)
+            {
+                // A published page links to the front page of its suite, which is not here.
+                let page = || html.replace("\"../index.html\"", "\"../../report.html\"");
+                files.entry(evidence_file(scenario)).or_insert_with(page);
+            }
             files.entry(format!("evidence/{STYLE_FILE}")).or_insert_with(|| STYLE.to_owned());
         }
         files.iter().try_for_each(|(file, text)| self.write_file(file, Ok::<_, String>(text)))?;
@@ -86,12 +95,6 @@ impl Drop for Folder {
     }
 }
 
-/// Replaces the characters that are unsafe in a file name, such as the slashes in an EKS context.
-pub fn file_name(name: &str) -> String {
-    let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-    name.chars().map(|c| if is_safe(c) { c } else { '-' }).take(120).collect()
-}
-
 fn evidence_file(scenario: &str) -> String {
     format!("evidence/{scenario}/report.html")
 }
@@ -110,11 +113,11 @@ fn totals(inspection: &Inspection) -> String {
     let open = |severity| inspection.open_findings().filter(|one| one.severity == severity).count();
     let checks = |status| inspection.checks.iter().filter(|one| one.status == status).count();
     let mut parts = vec![
-        pluralize(open(Severity::Problem) as u64, "problem"),
-        pluralize(open(Severity::Warning) as u64, "warning"),
+        counted(open(Severity::Problem) as u64, "problem"),
+        counted(open(Severity::Warning) as u64, "warning"),
     ];
     let passed = checks(CheckStatus::Passed) as u64;
-    parts.extend((passed > 0).then(|| format!("{} passed", pluralize(passed, "check"))));
+    parts.extend((passed > 0).then(|| format!("{} passed", counted(passed, "check"))));
     let accepted = inspection.findings.len() - inspection.open_findings().count()
         + (inspection.not_seen.len() - inspection.open_gaps().count());
     let optional = [(checks(CheckStatus::Incomplete), "incomplete"), (accepted, "accepted")];

@@ -4,12 +4,13 @@ use kab_cluster::discovery::{ServedApis, ServedResource};
 use kab_evidence::clock::wall;
 use serde::de::IgnoredAny;
 
+use super::Cluster;
 use super::api::{Failure, METADATA};
 use super::list::{Content, encoded};
 use super::objects::{Object, Objects};
 use super::writes::Writes;
-use super::{Cluster, Seen, Unseen};
 use crate::crd::{self, Crd};
+use crate::seen::{Seen, Unseen};
 
 /// The built-in kinds that operators create, and their usual owners, by API group. kab reads only
 /// their metadata, for finalizers and owner references.

@@ -9,8 +9,9 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
+use super::Cluster;
 use super::api::{Failure, JSON, read_all};
-use super::{Cluster, Seen, Unseen};
+use crate::seen::{Seen, Unseen};
 
 /// The page size of kubectl.
 const MAX_PAGE_OBJECTS: u64 = 500;

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use kab_evidence::exposition::{self, Line, Lines, Sample};
 
+use super::Cluster;
 use super::api::{REQUEST_TIMEOUT, read_chunks};
 use super::kinds::qualified;
-use super::{Cluster, Seen, Unseen};
+use crate::seen::{Seen, Unseen};
 
 const PREFIXES: [&[u8]; 3] =
     [b"apiserver_storage_size", b"apiserver_resource_", b"apiserver_admission_webhook_"];

@@ -35,24 +35,10 @@ use self::owners::Orphans;
 use self::webhooks::Webhooks;
 use crate::InspectError;
 use crate::crd::{self, Crd};
+use crate::seen::{Seen, Unseen};
 
 const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
 const ADMISSION: &str = "/apis/admissionregistration.k8s.io/v1";
-
-/// Something that kab could not read, and why.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Unseen {
-    pub subject: String,
-    pub why: String,
-}
-
-impl Unseen {
-    pub fn new(subject: &str, why: impl ToString) -> Self {
-        Self { subject: subject.to_owned(), why: why.to_string() }
-    }
-}
-
-pub type Seen<T> = Result<T, Unseen>;
 
 /// How to read a cluster, and what the user knows about it.
 #[derive(Debug, Clone, Copy)]

@@ -11,7 +11,7 @@ use serde::Deserialize;
 use super::api::Failure;
 use super::owners::{self, OwnerReference};
 use crate::crd::Condition;
-use crate::inspection::{Examples, MAX_NAMES};
+use crate::names::{Examples, MAX_NAMES};
 
 pub const DAY_SECONDS: u64 = 24 * 3600;
 

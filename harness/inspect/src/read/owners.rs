@@ -11,11 +11,12 @@ use jiff::Timestamp;
 use kab_cluster::discovery::{ServedApis, ServedResource};
 use serde::Deserialize;
 
+use super::Cluster;
 use super::api::Failure;
 use super::kinds::{Kind, qualified};
 use super::list::Content;
 use super::objects::{Metadata, Object};
-use super::{Cluster, Unseen};
+use crate::seen::Unseen;
 
 /// How many objects of one kind kab looks up the owners for.
 const MAX_SUSPECTS: usize = 2000;

@@ -11,8 +11,9 @@ use serde::Deserialize;
 use super::api::{Failure, JSON};
 use super::list::encoded;
 use super::metrics::{Calls, Metrics};
-use super::{ADMISSION, Cluster, Seen, Unseen};
+use super::{ADMISSION, Cluster};
 use crate::crd::{self, ClientConfig, Crd, ServiceRef};
+use crate::seen::{Seen, Unseen};
 
 pub struct Webhooks {
     /// The validating ones, and the mutating ones.

@@ -9,11 +9,12 @@ use kab_evidence::exposition::Lines;
 use kab_lab::progress::Progress;
 use serde::Deserialize;
 
+use super::Cluster;
 use super::api::{Failure, JSON, REQUEST_TIMEOUT, read_chunks};
 use super::kinds::Kind;
 use super::list::{Content, encoded};
 use super::objects::Object;
-use super::{Cluster, Unseen};
+use crate::seen::Unseen;
 
 const MAX_CONCURRENT_WATCHES: usize = 50;
 

@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Seek, Write};
 
 use kab_lab::progress::Progress;
-use kab_report::display::numbers::pluralize;
+use kab_report::display::numbers::counted;
 use serde_json::{Value, json};
 
 use crate::Cluster;
@@ -67,7 +67,7 @@ impl Copies {
             (0, _) => None,
             _ => Some(format!(
                 "kab cannot run the conversion webhook for {}; export them as {api_version}",
-                pluralize(skipped, "object")
+                counted(skipped, "object")
             )),
         };
         Ok(writer.finish(gap))

@@ -17,14 +17,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures::{StreamExt, TryStreamExt, stream};
 use http::Method;
 use kab_lab::progress::Progress;
-use kab_report::display::numbers::pluralize;
+use kab_report::display::numbers::counted;
 use serde_json::{Value, json};
 
 pub use self::copies::Copies;
 pub use self::server::TrialServer;
 use self::server::{APPLY, Api, JSON, MERGE, Response};
 use crate::crd::{self, Crd};
-use crate::inspection::Examples;
+use crate::names::Examples;
 use crate::read::list::encoded;
 use crate::read::objects::VersionUse;
 
@@ -73,7 +73,7 @@ impl Trial {
     }
 
     pub fn describe(&self, crd: &str) -> String {
-        let (objects, kubernetes) = (pluralize(self.tried, "object"), &self.kubernetes);
+        let (objects, kubernetes) = (counted(self.tried, "object"), &self.kubernetes);
         format!("Tried the change of {crd} with {objects} on a local API server ({kubernetes}).")
     }
 }
@@ -87,7 +87,7 @@ pub async fn run(
     progress: &dyn Progress,
 ) -> Result<Trial, String> {
     let api = server.start(progress).await?;
-    let count = pluralize(copies.count, "object");
+    let count = counted(copies.count, "object");
     progress.status(&format!("trying the change of {} with {count}", old.name()));
     let mut trial = Trial {
         gaps: std::mem::take(&mut copies.gaps),
@@ -111,7 +111,7 @@ pub async fn run(
     if failed > 0 {
         trial.gaps.push(format!(
             "the local API server did not store {}; names must be valid and unique",
-            pluralize(failed, "object")
+            counted(failed, "object")
         ));
     }
 

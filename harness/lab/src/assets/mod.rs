@@ -18,6 +18,8 @@ mod probe;
 mod release_file;
 mod search;
 mod server_finder;
+#[cfg(test)]
+mod with_downloads;
 
 use std::fmt;
 use std::path::PathBuf;

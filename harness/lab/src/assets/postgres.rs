@@ -19,16 +19,11 @@ pub const POSTGRES_VERSION: &str = "18.6.0";
 /// The Maven group of the builds of github.com/zonkyio/embedded-postgres-binaries.
 const GROUP: &str = "io/zonky/test/postgres";
 
-/// The Maven name of this CPU architecture, and the SHA-256 of its archive.
-const ARCHIVE: Option<(&str, &str)> = match std::env::consts::ARCH.as_bytes() {
-    b"x86_64" => {
-        Some(("amd64", "008ee189eaa7ca2b58bd01dd950291e638b998392cf982297acd4779ec898ac1"))
-    }
-    b"aarch64" => {
-        Some(("arm64v8", "5f54e016723afa6213925a8acb939bac52944b1d348f65c7a20f0cd2928c31be"))
-    }
-    _ => None,
-};
+/// For each CPU architecture: Rust's name, Maven's name, and the SHA-256 of its archive.
+const ARCHIVES: [(&str, &str, &str); 2] = [
+    ("x86_64", "amd64", "008ee189eaa7ca2b58bd01dd950291e638b998392cf982297acd4779ec898ac1"),
+    ("aarch64", "arm64v8", "5f54e016723afa6213925a8acb939bac52944b1d348f65c7a20f0cd2928c31be"),
+];
 
 /// The fallback cache for root, whose home is not accessible to the user that runs PostgreSQL.
 const SHARED_CACHE: &str = "/var/cache/kab";
@@ -64,7 +59,7 @@ pub(super) fn find(
         kubebuilder_assets: None,
         search_path: &finder.search_path,
         cache: cache.with_file_info_in(&finder.cache),
-        release: release(),
+        release: release(std::env::consts::ARCH),
         mirrors: &finder.mirrors,
         retry: RetryPolicy::default(),
         builds: Vec::new(),
@@ -81,8 +76,8 @@ fn reachable(account: Account, folder: &Path) -> bool {
     existing.is_some_and(|place| account.can_access(place))
 }
 
-fn release() -> Option<ReleaseFile> {
-    let (machine, sha256) = ARCHIVE?;
+pub(super) fn release(arch: &str) -> Option<ReleaseFile> {
+    let (_, machine, sha256) = ARCHIVES.into_iter().find(|archive| archive.0 == arch)?;
     let name = format!("embedded-postgres-binaries-linux-{machine}");
     Some(ReleaseFile {
         name: NAME,

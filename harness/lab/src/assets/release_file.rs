@@ -7,6 +7,8 @@ use std::fs::{self, File};
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
+use kab_evidence::credentials::redact;
+
 use super::cache::{Cache, CacheWriter};
 use super::download::{DownloadRequest, RetryPolicy, download, download_text, unpack};
 use super::mirrors::{Mirrors, Site};
@@ -59,7 +61,10 @@ impl ReleaseFile {
         progress: &dyn Progress,
     ) -> Option<(PathBuf, String)> {
         if self.content != Content::Installation {
-            return cache.get(self.name, progress).map(|(file, found)| (file, found.origin));
+            // Earlier versions of kab stored the URL of a mirror with its password.
+            return cache
+                .get(self.name, progress)
+                .map(|(file, found)| (file, redact(&found.origin)));
         }
         let home = cache.folder().join(HOME);
         let archive = self.path.rsplit('/').next().unwrap_or_default();
@@ -92,7 +97,7 @@ impl ReleaseFile {
 
         let work_dir = writer.work_dir()?;
         let program = work_dir.path().join(name);
-        let origin = format!("downloaded from {url}");
+        let origin = redact(&format!("downloaded from {url}"));
         match &self.content {
             Content::Binary => fs::rename(partial, &program)?,
             Content::Member(member) => {
@@ -114,7 +119,11 @@ impl ReleaseFile {
         Ok((program, provenance.origin))
     }
 
-    fn sha256(&self, mirrors: &Mirrors, retry: RetryPolicy) -> Result<String, InstallError> {
+    pub(super) fn sha256(
+        &self,
+        mirrors: &Mirrors,
+        retry: RetryPolicy,
+    ) -> Result<String, InstallError> {
         match &self.checksum {
             Checksum::Pinned(sha256) => Ok(sha256.clone()),
             Checksum::ListedIn(list) => {

@@ -1,6 +1,6 @@
 //! A test helper that owns a lab, so that tests can terminate it and look for leftovers.
 //!
-//! Usage: `kab-lab-owner NAME WAY [servers]`. It starts a control plane below `$KAB_STATE`, or
+//! Usage: `kab_lab_owner NAME WAY [servers]`. It starts a control plane below `$KAB_STATE`, or
 //! PostgreSQL and nats-server with `servers`, and then prints the path of `lab.json`. WAY selects
 //! the reaction to SIGTERM: `clean` (like `kab up`), `panic`, or `exit` (without destructors).
 
@@ -22,7 +22,7 @@ enum Lab {
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
     let mut args = std::env::args().skip(1);
-    let name = args.next().ok_or("usage: kab-lab-owner NAME WAY [servers]")?;
+    let name = args.next().ok_or("usage: kab_lab_owner NAME WAY [servers]")?;
     let exit_mode = args.next().unwrap_or_else(|| "clean".into());
 
     let dir = Labs::from_env()?.create(Some(&name))?;

@@ -4,18 +4,14 @@
 use std::time::Duration;
 
 use bytes::{BufMut, Bytes, BytesMut};
-use http::{Method, Request, header};
+use http::{Method, Request, Version, header};
 use http_body_util::{BodyExt, Full};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::rt::TokioExecutor;
 use kab_evidence::error::with_causes;
 use prost::Message;
 
 use crate::certificate::Certificate;
 use crate::local::ClientError;
-use crate::local::client::{tcp, tls};
+use crate::local::client::{Http, http, tls};
 
 /// The size of a gRPC frame header: a compression flag and the message length.
 const PREFIX: usize = 5;
@@ -23,7 +19,7 @@ const PREFIX: usize = 5;
 /// A client for one server, with mutual TLS.
 pub(super) struct Grpc {
     base: String,
-    http: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    http: Http,
 }
 
 impl Grpc {
@@ -31,10 +27,7 @@ impl Grpc {
     pub(super) fn new(base: &str, credentials: &Certificate) -> Result<Self, ClientError> {
         let tls = tls(credentials)
             .map_err(|reason| ClientError::Tls { base: base.to_owned(), reason })?;
-        let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_only();
-        let connector = connector.enable_http2().wrap_connector(tcp());
-        let http = Client::builder(TokioExecutor::new()).http2_only(true).build(connector);
-        Ok(Self { base: base.to_owned(), http })
+        Ok(Self { base: base.to_owned(), http: http(tls, Version::HTTP_2) })
     }
 
     /// Calls `method` and decodes the response.

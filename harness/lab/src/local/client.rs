@@ -2,23 +2,24 @@
 //!
 //! It is not meant for measured requests.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
 use bytes::{Bytes, BytesMut};
-use http::{HeaderValue, Method, Request, StatusCode, Uri};
+use http::{Method, Request, StatusCode, Uri, Version};
 use http_body_util::{BodyExt, Full};
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use kab_evidence::clock::Mono;
 use kab_evidence::error::with_causes;
-use kab_evidence::id::TRACEPARENT;
+use rustls::client::WantsClientCert;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::{ClientConfig, RootCertStore};
+use rustls::{ClientConfig, ConfigBuilder, RootCertStore};
 use serde::de::DeserializeOwned;
 
 use super::pki::Identity;
@@ -33,14 +34,13 @@ struct RequestSpec {
     method: Method,
     path: String,
     body: Bytes,
-    traceparent: Option<HeaderValue>,
     timeout: Duration,
 }
 
 impl RequestSpec {
-    fn get(path: &str, traceparent: Option<HeaderValue>) -> Self {
+    fn get(path: &str) -> Self {
         let (method, body) = (Method::GET, Bytes::new());
-        Self { method, path: path.to_owned(), body, traceparent, timeout: TIMEOUT }
+        Self { method, path: path.to_owned(), body, timeout: TIMEOUT }
     }
 }
 
@@ -62,11 +62,15 @@ pub enum ClientError {
     },
 }
 
+/// All clients of this crate have this type, so that hyper is compiled for it only once.
+pub(crate) type Http =
+    hyper_util::client::legacy::Client<HttpsConnector<HttpConnector>, Full<Bytes>>;
+
 /// An HTTP/1.1 client for one component, with mutual TLS.
 #[derive(Debug, Clone)]
 pub struct Client {
     base: String,
-    http: hyper_util::client::legacy::Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    http: Http,
 }
 
 impl Client {
@@ -82,14 +86,15 @@ impl Client {
 
     /// Creates a client with a custom TLS configuration.
     pub fn with_tls(base: &str, tls: ClientConfig) -> Self {
-        let connector = HttpsConnectorBuilder::new()
-            .with_tls_config(tls)
-            .https_only()
-            .enable_http1()
-            .wrap_connector(tcp());
-        let http =
-            hyper_util::client::legacy::Client::builder(TokioExecutor::new()).build(connector);
-        Self { base: base.to_owned(), http }
+        Self { base: base.to_owned(), http: http(tls, Version::HTTP_11) }
+    }
+
+    /// Creates a client for a server without TLS.
+    pub(crate) fn plain(address: SocketAddr) -> Result<Self, ClientError> {
+        let base = format!("http://{address}");
+        let tls = trusting(RootCertStore::empty()).map(|tls| tls.with_no_client_auth());
+        let tls = tls.map_err(|reason| ClientError::Tls { base: base.clone(), reason })?;
+        Ok(Self::with_tls(&base, tls))
     }
 
     /// Sends a GET request, and returns the status and the whole body.
@@ -100,16 +105,6 @@ impl Client {
         Ok((status, body.freeze()))
     }
 
-    /// Sends a GET request with a W3C `traceparent` header, and discards the body.
-    #[boxed]
-    pub async fn get_traced(
-        &self,
-        path: &str,
-        traceparent: HeaderValue,
-    ) -> Result<StatusCode, ClientError> {
-        self.send(RequestSpec::get(path, Some(traceparent)), &mut |_, _| {}).await
-    }
-
     /// Sends a GET request and streams the body to `on_chunk`, along with the time when the headers
     /// arrived.
     pub async fn get_in_pieces(
@@ -117,7 +112,7 @@ impl Client {
         path: &str,
         mut on_chunk: impl FnMut(Mono, &[u8]) + Send,
     ) -> Result<StatusCode, ClientError> {
-        self.send(RequestSpec::get(path, None), &mut on_chunk).await
+        self.send(RequestSpec::get(path), &mut on_chunk).await
     }
 
     /// Posts `json` and streams the response body to `on_chunk`. Fails unless the status is 2xx.
@@ -132,7 +127,6 @@ impl Client {
             method: Method::POST,
             path: path.to_owned(),
             body: Bytes::from(json.to_string()),
-            traceparent: None,
             timeout,
         };
         // Keep the start of the body for the error message.
@@ -168,7 +162,7 @@ impl Client {
         query: RequestSpec,
         on_chunk: &mut (dyn FnMut(Mono, &[u8]) + Send),
     ) -> Result<StatusCode, ClientError> {
-        let RequestSpec { method, path, body, traceparent, timeout } = query;
+        let RequestSpec { method, path, body, timeout } = query;
         let url = format!("{}{path}", self.base);
         let transport_error = |reason: String| ClientError::Transport {
             method: method.clone(),
@@ -180,9 +174,6 @@ impl Client {
         let mut request = Request::new(Full::new(body));
         *request.method_mut() = method.clone();
         *request.uri_mut() = uri;
-        if let Some(traceparent) = traceparent {
-            request.headers_mut().insert(TRACEPARENT, traceparent);
-        }
         let exchange = async {
             let response =
                 self.http.request(request).await.map_err(|e| transport_error(with_causes(&e)))?;
@@ -209,12 +200,26 @@ impl Client {
     }
 }
 
-/// Returns a connector without Nagle's algorithm.
-pub(crate) fn tcp() -> HttpConnector {
+/// Returns a client without Nagle's algorithm.
+pub(crate) fn http(tls: ClientConfig, version: Version) -> Http {
     let mut tcp = HttpConnector::new();
     tcp.set_nodelay(true);
     tcp.enforce_http(false);
-    tcp
+    let is_http2 = version == Version::HTTP_2;
+    let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http();
+    let connector = match is_http2 {
+        true => connector.enable_http2().wrap_connector(tcp),
+        false => connector.enable_http1().wrap_connector(tcp),
+    };
+    hyper_util::client::legacy::Client::builder(TokioExecutor::new())
+        .http2_only(is_http2)
+        .build(connector)
+}
+
+fn trusting(roots: RootCertStore) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, String> {
+    let builder = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
+    let builder = builder.with_safe_default_protocol_versions().map_err(|e| e.to_string())?;
+    Ok(builder.with_root_certificates(roots))
 }
 
 /// Returns a mutual TLS configuration that trusts only the CA of `pem`.
@@ -227,10 +232,7 @@ pub(crate) fn tls(pem: &Certificate) -> Result<ClientConfig, String> {
         .collect::<Result<Vec<_>, _>>()
         .map_err(|e| e.to_string())?;
     let key = PrivateKeyDer::from_pem_slice(pem.key.as_bytes());
-    ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
-        .with_safe_default_protocol_versions()
-        .map_err(|e| e.to_string())?
-        .with_root_certificates(roots)
+    trusting(roots)?
         .with_client_auth_cert(chain, key.map_err(|e| e.to_string())?)
         .map_err(|e| e.to_string())
 }

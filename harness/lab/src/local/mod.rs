@@ -33,10 +33,10 @@ use crate::process::{Child, ChildSpec, kill_and_wait, locked};
 use crate::state::{LabDir, StateError};
 
 pub use crate::host::host;
-pub use crate::net::links::LinkState;
-use crate::net::links::Links;
 pub use client::{Client, ClientError};
 pub use error::LabError;
+pub use kab_relay::LinkState;
+use kab_relay::Links;
 pub use pki::{Identity, PkiError};
 pub(crate) use spec::numbered;
 pub use spec::{ComponentSpec, EtcdSpec, Flags, KineSpec, LocalSpec};

@@ -147,8 +147,11 @@ impl Plan<'_> {
     pub(super) fn child(&self, process: &PlannedProcess<'_>) -> ChildSpec {
         let PlannedProcess { name, asset, args } = process;
         let log = self.logs.join(format!("{name}.log"));
-        let child =
+        let mut child =
             ChildSpec::new(name, &asset.program, log).args(args).dir(self.dir).unannounced();
+        if let Some(percent) = self.spec.gc_percent {
+            child = child.env("GOGC", percent.to_string());
+        }
         if let Some(KineSpec { program, endpoint: Some(endpoint), .. }) = &self.spec.kine
             && asset.name == program.name
         {

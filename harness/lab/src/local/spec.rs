@@ -24,6 +24,8 @@ pub struct LocalSpec {
     pub controller_manager: Option<ComponentSpec>,
     /// The log folder. Defaults to `logs` in the lab's folder.
     pub logs: Option<PathBuf>,
+    /// `GOGC` of all processes. `None` keeps Go's default, which measurements need.
+    pub gc_percent: Option<u32>,
 }
 
 /// Settings for kine, which serves etcd's API on top of another database.
@@ -99,6 +101,13 @@ pub(crate) fn numbered(name: &str, index: usize) -> String {
 }
 
 impl LocalSpec {
+    /// Returns the settings for a control plane that nothing measures. It does not fsync, and uses more memory
+    /// to save CPU time.
+    pub fn unmeasured() -> Self {
+        let etcd = EtcdSpec { fsync: false, ..EtcdSpec::default() };
+        Self { etcd, gc_percent: Some(400), ..Self::default() }
+    }
+
     /// Returns true if members connect through relays, which allow network faults.
     pub(super) const fn has_links(&self) -> bool {
         self.etcd.members > 1 || self.more_apiservers > 0

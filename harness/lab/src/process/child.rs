@@ -2,7 +2,7 @@
 //! exit.
 
 use std::fs::File;
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{BufRead, BufReader, PipeReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::ChildStdin;
 use std::sync::{Arc, Condvar, Mutex, PoisonError, mpsc as std_mpsc};
@@ -10,6 +10,7 @@ use std::time::Duration;
 use std::{fmt, io, thread};
 
 use async_recursion::async_recursion as boxed;
+use kab_evidence::credentials::redact_values;
 use rustix::process::{
     Pid, Signal, WaitId, WaitIdOptions, WaitIdStatus, kill_process_group, waitid,
 };
@@ -89,11 +90,11 @@ struct Phase {
 }
 
 impl State {
-    /// Registers a newly spawned process and starts its threads.
+    /// Registers a newly spawned process and starts its threads. `output` is its pipe and its log.
     pub(super) fn adopt(
         mut process: std::process::Child,
         spec: ChildSpec,
-        log: Option<File>,
+        output: Option<(PipeReader, File)>,
         shared: &Arc<Shared>,
     ) -> Result<Child, ProcessError> {
         let (sender, lines) = mpsc::unbounded_channel();
@@ -116,13 +117,11 @@ impl State {
         }));
         let (drained, draining) = std_mpsc::channel();
         let monitor = || {
-            let stdout = process.stdout.take().map(|stdout| Box::new(stdout) as Box<Output>);
-            let output =
-                stdout.or_else(|| process.stderr.take().map(|stderr| Box::new(stderr) as _));
-            if let (Some(output), Some(log)) = (output, log) {
-                thread::Builder::new()
-                    .name("kab-lines".into())
-                    .spawn(move || copy_lines(output, log, &sender, drained))?;
+            if let Some((pipe, log)) = output {
+                let credentials = spec.credentials;
+                thread::Builder::new().name("kab-lines".into()).spawn(move || {
+                    copy_lines(pipe, log, credentials.as_deref(), &sender, drained);
+                })?;
             }
             let (child, shared) = (child.clone(), Arc::clone(shared));
             thread::Builder::new()
@@ -377,12 +376,11 @@ fn cpu_of(pid: Pid) -> Option<Duration> {
     Some(Duration::from_nanos((stat.utime + stat.stime) * (1_000_000_000 / per_second.max(1))))
 }
 
-type Output = dyn Read + Send;
-
 /// Copies each output line to the log and to `lines`. Drops `drained` at the end of the stream.
 fn copy_lines(
-    output: Box<Output>,
+    output: PipeReader,
     mut log: File,
+    credentials: Option<&[String]>,
     lines: &mpsc::UnboundedSender<String>,
     drained: std_mpsc::Sender<()>,
 ) {
@@ -395,6 +393,9 @@ fn copy_lines(
             Ok(_) => {}
             Err(e) if e.kind() == io::ErrorKind::Interrupted => continue,
             Err(_) => break,
+        }
+        if let Some(credentials) = credentials {
+            line = redact_values(&String::from_utf8_lossy(&line), credentials).into_bytes();
         }
         // A full disk must not block the child or its readers.
         let _ = log.write_all(&line);

@@ -91,13 +91,13 @@ impl Supervisor {
     pub fn spawn(&self, spec: ChildSpec) -> Result<Child, ProcessError> {
         let (name, program) = (spec.name.clone(), spec.program.clone());
         let log = spec.open_log()?;
-        let (command, log_copy) = spec.command(&log)?;
+        let (command, pipe) = spec.command(&log)?;
         let child = self.spawner.spawn(command).map_err(|source| ProcessError::Spawn {
             name,
             program,
             source,
         })?;
-        let child = State::adopt(child, spec, log_copy, &self.shared)?;
+        let child = State::adopt(child, spec, pipe.map(|pipe| (pipe, log)), &self.shared)?;
         tracing::debug!(name = child.name(), pid = child.pid(), "child started");
         Ok(child)
     }

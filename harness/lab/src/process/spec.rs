@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::fs::{File, OpenOptions};
+use std::io::{self, PipeReader};
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -31,6 +32,8 @@ pub struct ChildSpec {
     pub(super) announced: bool,
     /// Whether stdin is a pipe from kab.
     pub(super) input: bool,
+    /// If set, both streams pass through kab, which removes these texts and other credentials.
+    pub(super) credentials: Option<Vec<String>>,
 }
 
 impl ChildSpec {
@@ -52,6 +55,7 @@ impl ChildSpec {
             account: None,
             announced: true,
             input: false,
+            credentials: None,
         }
     }
 
@@ -97,6 +101,13 @@ impl ChildSpec {
         self
     }
 
+    /// Keeps `credentials`, and all that [`kab_evidence::credentials::redact`] finds, out of the log.
+    #[must_use]
+    pub fn redacting(mut self, credentials: Vec<String>) -> Self {
+        self.credentials = Some(credentials);
+        self
+    }
+
     /// Runs the child as another user. `None` keeps kab's user.
     #[must_use]
     pub const fn account(mut self, account: Option<Account>) -> Self {
@@ -130,18 +141,16 @@ impl ChildSpec {
         open().map_err(|source| self.log_error(source))
     }
 
-    /// Builds the command. If output is piped, also returns a log handle for the copying thread.
-    pub(super) fn command(&self, log: &File) -> Result<(Command, Option<File>), ProcessError> {
-        let copy = || log.try_clone().map_err(|source| self.log_error(source));
+    /// Builds the command. If output is piped, also returns the pipe for the copying thread.
+    pub(super) fn command(
+        &self,
+        log: &File,
+    ) -> Result<(Command, Option<PipeReader>), ProcessError> {
         let mut command = Command::new(&self.program);
         let stdin = if self.input { Stdio::piped() } else { Stdio::null() };
-        command.args(&self.args).stdin(stdin).stdout(copy()?).stderr(copy()?);
-        match self.lines {
-            Some(Stream::Stdout) => command.stdout(Stdio::piped()),
-            Some(Stream::Stderr) => command.stderr(Stdio::piped()),
-            None => &mut command,
-        };
-        let log_copy = self.lines.is_some().then(copy).transpose()?;
+        command.args(&self.args).stdin(stdin);
+        let pipe =
+            self.connect_output(&mut command, log).map_err(|source| self.log_error(source))?;
         // This takes effect before the spawner's `pre_exec` hook. The order matters, because
         // changing the user clears the parent-death signal.
         if let Some(Account { uid, gid }) = self.account {
@@ -156,10 +165,24 @@ impl ChildSpec {
         if let Some(dir) = &self.dir {
             command.current_dir(dir);
         }
-        Ok((command, log_copy))
+        Ok((command, pipe))
     }
 
-    fn log_error(&self, source: std::io::Error) -> ProcessError {
+    fn connect_output(&self, command: &mut Command, log: &File) -> io::Result<Option<PipeReader>> {
+        command.stdout(log.try_clone()?).stderr(log.try_clone()?);
+        if self.lines.is_none() && self.credentials.is_none() {
+            return Ok(None);
+        }
+        let (reader, writer) = io::pipe()?;
+        match self.lines.filter(|_| self.credentials.is_none()) {
+            Some(Stream::Stdout) => command.stdout(writer),
+            Some(Stream::Stderr) => command.stderr(writer),
+            None => command.stdout(writer.try_clone()?).stderr(writer),
+        };
+        Ok(Some(reader))
+    }
+
+    fn log_error(&self, source: io::Error) -> ProcessError {
         ProcessError::Log { name: self.name.clone(), log: self.log.clone(), source }
     }
 }

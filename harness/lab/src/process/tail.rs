@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
 
+use kab_evidence::credentials::redact;
+
 /// How many lines of a log go into a message.
 pub const TAIL_LINES: usize = 15;
 
@@ -13,9 +15,9 @@ const WINDOW: u64 = 64 << 10;
 /// Longer lines are truncated.
 const MAX_LINE_CHARS: usize = 400;
 
-/// Returns the last non-blank lines of `log` in order, or nothing if it is unreadable.
+/// Returns the last non-blank lines of `log` in order and without credentials, or nothing if it is unreadable.
 pub fn log_tail(log: &Path, lines: usize) -> Vec<String> {
-    let text = end_of(log).unwrap_or_default();
+    let text = redact(&end_of(log).unwrap_or_default());
     let mut tail: Vec<_> = text
         .lines()
         .rev()

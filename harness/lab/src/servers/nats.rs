@@ -8,10 +8,6 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use async_recursion::async_recursion as boxed;
-use bytes::Bytes;
-use http_body_util::{BodyExt, Empty};
-use hyper_util::client::legacy::Client;
-use hyper_util::rt::TokioExecutor;
 use kab_evidence::error::with_causes;
 use rustix::process::Signal;
 
@@ -19,6 +15,7 @@ use super::ServersError;
 use super::error::failed;
 use super::ready::{POLL_INTERVAL, TIMEOUT, ready};
 use crate::assets::Asset;
+use crate::local::client::Client;
 use crate::process::{Child, ChildSpec, KILL_TIMEOUT, Supervisor, locked};
 use crate::secrets::write_with_mode;
 
@@ -266,15 +263,11 @@ pub(super) async fn settings(
 }
 
 async fn varz(monitor: SocketAddr) -> Result<serde_json::Value, ServersError> {
-    let read = async {
-        let url =
-            format!("http://{monitor}/varz").parse::<http::Uri>().map_err(|e| e.to_string())?;
-        let client = Client::builder(TokioExecutor::new()).build_http::<Empty<Bytes>>();
-        let response = client.get(url).await.map_err(|e| with_causes(&e))?;
-        let body = response.into_body().collect().await.map_err(|e| with_causes(&e))?.to_bytes();
-        serde_json::from_slice(&body).map_err(|e| e.to_string())
-    };
-    read.await.map_err(|reason| ServersError::Varz { address: monitor.to_string(), reason })
+    let read = async { Client::plain(monitor)?.json("/varz").await };
+    read.await.map_err(|error| ServersError::Varz {
+        address: monitor.to_string(),
+        reason: with_causes(&error),
+    })
 }
 
 fn write_secret(path: &Path, text: &str) -> Result<(), ServersError> {

@@ -10,7 +10,7 @@ use kab_lab::state::{DownOutcome, LabRecord, Labs, StateError, start_keeper};
 use rustix::process::{Pid, Signal, kill_process};
 use support::{Footprint, TIMEOUT, assets};
 
-/// A running `kab-lab-owner` process and its lab.
+/// A running `kab_lab_owner` process and its lab.
 struct Owner {
     state: tempfile::TempDir,
     labs: Labs,
@@ -26,7 +26,7 @@ impl Owner {
         let state = tempfile::tempdir().unwrap();
         let labs = Labs::at(state.path());
         let env = format!("KAB_STATE={}", state.path().display());
-        let args = [env.as_str(), env!("CARGO_BIN_EXE_kab-lab-owner"), "lab", exit_mode];
+        let args = [env.as_str(), env!("CARGO_BIN_EXE_kab_lab_owner"), "lab", exit_mode];
         let keeper = start_keeper(Path::new("/usr/bin/env"), args, &labs.keeper_log("lab"));
         let keeper = keeper.unwrap();
         let record = PathBuf::from(&keeper.ready_line);

@@ -204,13 +204,13 @@ fn a_given_folder_without_postgres_is_an_error_that_says_so() {
     assert!(error.contains("KAB_POSTGRES_BIN") && error.contains("/nonexistent"), "{error}");
 }
 
-/// Starts a `kab-lab-owner` process that runs both servers.
+/// Starts a `kab_lab_owner` process that runs both servers.
 fn owner(exit_mode: &str) -> (tempfile::TempDir, Labs, u32, PathBuf, Footprint, Vec<ProcessId>) {
     server_programs();
     let state = tempfile::tempdir().unwrap();
     let labs = Labs::at(state.path());
     let env = format!("KAB_STATE={}", state.path().display());
-    let args = [env.as_str(), env!("CARGO_BIN_EXE_kab-lab-owner"), "lab", exit_mode, "servers"];
+    let args = [env.as_str(), env!("CARGO_BIN_EXE_kab_lab_owner"), "lab", exit_mode, "servers"];
     let keeper = start_keeper(Path::new("/usr/bin/env"), args, &labs.keeper_log("lab")).unwrap();
     let record = PathBuf::from(&keeper.ready_line);
     let folder = record.parent().unwrap().to_owned();

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use kab_evidence::record::{Verdict, VerdictRecord};
-use kab_verdict::results::RunResults;
+use kab_verdict::results::{RunResults, paired};
 
 use super::markdown::collapsed;
 use super::{Compared, cell_label};
@@ -24,12 +24,7 @@ impl<'a> RunPair<'a> {
     }
 
     fn verdicts(self) -> impl Iterator<Item = Verdicts<'a>> {
-        let [a, b] = self.0.map(|run| &run.record.verdicts);
-        a.iter().filter_map(move |one| {
-            let other =
-                b.iter().find(|other| other.claim == one.claim && other.cell == one.cell)?;
-            Some([one, other])
-        })
+        self.0[0].verdicts_beside(self.0[1])
     }
 }
 
@@ -40,8 +35,7 @@ fn agree([a, b]: &Verdicts<'_>) -> bool {
 
 pub(super) fn markdown(compared: &Compared) -> String {
     let [a, b] = &compared.runs;
-    let pair = |run| Some(RunPair([run, b.iter().find(|other| other.name == run.name)?]));
-    let pairs: Vec<_> = a.iter().filter_map(pair).collect();
+    let pairs: Vec<_> = paired(a, b).into_iter().map(|(a, b)| RunPair([a, b])).collect();
     let heads = format!("A ({}) | B ({})", providers(a), providers(b));
     render(|out| {
         summary(out, &pairs)?;
@@ -84,8 +78,7 @@ fn disagreements(out: &mut String, pairs: &[RunPair<'_>], heads: &str) -> std::f
         writeln!(out, "| scenario | system | claim | {heads} |\n|---|---|---|---|---|")?;
     }
     differing.try_for_each(|(run, two)| {
-        let [a, b] = two
-            .map(|one| format!("{}: {}", one.verdict, one.summary.as_ref().unwrap_or(&one.reason)));
+        let [a, b] = two.map(|one| format!("{}: {}", one.verdict, one.short_reason()));
         table_row(out, &[run, &cell_label(&two[0].system, &two[0].cell), &two[0].statement, &a, &b])
     })
 }

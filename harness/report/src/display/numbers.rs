@@ -1,5 +1,6 @@
 //! Formats counts, sizes, durations and missing values.
 
+pub use kab_evidence::counts::counted;
 use kab_verdict::Nanos;
 use kab_verdict::distribution::Summary;
 use kab_verdict::number::{Number, Unit};
@@ -19,11 +20,6 @@ pub fn percentile(value: Option<Nanos>, latency: &Summary, min_samples: u64) -> 
         None if latency.count == 0 => NO_DATA.to_owned(),
         None => format!("n < {}", grouped(min_samples)),
     }
-}
-
-/// Formats a count with its noun: `1 write`, `2,000 writes`.
-pub fn pluralize(count: u64, what: &str) -> String {
-    format!("{} {what}{}", grouped(count), if count == 1 { "" } else { "s" })
 }
 
 /// Formats a size in binary units: `2.50 KiB`.

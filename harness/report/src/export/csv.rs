@@ -1,7 +1,7 @@
-//! A minimal CSV writer (RFC 4180) that prevents formula injection in spreadsheets.
+//! Writes CSV files (RFC 4180), and prevents formula injection in spreadsheets.
 
 use std::fs::File;
-use std::io::{self, BufWriter, Write};
+use std::io;
 use std::path::Path;
 
 /// Spreadsheets execute text that starts with one of these, so it gets the prefix `'`. Text that starts with `'`
@@ -9,7 +9,7 @@ use std::path::Path;
 const FORMULA_PREFIXES: [char; 7] = ['=', '+', '-', '@', '\t', '\r', '\''];
 
 /// A CSV file with a header row.
-pub(super) struct CsvWriter(BufWriter<File>);
+pub(super) struct CsvWriter(csv::Writer<File>);
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Value<'a> {
@@ -21,24 +21,13 @@ pub(super) enum Value<'a> {
 
 impl CsvWriter {
     pub fn create(path: &Path, columns: &[&str]) -> io::Result<Self> {
-        let mut table = Self(BufWriter::new(File::create(path)?));
-        writeln!(table.0, "{}", columns.join(","))?;
-        Ok(table)
+        let mut table = csv::Writer::from_writer(File::create(path)?);
+        table.write_record(columns)?;
+        Ok(Self(table))
     }
 
     pub fn row<'a>(&mut self, values: impl Iterator<Item = Value<'a>>) -> io::Result<()> {
-        for (index, value) in values.enumerate() {
-            if index > 0 {
-                self.0.write_all(b",")?;
-            }
-            match value {
-                Value::Text(text) => self.0.write_all(quoted(text).as_bytes())?,
-                Value::Integer(number) => write!(self.0, "{number}")?,
-                Value::Float(Some(number)) => write!(self.0, "{number}")?,
-                Value::Float(None) => {}
-            }
-        }
-        self.0.write_all(b"\n")
+        Ok(self.0.write_record(values.map(field))?)
     }
 
     /// Flushes the buffer. Unlike dropping the writer, this reports errors such as a full disk.
@@ -47,12 +36,12 @@ impl CsvWriter {
     }
 }
 
-/// Escapes a leading formula character, and adds quotes if needed.
-fn quoted(text: &str) -> String {
-    let mark = if text.starts_with(FORMULA_PREFIXES) { "'" } else { "" };
-    match text.contains([',', '"', '\n', '\r']) {
-        true => format!("\"{mark}{}\"", text.replace('"', "\"\"")),
-        false => format!("{mark}{text}"),
+fn field(value: Value<'_>) -> String {
+    match value {
+        Value::Text(text) if text.starts_with(FORMULA_PREFIXES) => format!("'{text}"),
+        Value::Text(text) => text.to_owned(),
+        Value::Integer(number) => number.to_string(),
+        Value::Float(number) => number.map(|number| number.to_string()).unwrap_or_default(),
     }
 }
 
@@ -60,16 +49,23 @@ fn quoted(text: &str) -> String {
 mod tests {
     use super::*;
 
+    fn row(texts: &[&str]) -> String {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let mut table = CsvWriter::create(file.path(), &vec!["a"; texts.len()]).unwrap();
+        table.row(texts.iter().map(|text| Value::Text(text))).unwrap();
+        table.finish().unwrap();
+        std::fs::read_to_string(file).unwrap().split_once('\n').unwrap().1.to_owned()
+    }
+
     #[test]
     fn formulas_are_escaped_reversibly() {
-        assert_eq!(quoted("=1+1"), "'=1+1");
-        assert_eq!(quoted("@SUM(A1,A2)"), "\"'@SUM(A1,A2)\"");
-        assert_eq!([quoted("+1"), quoted("-1"), quoted("'a")], ["'+1", "'-1", "''a"]);
-        assert_eq!([quoted("a=1"), quoted(""), quoted("1-2")], ["a=1", "", "1-2"]);
+        assert_eq!(row(&["=1+1", "@SUM(A1,A2)"]), "'=1+1,\"'@SUM(A1,A2)\"\n");
+        assert_eq!(row(&["+1", "-1", "'a"]), "'+1,'-1,''a\n");
+        assert_eq!(row(&["a=1", "", "1-2"]), "a=1,,1-2\n");
     }
 
     #[test]
     fn separators_are_quoted() {
-        assert_eq!(quoted("a \"b\", c\nd"), "\"a \"\"b\"\", c\nd\"");
+        assert_eq!(row(&["a \"b\", c\nd"]), "\"a \"\"b\"\", c\nd\"\n");
     }
 }

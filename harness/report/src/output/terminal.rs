@@ -3,6 +3,7 @@
 //! An arm is one compared setup: with the problem, with a remedy, or the baseline (PostgreSQL and
 //! NATS).
 
+use kab_evidence::record::{RunRecord, RunState, Verdict, VerdictRecord};
 use kab_verdict::tone::Tone;
 
 use crate::display::labels::Status;
@@ -60,6 +61,31 @@ pub fn problems(matrix: &Matrix) -> String {
         lines.extend(row.bugs.iter().map(|bug| format!("    {}\n", sanitize(bug))));
     }
     lines.concat()
+}
+
+/// Lists why the run `name` keeps its suite from ending with exit code 0: its failure, and each claim that
+/// did not come out as expected. Inconclusive claims can be many, so only `with_inconclusive` names the first.
+pub fn exit_reasons(name: &str, run: &RunRecord, with_inconclusive: bool) -> String {
+    let claim =
+        |verdict: &VerdictRecord| format!("{name} [{}], claim `{}`", verdict.cell, verdict.claim);
+    let (inconclusive, decided): (Vec<_>, Vec<_>) =
+        run.verdicts.iter().partition(|verdict| verdict.verdict == Verdict::Inconclusive);
+    let unexpected = decided.into_iter().filter(|verdict| !verdict.as_expected()).map(|verdict| {
+        let VerdictRecord { verdict: result, statement, .. } = verdict;
+        format!("Not as expected: {} was {result}: \"{statement}\"", claim(verdict))
+    });
+    let mut lines: Vec<_> = unexpected.collect();
+    if let RunState::Failed { reason } = &run.state {
+        lines.push(format!("Failed: {name}: {}", reason.lines().next().unwrap_or_default()));
+    } else if let Some(first) = inconclusive.first().filter(|_| with_inconclusive) {
+        let count = inconclusive.len();
+        lines.push(format!(
+            "Inconclusive (1 of {count}): {}: {}",
+            claim(first),
+            first.short_reason()
+        ));
+    }
+    lines.iter().map(|line| sanitize(line) + "\n").collect()
 }
 
 /// Appends each reason why measurements are not valid, unless the first line has it.

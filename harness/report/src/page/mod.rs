@@ -38,7 +38,7 @@ pub use systems::SystemsSection;
 pub use widgets::{Figure, Tile};
 
 use crate::display::labels::cell_name;
-use crate::display::numbers::pluralize;
+use crate::display::numbers::counted;
 use crate::display::prose::{Prose, prose};
 use crate::display::table::Table;
 use crate::display::{labels, thresholds};
@@ -279,7 +279,7 @@ fn answer(evaluation: &Evaluation, claims: &[Card]) -> (Prose, Tone) {
             (format!("No verdict was reached.{why}"), Tone::Neutral)
         }
         (0, good, all) if good == all => {
-            (format!("No problem was found by {}.", pluralize(all as u64, "claim")), Tone::Good)
+            (format!("No problem was found by {}.", counted(all as u64, "claim")), Tone::Good)
         }
         (0, ..) if undecided == 0 => {
             ("The scenario does not call this result good or bad.".to_owned(), Tone::Neutral)
@@ -291,7 +291,7 @@ fn answer(evaluation: &Evaluation, claims: &[Card]) -> (Prose, Tone) {
             Tone::Neutral,
         ),
         (bad, _, all) => {
-            (format!("{bad} of {} found a problem.", pluralize(all as u64, "claim")), Tone::Bad)
+            (format!("{bad} of {} found a problem.", counted(all as u64, "claim")), Tone::Bad)
         }
     };
     (prose(&text), tone)

@@ -9,7 +9,7 @@ use kab_verdict::{CellMeasurements, StepMeasurements};
 
 use super::{CellPair, Figure, Tile};
 use crate::display::labels::cell_name;
-use crate::display::numbers::{NO_DATA, or_no_data, pluralize};
+use crate::display::numbers::{NO_DATA, counted, or_no_data};
 use crate::display::table::{Row, Table};
 use crate::plot::{self, ProbeMark};
 
@@ -96,7 +96,7 @@ fn figures(capacity: &Capacity) -> Vec<Figure> {
     }
     let absent = (found.probes.len() - marks.len()) as u64;
     let absent = if absent > 0 {
-        format!(" {} measured none, and are not drawn.", pluralize(absent, "probe"))
+        format!(" {} measured none, and are not drawn.", counted(absent, "probe"))
     } else {
         String::new()
     };
@@ -104,7 +104,7 @@ fn figures(capacity: &Capacity) -> Vec<Figure> {
         title: format!("{figure} by rate"),
         description: format!(
             "{} at their rates with their {figure}: {}",
-            pluralize(marks.len() as u64, "probe"),
+            counted(marks.len() as u64, "probe"),
             found.summary
         ),
         caption: format!(

@@ -9,6 +9,7 @@ use std::sync::OnceLock;
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
+use kab_evidence::credentials::redact;
 use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES};
 use kab_scenario::model::Claim;
 use kab_scenario::{Loaded, Plan, Problems, load_stored, load_text};
@@ -44,12 +45,12 @@ pub struct RunData {
 /// The file as it was read. Unchanged data is written back byte for byte, without compressing it again.
 #[derive(Debug, Clone)]
 struct StoredFile {
-    json: Vec<u8>,
+    json: String,
     compressed: Vec<u8>,
 }
 
 impl RunData {
-    /// Reads a run folder or a published run, and removes local paths. Returns `None` if the run has no report.
+    /// Reads a run folder or a published run, and removes local paths and credentials. Returns `None` if the run has no report.
     pub fn read(folder: &Path) -> Result<Option<Self>, PublishError> {
         if let Some(published) = Self::read_published(folder)? {
             return Ok(Some(published));
@@ -58,7 +59,7 @@ impl RunData {
         let parent = folder.join("..").canonicalize().map_err(io_error("reading", folder))?;
         let report = serde_json::to_string(&report)
             .and_then(|json| {
-                serde_json::from_str(&redact_paths(&json, &parent.display().to_string()))
+                serde_json::from_str(&redact(&redact_paths(&json, &parent.display().to_string())))
             })
             .map_err(crate::ReportError::from)?;
         // Without its scenario, a run keeps the verdicts of its report.
@@ -73,9 +74,13 @@ impl RunData {
             return Ok(None);
         }
         let read = |compressed: Vec<u8>| {
-            let mut json = Vec::new();
-            GzDecoder::new(compressed.as_slice()).read_to_end(&mut json)?;
-            let data: Self = serde_json::from_slice(&json)?;
+            let mut json = String::new();
+            GzDecoder::new(compressed.as_slice()).read_to_string(&mut json)?;
+            let mut data: Self = serde_json::from_str(&json)?;
+            // Earlier versions of kab stored the tokens that a step obtained.
+            if redact(&json) != json {
+                data.report = serde_json::from_str(&redact(&serde_json::to_string(&data.report)?))?;
+            }
             Ok(Some(Self { file: Some(StoredFile { json, compressed }), ..data }))
         };
         Ok(fs::read(&path).and_then(read).map_err(io_error("reading", &path))?)
@@ -88,12 +93,12 @@ impl RunData {
 
     /// Returns the content of `data.json.gz`.
     pub(super) fn compressed(&self) -> io::Result<Vec<u8>> {
-        let json = serde_json::to_vec(self)?;
+        let json = serde_json::to_string(self)?;
         if let Some(file) = self.file.as_ref().filter(|file| file.json == json) {
             return Ok(file.compressed.clone());
         }
         let mut file = GzEncoder::new(Vec::new(), Compression::best());
-        file.write_all(&json)?;
+        file.write_all(json.as_bytes())?;
         file.finish()
     }
 

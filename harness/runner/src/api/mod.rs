@@ -4,13 +4,16 @@
 //! measure them.
 
 use std::error::Error;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::LazyLock;
 use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use http::{HeaderName, HeaderValue, Request, Uri};
-use http_body_util::BodyExt;
+use kab_clients::http::exchange;
 use kab_evidence::attempt::{Class, Selected};
 use kab_evidence::clock::Mono;
+use kab_evidence::credentials::{REDACTED, redact};
 use kab_evidence::error::with_causes;
 use kab_evidence::exposition::{self, Line};
 use kube::Client;
@@ -143,11 +146,38 @@ async fn read(
             done,
             status: Some(status),
             class: Class::of_status(status),
-            excerpt: String::from_utf8_lossy(&body).chars().take(EXCERPT).collect(),
+            excerpt: excerpt(&request.path, status, &body),
             body,
             size,
         },
     })
+}
+
+fn excerpt(path: &str, status: u16, body: &[u8]) -> String {
+    if status < 300 && is_about_secrets(path) {
+        return REDACTED.to_owned();
+    }
+    let start = String::from_utf8_lossy(&body[..body.len().min(TRUNCATED_BYTES)]);
+    redact(&start).chars().take(EXCERPT).collect()
+}
+
+fn is_about_secrets(path: &str) -> bool {
+    let path = path.split('?').next().unwrap_or_default();
+    path.starts_with("/api/v1/") && path.split('/').any(|segment| segment == "secrets")
+}
+
+/// Returns the form in which a run stores the value at `pointer` in the response to `path`. A credential
+/// becomes a fingerprint, so that claims can still compare two of them. Its key ends with this process.
+pub fn without_credentials(selected: Selected, path: &str, pointer: &str) -> Selected {
+    static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+    // This annotation of kubectl repeats the data.
+    let is_data = pointer.contains("/data/") || pointer.ends_with("last-applied-configuration");
+    match selected {
+        Selected::Text(text) if (is_data && is_about_secrets(path)) || redact(&text) != text => {
+            Selected::Text(format!("{REDACTED} {:016x}", KEY.hash_one(text)))
+        }
+        other => other,
+    }
 }
 
 /// Converts `request` for kube's client. Fails if its method, path or a header is invalid.
@@ -164,28 +194,6 @@ pub fn build(request: &HttpRequest) -> Result<Request<Body>, RequestError> {
         builder = builder.header(header, value);
     }
     builder.body(Body::from(request.body.clone())).map_err(bad)
-}
-
-type Boxed = Box<dyn Error + Send + Sync>;
-
-/// Returns the status, at least the first `keep` bytes of the body, and the body's full size.
-async fn exchange(
-    client: &Client,
-    request: Request<Body>,
-    keep: usize,
-) -> Result<(u16, Bytes, u64), Boxed> {
-    let response = client.send(request).await?;
-    let status = response.status().as_u16();
-    let (mut kept, mut size) = (BytesMut::new(), 0);
-    let mut body = response.into_body();
-    while let Some(frame) = body.frame().await {
-        let Ok(piece) = frame?.into_data() else { continue };
-        size += piece.len() as u64;
-        if kept.len() < keep {
-            kept.extend_from_slice(&piece);
-        }
-    }
-    Ok((status, kept.freeze(), size))
 }
 
 /// Classifies a transport error. Only a failed connect proves that the request had no effect.
@@ -280,6 +288,21 @@ mod tests {
         assert_eq!(select(events, "", true), Some(Selected::Entries(2)));
         assert_eq!(select(events, "/1/type", true), Some(Selected::Text("ERROR".into())));
         assert_eq!(as_text(&Selected::Number(7.0)).unwrap(), "7");
+    }
+
+    #[test]
+    fn tokens_and_the_data_of_secrets_are_not_stored_but_stay_comparable() {
+        let (secret, map) = ("/api/v1/namespaces/a/secrets/b", "/api/v1/namespaces/a/configmaps/b");
+        let stored = |text: &str, path, pointer| {
+            as_text(&without_credentials(Selected::Text(text.into()), path, pointer)).unwrap()
+        };
+        let [a, same, other] = ["YQ==", "YQ==", "Yg=="].map(|text| stored(text, secret, "/data/a"));
+        assert!(a.starts_with(REDACTED) && a == same && a != other, "{a} {other}");
+        assert!(stored("eyJhbG.eyJzdW.c2ln", map, "/status/token").starts_with(REDACTED));
+        assert_eq!(stored("b", secret, "/metadata/name") + &stored("c", map, "/data/a"), "bc");
+        let excerpts = [(secret, 200), (secret, 403), (map, 200)];
+        let excerpts = excerpts.map(|(path, status)| excerpt(path, status, b"a eyJhbG.eyJz"));
+        assert_eq!(excerpts, ["[redacted]", "a [redacted]", "a [redacted]"]);
     }
 
     #[test]

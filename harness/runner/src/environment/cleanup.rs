@@ -60,12 +60,18 @@ pub async fn clean_up(kubeconfig: &Path, progress: &dyn Progress) -> Result<(), 
         tokio::time::timeout(RESPONSE_TIMEOUT * 3, lacks_controllers(&client)).await;
     // If the API server is too slow to tell, `await_blocked` reports that.
     let lacks_controllers = lacks_controllers.unwrap_or(Ok(false))?;
-    let gone = tokio::select! {
+    let swept = tokio::select! {
         swept = sweep(&client) => swept?,
         failed = finalize(&client), if lacks_controllers => return Err(failed.into()),
         blocked = await_blocked(&client, !lacks_controllers, progress) => return Err(blocked),
     };
-    progress.status(&describe_deleted(&gone));
+    progress.status(&describe_deleted(&swept.deleted));
+    if !swept.unlisted.is_empty() {
+        progress.notice(&format!(
+            "warning: kab cannot list {}; if a step applied such objects, delete those with the label {LAB_LABEL}",
+            swept.unlisted.join(", ")
+        ));
+    }
     Ok(())
 }
 

@@ -263,6 +263,7 @@ fn local_spec(cluster: &model::Cluster, logs: Option<PathBuf>) -> LocalSpec {
             .as_ref()
             .map(|component| ComponentSpec { flags: component.flags.clone() }),
         logs,
+        gc_percent: None,
     }
 }
 

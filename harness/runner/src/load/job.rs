@@ -218,7 +218,7 @@ pub fn gateway_peer(address: SocketAddr) -> Peer {
 }
 
 /// Divides `all` evenly among the workers, but gives each at least one.
-fn part(all: u32, worker: u32, workers: u32) -> u32 {
+pub fn part(all: u32, worker: u32, workers: u32) -> u32 {
     let workers = workers.max(1);
     (all / workers + u32::from(worker < all % workers)).max(1)
 }

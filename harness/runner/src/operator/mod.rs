@@ -6,6 +6,7 @@
 mod account;
 mod certificates;
 mod container;
+mod credentials;
 mod deployment;
 mod manifests;
 mod webhooks;
@@ -32,6 +33,7 @@ use crate::workload::Workload;
 use account::{account, binds, bound_roles, cluster_admin_binding, namespaced_access};
 use certificates::{Certificates, Mount, certify, default_folder};
 use container::Container;
+pub use credentials::credentials;
 use manifests::{Manifests, kinds, with_namespaces};
 use webhooks::Webhooks;
 
@@ -70,6 +72,8 @@ pub enum OperatorError {
     NotAvailable { name: String, why: String },
     #[error(transparent)]
     Certificates(#[from] certificates::CertificatesError),
+    #[error(transparent)]
+    Credential(#[from] credentials::MissingCredential),
 }
 
 impl From<StepError> for OperatorError {
@@ -88,6 +92,7 @@ pub async fn start(
     recorder: &CellRecorder<'_>,
     work_dir: &Path,
 ) -> Result<Vec<Certificates>, OperatorError> {
+    let operator = &credentials::restored(operator, |name| std::env::var(name).ok())?;
     let entity = spec.entity.as_ref();
     let default_namespace = system.namespace().await;
     let mut all: Vec<Value> =
@@ -208,6 +213,7 @@ fn process(
     });
     let program = PathBuf::from(words.next().unwrap_or_default());
     let spec = ChildSpec::new(NAME, program, recorder.folder.log_path(NAME));
+    let spec = spec.redacting(credentials(operator));
     let spec = spec.args(words).env("KUBECONFIG", kubeconfig.display().to_string());
     let spec = container.env.iter().fold(spec, |spec, (name, value)| spec.env(name, value));
     operator.env.iter().fold(spec, |spec, (name, value)| spec.env(name, filled(value)))

@@ -23,7 +23,7 @@ use kab_lab::state::LabDir;
 use kab_scenario::plan;
 use serde::Serialize;
 
-use super::preflight;
+use super::{audit_bodies, preflight};
 use crate::cluster::Cluster;
 use crate::cluster::{connection, exits, restart};
 use crate::environment::{self, CellContext};
@@ -31,7 +31,7 @@ use crate::error::CellError;
 use crate::metrics::Metrics;
 use crate::metrics::otlp::Receiver;
 use crate::operator;
-use crate::recorder::CellRecorder;
+use crate::recorder::{CellRecorder, Recorder};
 use crate::steps::Steps;
 use crate::system::operator_process;
 use crate::system::{NAMESPACE, System};
@@ -83,7 +83,23 @@ pub async fn run(cx: &CellContext<'_>, planned: &plan::Cell) -> Result<RunState,
     exits::report_pending(&mut deaths, recorder, progress);
     // From here on, every exit is expected.
     supervisor.stop_all(Duration::ZERO).await;
+    redact_audit_logs(planned, recorder);
     state
+}
+
+fn redact_audit_logs(planned: &plan::Cell, recorder: &Recorder) {
+    let logs = recorder.folder().cell(&planned.id).logs_dir();
+    if planned.spec.cluster.apiserver.audit.is_none() || !logs.exists() {
+        return;
+    }
+    let credentials = planned.spec.operator.as_ref().map(operator::credentials);
+    if let Err(error) = audit_bodies::redact(&logs, &credentials.unwrap_or_default()) {
+        let text = format!(
+            "cannot remove the credentials from the audit log in {}: {error}; do not share that log",
+            logs.display()
+        );
+        recorder.event(EventKind::Warning { text });
+    }
 }
 
 async fn lifecycle(
@@ -118,7 +134,7 @@ async fn lifecycle(
         let Some(pods) = stop.interrupt(pods.boxed_local()).await else {
             return Ok(RunState::Interrupted);
         };
-        workload.pods = Some(pods?);
+        workload.pods = Some(Arc::new(pods?));
     }
     let oplog = Arc::new(JsonlWriter::append_to(&folder.ops_path())?);
     let recorder = CellRecorder { run, progress, folder, oplog };
@@ -158,11 +174,13 @@ async fn lifecycle(
     // 5. Collect the evidence, which each component writes when it stops. Watchers go first: the
     // end of what they watch would look like a fault.
     let (pressure, series) = metrics.stop().await;
-    let mut lost = workload.subscriptions.stop_watchers(workload.pods.as_ref()).boxed_local().await;
+    let mut lost = workload.subscriptions.stop_watchers().boxed_local().await;
     if let Some(pods) = &workload.pods {
         lost.extend(pods.fetch_logs().boxed_local().await.err().map(|error| with_causes(&error)));
     }
-    let worker_pods = workload.pods.take().map(WorkerPods::stop).unwrap_or_default();
+    // The watchers have stopped, so this is the last reference.
+    let worker_pods =
+        workload.pods.take().and_then(Arc::into_inner).map(WorkerPods::stop).unwrap_or_default();
     lost.extend(system.stop(&mut cluster, tolerated).boxed_local().await);
     drop(certificates);
     lost.extend(workload.subscriptions.stop_subscribers().await);

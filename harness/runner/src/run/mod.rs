@@ -3,6 +3,7 @@
 //! Each cell has its own control plane, so that none inherits a full or compacted etcd. Only a
 //! suite on kind shares one, between the cells to which that does not matter.
 
+mod audit_bodies;
 mod cell;
 mod preflight;
 pub mod resume;
@@ -19,6 +20,7 @@ use kab_evidence::record::{
     Conditions, RunRecord, RunState, SCHEMA_VERSION, ScenarioRef, Validity,
 };
 use kab_lab::progress::Progress;
+use kab_scenario::load::sha256;
 use kab_scenario::plan;
 
 use crate::environment::CellContext;
@@ -42,7 +44,7 @@ pub async fn run(
     // Check again: another kab may have used the folder before we got the lock.
     RunFolder::create(&request.out)?;
     // The record is written last, so that a folder with a record has all that a report needs.
-    replace(&folder.scenario_path(), request.loaded.text.as_bytes())?;
+    replace(&folder.scenario_path(), request.loaded.stored_text().as_bytes())?;
     let part = Part { number: 0, nonce: draw_nonce(), done: Vec::new() };
     let recorder = Recorder::begin(folder, new_record(request, part.nonce))?;
     run_part(request, &part, &recorder, stop, progress).await
@@ -143,8 +145,8 @@ fn new_record(request: &Request, nonce: u64) -> RunRecord {
             name: scenario.metadata.name.clone(),
             question: scenario.spec.question.clone(),
             risk: scenario.spec.risk.clone(),
-            sha256: loaded.sha256.clone(),
-            set: loaded.sets.clone(),
+            sha256: sha256(&loaded.stored_text()),
+            set: loaded.stored_sets(),
             seed: plan.seed,
         },
         state: RunState::Running,

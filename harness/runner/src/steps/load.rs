@@ -1,10 +1,14 @@
 //! `load`: sends operations on a schedule or in a closed loop, from this process or from workers.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
+use kab_evidence::jsonl::JsonlWriter;
+use kab_evidence::oplog::OpRecord;
 use kab_evidence::results::{LoadResults, Media};
+use kab_load::LoadSummary;
 use kab_load::workers::{Lost, Report};
 use kab_load::{Arrivals, EncodingCounts, run_load};
 use kab_scenario::describe::counted;
@@ -22,7 +26,7 @@ use crate::system::System;
 use crate::workload::Workload;
 
 /// Delays the first operation, so that the generator's setup does not make it late.
-pub const START_DELAY: Duration = Duration::from_millis(20);
+const START_DELAY: Duration = Duration::from_millis(20);
 
 pub async fn run(
     name: &str,
@@ -57,15 +61,24 @@ pub async fn run(
     })
 }
 
+/// Sends all of `job`. Returns the start of its schedule, and what happened.
+pub async fn send_from_this_process(
+    job: &Job,
+    oplog: &Arc<JsonlWriter<OpRecord>>,
+    stop: &Stop,
+) -> Result<(Mono, LoadSummary), StepError> {
+    let mut spec = job.spec(0, 1, Mono::now()).await?;
+    spec.start = Mono::now().plus(START_DELAY);
+    Ok((spec.start, run_load(&spec, oplog, stop.wait()).await?))
+}
+
 async fn run_in_process(
     job: &Job,
     workload: &Workload,
     recorder: &CellRecorder<'_>,
     stop: &Stop,
 ) -> Result<LoadResults, StepError> {
-    let mut spec = job.spec(0, 1, Mono::now()).await?;
-    spec.start = Mono::now().plus(START_DELAY);
-    let summary = run_load(&spec, &recorder.oplog, stop.wait()).await?;
+    let (_, summary) = send_from_this_process(job, &recorder.oplog, stop).await?;
     if let Some(failure) = &summary.first_failure {
         let message = failure.detail.as_deref().unwrap_or("no details");
         recorder

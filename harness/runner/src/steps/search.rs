@@ -10,16 +10,16 @@ use kab_evidence::clock::Mono;
 use kab_evidence::join::Joined;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::SearchResults;
+use kab_load::Schedule;
 use kab_load::capacity::{
     Capacity, Probe, ProbeOutcome, Purpose, Search as RateSearch, SearchSpec,
 };
-use kab_load::{Schedule, run_load};
 use kab_scenario::model::{self, Load, Search, Steady};
 use kab_scenario::unit::{Rate, Span};
 use kab_verdict::measure::probe as measured;
 use kab_verdict::objective::{self, Objective};
 
-use super::load::START_DELAY;
+use super::load::send_from_this_process;
 use super::{StepError, target, wait};
 use crate::cluster::Cluster;
 use crate::load::InvalidLoad;
@@ -108,7 +108,7 @@ impl Prober<'_> {
             return Ok(None);
         };
         let counted_from = start.plus(warm_up);
-        let workers = 0..workload.pods.as_ref().map_or(1, WorkerPods::count);
+        let workers = 0..workload.pods.as_deref().map_or(1, WorkerPods::count);
         let logs: Vec<_> = workers.map(|worker| job.oplog_of(worker)).collect();
         let joined = Joined::from_oplogs(&logs)?;
         let (outcome, reason) =
@@ -154,15 +154,13 @@ impl Prober<'_> {
                 outcome.start
             }));
         }
-        let mut spec = job.spec(0, 1, Mono::now()).await?;
-        spec.start = Mono::now().plus(START_DELAY);
         let oplog = Arc::new(JsonlWriter::append_to(&job.oplog)?);
-        let summary = run_load(&spec, &oplog, stop.wait()).await?;
+        let (start, summary) = send_from_this_process(job, &oplog, stop).await?;
         if let Some(oplog) = Arc::into_inner(oplog) {
             oplog.finish()?;
         }
         workload.subscriptions.acknowledge(&summary.acked);
-        Ok(Some(spec.start))
+        Ok(Some(start))
     }
 }
 

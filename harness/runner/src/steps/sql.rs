@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use futures::future::try_join_all;
+use kab_clients::sql::Connection;
 use kab_evidence::clock::Mono;
 use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::JsonlWriter;
@@ -11,7 +12,7 @@ use kab_evidence::results::SqlResults;
 use kab_scenario::describe::counted;
 use kab_scenario::model::{Sql, SqlRole, fill_placeholders};
 use serde::Serialize;
-use tokio_postgres::{Client, Config, NoTls, SimpleQueryMessage};
+use tokio_postgres::{Config, SimpleQueryMessage};
 
 use super::{StepError, nanoseconds};
 use crate::recorder::CellRecorder;
@@ -56,8 +57,7 @@ pub async fn run(
     };
     // Select the tenant, as the gateway does.
     config.options(format!("-c app.tenant={tenant}"));
-    let (client, connection) = config.connect(NoTls).await.map_err(failed)?;
-    let connection = tokio::spawn(connection);
+    let client = Connection::open(&config).await.map_err(failed)?;
     let statement =
         fill_placeholders(&step.statement, |name| (name == "namespace").then(|| tenant.clone()));
     let began = Mono::now();
@@ -68,7 +68,6 @@ pub async fn run(
     });
     let took = Mono::now().since(began);
     drop(client);
-    connection.abort();
     (line.step, line.role, line.statement) = (name.to_owned(), role, statement);
     let summary = if line.ok { counted(line.rows, "row") } else { line.message.clone() };
     recorder.notice(&format!("{name}: PostgreSQL as {role}: {summary}"));
@@ -99,7 +98,7 @@ async fn repeat_for(
     config: &Config,
     statement: &str,
 ) -> Result<u64, tokio_postgres::Error> {
-    let (client, connection) = config.connect(NoTls).await?;
+    let client = Connection::open(config).await?;
     let mut count = 0;
     let repeating = async {
         while client.batch_execute(statement).await.is_ok() {
@@ -109,12 +108,11 @@ async fn repeat_for(
     tokio::select! {
         () = repeating => {}
         () = tokio::time::sleep(time) => {}
-        _ = connection => {}
     }
     Ok(count)
 }
 
-async fn execute(client: &Client, statement: &str) -> Line {
+async fn execute(client: &Connection, statement: &str) -> Line {
     let mut line = Line::default();
     match client.simple_query(statement).await {
         Err(error) => {

@@ -13,7 +13,6 @@ use kab_backend::deploy::DeployError;
 use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_cluster::client::connect;
 use kab_evidence::results::SubscribeResults;
-use kab_lab::kind::Kind;
 use kab_load::Subscriber;
 use kab_scenario::condition::Condition;
 use kab_scenario::describe::counted;
@@ -21,6 +20,7 @@ use kab_scenario::model::{Resource, Subscribe, SubscribeClient};
 use kab_watch::{Stall, WatchSpec, Watchers, nats};
 
 use super::StepError;
+use super::target::read_kubeconfig;
 use crate::cluster::Cluster;
 use crate::load::watchers;
 use crate::recorder::CellRecorder;
@@ -65,8 +65,7 @@ pub async fn run(
             Resource::Entity => system.read().await.watch_account().await?,
             _ => system.read().await.load_account(0).await?,
         };
-        let text = tokio::fs::read_to_string(&path).await;
-        text.map_err(|source| StepError::Kubeconfig { path, source })
+        read_kubeconfig(path).await
     };
     let timeout = OPEN_TIMEOUT + OPEN_TIMEOUT_PER_WATCHER * step.count;
     let group = match (step.client, &workload.pods) {
@@ -176,9 +175,9 @@ async fn spec(
     }
 }
 
-/// This machine's address, as the system's processes see it.
+/// This machine's address, as the system's processes see it. Only on kind do they run elsewhere.
 fn host(cluster: &Cluster<'_>) -> Result<IpAddr, StepError> {
-    Ok(cluster.kind().map_or(Ok(Ipv4Addr::LOCALHOST.into()), Kind::host_address)?)
+    Ok(if cluster.kind().is_some() { cluster.host()? } else { Ipv4Addr::LOCALHOST.into() })
 }
 
 /// Starts a subscriber, and an informer with `replicas` that notifies it.

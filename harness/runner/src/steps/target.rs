@@ -1,6 +1,8 @@
 //! Connects `load`, `search` and `seed` steps to their target: the gateway, or the API server with
 //! the load's service accounts.
 
+use std::path::PathBuf;
+
 use std::sync::Arc;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
@@ -125,15 +127,17 @@ async fn kubeconfigs(
 ) -> Result<Vec<String>, StepError> {
     let system = &system.read().await;
     let account = |index: u16| async move {
-        let path = system.load_account(index).await?;
-        let text = tokio::fs::read_to_string(&path).await;
-        let text = text.map_err(|source| StepError::Kubeconfig { path, source })?;
+        let text = read_kubeconfig(system.load_account(index).await?).await?;
         Ok::<_, StepError>(match cluster.local() {
             Some(local) => text.replace(local.server(), local.server_in_turn(index.into())),
             None => text,
         })
     };
     stream::iter(0..identities.max(1)).map(account).buffered(MAX_CONCURRENT).try_collect().await
+}
+
+pub async fn read_kubeconfig(path: PathBuf) -> Result<String, StepError> {
+    tokio::fs::read_to_string(&path).await.map_err(|source| StepError::Kubeconfig { path, source })
 }
 
 /// Returns the name of `via` in records.

@@ -149,7 +149,13 @@ fn must_stop_operator(spec: &Spec) -> bool {
     };
     let involves = |step: &Step| match &step.verb {
         Verb::Fault(fault) => fault.process() == Some(ProcessKind::Operator.name()),
-        _ => serde_json::json!(step).to_string().contains(controller::GROUP),
+        Verb::Request(request) => {
+            request.path.starts_with(&format!("/apis/{}/", controller::GROUP))
+        }
+        Verb::Apply(apply) => {
+            apply.manifests.iter().any(|object| object.api_version.starts_with(controller::GROUP))
+        }
+        _ => false,
     };
     let is_wanted = spec.deployed_by == DeployedBy::Operator || spec.steps.iter().any(involves);
     !is_wanted && spec.steps.iter().any(writes)

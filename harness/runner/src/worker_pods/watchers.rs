@@ -1,6 +1,7 @@
 //! A group of watchers that is split across the worker pods. Its evidence becomes one file, like that of
 //! a group in kab's own process.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
@@ -17,8 +18,10 @@ use super::{PodsError, Session, WorkerPods};
 
 /// A worker handles no other request while it waits, so it waits only this long at a time.
 const WAIT_SLICE: Duration = Duration::from_secs(1);
+use crate::load::job::part;
 
 pub struct PodWatchers {
+    pods: Arc<WorkerPods>,
     spec: WatchSpec,
     /// How many watchers opened their stream.
     pub opened: u32,
@@ -36,7 +39,7 @@ struct Part {
 impl PodWatchers {
     /// Starts the watchers with the account in `kubeconfig`, and waits up to `timeout` for their streams.
     pub async fn start(
-        pods: &WorkerPods,
+        pods: &Arc<WorkerPods>,
         spec: &WatchSpec,
         client: SubscribeClient,
         kubeconfig: &str,
@@ -44,7 +47,7 @@ impl PodWatchers {
     ) -> Result<Self, PodsError> {
         let workers = pods.count().min(spec.count);
         let start = |worker| async move {
-            let count = spec.count / workers + u32::from(worker < spec.count % workers);
+            let count = part(spec.count, worker, workers);
             let mut session = pods.session(worker).await?;
             let (spec, kubeconfig) =
                 (Box::new(WatchSpec { count, ..spec.clone() }), pods.kubeconfig(kubeconfig));
@@ -56,7 +59,7 @@ impl PodWatchers {
         let (opened, parts): (Vec<u64>, _) =
             try_join_all((0..workers).map(start)).await?.into_iter().unzip();
         let opened = u32::try_from(opened.iter().sum::<u64>()).unwrap_or(u32::MAX);
-        Ok(Self { spec: spec.clone(), opened, parts })
+        Ok(Self { pods: Arc::clone(pods), spec: spec.clone(), opened, parts })
     }
 
     /// See [`kab_watch::Watchers::await_delivered`]. Each call must repeat the `writes` of the one before.
@@ -78,8 +81,9 @@ impl PodWatchers {
         join_all(self.parts.iter().map(missing)).await.into_iter().sum()
     }
 
-    /// Stops the watchers, and fetches their evidence. `pods` records the workers that failed.
-    pub async fn stop(self, pods: &WorkerPods) -> Result<(), JsonlError> {
+    /// Stops the watchers, and fetches their evidence. The pods record the workers that failed.
+    pub async fn stop(self) -> Result<(), JsonlError> {
+        let pods = &self.pods;
         let mut parts: Vec<_> = self.parts.into_iter().map(Mutex::into_inner).collect();
         let stop = async |worker, session: &mut Session| {
             session.count(&Request::StopWatchers).await?;

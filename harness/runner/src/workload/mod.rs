@@ -6,8 +6,8 @@ mod subscriptions;
 
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 
 use kab_scenario::model::{Payload, Step, Verb};
 
@@ -31,7 +31,7 @@ pub struct Workload {
     pub copies: Mutex<Option<RangeInclusive<u32>>>,
     pub subscriptions: Subscriptions,
     /// If set, they send all loads and run all watchers.
-    pub pods: Option<WorkerPods>,
+    pub pods: Option<Arc<WorkerPods>>,
     /// True if a load with several workers runs in parallel with another step.
     pub has_parallel_workers: bool,
 }

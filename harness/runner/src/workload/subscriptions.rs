@@ -15,7 +15,7 @@ use tokio::sync::RwLock;
 
 use super::conditions::Observer;
 use crate::sync::{into_inner, locked};
-use crate::worker_pods::{PodWatchers, WorkerPods};
+use crate::worker_pods::PodWatchers;
 
 /// The watchers of one `subscribe` step.
 pub enum WatcherGroup {
@@ -68,15 +68,12 @@ impl Subscriptions {
     }
 
     /// Stops the watchers, and returns the errors of writing their evidence.
-    pub async fn stop_watchers(&mut self, pods: Option<&WorkerPods>) -> Vec<String> {
+    pub async fn stop_watchers(&mut self) -> Vec<String> {
         let mut errors = Vec::new();
         for (_, group) in self.watchers.get_mut().drain(..) {
-            errors.extend(match (group, pods) {
-                (WatcherGroup::Here(group), _) => group.stop().await.err().map(|e| with_causes(&e)),
-                (WatcherGroup::InPods(group), Some(pods)) => {
-                    group.stop(pods).await.err().map(|e| with_causes(&e))
-                }
-                (WatcherGroup::InPods(_), None) => None,
+            errors.extend(match group {
+                WatcherGroup::Here(group) => group.stop().await.err().map(|e| with_causes(&e)),
+                WatcherGroup::InPods(group) => group.stop().await.err().map(|e| with_causes(&e)),
             });
         }
         errors

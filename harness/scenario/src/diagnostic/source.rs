@@ -3,20 +3,22 @@
 
 use std::fmt;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
+use kab_terms::credentials::mask;
 use miette::{MietteError, MietteSpanContents, SourceCode, SourceSpan, SpanContents};
 
 /// A text, and the name under which messages show it.
-#[derive(PartialEq, Eq)]
 pub struct Source {
     name: String,
     text: String,
+    /// The text that excerpts show, once one is needed.
+    masked: OnceLock<String>,
 }
 
 impl Source {
     pub fn new(name: impl Into<String>, text: impl Into<String>) -> Arc<Self> {
-        Arc::new(Self { name: name.into(), text: text.into() })
+        Arc::new(Self { name: name.into(), text: text.into(), masked: OnceLock::new() })
     }
 
     pub fn name(&self) -> &str {
@@ -50,6 +52,14 @@ impl Source {
             .unwrap_or(0)
     }
 }
+
+impl PartialEq for Source {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name && self.text == other.text
+    }
+}
+
+impl Eq for Source {}
 
 impl fmt::Debug for Source {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -95,7 +105,7 @@ impl SourceCode for Source {
         let (line, column) = self.position(shown);
         Ok(Box::new(MietteSpanContents::new_named(
             self.name.clone(),
-            &self.text.as_bytes()[shown..end.max(shown)],
+            &self.masked.get_or_init(|| mask(&self.text)).as_bytes()[shown..end.max(shown)],
             (shown, end.max(shown) - shown).into(),
             line,
             column,

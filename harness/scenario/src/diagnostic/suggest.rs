@@ -36,11 +36,6 @@ pub fn quoted(text: &str) -> String {
     if short.len() == text.len() { format!("`{short}`") } else { format!("`{short}...`") }
 }
 
-/// Formats a count with its noun: `1 write`, `2 writes`.
-pub fn counted(count: u64, what: &str) -> String {
-    format!("{count} {what}{}", if count == 1 { "" } else { "s" })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

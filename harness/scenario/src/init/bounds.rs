@@ -30,53 +30,108 @@ enum Bound {
     Longest,
 }
 
+/// A field that the schema describes, whether or not the object has it.
+struct Field<'a> {
+    schema: &'a Value,
+    value: Option<&'a Value>,
+    is_required: bool,
+    /// The JSON pointer of the object that contains it.
+    parent: String,
+    name: &'a str,
+    /// For messages: `spec.ports[0].port`.
+    path: String,
+}
+
+/// An object or a list within the object.
+struct Parent<'a> {
+    schema: &'a Value,
+    value: &'a Value,
+    pointer: String,
+    path: String,
+}
+
 /// Returns at most ten copies of `object`. The kinds of bounds take turns, and fields near the top
 /// come first.
 pub fn objects_at_bounds(schema: &Value, object: &Value) -> Vec<ObjectAtBound> {
-    let (mut found, mut turns) = (Vec::new(), BTreeMap::<Bound, usize>::new());
-    let mut parents = VecDeque::from([(schema, object, String::new(), String::new())]);
-    while let Some((schema, parent, pointer, path)) = parents.pop_front() {
-        if let Some(first) = parent.get(0) {
-            let below = (format!("{pointer}/0"), format!("{path}[0]"));
-            parents.push_back((&schema["items"], first, below.0, below.1));
-        }
-        let fields = schema["properties"].as_object().filter(|_| parent.is_object());
-        for (name, field) in fields.into_iter().flatten() {
-            let path = match path.is_empty() {
-                true if NOT_CONTENT.contains(&name.as_str()) => continue,
-                true => name.clone(),
-                false => format!("{path}.{name}"),
-            };
-            let mut required = schema["required"].as_array().into_iter().flatten();
-            let is_required = required.any(|one| one == name.as_str());
-            for (bound, value) in bounds(field, parent.get(name), is_required) {
-                let difference = match (bound, &value) {
-                    (Bound::Empty, _) => format!("{path} is empty"),
-                    (Bound::Longest, _) => format!("{path} has {} characters", field["maxLength"]),
-                    (_, Some(number)) => format!("{path} is {number}"),
-                    (_, None) => format!("{path} is missing"),
-                };
-                let turn = turns.entry(bound).or_default();
-                *turn += 1;
-                found.push(((*turn, bound), pointer.clone(), name, value, difference));
-            }
-            if let Some(value) = parent.get(name) {
-                let key = name.replace('~', "~0").replace('/', "~1");
-                parents.push_back((field, value, format!("{pointer}/{key}"), path));
-            }
+    let fields = fields(schema, object);
+    let mut turns = BTreeMap::<Bound, usize>::new();
+    let mut changes = BTreeMap::new();
+    for field in &fields {
+        for (bound, value) in bounds(field.schema, field.value, field.is_required) {
+            let turn = turns.entry(bound).or_default();
+            *turn += 1;
+            changes.insert((*turn, bound), (field, value));
         }
     }
-    found.sort_by_key(|(order, ..)| *order);
-    let objects = found.into_iter().filter_map(|(_, pointer, name, value, difference)| {
+    let objects = changes
+        .into_iter()
+        .filter_map(|((_, bound), (field, value))| field.set(object, bound, value));
+    objects.take(MAX_OBJECTS).collect()
+}
+
+/// Lists the fields level by level. Of a list, it visits only the first item.
+fn fields<'a>(schema: &'a Value, object: &'a Value) -> Vec<Field<'a>> {
+    let mut fields = Vec::new();
+    let root = Parent { schema, value: object, pointer: String::new(), path: String::new() };
+    let mut parents = VecDeque::from([root]);
+    while let Some(parent) = parents.pop_front() {
+        parents.extend(parent.first_item());
+        for field in parent.fields() {
+            parents.extend(field.as_parent());
+            fields.push(field);
+        }
+    }
+    fields
+}
+
+impl<'a> Parent<'a> {
+    fn first_item(&self) -> Option<Self> {
+        let (pointer, path) = (format!("{}/0", self.pointer), format!("{}[0]", self.path));
+        Some(Self { schema: &self.schema["items"], value: self.value.get(0)?, pointer, path })
+    }
+
+    fn fields(&self) -> Vec<Field<'a>> {
+        let is_root = self.path.is_empty();
+        let properties = self.schema["properties"].as_object().filter(|_| self.value.is_object());
+        let content = properties.into_iter().flatten();
+        let content = content.filter(|(name, _)| !is_root || !NOT_CONTENT.contains(&name.as_str()));
+        let required = self.schema["required"].as_array();
+        let fields = content.map(|(name, schema)| Field {
+            schema,
+            value: self.value.get(name),
+            is_required: required.is_some_and(|names| names.contains(&json!(name))),
+            parent: self.pointer.clone(),
+            name,
+            path: if is_root { name.clone() } else { format!("{}.{name}", self.path) },
+        });
+        fields.collect()
+    }
+}
+
+impl<'a> Field<'a> {
+    fn as_parent(&self) -> Option<Parent<'a>> {
+        let pointer =
+            format!("{}/{}", self.parent, self.name.replace('~', "~0").replace('/', "~1"));
+        Some(Parent { schema: self.schema, value: self.value?, pointer, path: self.path.clone() })
+    }
+
+    /// Returns a copy of `object` in which this field has `value`, or is missing.
+    fn set(&self, object: &Value, bound: Bound, value: Option<Value>) -> Option<ObjectAtBound> {
+        let path = &self.path;
+        let difference = match (bound, &value) {
+            (Bound::Empty, _) => format!("{path} is empty"),
+            (Bound::Longest, _) => format!("{path} has {} characters", self.schema["maxLength"]),
+            (_, Some(number)) => format!("{path} is {number}"),
+            (_, None) => format!("{path} is missing"),
+        };
         let mut object = object.clone();
-        let fields = object.pointer_mut(&pointer)?.as_object_mut()?;
+        let fields = object.pointer_mut(&self.parent)?.as_object_mut()?;
         match value {
-            Some(value) => fields.insert(name.clone(), value),
-            None => fields.shift_remove(name),
+            Some(value) => fields.insert(self.name.to_owned(), value),
+            None => fields.shift_remove(self.name),
         };
         Some(ObjectAtBound { difference, object })
-    });
-    objects.take(MAX_OBJECTS).collect()
+    }
 }
 
 /// Returns the values of a field at its bounds; `None` removes it. A number without a maximum gets

@@ -3,24 +3,12 @@
 
 use jsonschema::Draft;
 use jsonschema::error::ValidationErrorKind;
+use kab_terms::credentials::is_credential_name;
 use serde_json::{Value, json};
 
 use crate::check::template::{add_defaults, pruned_fields};
 use crate::model::Entity;
 use crate::parse::objects::ObjectInFile;
-
-/// A field whose name ends with one of these probably holds a credential. `secretName` does not.
-const CREDENTIAL_NAMES: [&str; 9] = [
-    "password",
-    "passwd",
-    "passphrase",
-    "token",
-    "secret",
-    "apikey",
-    "accesskey",
-    "privatekey",
-    "secretkey",
-];
 
 /// The object from which a scenario's template was copied.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -120,17 +108,13 @@ fn remove_nulls(value: &mut Value) {
 /// Collects the paths below `path` whose name suggests a credential. That includes the `value` of
 /// an item such as `{ name: DB_PASSWORD, value: ... }`.
 fn find_credentials(value: &Value, path: &str, found: &mut Vec<String>) {
-    let is_credential = |name: &str| {
-        let name = name.to_lowercase().replace(['_', '-'], "");
-        CREDENTIAL_NAMES.iter().any(|ending| name.ends_with(ending))
-    };
     for (index, item) in value.as_array().into_iter().flatten().enumerate() {
         find_credentials(item, &format!("{path}.{index}"), found);
     }
     for (key, field) in value.as_object().into_iter().flatten() {
         let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
         let name = value["name"].as_str().filter(|_| key == "value").unwrap_or(key);
-        if is_credential(name) && field.as_str().is_some_and(|text| !text.is_empty()) {
+        if is_credential_name(name) && field.as_str().is_some_and(|text| !text.is_empty()) {
             found.push(path);
         } else {
             find_credentials(field, &path, found);

@@ -1,6 +1,7 @@
 //! Loads a scenario: parses the file, applies `--set` and defaults, and runs all checks.
 //! [`load_text`] shows the order.
 
+pub mod credentials;
 mod optional;
 pub(crate) mod remedy;
 
@@ -44,6 +45,16 @@ pub struct Loaded {
 }
 
 impl Loaded {
+    /// The text that a run stores, which lacks the operator's credentials.
+    pub fn stored_text(&self) -> String {
+        credentials::text_without_credentials(&self.text)
+    }
+
+    /// The `--set` arguments that a run stores, which lack them, too.
+    pub fn stored_sets(&self) -> Vec<String> {
+        self.sets.iter().map(|set| credentials::set_without_credentials(set)).collect()
+    }
+
     /// The axis that kab searches, if there is one.
     pub fn searched(&self) -> Option<&AxisSearch> {
         self.axes.iter().find_map(|axis| axis.search.as_ref())

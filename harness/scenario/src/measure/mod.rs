@@ -11,7 +11,8 @@ mod names;
 use std::collections::HashMap;
 use std::sync::{Arc, LazyLock};
 
-use cel::{Context, Env, Program, Value};
+use cel::{Context, Program, Value};
+use kab_condition::context;
 
 use crate::parse::renamed;
 use Kind::{
@@ -113,13 +114,6 @@ static SECOND: LazyLock<Value> = LazyLock::new(|| {
     let program = Program::compile("duration('1s')").ok();
     program.and_then(|program| program.execute(&context()).ok()).unwrap_or(Value::Null)
 });
-
-/// A context with CEL's own functions and no variables. Declaring the functions takes
-/// milliseconds, so that is done once.
-pub fn context<'a, 'b>() -> Context<'a, 'b> {
-    static FUNCTIONS: LazyLock<Arc<Env>> = LazyLock::new(|| Arc::new(Env::stdlib()));
-    Context::with_env(Arc::clone(&FUNCTIONS))
-}
 
 /// Returns a CEL context with sample values for those of [`ROOTS`] and `steps` that `expression` mentions.
 pub fn sample<'a>(

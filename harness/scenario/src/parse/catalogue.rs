@@ -6,21 +6,11 @@ use std::path::{Path, PathBuf};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
 use crate::diagnostic::suggest::suggestion;
+use crate::parse::built_in;
 use crate::parse::read::yaml_files;
 
 /// The folder in which kab looks up scenarios by name.
 pub const FOLDER: &str = "scenarios";
-
-// `SCENARIOS` and `SUITES`, embedded by build.rs so that kab works in any directory.
-include!(concat!(env!("OUT_DIR"), "/built_in.rs"));
-
-/// Returns the text of a manifest that built-in scenarios share, such as `crds/records.yaml`.
-pub(crate) fn shared_manifest(file: &str) -> Option<&'static str> {
-    let (folder, name) = file.strip_suffix(".yaml")?.split_once('/')?;
-    let (_, files) =
-        [("crds", CRDS), ("design", DESIGN)].into_iter().find(|(known, _)| *known == folder)?;
-    files.iter().find(|(known, _)| *known == name).map(|(_, text)| *text)
-}
 
 /// Returns `file` without `.yaml` or `.yml`.
 pub(crate) fn stem(file: &str) -> &str {
@@ -28,7 +18,7 @@ pub(crate) fn stem(file: &str) -> &str {
 }
 
 pub fn is_built_in(name: &str) -> bool {
-    SCENARIOS.iter().any(|(known, _)| *known == name)
+    built_in::scenarios().any(|(known, _)| known == name)
 }
 
 /// Where a scenario comes from.
@@ -52,7 +42,7 @@ pub(crate) fn find(path_or_name: &str) -> Result<Origin, Problem> {
         if let Some(file) = [file("yaml"), file("yml")].into_iter().find(|file| file.is_file()) {
             return Ok(Origin::File(file));
         }
-        if let Some(&(name, text)) = SCENARIOS.iter().find(|(name, _)| *name == path_or_name) {
+        if let Some((name, text)) = built_in::scenarios().find(|(name, _)| *name == path_or_name) {
             return Ok(Origin::BuiltIn { name, text });
         }
     }
@@ -63,8 +53,10 @@ pub(crate) fn find(path_or_name: &str) -> Result<Origin, Problem> {
     let place = Place::new(&source, 0..path_or_name.len());
     Err(if is_name {
         let files = yaml_files(Path::new(FOLDER));
-        let names =
-            files.iter().map(|file| stem(file)).chain(SCENARIOS.iter().map(|(name, _)| *name));
+        let names = files
+            .iter()
+            .map(|file| stem(file))
+            .chain(built_in::scenarios().map(|(name, _)| name as &str));
         let mut names: Vec<_> = names.collect();
         names.sort_unstable();
         names.dedup();

@@ -2,6 +2,7 @@
 //! keeps source locations.
 
 mod anchors;
+pub mod built_in;
 pub mod catalogue;
 pub mod crd;
 pub mod kustomize;

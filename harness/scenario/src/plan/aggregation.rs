@@ -18,17 +18,18 @@ pub fn needs_aggregation(object: &Value) -> bool {
     let labels = object.pointer("/metadata/labels").and_then(Value::as_object);
     let widens =
         labels.into_iter().flatten().any(|(name, on)| name.starts_with(LABEL) && on == "true");
-    let is_role = object["kind"] == "ClusterRole";
+    let takes_part =
+        object["kind"] == "ClusterRole" && (widens || !object["aggregationRule"].is_null());
     let bound = &object["roleRef"];
     let binds = bound["kind"] == "ClusterRole"
         && AGGREGATED_ROLES.iter().any(|role| bound["name"] == *role);
-    binds || is_role && (widens || !object["aggregationRule"].is_null())
+    binds || takes_part
 }
 
 /// Returns true if `--controllers=list` enables role aggregation.
 pub fn aggregates(list: &str) -> bool {
     let has = |name: &str| list.split(',').any(|one| one.trim() == name);
-    has(CONTROLLER) || has("*") && !has(&format!("-{CONTROLLER}"))
+    has(CONTROLLER) || (has("*") && !has(&format!("-{CONTROLLER}")))
 }
 
 /// Enables the controller on a local control plane if a step or the operator needs it.

@@ -8,7 +8,7 @@ use crate::model::{Cluster, Component, Entity, Outline, Provider, Spec, Start, S
 use crate::plan::Plan;
 use crate::plan::targets::nodes;
 
-pub use crate::diagnostic::suggest::counted;
+pub use kab_terms::counts::counted;
 
 const MAX_CELLS_SHOWN: usize = 20;
 

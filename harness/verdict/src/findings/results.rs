@@ -38,7 +38,27 @@ pub struct HeadlineNumber<'a> {
     pub tone: Tone,
 }
 
+/// Pairs the runs of `a` and `b` that have the same name.
+pub fn paired<'a>(
+    a: &'a [RunResults],
+    b: &'a [RunResults],
+) -> Vec<(&'a RunResults, &'a RunResults)> {
+    a.iter().filter_map(|run| Some((run, b.iter().find(|other| other.name == run.name)?))).collect()
+}
+
 impl RunResults {
+    /// Pairs each verdict with that of `other` on the same claim in the same matrix cell.
+    pub fn verdicts_beside<'a>(
+        &'a self,
+        other: &'a Self,
+    ) -> impl Iterator<Item = [&'a VerdictRecord; 2]> {
+        self.record.verdicts.iter().filter_map(|own| {
+            let is_same =
+                |theirs: &&VerdictRecord| theirs.claim == own.claim && theirs.cell == own.cell;
+            Some([own, other.record.verdicts.iter().find(is_same)?])
+        })
+    }
+
     /// Combines `record` and `cells` with the scenario file in `folder`.
     pub fn new(
         name: &str,

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+pub use kab_evidence::counts::grouped;
 use kab_evidence::measure::Measure;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -72,19 +73,6 @@ pub fn significant(number: f64) -> String {
         _ => 4,
     };
     format!("{number:.decimals$}")
-}
-
-/// Formats `count` with thousands separators: `1,234,567`.
-pub fn grouped(count: u64) -> String {
-    let digits = count.to_string();
-    let mut text = String::with_capacity(digits.len() + digits.len() / 3);
-    for (i, digit) in digits.chars().enumerate() {
-        if i > 0 && (digits.len() - i).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
 }
 
 /// Rounds a floating-point metric to a count.

@@ -8,13 +8,14 @@ use std::sync::Arc;
 
 use hyper_rustls::HttpsConnector;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
+use kab_cluster::credentials::authenticated;
 use kab_cluster::route::{Dialer, Route};
 use kab_evidence::error::with_causes;
 use kab_evidence::watch::Watcher;
 use kube::Client;
 use kube::client::{Body, ConfigExt};
 use kube::config::Config;
-use tower::util::option_layer;
+use tower::util::Either;
 use tower::{BoxError, Layer, ServiceExt};
 
 use super::observe::{Recorder, RecordingService};
@@ -38,7 +39,8 @@ impl Connector {
         let tls = route.https().enable_http2().wrap_connector(route.dialer());
         let connector = Self { config: config.clone(), tls, http: std::sync::Mutex::default() };
         // Report bad credentials now, before the thread starts.
-        connector.config.auth_layer().map_err(|e| WatchError::Config(with_causes(&e)))?;
+        authenticated(config, connector.http(0).map_err(BoxError::from))
+            .map_err(|e| WatchError::Config(with_causes(&e)))?;
         Ok(connector)
     }
 
@@ -46,8 +48,10 @@ impl Connector {
     pub fn client(&self, w: Watcher, recorder: &Arc<Recorder>) -> Client {
         let stack = self.http(w).map_err(BoxError::from);
         // `new` has already checked this for errors.
-        let auth = self.config.auth_layer().ok().flatten();
-        let stack = option_layer(auth).layer(stack);
+        let stack = match authenticated(&self.config, stack.clone()) {
+            Ok(stack) => Either::Left(stack),
+            Err(_) => Either::Right(stack),
+        };
         let stack = self.config.base_uri_layer().layer(stack);
         let stack = RecordingService { inner: stack, recorder: Arc::clone(recorder) };
         Client::new(stack, self.config.default_namespace.clone())

@@ -48,7 +48,7 @@ async fn plane() -> Arc<ControlPlane> {
     let dir = tempfile::tempdir().unwrap();
     let supervisor = Supervisor::new().unwrap();
     let assets = Finder::from_env(Vec::new()).unwrap().find(false, &Silent).unwrap();
-    let local = LocalSpec::default();
+    let local = LocalSpec::unmeasured();
     let local = Local::start(&local, &assets, dir.path(), &supervisor, &Silent).await.unwrap();
     let plane = Arc::new(ControlPlane { local, _supervisor: supervisor, _dir: dir });
     install_crd(&connect(plane.local.kubeconfig()).await.unwrap()).await;

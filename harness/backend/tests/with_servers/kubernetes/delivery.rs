@@ -9,7 +9,6 @@ use kab_backend::entity::Todo;
 use kab_backend::system::System;
 use kab_evidence::span::Span;
 use kube::api::{Api, DeleteParams, Patch, PatchParams};
-use kube::runtime::wait;
 use rustix::process::Signal;
 use serde_json::json;
 use support::{Instance, Subscriber, SystemConfig};
@@ -93,7 +92,7 @@ async fn undeliverable_change_becomes_a_dead_letter() {
             todo.is_some() && letters.map_or(0, Vec::len) == count
         }
     };
-    let todo = wait::await_condition(todos.clone(), "a", has(1)).await.unwrap().unwrap();
+    let todo = support::await_condition(todos.clone(), "a", has(1)).await.unwrap();
     let status = todo.status.unwrap();
     let letter = &status["deadLetters"][0];
     assert_eq!(letter["revision"], notification[0].revision.as_str());
@@ -110,7 +109,7 @@ async fn undeliverable_change_becomes_a_dead_letter() {
     let revision = instance.change("a", "next").await;
     // The status update itself triggers no notification.
     assert_eq!(subscriber.next().await.revision, revision);
-    let todo = wait::await_condition(todos, "a", has(0)).await.unwrap().unwrap();
+    let todo = support::await_condition(todos, "a", has(0)).await.unwrap();
     assert_eq!(todo.status.unwrap()["conditions"][0]["status"], "True");
     instance.stop("informer-0").await;
     assert_eq!(subscriber.unread(), 0);
@@ -133,7 +132,7 @@ async fn a_dead_letter_needs_no_schema() {
             status.and_then(|status| status["deadLetters"].as_array()).map(Vec::len)
                 == Some(letters)
         };
-        wait::await_condition(todos.clone(), "a", has).await.unwrap();
+        support::await_condition(todos.clone(), "a", has).await;
     }
 }
 
@@ -254,7 +253,7 @@ async fn regained_lease_causes_no_duplicates() {
         let spec = lease.and_then(|lease| lease.spec.as_ref());
         spec.and_then(|spec| spec.holder_identity.as_deref()).is_some_and(|who| who != "another")
     };
-    wait::await_condition(leases, "informer-0", regained).await.unwrap();
+    support::await_condition(leases, "informer-0", regained).await;
     let id = instance.create_todo("c").await;
     assert_eq!(subscriber.next().await.body["todoId"], id.as_str());
     let ended = instance.stop("informer-0").await;

@@ -17,7 +17,6 @@ use kab_backend::system::System;
 use kab_evidence::id::OpId;
 use kab_evidence::span::Span;
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, PostParams};
-use kube::runtime::wait;
 use serde_json::{Value, json};
 use support::{Instance, Subscriber, SystemConfig, todo};
 
@@ -327,11 +326,12 @@ async fn nothing_of_an_instance_is_left_after_its_teardown() {
 async fn teardown_deletes_the_namespace_it_created() {
     let instance = Instance::hardened("torn-whole").await;
     let namespaces: Api<Namespace> = Api::all(instance.admin.clone());
+    assert_eq!(namespaces.get("torn-whole").await.unwrap().metadata.deletion_timestamp, None);
     instance.deployed.teardown().await.unwrap();
     let ending = |namespace: Option<&Namespace>| {
         namespace.is_none_or(|namespace| namespace.metadata.deletion_timestamp.is_some())
     };
-    wait::await_condition(namespaces, "torn-whole", ending).await.unwrap();
+    support::await_condition(namespaces, "torn-whole", ending).await;
 }
 
 /// `Defect::SharedWebhook` does the most harm with a webhook that fails closed.

@@ -137,8 +137,7 @@ async fn local() -> Provider {
     let dir = tempfile::tempdir().unwrap();
     let supervisor = Supervisor::new().unwrap();
     let assets = Finder::from_env(Vec::new()).unwrap().find(false, &Silent).unwrap();
-    let mut spec = LocalSpec::default();
-    spec.etcd.fsync = false;
+    let spec = LocalSpec::unmeasured();
     let local = Local::start(&spec, &assets, dir.path(), &supervisor, &Silent).await.unwrap();
     Provider::Local { local: Box::new(local), _supervisor: supervisor, _dir: dir }
 }
@@ -151,7 +150,7 @@ async fn kind() -> Provider {
     let archive = dir.path().join("kab.tar");
     let packing = tokio::task::spawn_blocking({
         let archive = archive.clone();
-        let program = env!("CARGO_BIN_EXE_kab-app");
+        let program = env!("CARGO_BIN_EXE_kab_app");
         move || pack(program.as_ref(), &IMAGES.map(str::to_owned), &archive)
     });
     // Restart containers and update mounted Secrets within seconds instead of minutes.

@@ -63,7 +63,7 @@ impl Fixture {
             variant,
             defects,
             namespace: namespace.to_owned(),
-            program: env!("CARGO_BIN_EXE_kab-app").into(),
+            program: env!("CARGO_BIN_EXE_kab_app").into(),
             leading_args: Vec::new(),
             work_dir: dir.path().join("work"),
             spans_dir: dir.path().join("spans"),

@@ -6,7 +6,9 @@ use serde_json::{Value, json};
 use super::plane::Plane;
 use super::story::story;
 use crate::common::{KabProcess, Sandbox};
-use crate::inspect::{CONTENT, Inspected, command, crd, files_below, inspect, object, write};
+use crate::inspect::{
+    CONTENT, Inspected, SAMPLES, command, crd, files_below, inspect, object, write,
+};
 
 const OLD: &str = "
 type: object
@@ -173,4 +175,10 @@ fn copies_are_unreadable_on_disk_and_deleted_after_ctrl_c() {
     assert_eq!(ended.code, Some(130), "{}", ended.stderr);
     sandbox.assert_nothing_left(&ports);
     assert!(sandbox.lab_files().is_empty() && !sandbox.path().join("out").exists());
+}
+
+#[test]
+fn the_json_of_a_change_keeps_its_fields() {
+    let [old, next] = ["old", "next"].map(|name| format!("{SAMPLES}/{name}.yaml"));
+    inspect(&Sandbox::new(), &[&next, "--against", &old]).assert_has_fields_of("change.json");
 }

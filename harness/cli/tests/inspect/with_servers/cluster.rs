@@ -48,7 +48,8 @@ fn the_printed_role_shows_that_the_remedies_leave_no_problem() {
         "{}",
         repaired.text
     );
-    assert!(!role.contains("secrets") && !role.contains("apiGroups: [\"*\"]"), "{role}");
+    assert!(!role.contains("secrets") && !role.contains('*'), "{role}");
+    assert!(role.contains("# A guess"), "{role}");
 }
 
 #[test]
@@ -219,4 +220,9 @@ fn a_sample_is_named_and_does_not_pass() {
     let gap = sampled.get("notSeen", "not-seen/logins.test.example.com");
     assert!(gap["why"].as_str().unwrap().contains("150 of 1,000"), "{gap}");
     assert_eq!(sampled.get("checks", "object-size")["status"], "incomplete");
+}
+
+#[test]
+fn the_json_of_a_cluster_keeps_its_fields() {
+    story().broken.assert_has_fields_of("cluster.json");
 }

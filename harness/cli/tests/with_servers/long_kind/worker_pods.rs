@@ -1,7 +1,8 @@
 //! Tests `--worker-image` on a kind cluster that stands in for a user's: its pods cannot connect to this
 //! machine, and the clocks of its two worker nodes are hours apart.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
 use kab_evidence::jsonl;
@@ -43,22 +44,34 @@ fn pods_with_other_clocks_measure_what_one_process_does() {
     let kind = Kind::attach(&Labs::at(&sandbox.path().join("state")), "mine", "test").unwrap();
     let cluster = Existing { sandbox: &sandbox, kind, kubeconfig: kept.kubeconfig.clone() };
     cluster.separate_from_this_machine();
+    // They share the cluster, which takes minutes to prepare, but one failure must not hide the others.
+    let cases: [(&str, &dyn Fn()); 4] = [
+        ("counts and times", &|| counts_are_the_same_and_times_are_right(&cluster, &counts)),
+        ("no start", &|| a_pod_that_does_not_start_is_named(&cluster)),
+        ("lost pod", &|| a_lost_pod_is_named_and_the_other_continues(&cluster)),
+        ("restricted", &|| pods_are_restricted_and_end_without_kab(&cluster)),
+    ];
+    let failed = cases.iter().filter(|(_, case)| catch_unwind(AssertUnwindSafe(case)).is_err());
+    assert_eq!(failed.map(|(name, _)| *name).collect::<Vec<_>>(), [""; 0]);
+    drop((cluster, kept));
+    assert_eq!(engine_resources(&engine), before);
+}
+
+fn counts_are_the_same_and_times_are_right(
+    cluster: &Existing<'_>,
+    counts: &BTreeMap<String, String>,
+) {
+    let sandbox = cluster.sandbox;
     cluster.kind.delay(SLOW_NODE, DELAY).unwrap();
     // The delay is for the pods' traffic, and not for the kubelet's, which forwards kab's.
     cluster.exec(SLOW_NODE, "iptables -w -t mangle -I PREROUTING -p tcp --dport 10250 -j ACCEPT");
     let ended = sandbox.repeat_if_late(|| cluster.run(&[]).wait());
+    cluster.kind.remove_delay(SLOW_NODE).unwrap();
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
     let record = sandbox.record();
-    assert_eq!(record.verdicts[0].measurements, counts);
-    assert_times_are_within_the_bound(&sandbox, &record);
+    assert_eq!(&record.verdicts[0].measurements, counts);
+    assert_times_are_within_the_bound(sandbox, &record);
     assert!(sandbox.read("report.md").contains("a delivery latency can be wrong by up to"));
-    cluster.kind.remove_delay(SLOW_NODE).unwrap();
-
-    a_pod_that_does_not_start_is_named(&cluster);
-    a_lost_pod_is_named_and_the_other_continues(&cluster);
-    pods_are_restricted_and_end_without_kab(&cluster);
-    drop((cluster, kept));
-    assert_eq!(engine_resources(&engine), before);
 }
 
 /// The true offsets limit the error of every time in both directions. No event can overtake the delay,

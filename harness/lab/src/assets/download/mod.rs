@@ -275,4 +275,4 @@ fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Down
 }
 
 #[cfg(test)]
-mod tests;
+mod slow;

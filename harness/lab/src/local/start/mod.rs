@@ -24,10 +24,10 @@ use crate::apiserver;
 use crate::assets::{Assets, Component};
 use crate::disk::Disk;
 use crate::etcd::Etcd;
-use crate::net::links::{Links, Relay};
-use crate::net::ports;
+use crate::ports;
 use crate::process::{Child, Supervisor};
 use crate::progress::Progress;
+use kab_relay::{Links, Relay};
 
 /// How many times to try when another process takes one of the ports.
 const MAX_ATTEMPTS: usize = 5;

@@ -24,7 +24,7 @@ use super::ready::{POLL_INTERVAL, ready};
 use crate::assets::PostgresPrograms;
 use crate::disk::Disk;
 use crate::host::folders;
-use crate::net::ports;
+use crate::ports;
 use crate::process::{Account, Child, ChildSpec, KILL_TIMEOUT, Supervisor, locked};
 
 /// The name of the superuser.

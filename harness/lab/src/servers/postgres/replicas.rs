@@ -8,10 +8,10 @@ use async_recursion::async_recursion as boxed;
 use tokio_postgres::NoTls;
 
 use super::{ADMIN, Postgres};
-use crate::net::links::{LinkState, Links, Relay};
 use crate::process::Supervisor;
 use crate::servers::error::{ServersError, failed};
 use crate::servers::ready::{POLL_INTERVAL, TIMEOUT};
+use kab_relay::{LinkState, Links, Relay};
 
 const PRIMARY: &str = "postgres";
 const NAMES: [&str; 2] = ["postgres-1", "postgres-2"];

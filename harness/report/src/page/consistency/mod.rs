@@ -15,7 +15,7 @@ pub use example::Example;
 
 use super::CellPair;
 use crate::display::labels::{Status, cell_name};
-use crate::display::numbers::pluralize;
+use crate::display::numbers::counted;
 use crate::display::prose::{Prose, prose};
 use crate::display::table::Table;
 
@@ -55,7 +55,7 @@ impl HistorySection {
                     Tone::Bad,
                     format!(
                         "Violated: {} found.{more}",
-                        pluralize(history.violations(), "violation")
+                        counted(history.violations(), "violation")
                     ),
                 )
             }
@@ -88,10 +88,10 @@ fn extent(history: &CheckedHistory) -> String {
     }
     format!(
         "kab checked {} and {}. The responses include {} and {}. Other requests: {} rejected, {} with an unknown outcome.",
-        pluralize(ops.checked, "response"),
-        pluralize(ops.events, "watch event"),
-        pluralize(ops.writes, "acknowledged write"),
-        pluralize(ops.lists, "LIST"),
+        counted(ops.checked, "response"),
+        counted(ops.events, "watch event"),
+        counted(ops.writes, "acknowledged write"),
+        counted(ops.lists, "LIST"),
         grouped(ops.rejected),
         grouped(ops.unknown),
     )

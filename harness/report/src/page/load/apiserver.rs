@@ -5,7 +5,7 @@ use kab_verdict::value::{grouped, percent};
 use kab_verdict::{Nanos, StepMeasurements};
 
 use super::numbers::segment_cells;
-use crate::display::numbers::pluralize;
+use crate::display::numbers::counted;
 use crate::display::table::Table;
 
 /// Returns an explanation and a table, or `None` if API server tracing was off.
@@ -15,7 +15,7 @@ pub(super) fn breakdown(step: &StepMeasurements, cell: &CellRecord) -> Option<(S
         "Inside the API server, by its own spans: of {} ({} of all). Each moment belongs to the \
          innermost span, so that the means add up. Tracing every request costs the API server CPU \
          time, which is in all numbers of this run.",
-        pluralize(traced.count, "acknowledged write"),
+        counted(traced.count, "acknowledged write"),
         percent((traced.coverage * 1e4).floor() / 1e4),
     );
     if let Some(record) = &cell.tracing {
@@ -23,12 +23,12 @@ pub(super) fn breakdown(step: &StepMeasurements, cell: &CellRecord) -> Option<(S
         text.push_str(&format!(
             " The API server sent {} in {}; its calendar times were converted to this run's clock with an \
              error of at most {}.",
-            pluralize(record.spans, "span"),
-            pluralize(record.exports, "message"),
+            counted(record.spans, "span"),
+            counted(record.exports, "message"),
             clock(record.clock_error),
         ));
         if record.refused > 0 {
-            text.push_str(&format!(" {} could not be read.", pluralize(record.refused, "message")));
+            text.push_str(&format!(" {} could not be read.", counted(record.refused, "message")));
         }
         if !record.complete {
             text.push_str(" Its last spans are missing.");

@@ -9,7 +9,7 @@ use kab_verdict::value::{grouped, percent};
 use kab_verdict::waterfall::{Chain, Segment};
 
 use super::numbers::segment_cells;
-use crate::display::numbers::{or_no_data, pluralize};
+use crate::display::numbers::{counted, or_no_data};
 use crate::display::table::{Row, Table};
 use crate::page::Figure;
 use crate::plot::{self, FaultWindow, Whisker};
@@ -20,7 +20,7 @@ pub(super) fn distribution(step: &StepMeasurements) -> Vec<Figure> {
         return Vec::new();
     };
     let (response, service) = (&step.response.all, &step.service.all);
-    let n = pluralize(response.count, "operation");
+    let n = counted(response.count, "operation");
     let legend = vec![("s1", "response".to_owned()), ("s2", "service".to_owned())];
     let mut figures = vec![Figure {
         title: "How long operations took".into(),
@@ -97,7 +97,7 @@ pub(super) fn overtime(step: &StepMeasurements, windows: &[FaultWindow]) -> Vec<
         };
         let absent = match lost {
             0 => String::new(),
-            n => format!(" {} never arrived, so they have no dot.", pluralize(n, "notification")),
+            n => format!(" {} never arrived, so they have no dot.", counted(n, "notification")),
         };
         let response = &step.response.all;
         figures.push(Figure {
@@ -167,7 +167,7 @@ fn bar(title: &str, chain: &Chain, labels: SegmentLabels) -> Figure {
         0 => String::new(),
         n => format!(
             " {} came out negative: two processes contradict each other there.",
-            pluralize(n, "segment")
+            counted(n, "segment")
         ),
     };
     Figure {
@@ -175,7 +175,7 @@ fn bar(title: &str, chain: &Chain, labels: SegmentLabels) -> Figure {
         description: format!("Mean time by segment: {}.", parts.join(", ")),
         caption: format!(
             "Over {} whose spans were all found. The numbers are those of the rows below; means add up, percentiles do not.{contradiction}",
-            pluralize(chain.count, "acknowledged write")
+            counted(chain.count, "acknowledged write")
         ),
         legend: Vec::new(),
         plot: plot::chain(chain),

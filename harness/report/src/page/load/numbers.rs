@@ -5,7 +5,7 @@ use kab_verdict::distribution::Summary;
 use kab_verdict::value::{grouped, percent, significant};
 use kab_verdict::waterfall::Segment;
 
-use crate::display::numbers::{NO_DATA, nonzero_counts, or_no_data, percentile, pluralize};
+use crate::display::numbers::{NO_DATA, counted, nonzero_counts, or_no_data, percentile};
 use crate::display::table::Table;
 use crate::page::Tile;
 
@@ -42,7 +42,7 @@ pub(super) fn tiles(step: &StepMeasurements) -> Vec<Tile> {
     match &step.delivery {
         Some(found) => {
             tiles.push(p99_tile("delivery latency, p99", &found.lag));
-            let total = format!("of {}", pluralize(found.expected, "notification"));
+            let total = format!("of {}", counted(found.expected, "notification"));
             tiles.push(
                 Tile::new("lost notifications", grouped(found.lost), total).bad_if(found.lost > 0),
             );
@@ -59,7 +59,7 @@ pub(super) fn tiles(step: &StepMeasurements) -> Vec<Tile> {
         }
     }
     if let Some(stored) = &step.stored {
-        let note = format!("of {}", pluralize(stored.expected, "acknowledged write"));
+        let note = format!("of {}", counted(stored.expected, "acknowledged write"));
         let bad = stored.missing > 0;
         tiles.push(
             Tile::new("acknowledged writes missing in the store", grouped(stored.missing), note)
@@ -130,7 +130,7 @@ pub(super) fn composition(step: &StepMeasurements) -> String {
     let ended = step.response.all.count;
     let mut text = format!(
         "Response and service times are over all {} whose end is known: {} acknowledged, {} failed, {} with an unknown outcome.",
-        pluralize(ended, "operation"),
+        counted(ended, "operation"),
         grouped(ops.ok),
         grouped(ops.failed),
         grouped(ops.indeterminate)
@@ -149,14 +149,14 @@ pub(super) fn composition(step: &StepMeasurements) -> String {
     if let Some(found) = step.delivery.as_ref().filter(|found| found.lost > 0) {
         text.push_str(&format!(
             " {} never received, and in no percentile of the delivery latency.",
-            pluralize(found.lost, "notification") + if found.lost == 1 { " was" } else { " were" }
+            counted(found.lost, "notification") + if found.lost == 1 { " was" } else { " were" }
         ));
     }
     text
 }
 
 fn operations_were(count: u64) -> String {
-    pluralize(count, "operation") + if count == 1 { " was" } else { " were" }
+    counted(count, "operation") + if count == 1 { " was" } else { " were" }
 }
 
 /// Formats the p50, p99 and mean of a trace segment, and its share of the `total` mean.

@@ -4,6 +4,7 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
+use async_recursion::async_recursion as boxed;
 use kab_evidence::clock::{Mono, origin};
 use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::{JsonlError, JsonlWriter};
@@ -41,6 +42,7 @@ pub enum WorkerError {
 }
 
 /// Runs a load worker whose coordinator is at the other end of stdin and stdout.
+#[boxed(?Send)]
 pub async fn run_process_worker() -> Result<(), WorkerError> {
     run_worker(Link::new(lines_of(tokio::io::stdin()), tokio::io::stdout())).await
 }

@@ -13,7 +13,7 @@ use kube::Client;
 use serde::Serialize;
 
 use super::StepError;
-use super::request::{build_request, client, record};
+use super::request::{build_request, client, record, select};
 use crate::api::{as_text, send};
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
@@ -164,7 +164,14 @@ impl Sender<'_> {
         let tried = SizedRequest {
             filler: filler.map(|filler| filler.len() as u64),
             refused_by: refused.map(Layer::name),
-            request: record(self.name, what, &request, &response, None),
+            request: record(
+                self.name,
+                what,
+                &request,
+                &response,
+                select(what, &request, &response),
+                None,
+            ),
         };
         self.file.append(tried.clone());
         Ok((tried, refused))

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
 use kab_backend::entity::{API_VERSION, KIND, PLURAL};
+use kab_clients::http::parse_json;
 use kab_cluster::client::connect;
 use kab_evidence::attempt::Class;
 use kab_scenario::model::{Contend, Counter, Outline, Strategy};
@@ -187,7 +188,7 @@ impl Objects {
     pub async fn add(&self, writer: u32, name: &str) -> Result<AttemptOutcome, StepError> {
         let read = self.get(name).await?;
         let before = exchange(&read, 0);
-        let object = serde_json::from_slice::<Value>(&read.body).ok();
+        let object = parse_json(&read.body).ok();
         let value = object.as_ref().and_then(|object| self.kind.value(object));
         let (Some(object), Some(value), Class::Applied) = (object, value, read.class) else {
             // Nothing was written, so the outcome is known even if that of the read is not.
@@ -293,7 +294,7 @@ impl Objects {
     /// Returns a counter's value, and how often it changed since its creation.
     pub async fn read_final(&self, name: &str) -> Result<(Option<u64>, Option<u64>), StepError> {
         let response = self.get(name).await?;
-        let Ok(object) = serde_json::from_slice::<Value>(&response.body) else {
+        let Ok(object) = parse_json(&response.body) else {
             return Ok((None, None));
         };
         // Status updates do not increase the generation.

@@ -4,13 +4,13 @@
 use std::time::Duration;
 
 use futures::future::try_join_all;
+use kab_clients::sql::Connection;
 use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
 use kab_evidence::error::with_causes;
 use kab_scenario::model::{Contend, Strategy};
-use tokio::task::JoinHandle;
 use tokio_postgres::error::SqlState;
-use tokio_postgres::{Client, Error, NoTls};
+use tokio_postgres::{Config, Error};
 
 use super::AttemptOutcome;
 use super::records::Exchange;
@@ -28,15 +28,6 @@ pub struct Rows {
     deadline: Duration,
 }
 
-/// A client, and the task that drives its connection.
-struct Connection(Client, JoinHandle<()>);
-
-impl Drop for Connection {
-    fn drop(&mut self) {
-        self.1.abort();
-    }
-}
-
 impl Rows {
     /// Creates the counters `names` at 0, and opens a connection for each writer.
     pub async fn set_up(
@@ -49,9 +40,10 @@ impl Rows {
             let system = system.read().await;
             system.database().ok_or(StepError::NoDatabase)?.admin_url().to_owned()
         };
-        let connections = (0..writers.max(1)).map(|_| connect(&url));
+        let config = url.parse::<Config>().map_err(failed("connecting"))?;
+        let connections = (0..writers.max(1)).map(|_| Connection::open(&config));
         let connections = try_join_all(connections).await.map_err(failed("connecting"))?;
-        if let Some(Connection(client, _)) = connections.first() {
+        if let Some(client) = connections.first() {
             let made = async {
                 client.batch_execute(TABLE).await?;
                 let text = "INSERT INTO counter (name) SELECT unnest($1::text[])";
@@ -64,7 +56,7 @@ impl Rows {
 
     /// Makes one attempt to increment the counter `name`, on the connection of `writer`.
     pub async fn add(&self, writer: u32, name: &str) -> AttemptOutcome {
-        let Connection(client, _) = &self.connections[writer as usize % self.connections.len()];
+        let client = &self.connections[writer as usize % self.connections.len()];
         if self.strategy == Strategy::SqlIncrement {
             let text = "UPDATE counter SET n = n + 1 WHERE name = $1";
             let (exchange, written) = self.timed(client.execute(text, &[&name])).await;
@@ -115,7 +107,7 @@ impl Rows {
 
     /// Returns the value of the counter `name`, or `None` if it cannot be read.
     pub async fn read_final(&self, name: &str) -> Option<u64> {
-        let Connection(client, _) = self.connections.first()?;
+        let client = self.connections.first()?;
         let row = client.query_one("SELECT n FROM counter WHERE name = $1", &[&name]).await;
         u64::try_from(row.ok()?.try_get::<_, i64>(0).ok()?).ok()
     }
@@ -154,13 +146,4 @@ fn error_message(error: &Error) -> String {
 
 fn failed(action: &'static str) -> impl FnOnce(Error) -> StepError {
     move |error| StepError::Counters { action, message: error_message(&error) }
-}
-
-async fn connect(url: &str) -> Result<Connection, Error> {
-    let (client, connection) = tokio_postgres::connect(url, NoTls).await?;
-    let task = tokio::spawn(async move {
-        // The client reports connection errors.
-        let _ = connection.await;
-    });
-    Ok(Connection(client, task))
 }

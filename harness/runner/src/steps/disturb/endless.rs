@@ -8,6 +8,7 @@ use std::time::Duration;
 use kab_evidence::clock::Mono;
 
 use super::compare::{Difference, Ignored};
+use super::state::Endless;
 use super::traffic::Change;
 use crate::steps::changed_fields::listed;
 
@@ -16,15 +17,6 @@ const LOOP_CHANGES: usize = 10;
 
 /// Exits without any progress that make a crash loop. Fewer are a valid reaction to errors.
 pub const LOOP_EXITS: usize = 3;
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Endless {
-    pub is_crash: bool,
-    /// `the operator keeps changing status.checked of the Coupon`.
-    pub text: String,
-    /// A sentence with the object and the numbers.
-    pub evidence: String,
-}
 
 impl Endless {
     pub fn crash() -> Self {

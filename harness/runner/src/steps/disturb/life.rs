@@ -15,11 +15,11 @@ use serde_json::{Value, json};
 use super::bodies::{Bodies, PLACEHOLDER};
 use super::case::Phase;
 use super::compare::{Ignored, differences};
-use super::endless::{Endless, LOOP_EXITS, Streak};
+use super::endless::{LOOP_EXITS, Streak};
 use super::error::DisturbError;
 use super::process::{ProxiedOperator, REQUEST_TIMEOUT};
 use super::proxy::Proxy;
-use super::state::State;
+use super::state::{Endless, State};
 use super::traffic::{LifeTraffic, NAME_PREFIX, RecentWrites};
 use crate::api::{HttpRequest, send};
 

@@ -5,7 +5,7 @@
 //!                           └─ traffic             └─ state ─> compare
 //! ```
 //!
-//! [`baseline`] records undisturbed lives, [`case`] derives the faults from their writes, and
+//! [`baseline`] records undisturbed lives, [`cases`] derives the faults from their writes, and
 //! [`queue`] runs a [`trial`] of each. A correct operator reaches the same states with and without a
 //! fault, so the step needs no knowledge of what the operator does.
 //!
@@ -19,6 +19,7 @@ mod bounds;
 mod bug;
 mod call;
 mod case;
+mod cases;
 mod compare;
 mod drift;
 mod endless;
@@ -140,8 +141,10 @@ async fn test(
     };
     note_gaps(lives.step, step, &baseline, &mut results);
     let bounds = bounds::objects(lives, entity).await?;
-    let cases =
-        selected(step, case::cases(&baseline, &lives.operator.resource, results.updated, &bounds))?;
+    let cases = selected(
+        step,
+        cases::cases(&baseline, &lives.operator.resource, results.updated, &bounds),
+    )?;
     if !step.only.is_empty() {
         results.gaps.push(format!("kab ran only these cases: {}.", step.only.join(", ")));
     }

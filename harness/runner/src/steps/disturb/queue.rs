@@ -129,7 +129,7 @@ fn lacks_watch(fault: &Fault, own_resource: &str, watched: &BTreeSet<String>) ->
 
 #[cfg(test)]
 mod tests {
-    use super::super::case::cases;
+    use super::super::cases::cases;
     use super::*;
 
     #[test]

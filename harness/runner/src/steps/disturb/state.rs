@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::endless::Endless;
 use crate::steps::changed_fields::item_key;
 
 /// The proxy sets and removes it to cause a conflict.
@@ -40,6 +39,15 @@ pub struct State {
     pub has_garbage: bool,
     /// What the operator still did when the wait for this state ended.
     pub endless: Option<Endless>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Endless {
+    pub is_crash: bool,
+    /// `the operator keeps changing status.checked of the Coupon`.
+    pub text: String,
+    /// A sentence with the object and the numbers.
+    pub evidence: String,
 }
 
 impl State {

@@ -11,6 +11,7 @@ use futures::stream::{FuturesUnordered, StreamExt};
 use kab_cluster::client::{connect, connect_anonymously, connect_at};
 use kab_evidence::attempt::{AttemptRecord, Selected};
 use kab_evidence::clock::Mono;
+use kab_evidence::credentials::redact;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::{RequestResults, StepResults};
 use kab_scenario::model::{CopyChoice, Identity, Method, SingleRequest, Via, fill_placeholders};
@@ -60,19 +61,25 @@ pub async fn run(
             Some((all, CopyChoice::Random)) => random(all, (workload.seed, name, number)),
             None => number,
         };
-        let request = build_request(step, |word| match word {
+        let resolve = |word: &str| match word {
             "i" => Some(i.to_string()),
             "turn" => Some(turn.to_string()),
             "filler" => Some(filler.clone()),
             word => workload
                 .placeholder(&selection_key(word, step.paired.then_some(number)), &namespace),
-        });
+        };
+        let request = build_request(step, resolve);
+        let earlier = step.until.as_ref().and_then(|until| until.other_than.as_ref());
+        let earlier = earlier.map(|text| fill_placeholders(text, resolve));
         // With `until`, the response time includes all polls.
         let due = due.or_else(|| step.until.as_ref().map(|_| Mono::now()));
-        let response = send_until(&client, &request, step).await?;
-        let record = record(name, step, &request, &response, due);
+        let response = send_until(&client, &request, step, earlier.as_deref()).await?;
+        // Later steps get the value itself, also if it is a credential that the record lacks.
+        let selected = select(step, &request, &response);
+        let text = selected.as_ref().and_then(api::as_text);
+        let record = record(name, step, &request, &response, selected, due);
         file.append(record.clone());
-        if let Some(text) = record.selected.as_ref().and_then(api::as_text) {
+        if let Some(text) = text {
             locked(&workload.selected).insert(selection_key(name, Some(number)), text);
         }
         Ok::<_, StepError>((number, record))
@@ -115,10 +122,11 @@ pub async fn run(
     }
     drop(in_flight);
     file.finish()?;
-    let Some((_, last)) = last else { return Ok(StepResults::default()) };
+    let Some((number, last)) = last else { return Ok(StepResults::default()) };
     print_outcome(name, &last, recorder);
-    if let Some(text) = last.selected.as_ref().and_then(api::as_text) {
-        locked(&workload.selected).insert(name.to_owned(), text);
+    let mut selected = locked(&workload.selected);
+    if let Some(text) = selected.get(&selection_key(name, Some(number))).cloned() {
+        selected.insert(name.to_owned(), text);
     }
     let results = RequestResults {
         attempts: Some(begun.into()),
@@ -158,11 +166,13 @@ fn print_outcome(name: &str, last: &AttemptRecord, recorder: &CellRecorder<'_>) 
     recorder.notice(&format!("{name}: {} {}: {outcome}{why}", last.method, last.path));
 }
 
-/// Sends the request, and repeats it until the step's `until` is met or times out.
+/// Sends the request, and repeats it until the step's `until` is met or times out. `earlier` is the
+/// value of `until.otherThan`.
 async fn send_until(
     client: &Client,
     request: &HttpRequest,
     step: &SingleRequest,
+    earlier: Option<&str>,
 ) -> Result<HttpResponse, StepError> {
     let deadline = step.deadline.duration();
     let began = Mono::now();
@@ -174,22 +184,27 @@ async fn send_until(
         };
         let Some(until) = &step.until else { return Ok(response) };
         let over = Mono::now().since(began) >= until.at_most.duration();
-        if (response.status == Some(until.status) && is_found(step, request, &response)) || over {
+        let is_met = response.status == Some(until.status)
+            && is_awaited(step, earlier, || select(step, request, &response));
+        if is_met || over {
             return Ok(response);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-/// Returns false if `until` asks for a selected value that is absent or different.
-fn is_found(step: &SingleRequest, request: &HttpRequest, response: &HttpResponse) -> bool {
-    let until = step.until.as_ref().filter(|until| until.found || until.value.is_some());
-    step.select.as_ref().zip(until).is_none_or(|(pointer, until)| {
-        let found = api::select(&response.body, pointer, is_watch(&request.path));
-        found.is_some_and(|found| match &until.value {
-            Some(value) => api::as_text(&found).as_ref() == Some(value),
-            None => found != Selected::Absent,
-        })
+/// Returns false if `until` asks for a selected value that is absent, different, or still the `earlier` one.
+fn is_awaited(
+    step: &SingleRequest,
+    earlier: Option<&str>,
+    select: impl Fn() -> Option<Selected>,
+) -> bool {
+    let Some(until) = step.until.as_ref().filter(|_| step.select.is_some()) else { return true };
+    if !until.found && until.value.is_none() && earlier.is_none() {
+        return true;
+    }
+    select().as_ref().and_then(api::as_text).is_some_and(|text| {
+        until.value.as_ref().is_none_or(|value| *value == text) && earlier != Some(&text)
     })
 }
 
@@ -260,12 +275,23 @@ pub(super) fn map_strings(value: &Value, fill: &impl Fn(&str) -> String) -> Valu
     }
 }
 
-/// Builds the line that logs a request and its response.
+/// Returns the value in `response` that `step` selects.
+pub(super) fn select(
+    step: &SingleRequest,
+    request: &HttpRequest,
+    response: &HttpResponse,
+) -> Option<Selected> {
+    let pointer = step.select.as_ref().filter(|_| response.status.is_some())?;
+    api::select(&response.body, pointer, is_watch(&request.path))
+}
+
+/// Builds the line that logs a request and its response, without credentials.
 pub(super) fn record(
     name: &str,
     step: &SingleRequest,
     request: &HttpRequest,
     response: &HttpResponse,
+    selected: Option<Selected>,
     intended: Option<Mono>,
 ) -> AttemptRecord {
     let (via, identity) = match step.via {
@@ -277,7 +303,7 @@ pub(super) fn record(
         via: via.to_owned(),
         identity: identity.to_owned(),
         method: request.method.clone(),
-        path: request.path.clone(),
+        path: redact(&request.path),
         intended,
         sent: response.sent,
         done: response.done,
@@ -285,11 +311,9 @@ pub(super) fn record(
         class: response.class,
         bytes_out: request.body.len() as u64,
         bytes_in: response.size,
-        selected: step
-            .select
-            .as_ref()
-            .filter(|_| response.status.is_some())
-            .and_then(|pointer| api::select(&response.body, pointer, is_watch(&request.path))),
+        selected: selected
+            .zip(step.select.as_ref())
+            .map(|(selected, pointer)| api::without_credentials(selected, &request.path, pointer)),
         excerpt: response.excerpt.clone(),
     }
 }
@@ -318,6 +342,21 @@ mod tests {
         assert_ne!(selection_key("made", Some(11)), selection_key("made1", Some(1)));
         assert_eq!(selection_key("made", None), "made");
         assert_eq!(selection_key("namespace2", Some(1)), "namespace2");
+    }
+
+    #[test]
+    fn until_waits_for_any_value_for_a_given_one_or_for_another_one() {
+        let ends = |mut until: Value, earlier| {
+            (until["status"], until["atMost"]) = (200.into(), "1s".into());
+            let step = json!({ "path": "/", "select": "/a", "until": until });
+            let step = serde_json::from_value(step).unwrap();
+            [Selected::Absent, Selected::Entries(0), Selected::Text("a".into())]
+                .map(|selected| is_awaited(&step, earlier, || Some(selected.clone())))
+        };
+        assert_eq!(ends(json!({}), None), [true, true, true]);
+        assert_eq!(ends(json!({ "found": true }), None), [false, true, true]);
+        assert_eq!(ends(json!({ "value": "0" }), None), [false, true, false]);
+        assert_eq!(ends(json!({}), Some("0")), [false, false, true]);
     }
 
     #[test]

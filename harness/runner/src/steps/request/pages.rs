@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use kab_clients::http::parse_json;
 use kab_evidence::clock::Mono;
 use kube::Client;
 use serde_json::Value;
@@ -21,7 +22,7 @@ pub async fn all(
         let left = deadline.saturating_sub(Mono::now().since(sent));
         let response = send(client, &request, left).await?;
         size += response.size;
-        let mut page: Value = serde_json::from_slice(&response.body).unwrap_or_default();
+        let mut page: Value = parse_json(&response.body).unwrap_or_default();
         let Some(more) = page.get_mut("items").and_then(Value::as_array_mut) else {
             return Ok(HttpResponse { sent, size, ..response });
         };

@@ -10,7 +10,7 @@ use serde_json::json;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
 use crate::expand::parameters;
-use crate::parse::catalogue::shared_manifest;
+use crate::parse::built_in;
 use crate::parse::crd::{choose, clean, definitions, definitions_in_folder};
 use crate::parse::objects::{NO_SUBFOLDERS, objects, sources};
 use crate::parse::read::read_manifests;
@@ -145,7 +145,7 @@ fn contents(
     let place = slot.place.clone();
     let name = slot.text().unwrap_or_default();
     let Some(path) = path else {
-        match (content, shared_manifest(name).map(|text| Source::new(name, text))) {
+        match (content, built_in::manifest(name).map(|text| Source::new(name, text))) {
             (Content::Definition, Some(source)) => {
                 return definition(root, slot, definitions(&source)?);
             }

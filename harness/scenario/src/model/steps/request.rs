@@ -124,6 +124,11 @@ pub struct Until {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub value: Option<String>,
+    /// Also waits until `select` finds another value than this one, such as `{STEP}` for the value that
+    /// the earlier step STEP selected.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub other_than: Option<String>,
     /// Maximum time. Reaching it does not stop the run.
     pub at_most: Span,
 }
@@ -315,6 +320,8 @@ impl Action for SingleRequest {
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
         let mut problems = context.unknown_placeholders(step.get("path"));
+        let earlier = step.get("until").and_then(|until| until.get("otherThan"));
+        problems.extend(context.unknown_placeholders(earlier));
         problems.extend(identity_at_gateway(step));
         problems.extend(no_copies(step, context));
         problems

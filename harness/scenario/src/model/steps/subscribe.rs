@@ -1,12 +1,12 @@
 //! The `subscribe` step: starts subscribers.
 
+use kab_terms::counts::counted;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Action, Context, Support, too_many};
 use crate::condition::Condition;
 use crate::diagnostic::problem::Problem;
-use crate::diagnostic::suggest::counted;
 use crate::model::defaults::{is_one, one};
 use crate::model::traffic::Resource;
 use crate::model::unit::Span;

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 pub use self::limit::Limit;
 use self::limit::limits;
 use crate::differences::conditions::{Cause, differing};
-use crate::findings::results::RunResults;
+use crate::findings::results::{RunResults, paired};
 use crate::findings::tone::Tone;
 use crate::measure::query::number::Number;
 
@@ -148,10 +148,7 @@ pub struct NumberChange {
 
 /// Compares `b` with `a`; none if they have no run with a matrix cell in common.
 pub fn changes(a: &[RunResults], b: &[RunResults]) -> Option<Changes> {
-    let pairs: Vec<(&RunResults, &RunResults)> = a
-        .iter()
-        .filter_map(|run| Some((run, b.iter().find(|other| other.name == run.name)?)))
-        .collect();
+    let pairs = paired(a, b);
     let common = |(a, b): &(&RunResults, &RunResults)| {
         !limits(a, b).is_empty()
             || a.cells.iter().any(|cell| b.cells.iter().any(|other| other.cell == cell.cell))
@@ -169,14 +166,10 @@ pub fn changes(a: &[RunResults], b: &[RunResults]) -> Option<Changes> {
             numbers.extend(limit.change(a, b));
             scales.push(limit);
         }
-        for verdict in a.record.verdicts.iter().filter(|verdict| !a.is_searched(verdict)) {
-            let same = |other: &&VerdictRecord| {
-                (&other.claim, &other.cell) == (&verdict.claim, &verdict.cell)
-            };
-            if let Some(other) = b.record.verdicts.iter().find(same) {
-                counters(&mut compared, &b.name, &other.system).verdicts += 1;
-                verdicts.extend(verdict_change(b, verdict, other));
-            }
+        for [verdict, other] in a.verdicts_beside(b).filter(|[verdict, _]| !a.is_searched(verdict))
+        {
+            counters(&mut compared, &b.name, &other.system).verdicts += 1;
+            verdicts.extend(verdict_change(b, verdict, other));
         }
         candidates.extend(candidates::candidates(a, b));
     }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use cel::common::ast::{EntryExpr, Expr, IdedExpr, LiteralValue, operators};
 use cel::{Context, Program, Value};
-use kab_scenario::measure::context;
+use kab_scenario::condition::context;
 
 use crate::measure::query::path::Paths;
 

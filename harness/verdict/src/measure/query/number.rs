@@ -3,7 +3,8 @@
 
 use cel::common::ast::{Expr, operators};
 use cel::{Program, Value as Cel};
-use kab_scenario::measure::{context, is_arithmetic, number};
+use kab_scenario::condition::context;
+use kab_scenario::measure::{is_arithmetic, number};
 use kab_scenario::model::{Claim, Headline, HeadlineUnit, remedy_of};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

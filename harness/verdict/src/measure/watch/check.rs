@@ -240,7 +240,7 @@ impl<'a> Replay<'a> {
         };
         let Some(state) = self.state(w) else { return };
         let receipt = state.receive(history, index, line);
-        let first = if rolled_back { state.received.insert(index) } else { receipt.first };
+        let first = if rolled_back { state.received.insert(index as usize) } else { receipt.first };
         self.outages.received(w);
         self.totals.tally(Guarantee::Unique).checked += 1;
         self.totals.tally(Guarantee::Ordered).checked += u64::from(receipt.follows);

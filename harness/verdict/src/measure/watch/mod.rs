@@ -21,7 +21,6 @@ use kab_evidence::watch::WatchClient;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-mod bit_set;
 mod check;
 mod counts;
 mod cross_kind;

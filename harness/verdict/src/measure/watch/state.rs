@@ -7,9 +7,9 @@
 
 use std::collections::HashMap;
 
+use bit_set::BitSet;
 use kab_evidence::watch::{Revision, StreamEnd, Watcher};
 
-use super::bit_set::BitSet;
 use super::counts::EventCounts;
 use super::guarantee::Guarantee;
 use super::history::{ChangeIndex, History};
@@ -153,14 +153,14 @@ impl WatcherState {
         let follows = self.stream.last > 0;
         let resumes = self.stream.resumed && !self.stream.begun;
         let fault = self.fault(history, index, rv);
-        let repeated = self.seen.contains(index);
+        let repeated = self.seen.contains(index as usize);
         let accounted = index < self.frontier && !self.missing.contains_key(&index);
         let first = !repeated && !accounted;
         if first {
-            self.seen.insert(index);
+            self.seen.insert(index as usize);
             self.missing.remove(&index);
             if rv <= self.stream.may_repeat_until {
-                self.stream.repeated.insert(index);
+                self.stream.repeated.insert(index as usize);
             }
         } else {
             self.duplicated += 1;
@@ -183,8 +183,9 @@ impl WatcherState {
         if rv <= stream.asked {
             return violation(Guarantee::Resumable, After::Asked(stream.asked));
         }
-        if self.seen.contains(index) {
-            let may_repeat = rv <= stream.may_repeat_until && stream.repeated.insert(index);
+        if self.seen.contains(index as usize) {
+            let may_repeat =
+                rv <= stream.may_repeat_until && stream.repeated.insert(index as usize);
             return if may_repeat { None } else { violation(Guarantee::Unique, After::Itself) };
         }
         if rv <= stream.bookmark {
@@ -193,7 +194,7 @@ impl WatcherState {
         if rv >= stream.last {
             return None;
         }
-        let begun = history.siblings(index).any(|sibling| self.seen.contains(sibling));
+        let begun = history.siblings(index).any(|sibling| self.seen.contains(sibling as usize));
         if begun && stream.previous != rv {
             return violation(Guarantee::Atomic, After::Between(stream.previous));
         }
@@ -264,7 +265,7 @@ impl WatcherState {
 
     fn advance(&mut self, to: ChangeIndex, mut unseen: impl FnMut(&mut Self, ChangeIndex)) {
         for index in self.frontier..to {
-            if !self.seen.contains(index) {
+            if !self.seen.contains(index as usize) {
                 unseen(self, index);
             }
         }
@@ -285,7 +286,7 @@ impl WatcherState {
     pub fn account(&self, history: &History) -> EventCounts {
         let Some(start) = self.start else { return EventCounts::default() };
         let expected = u64::from(history.len().saturating_sub(start));
-        let delivered = self.seen.count();
+        let delivered = self.seen.len() as u64;
         let lost = self.missing.len() as u64;
         let settled = delivered + lost + self.relisted + self.coalesced + self.skipped;
         let rest = expected.saturating_sub(settled);

@@ -10,11 +10,12 @@ mod units;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kab_terms::counts::counted;
 use serde_json::{Value, json};
 
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
-use crate::diagnostic::suggest::{counted, quoted};
+use crate::diagnostic::suggest::quoted;
 use crate::model::unit::Span;
 use crate::parse::tree::Node;
 use table::Table;

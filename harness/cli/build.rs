@@ -1,0 +1,19 @@
+//! Embeds `scenarios/` in the binary, so that kab works in any directory. This is the last crate to
+//! be compiled, so an edit of a scenario compiles no other one.
+
+use std::path::{Path, PathBuf};
+use std::{env, fs, io};
+
+#[path = "../scenario/src/parse/built_in/files.rs"]
+mod files;
+
+/// Relative to this crate, where cargo runs the build script. With an absolute path, a target folder
+/// that was copied from another checkout would embed that checkout's scenarios.
+const SCENARIOS: &str = "../../scenarios";
+
+#[allow(clippy::print_stdout, reason = "cargo reads instructions from stdout")]
+fn main() -> io::Result<()> {
+    println!("cargo::rerun-if-changed={SCENARIOS}");
+    let out = PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default());
+    fs::write(out.join("built_in.rs"), format!("&{:?}", files::read_all(Path::new(SCENARIOS))?))
+}

@@ -1,0 +1,227 @@
+//! Checks that the pages in `reports/` are up to date and meet kab's rules for findings, and that the README agrees.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::io::read_to_string;
+use std::path::{Path, PathBuf};
+
+use flate2::read::GzDecoder;
+use kab_evidence::credentials::redact;
+use kab_report::needs::{SATURATED, Support};
+use kab_report::publish::{Publication, PublishError};
+use kab_scenario::load_suite;
+use kab_verdict::cost::{CostModel, Shape, Workload};
+use kab_verdict::experiment::Class;
+use kab_verdict::tone::Tone;
+use serde_json::Value;
+
+use crate::common::files_below;
+
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+
+/// Each suite, and its folder in `reports`.
+const SUITES: [(&str, &str); 6] = [
+    ("nightly", "published"),
+    ("thresholds", "thresholds"),
+    ("nodes", "nodes"),
+    ("datastores", "datastores"),
+    ("upgrade", "upgrade"),
+    ("consistency", "consistency"),
+];
+
+/// The scenarios whose steps have changed since their published run. Until they run again, their pages show
+/// the scenario as it ran.
+const AWAITING_A_RUN: [&str; 8] = [
+    "conversion-outage",
+    "data-exposure",
+    "namespace-teardown",
+    "nodes-under-load",
+    "rolling-upgrade",
+    "stale-reads",
+    "watch-is-not-a-log",
+    "watch-resume",
+];
+
+fn read(path: &str) -> String {
+    fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
+}
+
+/// Asserts that the README has `text` between the markers `name`. With `UPDATE=1`, writes it there.
+fn shows(name: &str, text: &str) {
+    let (begin, end) = (format!("<!-- {name} -->\n"), format!("<!-- /{name} -->"));
+    let readme = read("README.md");
+    let (before, rest) = readme.split_once(&begin).unwrap();
+    let (shown, after) = rest.split_once(&end).unwrap();
+    if std::env::var_os("UPDATE").is_some() {
+        let updated = format!("{before}{begin}{text}{end}{after}");
+        fs::write(Path::new(ROOT).join("README.md"), updated).unwrap();
+        return;
+    }
+    assert_eq!(shown, text, "run with UPDATE=1 to update the README");
+}
+
+fn folder(name: &str) -> PathBuf {
+    Path::new(ROOT).join("reports").join(name)
+}
+
+/// Lists the needs that custom resources do not meet, and counts those that need a remedy.
+fn needs_text(needs: &[Value]) -> String {
+    let text = |need: &Value, name: &str| need[name].as_str().unwrap().to_owned();
+    let with = |support: &'static str| needs.iter().filter(move |need| need["support"] == support);
+    let row = |need: &Value| {
+        let [name, run, sentence, baseline] =
+            ["need", "run", "sentence", "baselineText"].map(|name| text(need, name));
+        format!("| [{name}](reports/published/{run}/report.md) | {sentence} | {baseline} |\n")
+    };
+    let rows: String = with("no").filter(|need| need["baseline"] != "no").map(row).collect();
+    let remedied: Vec<_> = with("withRemedy").map(|need| text(need, "short")).collect();
+    format!(
+        "| Use a database if you need | Because | PostgreSQL and NATS |\n|---|---|---|\n{rows}\n\
+         Custom resources met {} more needs only with a remedy: {}. [The recommended design](docs/design.md) \
+         combines these remedies in files that you can apply, and kab tests it as a whole.\n",
+        remedied.len(),
+        remedied.join(", ")
+    )
+}
+
+/// Predicts the costs of one application with the published model.
+fn example_text() -> String {
+    let model = CostModel::published();
+    let sample = model.objects.samples.iter().find(|of| of.name == "order with 20 lines").unwrap();
+    let Shape { bytes, fields, structure } = sample.shape;
+    let (objects, writes, subscribers) = (100_000.0, 20.0, 100.0);
+    let structure = Some(structure);
+    let cost = model.predict(&Workload { objects, bytes, fields, writes, subscribers, structure });
+    format!(
+        "Take 100,000 orders of {:.0} kB with {fields} fields each, {writes} updates/s and {subscribers} subscribers. \
+         They need about **{:.0} MiB in etcd, {:.1} GiB of memory (RSS) in each API server, and {:.1} CPU cores**. This \
+         is extrapolated from 10,000 objects, and leaves out etcd's memory, the controller manager and your informers.\n",
+        bytes / 1000.0,
+        (cost.etcd / f64::from(1 << 20) / 10.0).round() * 10.0,
+        cost.resident / f64::from(1 << 30),
+        cost.cores
+    )
+}
+
+#[test]
+fn the_readme_shows_what_is_published() {
+    let published = read("reports/published/README.md");
+    let answer = published.lines().find(|line| line.starts_with("**")).unwrap();
+    // The table of the README has the list that follows.
+    shows("answer", &format!("{}\n", answer.split(" Use a database if").next().unwrap()));
+    let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
+    shows("needs", &needs_text(matrix["needs"].as_array().unwrap()));
+    shows("example", &example_text());
+    let readme = read("README.md");
+    assert!(readme.lines().count() <= 120 && readme.len() <= 7000, "{} bytes", readme.len());
+}
+
+/// `needs.yaml` cites the first two results, which its own suite does not have.
+/// The third is the limit that `watch-fan-out` refers to.
+#[test]
+fn results_that_the_front_page_cites_from_other_suites_still_hold() {
+    for (page, result) in [
+        ("consistency/consistency-kine/report.md", "**✗ Problem found**"),
+        (
+            "thresholds/threshold-bytes/report.md",
+            "a problem from 16,000 objects on; none at 10,000",
+        ),
+        (
+            "thresholds/threshold-watchers/report.md",
+            "10/s: a problem from 5,600 watchers on; none at 4,600",
+        ),
+    ] {
+        assert!(read(&format!("reports/{page}")).contains(result), "{page}: {result}");
+    }
+}
+
+#[test]
+fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findings() {
+    let again = tempfile::tempdir().unwrap();
+    for (_, name) in SUITES {
+        // These give the earlier limits, and the links between the suites.
+        fs::create_dir(again.path().join(name)).unwrap();
+        for file in ["README.md", "matrix.json", "published.json"] {
+            fs::copy(folder(name).join(file), again.path().join(name).join(file)).unwrap();
+        }
+    }
+    for page in ["kine-lost-creates.md", "local-and-kind.md"] {
+        fs::copy(folder(page), again.path().join(page)).unwrap();
+    }
+    let mut outdated = BTreeSet::new();
+    for (suite, name) in SUITES {
+        let mut publication = Publication::read(&folder(name)).unwrap().unwrap();
+        outdated.extend(revise(&mut publication, suite));
+        let pages = match std::env::var_os("UPDATE") {
+            Some(_) => folder(name),
+            None => again.path().join(name),
+        };
+        let matrix = publication.write(&pages, kab_verdict::reevaluate).unwrap();
+        let runs = matrix.rows().map(|row| format!("{}/report.md", row.name));
+        for page in runs.chain(["README.md".to_owned(), "index.html".to_owned()]) {
+            assert!(
+                fs::read_to_string(pages.join(&page)).unwrap()
+                    == read(&format!("reports/{name}/{page}")),
+                "reports/{name}/{page} is outdated: run this test with UPDATE=1"
+            );
+        }
+        assert!(
+            matrix.rows().count() > 0 && matrix.rows().all(|row| row.gap().is_none()),
+            "{suite}"
+        );
+        // Comparisons repeat scenarios without their remedies, and one of the compared may fail a control check.
+        if matrix.versions.is_some() || matrix.datastores.is_some() {
+            continue;
+        }
+        for row in matrix.rows() {
+            assert!(!row.untrusted, "{}", row.name);
+            assert!(
+                row.is_falsifiable,
+                "the headline claim of {} had one outcome, and no `oneOutcome`",
+                row.name
+            );
+        }
+        for row in matrix.findings().into_iter().filter(|row| row.tone == Tone::Bad).take(15) {
+            assert_ne!(row.class(), Some(Class::RemedyNotTested), "{}", row.name);
+        }
+        assert_eq!(matrix.needs.is_empty(), suite != "nightly");
+        assert!(
+            matrix
+                .needs
+                .iter()
+                .all(|need| need.support != Support::NotTested || need.label == SATURATED),
+            "{:#?}",
+            matrix.needs
+        );
+    }
+    assert_eq!(Vec::from_iter(outdated), AWAITING_A_RUN, "publish a new run, or correct the list");
+}
+
+/// Adopts today's texts and claims, and returns the scenarios whose steps have changed.
+fn revise(publication: &mut Publication, suite: &str) -> Vec<String> {
+    let suite = load_suite(suite, &[], &[]).unwrap();
+    let runs = match publication.revise(&suite) {
+        Ok(()) => Vec::new(),
+        Err(PublishError::Outdated(runs)) => runs,
+        Err(error) => panic!("{error}"),
+    };
+    let runs = suite.runs.into_iter().filter(|run| runs.contains(&run.name));
+    runs.map(|run| run.loaded.scenario.metadata.name).collect()
+}
+
+#[test]
+fn pages_have_no_credential_and_no_folder_of_the_machine_and_stay_small() {
+    let mut size = 0;
+    for file in SUITES.iter().flat_map(|(_, name)| files_below(&folder(name))) {
+        let text = match file.ends_with("data.json.gz") {
+            true => read_to_string(GzDecoder::new(fs::File::open(&file).unwrap())).unwrap(),
+            false => fs::read_to_string(&file).unwrap(),
+        };
+        size += file.metadata().unwrap().len();
+        assert!(redact(&text) == text, "a credential in {}", file.display());
+        for folder in ["/root/", "/home/", "/tmp/"] {
+            assert!(!text.contains(folder), "{folder} in {}", file.display());
+        }
+    }
+    assert!(size < 10_000_000, "{size} bytes");
+}

@@ -1,0 +1,108 @@
+//! Evaluates the validation rules of a CRD (`x-kubernetes-validations`) without an API server.
+//!
+//! Rules that need more than standard CEL are skipped: `oldSelf`, escaped field names, and the
+//! functions of Kubernetes. The API server checks them before the first step.
+
+use std::collections::HashMap;
+
+use cel::{ExecutionError, Program};
+use serde::de::DeserializeSeed;
+use serde_json::Value;
+
+use super::fields::Fields;
+use crate::context;
+
+/// A rule that a value breaks.
+#[derive(Debug)]
+pub struct Violation<'a> {
+    /// JSON pointer to the value.
+    pub at: String,
+    /// The part of the CRD's schema that describes the value and contains the rule.
+    pub schema: &'a Value,
+    /// The rule's CEL text.
+    pub rule: &'a str,
+    /// The rule's message, or else the rule.
+    pub message: &'a str,
+}
+
+/// Checks objects. It keeps the compiled rules, because compiling is slow.
+#[derive(Default)]
+pub struct Rules(HashMap<String, Option<Program>>);
+
+impl Rules {
+    /// Returns the rules of `schema` that `object` breaks. Defaults must already be applied.
+    pub fn violations<'a>(&mut self, object: &Value, schema: &'a Value) -> Vec<Violation<'a>> {
+        let mut found = Vec::new();
+        self.visit(object, schema, "", &mut found);
+        found
+    }
+
+    fn visit<'a>(
+        &mut self,
+        value: &Value,
+        schema: &'a Value,
+        at: &str,
+        found: &mut Vec<Violation<'a>>,
+    ) {
+        for (rule, message) in rules_of(schema) {
+            if self.is_broken(rule, value) {
+                found.push(Violation { at: at.to_owned(), schema, rule, message });
+            }
+        }
+        for (name, field) in value.as_object().into_iter().flatten() {
+            let schema = schema["properties"].get(name).unwrap_or(&schema["additionalProperties"]);
+            let at = format!("{at}/{}", name.replace('~', "~0").replace('/', "~1"));
+            self.visit(field, schema, &at, found);
+        }
+        for (index, item) in value.as_array().into_iter().flatten().enumerate() {
+            self.visit(item, &schema["items"], &format!("{at}/{index}"), found);
+        }
+    }
+
+    fn is_broken(&mut self, rule: &str, value: &Value) -> bool {
+        if value.is_null() || rule.contains("oldSelf") || rule.contains("__") {
+            return false;
+        }
+        let program = self.0.entry(rule.to_owned()).or_insert_with(|| Program::compile(rule).ok());
+        let Some(program) = program else { return false };
+        let reads = Fields::of("self", program.expression());
+        let Ok(value) = reads.deserialize(value) else { return false };
+        let mut context = context();
+        context.add_variable_as_val("self", value);
+        matches!(
+            program.execute(&context),
+            Ok(cel::Value::Bool(false)) | Err(ExecutionError::NoSuchKey(_))
+        )
+    }
+}
+
+/// Returns each rule directly in `schema`, with its message.
+pub fn rules_of(schema: &Value) -> impl Iterator<Item = (&str, &str)> {
+    schema["x-kubernetes-validations"].as_array().into_iter().flatten().filter_map(|entry| {
+        let rule = entry["rule"].as_str()?;
+        Some((rule, entry["message"].as_str().unwrap_or(rule)))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_rules_that_are_known_to_fail_are_reported() {
+        let broken = |rule: &str| {
+            let item = json!({ "x-kubernetes-validations": [{ "rule": rule }] });
+            let schema = json!({ "properties": { "list": { "items": item } } });
+            let found = Rules::default().violations(&json!({ "list": [{ "n": 1 }] }), &schema);
+            found.into_iter().map(|one| one.at).collect::<Vec<_>>()
+        };
+        for rule in ["self.n > 1", "self.missing > 1", "has(self.n) == has(self.missing)"] {
+            assert_eq!(broken(rule), ["/list/0"], "{rule}");
+        }
+        for rule in ["self.n == 1", "self != oldSelf", "isURL(self.n)", "has(self.__in__)", "("] {
+            assert!(broken(rule).is_empty(), "{rule}");
+        }
+    }
+}

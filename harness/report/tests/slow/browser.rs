@@ -1,0 +1,131 @@
+//! Opens the pages in Chromium, and checks for console errors, network requests, broken links and overflow on a phone.
+
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use kab_test_needs::needs;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+
+use crate::files::copy_fixture;
+use crate::history::history;
+use crate::slow::suite::suite;
+
+/// A test of the CLI keeps this file up to date.
+pub(crate) const FRONT_PAGE: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../../reports/published/index.html");
+
+/// Loads a page in a phone-sized frame, expands all details, and prints a [`Layout`] as JSON.
+const PROBE: &str = r#"<!DOCTYPE html><meta charset="utf-8"><iframe width="390" height="844" src="PAGE"></iframe><pre></pre>
+<script>
+onload = () => {
+  const page = frames[0].document, root = page.documentElement;
+  for (const closed of page.querySelectorAll('details')) closed.open = true;
+  const scrolls = (one) => one.closest('.scroll, pre, svg');
+  const wide = [...page.body.querySelectorAll('*')].filter((one) =>
+    !scrolls(one) && one.getBoundingClientRect().right > 391).map((one) => one.outerHTML.slice(0, 90));
+  const links = [...page.links].map((link) => link.getAttribute('href'));
+  document.querySelector('pre').textContent = JSON.stringify({
+    width: root.scrollWidth, wide: wide.slice(0, 5),
+    links: links.filter((link) => !/^(https:|#)/.test(link)),
+    lost: links.filter((link) => link[0] === '#' && !page.getElementById(link.slice(1))),
+  });
+};
+</script>"#;
+
+/// The page's width, its overflowing elements, its relative links, and its broken anchors (`lost`).
+#[derive(Debug, Deserialize)]
+struct Layout {
+    width: u32,
+    wide: Vec<String>,
+    links: Vec<String>,
+    lost: Vec<String>,
+}
+
+pub(crate) fn chromium() -> PathBuf {
+    let named = std::env::var_os("KAB_CHROMIUM").map(PathBuf::from);
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let names = ["chromium", "chromium-browser", "google-chrome"];
+    let mut all = std::env::split_paths(&path).flat_map(|dir| names.map(|name| dir.join(name)));
+    named.or_else(|| all.find(|file| file.is_file())).expect("Chromium is not installed")
+}
+
+/// Returns the layout of `page` on a phone, and the console's messages.
+fn inspect(chromium: &Path, page: &Path) -> (Layout, Vec<String>) {
+    run_probe(chromium, PROBE, page)
+}
+
+/// Opens `html`, with the URL of `page` in place of `PAGE`. Returns the JSON in its `<pre>`, and the console's messages.
+pub(crate) fn run_probe<T: DeserializeOwned>(
+    chromium: &Path,
+    html: &str,
+    page: &Path,
+) -> (T, Vec<String>) {
+    let profile = tempfile::tempdir().unwrap();
+    let probe = profile.path().join("probe.html");
+    std::fs::write(&probe, html.replace("PAGE", &format!("file://{}", page.display()))).unwrap();
+    let mut command = Command::new(chromium);
+    command.args([
+        "--headless",
+        "--disable-gpu",
+        "--no-first-run",
+        "--disable-background-networking",
+        "--disable-component-update",
+        "--disable-sync",
+        "--allow-file-access-from-files",
+        "--enable-logging=stderr",
+        "--dump-dom",
+    ]);
+    // Chromium's sandbox does not work as root.
+    if std::fs::metadata("/proc/self").unwrap().uid() == 0 {
+        command.arg("--no-sandbox");
+    }
+    command.arg(format!("--user-data-dir={}", profile.path().join("profile").display()));
+    let output = command.arg(format!("file://{}", probe.display())).output().unwrap();
+    let (dom, log) = (String::from_utf8(output.stdout).unwrap(), output.stderr);
+    let json = dom.split("<pre>").nth(1).and_then(|rest| rest.split("</pre>").next());
+    let log = String::from_utf8_lossy(&log).into_owned();
+    let json = json.unwrap_or_else(|| panic!("no answer: {dom}\n{log}"));
+    let json = json.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&");
+    let result = serde_json::from_str(&json).unwrap_or_else(|why| panic!("{why}: {json}\n{log}"));
+    let console = log.lines().filter(|line| line.contains("CONSOLE"));
+    (result, console.map(str::to_owned).collect())
+}
+
+#[needs(chromium)]
+#[test]
+fn pages_fit_a_phone_and_load_no_external_resources() {
+    let chromium = chromium();
+    let dir = tempfile::tempdir().unwrap();
+    suite(dir.path());
+    let past = copy_fixture("version-2/suite");
+    let page = history(&[past.path(), past.path()]).html().unwrap();
+    std::fs::write(dir.path().join("history.html"), page).unwrap();
+    for name in ["index.html", "late/report.html", "lost/report.html", "history.html", FRONT_PAGE] {
+        let page = dir.path().join(name);
+        let (result, console) = inspect(&chromium, &page);
+        assert_eq!(console, Vec::<String>::new(), "{name}");
+        assert!(result.width <= 390 && result.wide.is_empty(), "{name}: {result:#?}");
+        assert_eq!(result.lost, Vec::<String>::new(), "{name}");
+        for link in &result.links {
+            let target = page.parent().unwrap().join(link);
+            assert!(target.is_file(), "{name} leads to {link}");
+        }
+    }
+}
+
+#[needs(chromium)]
+#[test]
+fn the_probe_detects_a_broken_page() {
+    let chromium = chromium();
+    let dir = tempfile::tempdir().unwrap();
+    let page = dir.path().join("bad.html");
+    let text = r##"<!DOCTYPE html><meta http-equiv="Content-Security-Policy" content="default-src 'none'">
+        <p><img src="missing.png"><table width="900"><tr><td>wide</table><a href="#nowhere">x</a>"##;
+    std::fs::write(&page, text).unwrap();
+    let (result, console) = inspect(&chromium, &page);
+    assert!(console.iter().any(|line| line.contains("missing.png")), "{console:?}");
+    assert!(result.width > 390 && !result.wide.is_empty(), "{result:?}");
+    assert_eq!(result.lost, ["#nowhere"]);
+}

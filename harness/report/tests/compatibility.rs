@@ -84,7 +84,7 @@ fn a_suite_of_e29a8d0_keeps_its_verdicts_limits_and_junit_results() {
 
     // The old reports can also be published without regenerating them.
     let (old, pages) = (copy_fixture("e29a8d0"), tempfile::tempdir().unwrap());
-    let matrix = crate::suite::publish(old.path(), pages.path()).unwrap();
+    let matrix = crate::slow::suite::publish(old.path(), pages.path()).unwrap();
     let limit = matrix.rows().find_map(|row| row.thresholds.first()?.passed.as_ref()).unwrap();
     assert_eq!(limit.value, 1);
 }
@@ -119,21 +119,31 @@ fn assert_same_verdicts(current: &[VerdictRecord], stored: &[VerdictRecord]) {
     }
 }
 
+/// Asserts that a new report of the run has all stored fields, the same verdicts, and `text`.
+fn assert_kept(folder: &RunFolder, text: &str) {
+    let (mut stored, mut current) = (Vec::new(), Vec::new());
+    names(&read_json(&folder.report_path("json")), "", &mut stored);
+    let rendered = crate::files::report(folder).unwrap();
+    names(&read_json(&rendered.json), "", &mut current);
+    stored.retain(|field| !current.contains(field));
+    assert_eq!(stored, [""; 0], "{text}");
+    let verdicts = folder.read_record().unwrap().verdicts;
+    assert_same_verdicts(&rendered.evaluation.record.verdicts, &verdicts);
+    assert!(read(&rendered.markdown).contains(text), "{text}");
+}
+
+#[test]
+fn a_run_of_2e1251f_with_worker_pods_keeps_its_verdicts_and_its_fields() {
+    let dir = copy_fixture("2e1251f/worker-pods");
+    assert_kept(&RunFolder::open(dir.path()).unwrap(), "pods with their own clocks");
+}
+
 #[test]
 fn runs_of_cfd0910_keep_their_verdicts_and_their_fields() {
     let dir = copy_fixture("cfd0910/suite");
     let (suite, record) = SuiteFolder::open(dir.path()).unwrap();
     for (name, text) in RUNS_OF_CFD0910 {
-        let folder = RunFolder::open(&suite.run(name)).unwrap();
-        let (mut stored, mut current) = (Vec::new(), Vec::new());
-        names(&read_json(&folder.report_path("json")), "", &mut stored);
-        let rendered = crate::files::report(&folder).unwrap();
-        names(&read_json(&rendered.json), "", &mut current);
-        stored.retain(|field| !current.contains(field));
-        assert_eq!(stored, [""; 0], "{name}");
-        let verdicts = folder.read_record().unwrap().verdicts;
-        assert_same_verdicts(&rendered.evaluation.record.verdicts, &verdicts);
-        assert!(read(&rendered.markdown).contains(text), "{name}");
+        assert_kept(&RunFolder::open(&suite.run(name)).unwrap(), text);
     }
     let matrix = kab_report::matrix::render_matrix(&suite, &record).unwrap().matrix;
     assert_eq!(matrix.rows().filter(|row| !row.cells.is_empty()).count(), 3);
@@ -142,7 +152,7 @@ fn runs_of_cfd0910_keep_their_verdicts_and_their_fields() {
 #[test]
 fn published_runs_of_cfd0910_keep_their_verdicts() {
     let (dir, again) = (copy_fixture("cfd0910/published"), tempfile::tempdir().unwrap());
-    crate::suite::publish(dir.path(), again.path()).unwrap();
+    crate::slow::suite::publish(dir.path(), again.path()).unwrap();
     for (name, text) in RUNS_OF_CFD0910 {
         let data = RunData::read_published(&dir.path().join(name)).unwrap().unwrap();
         let reevaluate = |stored: kab_verdict::StoredRun| {

@@ -155,6 +155,7 @@ impl Lives<'_> {
             Phase::Delete => ("DELETE", self.path(), None),
             Phase::Recreate => ("POST", self.collection.clone(), Some(self.bodies.updated())),
         };
+        let _writing = self.proxy().begin_own_write().await;
         if let Some(object) = self.request(method, &path, body.as_ref()).await? {
             let status = if method == "POST" { StatusCode::CREATED } else { StatusCode::OK };
             self.proxy().traffic().life.note(&object, status);
@@ -172,6 +173,7 @@ impl Lives<'_> {
         let request = HttpRequest::new("POST", collection)
             .with_body("application/json", body.to_string().replace(PLACEHOLDER, name));
         self.second = Some(format!("{collection}/{name}"));
+        let _writing = self.proxy().begin_own_write().await;
         if let Some(object) = self.send(&request, self.waits.quiet).await? {
             self.proxy().traffic().life.note(&object, StatusCode::CREATED);
         }

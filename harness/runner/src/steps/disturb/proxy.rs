@@ -5,6 +5,7 @@
 //! skips events only when it expires.
 
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use futures::stream;
@@ -19,7 +20,8 @@ use hyper::body::{Frame, Incoming};
 use kube::Client;
 use kube::client::Body;
 use serde_json::{Value, json};
-use tokio::sync::watch;
+use tokio::sync::{OwnedMutexGuard, watch};
+use tokio::time::timeout;
 
 use super::call::Call;
 use super::case::WriteFault;
@@ -30,6 +32,9 @@ use crate::sync::locked;
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 type ProxyBody = UnsyncBoxBody<Bytes, BoxError>;
 
+/// kab's write can itself wait for the operator's, if the operator's webhook sends one.
+const OWN_WRITE_TIMEOUT: Duration = Duration::from_secs(1);
+
 pub struct Proxy {
     /// Has no credentials of its own.
     upstream: Client,
@@ -38,6 +43,7 @@ pub struct Proxy {
     authorization: String,
     traffic: Mutex<Traffic>,
     gate: watch::Sender<Gate>,
+    own_write: Arc<tokio::sync::Mutex<()>>,
 }
 
 #[derive(Debug, Default)]
@@ -52,13 +58,19 @@ impl Proxy {
     /// `upstream` forwards the requests of the operator, which has `token`. `admin` changes objects
     /// to cause conflicts.
     pub fn new(upstream: Client, token: &str, admin: Client) -> Self {
-        let (traffic, gate) = Default::default();
-        Self { upstream, admin, authorization: format!("Bearer {token}"), traffic, gate }
+        let (traffic, gate, own_write) = Default::default();
+        Self { upstream, admin, authorization: format!("Bearer {token}"), traffic, gate, own_write }
     }
 
     /// Locks the record of the operator's requests and of the pending fault.
     pub fn traffic(&self) -> MutexGuard<'_, Traffic> {
         locked(&self.traffic)
+    }
+
+    /// Keeps the operator's writes from being recorded until the result is dropped. The operator can react to a
+    /// write of kab before kab has the response, with which it must compare the operator's.
+    pub async fn begin_own_write(&self) -> OwnedMutexGuard<()> {
+        Arc::clone(&self.own_write).lock_owned().await
     }
 
     /// Holds back the watch events of `resource`, until they are released or discarded.
@@ -154,6 +166,7 @@ impl Proxy {
         }
         let (head, body) = self.upstream.send(request.map(Body::from)).await?.into_parts();
         let body = body.collect_bytes().await?;
+        drop(timeout(OWN_WRITE_TIMEOUT, self.own_write.lock()).await);
 
         let mut traffic = self.traffic();
         // Concurrent writes are numbered by their responses.

@@ -168,12 +168,15 @@ fn watch_objects(
 ) -> Controller<K8sAsBackend> {
     let managed = watcher::Config::default().labels(MANAGED_SELECTOR);
     for kind in kinds::OWNED.into_iter().chain([&kinds::DEFINITION]) {
-        let store = store.clone();
+        let (store, usage) = (store.clone(), quota::Usage::default());
         controller = controller.watches_with(
             kind.watched(client, namespace),
             kind.resource(),
             managed.clone(),
-            move |object| owners(&object, &store),
+            move |object| {
+                let is_noise = kind == &kinds::QUOTA && usage.is_all_that_changed(&object);
+                if is_noise { Vec::new() } else { owners(&object, &store) }
+            },
         );
     }
     controller

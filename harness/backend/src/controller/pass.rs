@@ -258,7 +258,7 @@ fn lacks_annotation(object: Option<&DynamicObject>, hash_key: &str) -> bool {
 }
 
 /// Returns the object without its status and the API server's bookkeeping fields.
-fn content(object: &DynamicObject) -> Value {
+pub(super) fn content(object: &DynamicObject) -> Value {
     let mut value = serde_json::to_value(object).unwrap_or_default();
     if let Some(object) = value.as_object_mut() {
         object.remove("status");

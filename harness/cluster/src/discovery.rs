@@ -83,13 +83,21 @@ fn api_version(group: &str, version: &str) -> String {
     if group.is_empty() { version.to_owned() } else { format!("{group}/{version}") }
 }
 
+/// A group version whose discovery document returns an error, usually because its aggregated API server is down.
+#[derive(Debug, thiserror::Error)]
+#[error("{group_version} ({message})")]
+pub struct UnavailableApi {
+    pub group_version: String,
+    pub status: u16,
+    pub message: String,
+}
+
 /// The result of [`discover`].
 #[derive(Debug)]
 pub struct ServedApis {
     /// Every resource in every version.
     pub served: Vec<ServedResource>,
-    /// Group versions whose aggregated API server does not respond, each with the error.
-    pub unavailable: Vec<String>,
+    pub unavailable: Vec<UnavailableApi>,
     /// The minor version of Kubernetes: 36 for v1.36.3.
     pub minor: u32,
 }
@@ -117,7 +125,12 @@ pub async fn discover(client: &Client) -> Result<ServedApis, kube::Error> {
             let list = match client.list_api_group_resources(&version.group_version).await {
                 // The API server itself responded, so only this group is unavailable.
                 Err(kube::Error::Api(status)) => {
-                    unavailable.push(format!("{} ({})", version.group_version, status.message));
+                    let group_version = version.group_version.clone();
+                    unavailable.push(UnavailableApi {
+                        group_version,
+                        status: status.code,
+                        message: status.message,
+                    });
                     continue;
                 }
                 list => list?,

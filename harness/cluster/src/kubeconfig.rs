@@ -1,10 +1,11 @@
 //! Reduces the user's kubeconfig to the one context from which all of kab's clients and
 //! applications get their settings. Rejects each setting that one of them would ignore.
 
+use std::ffi::OsString;
 use std::io::{IsTerminal, stderr, stdin};
 
 use http::Uri;
-use kube::config::{AuthInfo, Cluster, ExecInteractiveMode, Kubeconfig};
+use kube::config::{AuthInfo, Cluster, ExecInteractiveMode, Kubeconfig, KubeconfigError};
 
 use crate::credentials::ReadError;
 use crate::proxy::proxy_from_environment;
@@ -25,7 +26,23 @@ pub enum ContextError {
 
 /// Reads the user's kubeconfig from `KUBECONFIG` or `~/.kube/config`, and reduces it to `context`.
 pub fn select(context: &str) -> Result<Kubeconfig, ContextError> {
-    resolve(Kubeconfig::read().map_err(|error| ContextError::Kubeconfig(error.into()))?, context)
+    resolve(
+        read(std::env::var_os("KUBECONFIG"))
+            .map_err(|error| ContextError::Kubeconfig(error.into()))?,
+        context,
+    )
+}
+
+/// Merges the files in `variable`. Like kubectl, it skips those that do not exist, unless none does.
+fn read(variable: Option<OsString>) -> Result<Kubeconfig, KubeconfigError> {
+    let files: Vec<_> =
+        variable.iter().flat_map(std::env::split_paths).filter(|file| file.exists()).collect();
+    match files.is_empty() {
+        true => Kubeconfig::read(),
+        false => files
+            .iter()
+            .try_fold(Kubeconfig::default(), |all, file| all.merge(Kubeconfig::read_from(file)?)),
+    }
 }
 
 /// Returns `context` with its cluster and user, and with the proxy of the environment.
@@ -115,6 +132,18 @@ mod tests {
         );
         let resolved = resolve(Kubeconfig::from_yaml(&text).unwrap(), "a");
         resolved.err().map(|error| error.to_string()).unwrap_or_default()
+    }
+
+    #[test]
+    fn a_missing_file_is_skipped_and_a_broken_one_is_not() {
+        let folder = tempfile::tempdir().unwrap();
+        let [missing, good, broken] =
+            ["missing", "good", "broken"].map(|name| folder.path().join(name));
+        std::fs::write(&good, "current-context: a").unwrap();
+        std::fs::write(&broken, "contexts: a").unwrap();
+        let read = |files| read(std::env::join_paths::<[_; 2], _>(files).ok());
+        assert_eq!(read([&missing, &good]).unwrap().current_context.unwrap(), "a");
+        assert!(read([&broken, &good]).is_err());
     }
 
     #[test]

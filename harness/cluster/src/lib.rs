@@ -14,3 +14,4 @@ pub mod discovery;
 pub mod kubeconfig;
 mod proxy;
 pub mod route;
+mod tls;

@@ -14,13 +14,14 @@ use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::client::legacy::connect::proxy::Tunnel;
 use hyper_util::rt::TokioIo;
 use kube::Config;
-use kube::client::ConfigExt;
 use percent_encoding::percent_decode_str;
 use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
 use tokio::net::TcpStream;
 use tower::util::BoxCloneSyncService;
 use tower::{BoxError, ServiceExt};
+
+use crate::tls;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -37,6 +38,17 @@ pub enum RouteError {
     ProxyScheme(String),
     #[error("{0:?} is no valid host name; correct `server` or `tls-server-name`")]
     ServerName(String),
+    #[error(
+        "kab cannot use the type of the client key; it supports RSA from 2,048 bits, ECDSA with P-256 or P-384, and \
+         Ed25519, so use a token or another key"
+    )]
+    KeyType,
+    #[error("the client key does not belong to the client certificate; correct the user")]
+    KeyMismatch,
+    #[error(
+        "kab cannot use the client certificate of a credential plugin if it has X.509 version 1; use a token"
+    )]
+    PluginCertificate,
     /// The certificates or credentials are unusable.
     #[error(transparent)]
     Credentials(BoxError),
@@ -72,7 +84,7 @@ impl Route {
                 .to_owned()
                 .try_into()
                 .map_err(|_| RouteError::ServerName(name.to_owned()))?,
-            tls: config.rustls_client_config()?,
+            tls: tls::client_config(config)?,
             proxy: config.proxy_url.clone(),
         })
     }

@@ -3,6 +3,7 @@
 //!
 //! They run for each watch event of a measurement, so this crate is optimised, unlike `kab-scenario`.
 
+pub mod absent;
 mod fields;
 pub mod rules;
 

@@ -13,6 +13,9 @@ pub struct Crd {
     pub metadata: Metadata,
     pub spec: Spec,
     pub status: Option<Status>,
+    /// The whole object, if it is from a file.
+    #[serde(skip)]
+    pub manifest: Value,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -72,19 +75,25 @@ pub struct ConversionWebhook {
     pub client_config: Option<ClientConfig>,
 }
 
-/// How the API server reaches a webhook. Without `service`, it uses a URL, which kab does not keep.
+/// How the API server reaches a webhook.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ClientConfig {
     pub service: Option<ServiceRef>,
+    /// Never printed, because its path can be a credential.
+    url: Option<String>,
     #[serde(default, deserialize_with = "base64_or_placeholder")]
     pub ca_bundle: Option<ByteString>,
 }
 
 impl ClientConfig {
-    /// Returns the namespace, name and port of the Service.
-    pub fn address(&self) -> Option<(&str, &str, i32)> {
-        self.service.as_ref().map(|service| (&*service.namespace, &*service.name, service.port()))
+    pub fn has_address_of(&self, other: &Self) -> bool {
+        let address = |client: &Self| {
+            let service = client.service.as_ref();
+            let path = service.and_then(|service| service.path.clone()).unwrap_or_default();
+            (client.url.clone(), service.map(ServiceRef::backend), path)
+        };
+        address(self) == address(other)
     }
 }
 
@@ -102,11 +111,17 @@ pub struct ServiceRef {
     #[serde(default)]
     pub name: String,
     port: Option<i32>,
+    path: Option<String>,
 }
 
 impl ServiceRef {
     pub fn port(&self) -> i32 {
         self.port.unwrap_or(443)
+    }
+
+    /// Returns the same value for all webhooks that one port of a Service serves.
+    pub fn backend(&self) -> Self {
+        Self { port: Some(self.port()), path: None, ..self.clone() }
     }
 }
 

@@ -1,17 +1,22 @@
 //! The three targets of an inspection: a cluster, CRD files, and a change of CRDs.
 
-use futures::FutureExt;
 use futures::future::LocalBoxFuture;
+use futures::{FutureExt, StreamExt, stream};
 use kab_evidence::clock::Mono;
 use kab_lab::progress::Progress;
 use kab_report::display::numbers::counted;
 
 use crate::change::{self, Upgrade};
+use crate::checks::install;
+use crate::crd::Crd;
 use crate::read::Snapshot;
 use crate::read::files::{CrdFiles, ObjectFiles};
-use crate::seen::Unseen;
-use crate::trial::{self, Copies, TrialServer};
+use crate::seen::{Seen, Unseen};
+use crate::trial::server::Api;
+use crate::trial::{self, Copies, ServerUse, TrialServer, Validation};
 use crate::{Cluster, InspectError, Inspection, checks};
+
+const MAX_CONCURRENT: usize = 8;
 
 /// Inspects a cluster.
 pub fn cluster<'a>(
@@ -35,20 +40,72 @@ pub fn cluster<'a>(
     .boxed_local()
 }
 
-/// Inspects CRDs without a cluster.
-pub fn files(files: &CrdFiles) -> Inspection {
-    let mut inspection = Inspection::new(files.path.clone());
-    checks::check_crds(&files.crds.iter().collect::<Vec<_>>(), &mut inspection);
-    inspection.scope.push(format!(
-        "Read {} in {}. No API server validated the files.",
-        counted(files.crds.len() as u64, "CRD"),
-        files.path
-    ));
-    if files.others > 0 {
-        let others = counted(files.others, "other object");
-        inspection.scope.push(format!("In files, kab checks only CRDs, so it skipped {others}."));
+/// Inspects CRDs without a cluster, and installs them on `server`.
+pub fn files<'a>(
+    files: &'a CrdFiles,
+    server: &'a mut TrialServer,
+    progress: &'a dyn Progress,
+) -> LocalBoxFuture<'a, Inspection> {
+    async move {
+        let mut inspection = Inspection::new(files.path.clone());
+        inspection.scope.push(format!(
+            "Read {} in {}.",
+            counted(files.crds.len() as u64, "CRD"),
+            files.path
+        ));
+        if files.others > 0 {
+            let others = counted(files.others, "other object");
+            inspection
+                .scope
+                .push(format!("In files, kab checks only CRDs, so it skipped {others}."));
+        }
+        let (usage, api) = (server.usage, server.start(false, progress).await);
+        let pairs = files.crds.iter().map(|crd| (None, crd)).collect();
+        let validations = validate(&api, usage, pairs, &mut inspection, progress).await;
+        server.stop().await;
+        inspection.check(install::ABOUT, |out| {
+            for (crd, validation) in files.crds.iter().zip(&validations) {
+                install::check(crd.name(), validation.as_ref(), out);
+            }
+        });
+        checks::check_crds(&files.crds.iter().collect::<Vec<_>>(), &mut inspection);
+        inspection
     }
-    inspection
+    .boxed_local()
+}
+
+/// Validates each new CRD as an update of the old one beside it, and records on which server.
+async fn validate(
+    api: &Result<&Api, String>,
+    usage: ServerUse,
+    crds: Vec<(Option<&Crd>, &Crd)>,
+    inspection: &mut Inspection,
+    progress: &dyn Progress,
+) -> Vec<Option<Seen<Validation>>> {
+    inspection.is_validated = Some(api.is_ok());
+    let api = match api {
+        Ok(api) => api,
+        Err(why) => {
+            inspection.scope.push(
+                "No API server validated the files, so a cluster can still reject them.".to_owned(),
+            );
+            let is_required = usage == ServerUse::Required;
+            if usage == ServerUse::IfAvailable {
+                inspection.notes.push(format!("kab did not validate the files, because {why}"));
+            }
+            return vec![
+                is_required
+                    .then(|| Err(Unseen::new("api-server", why.trim_end_matches('.'))));
+                crds.len()
+            ];
+        }
+    };
+    progress.status(&format!("installing {}", counted(crds.len() as u64, "CRD")));
+    inspection.scope.push(format!("A local API server ({}) validated the files.", api.kubernetes));
+    let validations = stream::iter(crds).map(async |(old, new)| {
+        Some(trial::validate(api, old, new).await.map_err(|why| Unseen::new(new.name(), why)))
+    });
+    validations.buffered(MAX_CONCURRENT).collect().await
 }
 
 /// The CRDs that a change replaces, and their objects.
@@ -58,7 +115,7 @@ pub enum Before<'a> {
     Cluster(&'a Cluster),
 }
 
-/// Inspects the change from `before` to `new`, and tries it on `server` if there are objects.
+/// Inspects the change from `before` to `new`, on `server`, and with the objects if there are any.
 pub fn change<'a>(
     new: &'a CrdFiles,
     before: Before<'a>,
@@ -87,6 +144,15 @@ pub fn change<'a>(
         let count = counted(upgrades.len() as u64, "CRD");
         inspection.scope.push(format!("Compared {count} in {} with {old_name}.", new.path));
 
+        let has_objects = !matches!(before, Before::Files { objects: None, .. });
+        let may_build = has_objects && upgrades.iter().any(Upgrade::differs);
+        let (usage, api) = (server.usage, server.start(may_build, progress).await);
+        let pairs =
+            upgrades.iter().map(|upgrade| (upgrade.old.iter().flatten().next(), upgrade.new));
+        let validations = validate(&api, usage, pairs.collect(), &mut inspection, progress).await;
+        for (upgrade, validation) in upgrades.iter_mut().zip(validations) {
+            upgrade.validation = validation;
+        }
         for upgrade in upgrades.iter_mut().filter(|upgrade| upgrade.differs()) {
             let Ok(Some(old)) = &upgrade.old else { continue };
             let copies = match before {
@@ -94,9 +160,11 @@ pub fn change<'a>(
                 Before::Files { objects: Some(files), .. } => Copies::from_files(old, files),
                 Before::Cluster(cluster) => Copies::from_cluster(old, cluster, progress).await,
             };
-            let trial = match copies {
-                Ok(copies) => trial::run(server, old, upgrade.new, copies, progress).await,
-                Err(why) => Err(why),
+            let trial = match (api.clone(), copies) {
+                (Ok(api), Ok(copies)) => {
+                    trial::run(api, old, upgrade.new, upgrade.is_rejected(), copies, progress).await
+                }
+                (_, Err(why)) | (Err(why), _) => Err(why),
             };
             inspection.scope.extend(trial.as_ref().ok().map(|trial| trial.describe(old.name())));
             upgrade.trial = Some(trial.map_err(|why| Unseen::new(old.name(), why)));

@@ -22,6 +22,8 @@ pub struct Inspection {
     pub(crate) target: String,
     /// What kab read and did, in sentences.
     pub(crate) scope: Vec<String>,
+    /// For files: whether an API server validated them. Nothing is shown as safe if none did.
+    pub(crate) is_validated: Option<bool>,
     pub(crate) findings: Vec<Finding>,
     pub(crate) not_seen: Vec<Gap>,
     /// Changes of a CRD that do no harm.
@@ -112,13 +114,16 @@ pub struct Manifest {
     pub text: String,
 }
 
-/// Something that kab could not see.
+/// Something that kab could not see or decide.
 #[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Gap {
     /// `not-seen/SUBJECT`.
     pub id: String,
     pub subject: String,
     pub why: String,
+    /// True for a change whose effect kab cannot tell.
+    pub is_undecided: bool,
     /// The checks that needed it.
     pub checks: Vec<&'static str>,
     pub accepted: Option<String>,
@@ -130,6 +135,14 @@ pub struct CheckResult {
     pub id: &'static str,
     pub looks_for: &'static str,
     pub status: CheckStatus,
+    /// The number of things that it looked at, such as webhooks or objects.
+    pub examined: usize,
+}
+
+impl CheckResult {
+    pub fn had_nothing_to_check(&self) -> bool {
+        self.status == CheckStatus::Passed && self.examined == 0
+    }
 }
 
 /// Accepting a finding or a gap does not make its check pass.
@@ -149,6 +162,8 @@ pub struct Storage {
     pub file_bytes: Option<u64>,
     pub quota_bytes: u64,
     pub is_quota_assumed: bool,
+    /// etcd's file is too large for the assumed quota.
+    pub is_quota_disproved: bool,
     /// Largest first.
     pub kinds: Vec<KindUsage>,
 }
@@ -184,6 +199,7 @@ impl Inspection {
             started: kab_evidence::clock::wall(),
             target,
             scope: Vec::new(),
+            is_validated: None,
             findings: Vec::new(),
             not_seen: Vec::new(),
             safe_changes: Vec::new(),
@@ -195,16 +211,18 @@ impl Inspection {
 
     /// Runs a check, and records its findings and its status.
     pub(crate) fn check(&mut self, about: About, run: impl FnOnce(&mut Findings<'_>)) {
-        run(&mut Findings { about, inspection: self });
+        let mut out = Findings { about, inspection: self, examined: 0, is_incomplete: false };
+        run(&mut out);
+        let Findings { examined, is_incomplete, .. } = out;
         let About { id, looks_for, .. } = about;
         let status = if self.findings.iter().any(|finding| finding.check == id) {
             CheckStatus::Found
-        } else if self.not_seen.iter().any(|gap| gap.checks.contains(&id)) {
+        } else if is_incomplete || self.not_seen.iter().any(|gap| gap.checks.contains(&id)) {
             CheckStatus::Incomplete
         } else {
             CheckStatus::Passed
         };
-        self.checks.push(CheckResult { id, looks_for, status });
+        self.checks.push(CheckResult { id, looks_for, status, examined });
         self.findings.sort_by_key(|finding| finding.severity);
     }
 
@@ -232,6 +250,8 @@ impl Inspection {
 pub struct Findings<'a> {
     about: About,
     inspection: &'a mut Inspection,
+    examined: usize,
+    is_incomplete: bool,
 }
 
 impl Findings<'_> {
@@ -263,12 +283,37 @@ impl Findings<'_> {
         self.inspection.safe_changes.push(sentence);
     }
 
+    /// Counts things that the check looks at.
+    pub fn examined(&mut self, count: impl TryInto<usize>) {
+        self.examined = self.examined.saturating_add(count.try_into().unwrap_or(usize::MAX));
+    }
+
+    /// Keeps the check from passing, without an effect on the exit code.
+    pub const fn leave_incomplete(&mut self) {
+        self.is_incomplete = true;
+    }
+
+    /// Adds `sentence` to the notes, once.
+    pub fn note(&mut self, sentence: String) {
+        if !self.inspection.notes.contains(&sentence) {
+            self.inspection.notes.push(sentence);
+        }
+    }
+
     /// Returns what kab read, or records that this check could not see it.
     pub fn seen<'t, T>(&mut self, read: &'t Seen<T>) -> Option<&'t T> {
         read.as_ref().inspect_err(|unseen| self.not_seen(unseen)).ok()
     }
 
-    pub fn not_seen(&mut self, Unseen { subject, why }: &Unseen) {
+    pub fn not_seen(&mut self, unseen: &Unseen) {
+        self.add_gap(unseen, false);
+    }
+
+    pub fn undecided(&mut self, subject: &str, why: String) {
+        self.add_gap(&Unseen::new(subject, why), true);
+    }
+
+    fn add_gap(&mut self, Unseen { subject, why }: &Unseen, is_undecided: bool) {
         let (gaps, check) = (&mut self.inspection.not_seen, self.about.id);
         match gaps.iter_mut().find(|gap| gap.subject == *subject && gap.why == *why) {
             Some(gap) if gap.checks.contains(&check) => {}
@@ -277,6 +322,7 @@ impl Findings<'_> {
                 id: format!("not-seen/{subject}"),
                 subject: subject.clone(),
                 why: why.clone(),
+                is_undecided,
                 checks: vec![check],
                 accepted: None,
             }),

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use clap::{ArgGroup, Args};
+use clap::{ArgGroup, Args, ValueEnum};
 use kab_scenario::model::Minor;
 use kab_scenario::unit::{Bytes, Span};
 
@@ -56,12 +56,25 @@ pub struct Inspect {
     /// Send at most N LIST requests per second; 0 sends them without pauses.
     #[arg(long, value_name = "N", default_value_t = 10)]
     pub list_rate: u32,
-    /// Try a change on this minor version of Kubernetes [default: 1.37]
+    /// Choose whether a local API server validates the files [default: auto]
+    #[arg(long, value_name = "WHEN", requires = "path", conflicts_with_all = ["objects", "context"])]
+    pub api_server: Option<ApiServer>,
+    /// Validate files and try a change on this minor version of Kubernetes [default: 1.37]
     #[arg(long, value_name = "MINOR", requires = "path", value_parser = Minor::ALL.map(Minor::name))]
     pub kubernetes: Option<String>,
     /// Selects the binaries of the control plane.
     #[command(flatten)]
     pub assets: AssetArgs,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub enum ApiServer {
+    /// Use one if kab can find or download it.
+    Auto,
+    /// Exit with 3 if there is none.
+    Require,
+    /// Start none.
+    Skip,
 }
 
 fn parse_quota(text: &str) -> Result<Bytes, String> {

@@ -14,7 +14,7 @@ use clap::{Parser, Subcommand};
 pub use cluster::{
     AssetArgs, Assets, Clean, ClusterArgs, Down, ServerArgs, Servers, Up, UpProvider,
 };
-pub use inspect::Inspect;
+pub use inspect::{ApiServer, Inspect};
 pub use results::{Compare, Export, FailOn, History, Publish, Report};
 pub use run::{Init, List, Resume, Run};
 pub use self_test::{Bench, Calibrate};

@@ -8,7 +8,7 @@ use anyhow::Context;
 use kab_scenario::init::{
     Draft, OperatorOptions, Sample, draft, has_definition, is_kustomization, kustomized,
 };
-use kab_scenario::{ObjectInFile, Problems, read_objects};
+use kab_scenario::{ObjectInFile, Problems, crd_folder, read_objects};
 use serde_json::Value;
 
 use super::{print, print_problems, problem_style};
@@ -218,7 +218,11 @@ fn resolve_folder(args: &Init) -> anyhow::Result<Init> {
     if !is_project && builds_crds() {
         return Ok(args);
     }
-    let crds = if is_project { folder.join(CRDS) } else { folder.clone() };
+    let crds = if is_project {
+        folder.join(CRDS)
+    } else {
+        crd_folder(folder).map_err(|problem| rendered(&problem.into()))?
+    };
     let mut files: Vec<PathBuf> = std::fs::read_dir(&crds)
         .map_err(|why| match why.kind() {
             ErrorKind::NotFound => {

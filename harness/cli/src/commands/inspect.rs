@@ -7,15 +7,15 @@ use kab_inspect::file_name;
 use kab_inspect::inspect::{self, Before};
 use kab_inspect::output::{Folder, terminal};
 use kab_inspect::{
-    Accepted, Cluster, InspectError, Inspection, Outcome, Settings, TrialServer, read_crds,
-    read_stored_objects, role,
+    Accepted, Cluster, InspectError, Inspection, Outcome, ServerUse, Settings, TrialServer,
+    read_crds, read_stored_objects, role,
 };
 use kab_lab::state::ShutdownListener;
 
 use super::assets::finder_for_version;
 use super::one_run::default_out;
 use super::{block_on, print, problem_style};
-use crate::args::Inspect;
+use crate::args::{ApiServer, Inspect};
 use crate::exit::{Exit, Failure, OrExit};
 use crate::progress::StderrProgress;
 
@@ -65,15 +65,17 @@ fn inspect(args: &Inspect) -> Result<Option<Inspection>, Failure> {
     let objects = args.objects.as_deref().map(read_stored_objects).transpose()?;
     let work = async {
         let (cluster, progress) = (connect(args).await?, StderrProgress::new());
+        let mut server = server(args);
         let (new, before) = match (&new, &old, &cluster) {
             (Some(new), Some(crds), _) => (new, Before::Files { crds, objects: objects.as_ref() }),
             (Some(new), None, Some(cluster)) => (new, Before::Cluster(cluster)),
-            (Some(files), None, None) => return Ok(inspect::files(files)),
+            (Some(files), None, None) => {
+                return Ok(inspect::files(files, &mut server, &progress).await);
+            }
             (None, _, Some(cluster)) => return Ok(inspect::cluster(cluster, &progress).await?),
             (None, _, None) => return Err(Failure::usage("name a file, or add `--context`")),
         };
-        let finder = finder_for_version(&args.assets, args.kubernetes.as_deref())?;
-        Ok(inspect::change(new, before, &mut TrialServer::new(finder), &progress).await?)
+        Ok(inspect::change(new, before, &mut server, &progress).await?)
     };
     block_on(async {
         let mut shutdown = ShutdownListener::new().or_exit(Exit::Environment)?;
@@ -84,6 +86,16 @@ fn inspect(args: &Inspect) -> Result<Option<Inspection>, Failure> {
             inspection = work => inspection.map(Some),
         }
     })
+}
+
+fn server(args: &Inspect) -> TrialServer {
+    let usage = match args.api_server {
+        None | Some(ApiServer::Auto) => ServerUse::IfAvailable,
+        Some(ApiServer::Require) => ServerUse::Required,
+        Some(ApiServer::Skip) => ServerUse::Skipped,
+    };
+    let finder = finder_for_version(&args.assets, args.kubernetes.as_deref());
+    TrialServer::new(finder.map_err(|failure| failure.error.to_string()), usage)
 }
 
 async fn connect(args: &Inspect) -> Result<Option<Cluster>, InspectError> {

@@ -58,6 +58,10 @@ pub fn up(args: &Up) -> Result<Exit, Failure> {
     ));
     let down =
         if args.name == "default" { String::new() } else { format!(" --name {}", args.name) };
+    let kubeconfig =
+        kab_cluster::client::read(keeper.ready_line.as_ref()).or_exit(Exit::Environment)?;
+    progress
+        .status(&format!("its context is {:?}", kubeconfig.current_context.unwrap_or_default()));
     anstream::eprintln!("\n  export KUBECONFIG={}\n  kab down{down}\n", keeper.ready_line);
     print(&keeper.ready_line)?;
     Ok(Exit::AsExpected)

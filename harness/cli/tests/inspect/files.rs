@@ -1,11 +1,12 @@
-//! Files, changes without objects, accepted findings, and bad input.
+//! Files and changes without an API server, accepted findings, and bad input.
 
 use serde_json::{Value, json};
 
-use super::{CONTENT, Inspected, command, crd, inspect, object, write};
+use super::{CONTENT, Inspected, SAMPLES, command, crd, inspect, object, write};
 use crate::common::{Sandbox, assert_exit};
 
 const ID: &str = "change/shops.test.example.com";
+const SKIP: &str = "--api-server=skip";
 
 fn shop(fields: &str) -> Value {
     crd("Shop", &format!("{{ type: object, properties: {{ {fields} }} }}"))
@@ -16,7 +17,7 @@ fn compare(old: Value, new: Value, accepted: &str) -> Inspected {
     write(&sandbox, "old.yaml", &[old]);
     write(&sandbox, "next.yaml", &[new]);
     std::fs::write(sandbox.path().join("accepted.yaml"), accepted).unwrap();
-    inspect(&sandbox, &["next.yaml", "--against", "old.yaml", "--accept", "accepted.yaml"])
+    inspect(&sandbox, &["next.yaml", "--against", "old.yaml", "--accept", "accepted.yaml", SKIP])
 }
 
 #[test]
@@ -40,6 +41,118 @@ fn a_new_rule_is_undecided_without_objects() {
     let undecided = compare(shop("a: { type: integer }"), rule, "");
     undecided.assert_exit(3);
     assert_eq!(undecided.get("checks", "change")["status"], "incomplete");
+    assert!(
+        undecided.text.contains("? Undecided: `spec.a` has")
+            && undecided.text.contains(", 1 undecided change"),
+        "{}",
+        undecided.text
+    );
+}
+
+#[test]
+fn a_restriction_that_only_new_fields_can_break_is_safe() {
+    let with = |fields: &str, keys: &str| {
+        crd(
+            "Shop",
+            &format!(
+                "{{ type: object, properties: {{ a: {{ type: string }}, {fields} }}, {keys} }}"
+            ),
+        )
+    };
+    let b = "b: { type: string }";
+    let rule = "x-kubernetes-validations: [{ rule: '!has(self.a) || !has(self.b)' }]";
+    compare(with("", ""), with(b, rule), "").assert_exit(0);
+    compare(with(b, ""), with(b, rule), "").assert_exit(3);
+    let one_of = |fields| format!("oneOf: [{{ properties: {{ {fields} }} }}]");
+    compare(with("", &one_of("a: {}")), with(b, &one_of("a: {}, b: {}")), "").assert_exit(0);
+}
+
+#[test]
+fn emptied_objects_are_a_problem_and_a_new_default_is_a_warning() {
+    let old = || shop("a: { type: object, x-kubernetes-preserve-unknown-fields: true }");
+    let emptied = compare(old(), shop("a: { type: object, additionalProperties: true }"), "");
+    emptied.assert_finding(&format!("{ID}/spec.a.*"), "problem", &["no longer keeps"]);
+    let defaulted = compare(
+        shop("a: { type: string }"),
+        shop("a: { type: string }, b: { type: string, default: x }"),
+        "",
+    );
+    defaulted.assert_finding(&format!("{ID}/spec.b"), "warning", &["has a default"]);
+}
+
+#[test]
+fn the_removal_of_an_unserved_version_points_to_the_stored_versions() {
+    let (mut old, new) = (shop("a: { type: string }"), shop("a: { type: string }"));
+    let mut unserved = old["spec"]["versions"][0].clone();
+    (unserved["name"], unserved["served"], unserved["storage"]) =
+        ("v0".into(), false.into(), false.into());
+    old["spec"]["versions"].as_array_mut().unwrap().push(unserved);
+    compare(old, new, "").assert_finding(
+        &format!("{ID}/v0"),
+        "warning",
+        &["storedVersions", "--context"],
+    );
+}
+
+#[test]
+fn without_an_api_server_nothing_has_a_tick_and_ci_can_demand_one() {
+    let sandbox = Sandbox::new();
+    write(&sandbox, "crd.yaml", &[shop("a: { type: string }")]);
+    for (index, (args, code)) in
+        [(SKIP, 0), ("--against=crd.yaml", 0), ("--api-server=require", 3)].into_iter().enumerate()
+    {
+        let out = format!("out-{index}");
+        let mut kab = command(&sandbox, &["crd.yaml", args, "--out", &out]);
+        // Go is on the PATH, but kab must not build.
+        kab.env("KAB_CACHE", sandbox.path().join("cache")).env("KUBEBUILDER_ASSETS", "");
+        let output = kab
+            .envs(["KAB_MIRROR_KUBERNETES", "KAB_MIRROR_ETCD"].map(|name| (name, "none")))
+            .output()
+            .unwrap();
+        let stderr = assert_exit(&output, code);
+        let page = std::fs::read_to_string(sandbox.path().join(out).join("report.html")).unwrap();
+        for text in [
+            String::from_utf8(output.stdout).unwrap(),
+            page.split_once("</style>").unwrap().1.to_owned(),
+        ] {
+            assert!(text.contains("No API server validated") && !text.contains('✓'), "{text}");
+        }
+        assert!(!stderr.contains("building"), "{stderr}");
+    }
+}
+
+#[test]
+fn a_helm_chart_and_an_olm_bundle_are_read() {
+    let sandbox = Sandbox::new();
+    for file in [
+        "chart/Chart.yaml",
+        "chart/crds/a.yaml",
+        "bundle/metadata/annotations.yaml",
+        "bundle/manifests/a.yaml",
+        "templates/Chart.yaml",
+    ] {
+        std::fs::create_dir_all(sandbox.path().join(file).parent().unwrap()).unwrap();
+        let content = if file.ends_with("/a.yaml") {
+            shop("a: { type: string }")
+        } else {
+            json!({ "apiVersion": "v2" })
+        };
+        write(&sandbox, file, &[content]);
+    }
+    for (folder, scenario, read) in
+        [("chart", "a.yaml", "chart/crds"), ("bundle", "b.yaml", "bundle/manifests")]
+    {
+        assert_eq!(inspect(&sandbox, &[folder, SKIP]).json["target"], read);
+        let mut init = sandbox.kab(&["init", folder, "--out", scenario]);
+        assert_exit(&init.current_dir(sandbox.path()).output().unwrap(), 0);
+    }
+    for (folder, message) in
+        [("templates", "helm template --include-crds templates"), (".git", "1 problem in .git")]
+    {
+        let failed = inspect(&sandbox, &[folder, SKIP]);
+        failed.assert_exit(2);
+        assert!(failed.text.contains(message), "{}", failed.text);
+    }
 }
 
 #[test]
@@ -70,6 +183,18 @@ fn another_address_of_the_conversion_webhook_is_undecided() {
     let old = || at(json!({ "namespace": "shop", "name": "convert", "port": 443 }));
     compare(old(), at(json!({ "namespace": "shop", "name": "convert" })), "").assert_exit(0);
     compare(old(), at(json!({ "namespace": "system", "name": "convert" })), "").assert_exit(3);
+    compare(old(), at(json!({ "namespace": "shop", "name": "convert", "path": "/v2" })), "")
+        .assert_exit(3);
+    let url = |url: &str| {
+        let mut crd = old();
+        crd["spec"]["conversion"]["webhook"]["clientConfig"] =
+            json!({ "url": format!("https://localhost/{url}") });
+        crd
+    };
+    compare(url("a"), url("a"), "").assert_exit(0);
+    let moved = compare(url("a"), url(CONTENT), "");
+    moved.assert_exit(3);
+    moved.assert_no_content();
 }
 
 #[test]
@@ -175,7 +300,7 @@ fn an_accepted_finding_keeps_its_reason_and_does_not_fail() {
 fn the_last_line_is_the_folder_which_is_never_overwritten() {
     let sandbox = Sandbox::new();
     write(&sandbox, "crd.yaml", &[shop("a: { type: string }")]);
-    let output = command(&sandbox, &["crd.yaml"]).output().unwrap();
+    let output = command(&sandbox, &["crd.yaml", SKIP]).output().unwrap();
     assert_exit(&output, 0);
     let stdout = String::from_utf8(output.stdout).unwrap();
     let folder = stdout.lines().last().unwrap();
@@ -216,4 +341,10 @@ fn bad_input_is_an_error_and_no_result() {
         );
         failed.assert_no_content();
     }
+}
+
+#[test]
+fn the_json_of_a_change_keeps_its_fields() {
+    let [old, next] = ["old", "next"].map(|name| format!("{SAMPLES}/{name}.yaml"));
+    inspect(&Sandbox::new(), &[&next, "--against", &old, SKIP]).assert_has_fields_of("change.json");
 }

@@ -8,7 +8,7 @@ use crate::common::{Sandbox, assert_exit};
 
 fn up(sandbox: &Sandbox) -> String {
     let out = sandbox.output(&["up"]);
-    assert_exit(&out, 0);
+    assert!(assert_exit(&out, 0).contains("its context is \"kab\""));
     let path = String::from_utf8(out.stdout).unwrap().trim().to_owned();
     assert!(std::path::Path::new(&path).is_file(), "{path}");
     path

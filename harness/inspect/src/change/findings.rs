@@ -6,9 +6,11 @@
 use std::collections::BTreeMap;
 
 use kab_report::display::numbers::counted;
+use kab_verdict::value::grouped;
 
 use super::schema::shown;
-use super::{Change, Harm, Upgrade};
+use super::{CrdChange, FieldChange, Harm, Upgrade};
+use crate::checks::install;
 use crate::crd::Crd;
 use crate::evidence;
 use crate::inspection::{Findings, Severity};
@@ -25,8 +27,10 @@ pub fn report(upgrades: &[Upgrade<'_>], dropped: &[&Crd], out: &mut Findings<'_>
         let name = upgrade.new.name();
         // With one CRD, each line would repeat its name.
         let prefix = if upgrades.len() > 1 { format!("{name}: ") } else { String::new() };
+        install::check(name, upgrade.validation.as_ref(), out);
         match out.seen(&upgrade.old) {
             None => {}
+            Some(None) if upgrade.is_rejected() => {}
             Some(None) => out.safe_change(format!("{name} is a new CRD")),
             Some(Some(_)) => {
                 let trial = upgrade.trial.as_ref().and_then(|trial| out.seen(trial));
@@ -52,38 +56,31 @@ struct Report<'a, 'out> {
 impl<'a> Report<'a, '_> {
     fn write(&mut self) {
         let name = self.upgrade.new.name();
-        if let Some(message) = self.trial.and_then(|trial| trial.rejection.as_ref()) {
-            self.out
-                .problem(name, format!("The API server rejects the new CRD {name}"))
-                .detail(format!("It responds: {message}"))
-                .remedy("Correct the CRD. Remove a stored version only after you have migrated the objects.");
-        }
         for why in self.trial.iter().flat_map(|trial| &trial.gaps) {
             self.out.not_seen(&Unseen::new(name, why));
         }
 
-        let is_harmless = |trial: &Trial| trial.rejection.is_none() && trial.effects.is_empty();
-        if self.upgrade.changes.is_empty() && self.trial.is_none_or(is_harmless) {
-            self.out.safe_change(format!("{name} accepts and keeps everything that it did before"));
+        let Upgrade { parts, fields: changes, .. } = self.upgrade;
+        if parts.is_empty()
+            && changes.is_empty()
+            && self.trial.is_none_or(|trial| trial.effects.is_empty())
+        {
+            self.safe(format!("{name} accepts and keeps everything that it did before"));
         }
+        parts.iter().for_each(|change| self.part_of_crd(change));
 
-        let mut fields = BTreeMap::<&str, (Vec<&Change>, Effects<'_>)>::new();
-        for change in &self.upgrade.changes {
-            match change.is_field {
-                true => fields.entry(&change.path).or_default().0.push(change),
-                false => self.part_of_crd(change),
-            }
+        let mut fields = BTreeMap::<&str, (Vec<&FieldChange>, Effects<'_>)>::new();
+        for change in changes {
+            fields.entry(&change.path).or_default().0.push(change);
         }
         let changed: Vec<_> = fields.keys().copied().collect();
         for ((path, effect), objects) in self.trial.iter().flat_map(|trial| &trial.effects) {
             let cause = changed.iter().filter(|changed| is_within(path, changed)).max();
-            if cause.is_some() || effect.is_harmful() {
-                let (_, effects) = fields.entry(cause.copied().unwrap_or(path)).or_default();
-                effects.push((path, *effect, objects));
-            }
+            let (_, effects) = fields.entry(cause.copied().unwrap_or(path)).or_default();
+            effects.push((path, *effect, objects));
         }
         for (path, (mut changes, effects)) in fields {
-            changes.sort_by_key(|change| std::cmp::Reverse(change.harm));
+            changes.sort_by_key(|change| std::cmp::Reverse(change.difference.harm()));
             self.field(path, &changes, &effects);
         }
     }
@@ -92,18 +89,25 @@ impl<'a> Report<'a, '_> {
         format!("{}/{}", self.upgrade.new.name(), if path.is_empty() { "." } else { path })
     }
 
-    fn title(&self, change: &Change) -> String {
-        let Self { prefix, upgrade, .. } = self;
-        match change.is_field && upgrade.new.spec.versions.len() > 1 {
-            true => format!("{prefix}{} ({})", change.sentence, change.versions.join(", ")),
-            false => format!("{prefix}{}", change.sentence),
+    /// Nothing is safe about a CRD that cannot be installed.
+    fn safe(&mut self, sentence: String) {
+        if !self.upgrade.is_rejected() {
+            self.out.safe_change(sentence);
         }
     }
 
-    fn part_of_crd(&mut self, change: &Change) {
-        let (subject, title) = (self.subject(&change.path), self.title(change));
-        let is_removed = self.upgrade.new.version(&change.path).is_none();
-        let managed = self.trial.and_then(|trial| trial.managed_versions.get(&change.path));
+    fn title(&self, change: &FieldChange) -> String {
+        let title = format!("{}{}", self.prefix, sentence(change));
+        match self.upgrade.new.spec.versions.len() {
+            1 => title,
+            _ => format!("{title} ({})", change.versions.join(", ")),
+        }
+    }
+
+    fn part_of_crd(&mut self, CrdChange { part, harm, sentence }: &CrdChange) {
+        let (subject, title) = (self.subject(part), format!("{}{sentence}", self.prefix));
+        let is_removed = self.upgrade.new.version(part).is_none();
+        let managed = self.trial.and_then(|trial| trial.managed_versions.get(part));
         if let Some(used) = managed.filter(|_| is_removed) {
             self.out
                 .problem(&subject, title)
@@ -114,20 +118,33 @@ impl<'a> Report<'a, '_> {
             return;
         }
         let lacks_managers = |trial: &Trial| trial.tried > 0 && trial.managed_versions.is_empty();
-        let was_version =
-            self.upgrade.old.iter().flatten().any(|old| old.version(&change.path).is_some());
-        if was_version && is_removed && self.trial.is_some_and(lacks_managers) {
+        let old = self.upgrade.old.iter().flatten().next();
+        let removed_version = old.and_then(|old| old.version(part)).filter(|_| is_removed);
+        if removed_version.is_some() && self.trial.is_some_and(lacks_managers) {
             let why =
                 "the objects have no `managedFields`; export them with `--show-managed-fields`";
             self.out.not_seen(&Unseen::new(&subject, why));
         }
-        match change.harm {
-            Harm::None | Harm::Declares => self.out.safe_change(title),
+        match harm {
+            Harm::None | Harm::Declares => self.safe(title),
             Harm::Unknown => {
                 let why = format!(
                     "{title}. kab cannot run your webhook, so test the conversion yourself"
                 );
-                self.out.not_seen(&Unseen::new(&subject, why));
+                self.out.undecided(&subject, why);
+            }
+            // A file does not say in which versions a cluster has stored objects.
+            Harm::Meaning
+                if removed_version.is_some()
+                    && old.is_some_and(|old| old.stored_versions().is_empty()) =>
+            {
+                let finding = self.out.warning(&subject, title);
+                finding
+                    .detail(format!("The upgrade fails in each cluster whose `status.storedVersions` still lists {part}."))
+                    .remedy("Check each cluster first: replace `--against` with `--context`.");
+                if removed_version.is_some_and(|version| version.served) {
+                    finding.detail("Clients that still use this version fail, too.");
+                }
             }
             Harm::Meaning => {
                 self.out
@@ -149,37 +166,41 @@ impl<'a> Report<'a, '_> {
     }
 
     /// Returns true if a complete trial shows that `changes` affect no object.
-    fn is_cleared(&self, path: &str, changes: &[&Change]) -> bool {
+    fn is_cleared(&self, path: &str, changes: &[&FieldChange]) -> bool {
         self.trial.is_some_and(|trial| {
             let mut harmed = trial.effects.keys().filter(|(_, effect)| effect.is_harmful());
-            trial.is_complete()
+            trial.gaps.is_empty()
+                && !self.upgrade.is_rejected()
                 && changes.iter().all(|change| change.versions.contains(&trial.version))
                 // The API server does not always name the exact field.
                 && !harmed.any(|(at, effect)| *effect != Effect::Lost && is_within(path, at))
         })
     }
 
-    fn field(&mut self, path: &str, changes: &[&'a Change], effects: &Effects<'_>) {
+    fn field(&mut self, path: &str, changes: &[&'a FieldChange], effects: &Effects<'_>) {
         let (subject, is_cleared) = (self.subject(path), self.is_cleared(path, changes));
         let title = match changes.first() {
             Some(change) => self.title(change),
             None => format!("{}{} is affected by the change", self.prefix, shown(path)),
         };
-        let harm = changes.first().map_or(Harm::Unknown, |change| change.harm);
+        let mut harm = changes.first().map_or(Harm::None, |change| change.difference.harm());
+        if !effects.is_empty() {
+            harm = harm.max(Harm::Meaning);
+        }
         let harmful = effects.iter().filter(|(_, effect, _)| effect.is_harmful());
         let affected = harmful.map(|(_, _, objects)| *objects).max_by_key(|objects| objects.count);
         let unaffected =
             "It affects none of the tried objects, but manifests and clients can differ from them.";
         let (severity, outlook) = match harm {
             _ if affected.is_some() => (Severity::Problem, None),
-            Harm::None => return self.out.safe_change(title),
-            Harm::Declares if is_cleared => return self.out.safe_change(title),
+            Harm::None => return self.safe(title),
+            Harm::Declares if is_cleared => return self.safe(title),
             Harm::Declares => (Severity::Warning, Some("Objects that already have it must match.")),
             Harm::Meaning => (Severity::Warning, None),
             _ if is_cleared => (Severity::Warning, Some(unaffected)),
             Harm::Unknown => {
                 let why = format!("{title}. Only objects can show whether that harms any");
-                return self.out.not_seen(&Unseen::new(&subject, why));
+                return self.out.undecided(&subject, why);
             }
             Harm::Rejects => {
                 (Severity::Problem, Some("The API server can reject objects that were valid."))
@@ -190,27 +211,34 @@ impl<'a> Report<'a, '_> {
             ),
         };
         let more: Vec<_> =
-            changes.iter().skip(1).map(|change| format!("{}.", change.sentence)).collect();
+            changes.iter().skip(1).map(|change| format!("{}.", sentence(change))).collect();
+        let tried = self.trial.map_or(0, |trial| trial.tried);
         let finding = self.out.add(severity, &subject, title);
         finding.details.extend(more);
-        finding
-            .details
-            .extend(effects.iter().map(|(at, effect, objects)| describe(at, *effect, objects)));
+        finding.details.extend(
+            effects.iter().map(|(at, effect, objects)| describe(at, *effect, objects, tried)),
+        );
         finding.details.extend(outlook.map(str::to_owned));
-        if changes.iter().any(|change| change.sentence.contains("oldSelf")) {
+        if changes.iter().any(|change| change.difference.is_transition_rule()) {
             finding.detail(
                 "A rule with `oldSelf` restricts changes of the value, and kab tried none.",
             );
         }
-        finding.objects(affected.cloned().unwrap_or_default()).remedy(match harm {
+        let named = affected.or_else(|| effects.first().map(|(_, _, objects)| *objects));
+        finding.objects(named.cloned().unwrap_or_default()).remedy(match harm {
             Harm::Loses => "Keep the field until you have moved its data.",
-            Harm::Meaning if affected.is_none() => "Check that your controllers and clients expect it.",
+            Harm::Meaning if affected.is_none() => "Check that your controllers, clients and GitOps tools expect it.",
             _ => "Keep the old field as it is and add a new one, or change the objects and clients first.",
         });
     }
 }
 
-fn describe(path: &str, effect: Effect, objects: &Examples) -> String {
+/// Without a full stop.
+fn sentence(change: &FieldChange) -> String {
+    format!("{} {}", shown(&change.path), change.difference)
+}
+
+fn describe(path: &str, effect: Effect, objects: &Examples, tried: u64) -> String {
     let count = counted(objects.count, "object");
     let field = if path.is_empty() { "the object".to_owned() } else { shown(path) };
     match effect {
@@ -224,7 +252,11 @@ fn describe(path: &str, effect: Effect, objects: &Examples) -> String {
             format!("Server-side apply fails for {count}, whichever field it changes.")
         }
         Effect::UpdateFails => format!("Even an update of a label fails for {count}."),
-        Effect::Defaulted => format!("{count} will get the default of {field}."),
+        Effect::Defaulted => format!(
+            "{} of {} will get the default of {field}.",
+            grouped(objects.count),
+            counted(tried, "object")
+        ),
     }
 }
 

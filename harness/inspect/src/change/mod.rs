@@ -1,17 +1,22 @@
 //! A change of a CRD: what differs (`versions`, [`schema`]), and what that means for the user once a
 //! trial has shown which objects it affects (`findings`).
 
+mod difference;
 mod findings;
+mod junctors;
 pub mod schema;
 mod versions;
+#[cfg(test)]
+mod with_servers;
 
+pub use difference::{Difference, Harm};
 pub use findings::report;
 
 use crate::crd::Crd;
 use crate::evidence;
 use crate::inspection::About;
 use crate::seen::Seen;
-use crate::trial::Trial;
+use crate::trial::{Trial, Validation};
 
 pub const ABOUT: About = About {
     id: "change",
@@ -19,40 +24,22 @@ pub const ABOUT: About = About {
     evidence: evidence::SCHEMA_EVOLUTION_LOSS,
 };
 
-/// What a change can do, the worst last.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Harm {
-    None,
-    /// Declares a field that objects could already have, with any value.
-    Declares,
-    /// Changes how objects or clients behave, but loses and rejects nothing.
-    Meaning,
-    /// The schemas alone do not decide it.
-    Unknown,
-    Rejects,
-    Loses,
-}
-
 #[derive(Debug)]
-pub struct Change {
-    /// The field, such as `spec.ports[].name`; or the part of the CRD, such as `scope`.
+pub struct FieldChange {
+    /// Such as `spec.ports[].name`.
     pub path: String,
-    pub harm: Harm,
-    /// Without a full stop.
-    sentence: String,
-    is_field: bool,
-    /// For a field: the versions in which it changes.
+    pub difference: Difference,
     versions: Vec<String>,
 }
 
-impl Change {
-    const fn new(path: String, harm: Harm, sentence: String) -> Self {
-        Self { path, harm, sentence, is_field: true, versions: Vec::new() }
-    }
-
-    fn of_crd(part: &str, harm: Harm, sentence: String) -> Self {
-        Self { is_field: false, ..Self::new(part.to_owned(), harm, sentence) }
-    }
+/// A change outside of the schemas.
+#[derive(Debug)]
+struct CrdChange {
+    /// Such as `scope`, or the name of a version.
+    part: String,
+    harm: Harm,
+    /// Without a full stop.
+    sentence: String,
 }
 
 /// The change of one CRD.
@@ -60,23 +47,31 @@ pub struct Upgrade<'a> {
     /// `None` if the CRD is new.
     pub old: Seen<Option<Crd>>,
     pub new: &'a Crd,
-    changes: Vec<Change>,
+    parts: Vec<CrdChange>,
+    fields: Vec<FieldChange>,
+    /// `None` without an API server.
+    pub validation: Option<Seen<Validation>>,
     /// `None` if there was nothing to try.
     pub trial: Option<Seen<Trial>>,
 }
 
 impl<'a> Upgrade<'a> {
     pub fn new(old: Seen<Option<Crd>>, new: &'a Crd) -> Self {
-        let changes = old.iter().flatten().flat_map(|old| versions::compare(old, new)).collect();
-        Self { old, new, changes, trial: None }
+        let compared = old.iter().flatten().map(|old| versions::compare(old, new)).next();
+        let (parts, fields) = compared.unwrap_or_default();
+        Self { old, new, parts, fields, validation: None, trial: None }
     }
 
-    /// Also true for differences that are no [`Change`], because the API server can reject them.
+    /// Also true for differences that kab thinks harmless, because objects can prove it wrong.
     pub fn differs(&self) -> bool {
         let schemas = |crd: &Crd| -> Vec<_> {
             crd.spec.versions.iter().map(|version| version.schema()).collect()
         };
-        !self.changes.is_empty()
+        !self.parts.is_empty()
             || self.old.iter().flatten().any(|old| schemas(old) != schemas(self.new))
+    }
+
+    pub const fn is_rejected(&self) -> bool {
+        matches!(self.validation, Some(Ok(Validation::Rejected(_))))
     }
 }

@@ -2,12 +2,14 @@
 
 use serde_json::Value;
 
-use super::{Change, Harm, schema};
+use super::{CrdChange, FieldChange, Harm, schema};
 use crate::crd::{Crd, Version};
 
-pub fn compare(old: &Crd, new: &Crd) -> Vec<Change> {
-    let mut changes = Vec::new();
-    let mut add = |what: &str, harm, sentence| changes.push(Change::of_crd(what, harm, sentence));
+pub(super) fn compare(old: &Crd, new: &Crd) -> (Vec<CrdChange>, Vec<FieldChange>) {
+    let mut parts = Vec::new();
+    let mut add = |part: &str, harm, sentence| {
+        parts.push(CrdChange { part: part.to_owned(), harm, sentence });
+    };
     if old.spec.scope != new.spec.scope {
         let (before, after) = (&old.spec.scope, &new.spec.scope);
         add("scope", Harm::Rejects, format!("The scope changes from {before} to {after}"));
@@ -24,7 +26,7 @@ pub fn compare(old: &Crd, new: &Crd) -> Vec<Change> {
         add("conversion", Harm::Meaning, "Versions are now converted by a webhook".to_owned());
     }
     if let Some((before, after)) = old.conversion_webhook().zip(new.conversion_webhook())
-        && before.address() != after.address()
+        && !before.has_address_of(after)
     {
         add("conversion", Harm::Unknown, "The conversion webhook has another address".to_owned());
     }
@@ -77,7 +79,7 @@ pub fn compare(old: &Crd, new: &Crd) -> Vec<Change> {
             Some(_) => add("storage", Harm::Unknown, sentence + ", through the conversion webhook"),
             None => {
                 let differences = schema::compare(&before.schema(), &after.schema());
-                match differences.iter().all(|change| change.harm <= Harm::Declares) {
+                match differences.iter().all(|change| change.difference.harm() <= Harm::Declares) {
                     true => add("storage", Harm::None, sentence),
                     false => add("storage", Harm::Meaning, sentence + ", which has another schema"),
                 }
@@ -85,19 +87,23 @@ pub fn compare(old: &Crd, new: &Crd) -> Vec<Change> {
             }
         }
     }
+    let mut fields = Vec::<FieldChange>::new();
     for (before, after) in pairs {
         for mut change in schema::compare(&before.schema(), &after.schema()) {
-            match changes.iter_mut().find(|known| known.sentence == change.sentence) {
+            match fields
+                .iter_mut()
+                .find(|known| known.path == change.path && known.difference == change.difference)
+            {
                 Some(known) if known.versions.contains(&after.name) => {}
                 Some(known) => known.versions.push(after.name.clone()),
                 None => {
                     change.versions.push(after.name.clone());
-                    changes.push(change);
+                    fields.push(change);
                 }
             }
         }
     }
-    changes
+    (parts, fields)
 }
 
 /// Returns the requests that `before` supports and `after` does not, each with a short name.

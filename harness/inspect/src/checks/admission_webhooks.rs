@@ -14,19 +14,27 @@ pub const ABOUT: About = About {
     evidence: evidence::WEBHOOK_FAILURES,
 };
 
+/// Fewer failures can be a pod that was restarting.
+const MIN_FAILED_CALLS: u64 = 3;
+
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     let mut dead = BTreeMap::<_, (String, Vec<&Webhook>)>::new();
     for (owner, webhook) in all(snapshot, out) {
-        let client = &webhook.client_config;
-        let calls = out.seen(&snapshot.webhooks.calls).and_then(|calls| calls.get(&webhook.name));
+        out.examined(1);
+        let (client, all_calls) = (&webhook.client_config, &snapshot.webhooks.calls);
+        let calls =
+            all_calls.iter().find_map(|all| all.get(&(webhook.phase, webhook.name.clone())));
         let calls = calls.copied().unwrap_or_default();
         let cause = match (out.seen(snapshot.webhooks.backend(client)), &client.service) {
             (Some(Backend::Dead(why)), Some(service)) => format!("The Service {service} {why}."),
-            _ if calls.failed > 0 && calls.responded == 0 => {
+            _ if calls.responded > 0 => continue,
+            _ if calls.failed >= MIN_FAILED_CALLS => {
                 "Each call failed while kab watched, according to the API server's metrics.".into()
             }
-            (Some(Backend::External), _) if calls.responded == 0 => {
-                let why = "the webhook is outside the cluster, and kab saw no call of it";
+            // Only these depend on the calls. For the others, the endpoints have decided.
+            (Some(Backend::External), _) if out.seen(all_calls).is_some() => {
+                let why =
+                    "the webhook is outside the cluster, and kab saw no successful call of it";
                 out.not_seen(&Unseen::new(&format!("webhooks/{owner}"), why));
                 continue;
             }

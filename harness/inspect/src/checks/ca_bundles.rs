@@ -26,6 +26,10 @@ const LIFETIME_DIVISOR: i64 = 10;
 
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     let mut webhooks = all_webhooks(snapshot, out);
+    webhooks.retain(|webhook| {
+        !matches!(snapshot.webhooks.backend(webhook.client), Ok(Backend::ApiServer))
+    });
+    out.examined(webhooks.len());
     webhooks.sort_by_key(|webhook| !webhook.is_required);
     let mut reported = BTreeSet::new();
     for webhook in webhooks {

@@ -27,6 +27,7 @@ const EXPRESSION: (&str, &str) = ("!(oldObject.metadata.name in ", ")");
 
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     let crds: Vec<_> = crds_in_use(snapshot, out).into_iter().map(|(crd, _)| crd.name()).collect();
+    out.examined(crds.len());
     let policies = enforced_policies(snapshot, out);
     let can_delete = |grant: &Grant<'_>, crd: &str| {
         let is_named = grant.names().iter().any(|name| name == crd);
@@ -51,7 +52,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         .detail("One request then deletes all objects of a CRD, without any permission for them.")
         .detail(format!("ClusterRoleBindings: {}.", code_list(bindings)))
         .objects(exposed)
-        .remedy("Remove the permission, or forbid the deletion with an admission policy.")
+        .remedy("Forbid the deletion with an admission policy, which you must remove before you uninstall a CRD. Or remove the permission, if the account does not need it.")
         .manifest("keep-crds", &policy(&crds));
     }
 }

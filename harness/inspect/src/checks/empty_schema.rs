@@ -19,6 +19,7 @@ pub fn check(crd: &Crd, out: &mut Findings<'_>) {
     }
     for version in crd.served() {
         let (name, version, schema) = (crd.name(), &version.name, version.schema());
+        out.examined(1);
         let subject = format!("{name}/{version}");
         let finding = if keeps_nothing(&schema, &OBJECT_HEADER) {
             out.problem(&subject, format!("{name} stores nothing but metadata in {version}"))

@@ -20,7 +20,8 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         let why = "the API server does not report `apiserver_storage_size_bytes`";
         return out.not_seen(&Unseen::new("etcd-size", why));
     };
-    let storage = snapshot.storage();
+    out.examined(1);
+    let Some(storage) = with_quota(snapshot, out) else { return };
     let quota = storage.quota_bytes;
     if file < quota / 2 {
         return;
@@ -28,7 +29,10 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     // etcd raises its alarm at the first write that does not fit.
     let is_full = !storage.is_quota_assumed && file + MAX_OBJECT_BYTES > quota;
     let (size, percent) = (byte_size(file), 100 * file / quota.max(1));
-    let title = format!("etcd's file has {size}, which is {percent} % of the quota");
+    let title = match storage.is_quota_assumed {
+        true => format!("etcd's file has {size}, which is {percent} % of its default quota"),
+        false => format!("etcd's file has {size}, which is {percent} % of the quota"),
+    };
     let largest = storage.kinds.iter().take(3);
     let largest: Vec<_> =
         largest.map(|kind| format!("{} ({})", kind.name, byte_size(kind.bytes))).collect();
@@ -37,7 +41,18 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         .detail("At the quota, etcd rejects all creates and updates, including the heartbeats of nodes.")
         .detail("The file includes old versions and free pages.")
         .detail(format!("The largest kinds are {}.", largest.join(", ")))
-        .remedy("Delete objects, compact, defragment, and disarm etcd's alarm, in this order.");
+        .remedy("Delete the objects that you no longer need. If you run etcd, then compact it, defragment one member at a time, because that blocks the member, and disarm the alarm.");
+}
+
+/// Returns what fills etcd, or records that the quota is unknown.
+pub fn with_quota(snapshot: &Snapshot, out: &mut Findings<'_>) -> Option<Storage> {
+    let storage = snapshot.storage();
+    if storage.is_quota_disproved {
+        let why = "etcd's file is larger than the default quota; name yours with `--etcd-quota`";
+        out.not_seen(&Unseen::new("etcd-quota", why));
+        return None;
+    }
+    Some(storage)
 }
 
 pub fn describe_quota(storage: &Storage) -> String {

@@ -4,7 +4,7 @@ use kab_report::display::numbers::{byte_size, counted};
 use kab_verdict::value::grouped;
 use serde_json::{Value, json};
 
-use super::etcd_size::describe_quota;
+use super::etcd_size::{describe_quota, with_quota};
 use super::{kinds, roughly};
 use crate::evidence;
 use crate::inspection::{About, Findings, Storage};
@@ -32,7 +32,8 @@ const MIN_PERIOD_SECONDS: u64 = 3600;
 
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     let custom = kinds(snapshot, out, |kind| kind.custom.is_some());
-    let storage = snapshot.storage();
+    let Some(storage) = with_quota(snapshot, out) else { return };
+    out.examined(storage.kinds.len());
     let large_bytes = storage.quota_bytes / LARGE_DIVISOR;
     // Built-in kinds have their sizes from the metrics. A small file proves that none is large.
     if let Some(metrics) = out.seen(&snapshot.metrics)
@@ -59,12 +60,15 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         finding.details.extend(trend);
         finding.detail(describe_quota(&storage));
         finding.detail("A full etcd rejects the writes of the whole cluster.");
-        match kind.filter(|kind| kind.resource.namespaced) {
-            Some(kind) => finding
-                .remedy("Delete expired objects, and limit their number with a ResourceQuota.")
-                .manifest(&format!("quota-{name}"), &quotas(kind, &storage)),
-            None => finding.remedy("Delete expired objects, or keep this data in a database."),
-        };
+        let kind = kind.filter(|kind| kind.resource.namespaced);
+        finding.remedy(match kind {
+            Some(_) => "Delete expired objects, and limit their number with a ResourceQuota. Creates fail at its limit, so leave room for what you keep.",
+            None => "Delete expired objects, or keep this data in a database.",
+        });
+        // From a sample, a limit could be below a namespace's count.
+        if let Some(kind) = kind.filter(|kind| kind.gap.is_none()) {
+            finding.manifest(&format!("quota-{name}"), &quotas(kind, &storage));
+        }
     }
 }
 
@@ -124,11 +128,11 @@ fn parse_count(quantity: &str) -> Option<u64> {
 }
 
 /// Allows twice today's number of objects in each namespace, or as many as keep the kind from being
-/// large.
+/// large, but at least a quarter more than today.
 fn quotas(kind: &Kind, storage: &Storage) -> Vec<Value> {
     let objects = &kind.objects;
     let fitting = storage.quota_bytes / LARGE_DIVISOR / mean_bytes(objects).max(1);
-    let total = fitting.min(2 * objects.count());
+    let total = fitting.clamp(objects.count() + objects.count().div_ceil(4), 2 * objects.count());
     let quota = |(namespace, count): (&String, &u64)| {
         let limit = (total * count).div_ceil(objects.read.max(1));
         json!({

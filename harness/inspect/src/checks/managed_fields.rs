@@ -15,6 +15,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     let crds = crds(snapshot, out);
     for kind in kinds(snapshot, out, |kind| kind.custom.is_some()) {
         let name = &kind.name;
+        out.examined(kind.objects.read);
         let Some(crd) = crds.iter().find(|crd| crd.name() == name) else { continue };
         for (version, used) in &kind.objects.managed_versions {
             let subject = format!("{name}/{version}");

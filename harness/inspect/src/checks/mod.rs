@@ -8,6 +8,7 @@ mod crd_deletion;
 mod empty_schema;
 mod etcd_size;
 mod growth;
+pub mod install;
 mod managed_fields;
 mod object_size;
 mod old_versions;
@@ -21,6 +22,10 @@ mod stuck_deletes;
 mod tenant_access;
 mod version_schemas;
 mod webhook_replicas;
+mod webhook_scope;
+
+#[cfg(test)]
+mod tests;
 
 use kab_report::display::numbers::counted;
 
@@ -36,7 +41,7 @@ enum Check {
 }
 
 /// In the order of the output, within each severity.
-const CHECKS: [Check; 18] = [
+const CHECKS: [Check; 19] = [
     Check::Cluster(readable_versions::ABOUT, readable_versions::check),
     Check::Cluster(admission_webhooks::ABOUT, admission_webhooks::check),
     Check::Cluster(ca_bundles::ABOUT, ca_bundles::check),
@@ -48,6 +53,7 @@ const CHECKS: [Check; 18] = [
     Check::Cluster(rewrites::ABOUT, rewrites::check),
     Check::Cluster(object_size::ABOUT, object_size::check),
     Check::Cluster(webhook_replicas::ABOUT, webhook_replicas::check),
+    Check::Cluster(webhook_scope::ABOUT, webhook_scope::check),
     Check::Cluster(managed_fields::ABOUT, managed_fields::check),
     Check::Cluster(stored_versions::ABOUT, stored_versions::check),
     Check::Crd(storage_version::ABOUT, storage_version::check),
@@ -59,7 +65,7 @@ const CHECKS: [Check; 18] = [
 
 pub fn exists(id: &str) -> bool {
     let has_id = |(Check::Cluster(about, _) | Check::Crd(about, _)): &Check| about.id == id;
-    id == crate::change::ABOUT.id || CHECKS.iter().any(has_id)
+    [crate::change::ABOUT.id, install::ABOUT.id].contains(&id) || CHECKS.iter().any(has_id)
 }
 
 pub fn check_cluster(snapshot: &Snapshot, inspection: &mut Inspection) {

@@ -27,6 +27,7 @@ const LARGE_ANNOTATION_BYTES: u64 = 200 << 10;
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     for kind in kinds(snapshot, out, |kind| kind.custom.is_some() || kind.name == CRDS) {
         let Kind { name, objects, .. } = kind;
+        out.examined(objects.read);
         if let Some(large) = objects.sizes.at_least(LARGE_OBJECT_BYTES) {
             // A CRD does not grow by itself.
             let is_full =

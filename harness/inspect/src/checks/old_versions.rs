@@ -3,7 +3,7 @@
 use kab_report::display::numbers::{byte_size, counted};
 
 use super::custom_kinds;
-use super::etcd_size::describe_quota;
+use super::etcd_size::{describe_quota, with_quota};
 use crate::evidence;
 use crate::inspection::{About, Findings};
 use crate::read::Snapshot;
@@ -15,8 +15,9 @@ pub const ABOUT: About = About {
 };
 
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
-    let storage = snapshot.storage();
+    let Some(storage) = with_quota(snapshot, out) else { return };
     for (kind, custom) in custom_kinds(snapshot, out) {
+        out.examined(kind.objects.read);
         let Some(writes) = out.seen(&custom.writes) else { continue };
         if writes.old_version_bytes() < storage.quota_bytes / 4 {
             continue;

@@ -13,7 +13,9 @@ pub const ABOUT: About = About {
 };
 
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
-    kinds(snapshot, out, |_| true);
+    for kind in kinds(snapshot, out, |_| true) {
+        out.examined(kind.objects.owners.len());
+    }
     snapshot.orphans.gaps.iter().for_each(|gap| out.not_seen(gap));
     for orphans in snapshot.orphans.found.chunk_by(|a, b| a.kind == b.kind) {
         let Some(worst) = orphans.iter().max_by_key(|orphan| orphan.cause) else { continue };

@@ -1,12 +1,15 @@
 //! Finds who has a permission in the whole cluster, for the checks of access. It leaves out the
-//! accounts of Kubernetes itself, and the administrators that every cluster has.
+//! accounts of Kubernetes itself and of the cluster's provider, and the administrators that every cluster has.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::rbac::v1::{PolicyRule, Subject};
+use kab_report::display::numbers::counted;
 
+use super::code_list;
 use crate::crd::Crd;
 use crate::inspection::Findings;
+use crate::names::MAX_NAMES;
 use crate::read::Snapshot;
 
 /// Users and groups of the control plane and its installer.
@@ -15,6 +18,12 @@ const BUILT_IN_PREFIXES: [&str; 3] = ["system:", "kubeadm:", "eks:"];
 /// Names with such a prefix that include other clients.
 const OTHER_CLIENTS: [&str; 4] =
     ["system:anonymous", "system:authenticated", "system:serviceaccount", "system:unauthenticated"];
+
+/// The users that AKS binds, with bindings whose names start with `aks-`.
+const AKS_USERS: [&str; 4] = ["aks-service", "aks-support", "clusterAdmin", "clusterUser"];
+
+/// Namespaces of OpenShift in which users install their own operators.
+const OPENSHIFT_ADD_ONS: [&str; 2] = ["openshift-gitops", "openshift-operators"];
 
 /// A rule that applies in all namespaces.
 pub struct Grant<'a> {
@@ -53,6 +62,7 @@ pub fn grants<'a>(
     else {
         return grants;
     };
+    let mut providers = BTreeSet::new();
     for bound in bindings {
         let binding = bound.metadata.name.as_deref().unwrap_or_default();
         let role = bound.role_ref.name.as_str();
@@ -65,11 +75,39 @@ pub fn grants<'a>(
                 }
                 _ => subject.name.clone(),
             };
+            if is_of_provider(subject, binding) {
+                providers.insert(name);
+                continue;
+            }
             let account = grants.entry(Account { kind: subject.kind.clone(), name }).or_default();
             account.extend(rules.iter().map(|rule| Grant { binding, role, rule }));
         }
     }
+    if !providers.is_empty() {
+        out.note(format!(
+            "The checks of access skipped {} of the cluster's provider, such as {}.",
+            counted(providers.len() as u64, "account"),
+            code_list(providers.iter().take(MAX_NAMES))
+        ));
+    }
     grants
+}
+
+/// Recognises the accounts of AKS, of the Helm controller of k3s, and of OpenShift's operators.
+fn is_of_provider(subject: &Subject, binding: &str) -> bool {
+    match subject.namespace.as_deref().filter(|_| subject.kind == "ServiceAccount") {
+        Some("kube-system") => {
+            subject.name.starts_with("helm-") && binding.starts_with("helm-kube-system-")
+        }
+        Some(namespace) => {
+            namespace.starts_with("openshift-") && !OPENSHIFT_ADD_ONS.contains(&namespace)
+        }
+        None => {
+            subject.kind == "User"
+                && AKS_USERS.contains(&subject.name.as_str())
+                && binding.starts_with("aks-")
+        }
+    }
 }
 
 fn is_built_in(subject: &Subject, binding: &str) -> bool {

@@ -1,5 +1,7 @@
 //! Served versions that return errors, and conversion webhooks that are down.
 
+use http::StatusCode;
+
 use super::{code_list, crds};
 use crate::crd::Crd;
 use crate::evidence;
@@ -26,6 +28,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     for crd in crds(snapshot, out) {
         let kind = snapshot.kinds.iter().find(|kind| kind.name == crd.name());
         let Some(custom) = kind.and_then(|kind| kind.custom.as_ref()) else { continue };
+        out.examined(1);
         if !check_reads(snapshot, crd, custom, out) {
             // A webhook can fail for an object that kab did not read.
             let gap = crd.conversion_webhook().and(kind).and_then(|kind| kind.gap.as_ref());
@@ -33,15 +36,20 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
             check_webhook(snapshot, crd, custom, out);
         }
     }
-    for group in &snapshot.apis.unavailable {
-        let (version, message) = group.split_once(' ').unwrap_or((group, ""));
-        if !["unavailable", "unable to handle"].iter().any(|part| message.contains(part)) {
+    for api in &snapshot.apis.unavailable {
+        let version = &api.group_version;
+        if api.status != StatusCode::SERVICE_UNAVAILABLE.as_u16() {
             out.not_seen(&Unseen::new(version, "its discovery document returns an error"));
             continue;
         }
-        out.problem(version, format!("The aggregated API {version} is unavailable"))
+        let service = snapshot.api_services.get(version);
+        let finding = out.problem(version, format!("The aggregated API {version} is unavailable"));
+        finding.details.extend(
+            service.map(|service| format!("Its APIService points to the Service {service}.")),
+        );
+        finding
             .detail("Its clients receive errors, and Kubernetes cannot finish deleting namespaces.")
-            .remedy("Restore its server, or delete its APIService (`kubectl get apiservices`).");
+            .remedy("Restore its server. If its application is uninstalled, delete its APIService (`kubectl get apiservices`).");
     }
 }
 

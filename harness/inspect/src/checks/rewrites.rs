@@ -22,6 +22,7 @@ const MAX_PAUSE: Duration = Duration::from_millis(2500);
 
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     for (kind, custom) in custom_kinds(snapshot, out) {
+        out.examined(kind.objects.read);
         let Some(writes) = out.seen(&custom.writes) else { continue };
         let mut busy: Vec<_> = writes.updated.iter().collect();
         busy.retain(|(_, updates)| {

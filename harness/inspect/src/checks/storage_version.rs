@@ -12,6 +12,7 @@ pub const ABOUT: About = About {
 
 pub fn check(crd: &Crd, out: &mut Findings<'_>) {
     let (Some(storage), Some(preferred)) = (crd.storage(), crd.preferred()) else { return };
+    out.examined(crd.conversion_webhook().iter().count());
     if preferred.storage || crd.conversion_webhook().is_none() {
         return;
     }

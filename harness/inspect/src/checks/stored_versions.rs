@@ -19,6 +19,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         migration.filter(|one| one.group == "storagemigration.k8s.io" && one.version != "v1alpha1");
     for crd in crds(snapshot, out) {
         let (name, Some(storage)) = (crd.name(), crd.storage()) else { continue };
+        out.examined(1);
         let mut old = crd.stored_versions().to_vec();
         old.retain(|version| *version != storage.name);
         if old.is_empty() {
@@ -29,7 +30,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         finding
             .detail("The API server rejects an upgrade of the CRD that removes a stored version.");
         finding.remedy(format!(
-            "Write each object once, so that it is stored as {0}. Then run `kubectl patch crd {name} \
+            "Write each object once, so that it is stored as {0}. Only then run `kubectl patch crd {name} \
              --subresource status --type merge -p '{{\"status\":{{\"storedVersions\":[\"{0}\"]}}}}'`.",
             storage.name
         ));
@@ -40,6 +41,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
                 "metadata": { "name": name },
                 "spec": { "resource": { "group": crd.spec.group, "resource": crd.spec.names.plural } },
             });
+            finding.remedy += " The manifest lets Kubernetes do both.";
             finding.manifest(&format!("migrate-{name}"), &[manifest]);
         }
     }

@@ -27,6 +27,7 @@ const BLOCKING_CONDITIONS: [(&str, &str); 3] = [
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     for kind in kinds(snapshot, out, |_| true) {
         let Kind { name, objects, .. } = kind;
+        out.examined(objects.read);
         let causes =
             BLOCKING_CONDITIONS.iter().filter(|(one, _)| objects.conditions.contains(*one));
         let causes: Vec<_> = causes.map(|(_, meaning)| *meaning).collect();
@@ -34,7 +35,11 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         let warns_early = kind.custom.is_some() || !causes.is_empty();
         let stuck = objects.deletions.at_least(snapshot.settings.stuck_after.as_secs());
         let severity = Severity::problem_if(stuck.is_some());
-        let slow = || objects.deletions.at_least(SLOW_SECONDS).filter(|_| warns_early);
+        let slow = || match name.as_str() {
+            // It rejects creates from the start.
+            CRDS => objects.deletions.at_least(0),
+            _ => objects.deletions.at_least(SLOW_SECONDS).filter(|_| warns_early),
+        };
         let Some(waiting) = stuck.or_else(slow) else { continue };
 
         let (count, time) = (counted(waiting.count, "object"), roughly(objects.deletions.max()));
@@ -43,6 +48,10 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
                 let count = counted(waiting.count, "namespace");
                 format!("The deletion of {count} has not finished after {time}")
             }
+            CRDS if waiting.count == 1 => {
+                format!("The CRD {} has been Terminating for {time}", waiting.names.concat())
+            }
+            CRDS => format!("{} are Terminating", counted(waiting.count, "CRD")),
             _ => format!("The deletion of {count} of {name} has not finished after {time}"),
         };
         let finding = out.add(severity, name, title).objects(waiting);
@@ -55,11 +64,11 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
                 .detail("A Terminating namespace accepts no new objects, and its name stays taken.")
                 .remedy("Repair what blocks it; `kubectl describe namespace NAME` names the kinds."),
             CRDS => finding
-                .detail("The API server rejects creates for a Terminating CRD.")
-                .remedy("Finish the deletion of the CRD's objects."),
+                .detail("The API server rejects creates for a Terminating CRD, and deletes all its objects.")
+                .remedy("The deletion cannot be cancelled. Export the objects that you still need, and then let their controller remove its finalizers."),
             _ if objects.finalizers.is_empty() => finding
                 .detail("They have no finalizer. A pod stays if its node does not respond.")
-                .remedy("Repair the node, or delete the Node object."),
+                .remedy("Repair the node. Delete the Node object only if its machine is switched off."),
             _ => finding
                 .detail("Until they are deleted, Kubernetes cannot delete their namespace or their CRD.")
                 .remedy(

@@ -22,6 +22,7 @@ const GENERAL_ROLES: [&str; 3] = ["admin", "edit", "view"];
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     let mut shared = crds_in_use(snapshot, out);
     shared.retain(|(_, namespaces)| *namespaces > 1);
+    out.examined(shared.len());
     for (Account { kind, name }, grants) in grants(snapshot, out) {
         let can_read = |grant: &Grant<'_>, crd: &Crd| {
             let (group, plural) = (&crd.spec.group, &crd.spec.names.plural);
@@ -45,6 +46,6 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
             .detail("If the namespaces belong to different tenants, this account sees the data of all.")
             .detail(format!("ClusterRoleBindings: {}.", code_list(bindings)))
             .objects(exposed)
-            .remedy("Replace the ClusterRoleBinding with a RoleBinding in each namespace that it needs.");
+            .remedy("If the account needs only some namespaces, give it a RoleBinding in each, and then remove it from the ClusterRoleBinding. A controller that watches all namespaces needs the binding; accept the finding for it.");
     }
 }

@@ -18,9 +18,10 @@ pub fn check(crd: &Crd, out: &mut Findings<'_>) {
         return;
     };
     for version in crd.served().filter(|version| !version.storage) {
+        out.examined(1);
         let (stored, served) = (storage.schema(), version.schema());
         let changes = compare(&stored, &served).into_iter().chain(compare(&served, &stored));
-        let lost = changes.filter(|change| change.harm == Harm::Loses);
+        let lost = changes.filter(|change| change.difference.harm() == Harm::Loses);
         let lost: Examples = lost.map(|change| change.path).collect();
         if lost.count == 0 {
             continue;

@@ -19,7 +19,8 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     let is_single_node = nodes.is_some_and(|nodes| nodes.objects.read == 1);
     let mut single = BTreeMap::<_, (usize, BTreeSet<_>)>::new();
     for webhook in all_webhooks(snapshot, out).into_iter().filter(|webhook| webhook.is_required) {
-        if let Some(Backend::Ready { replicas, nodes }) =
+        out.examined(1);
+        if let Some(Backend::Ready { replicas, nodes, .. }) =
             out.seen(snapshot.webhooks.backend(webhook.client))
             && let Some(service) = &webhook.client.service
             && (*replicas == 1 || (nodes.len() == 1 && !is_single_node))

@@ -10,7 +10,7 @@ use kab_verdict::tone::Tone;
 use kab_verdict::value::grouped;
 
 use super::{evidence_file, name_list, totals};
-use crate::inspection::{CheckStatus, Finding, KindUsage, Severity, Storage};
+use crate::inspection::{CheckResult, CheckStatus, Finding, Gap, KindUsage, Severity, Storage};
 use crate::names::MAX_NAMES;
 use crate::{Inspection, Outcome};
 
@@ -32,9 +32,24 @@ impl Page<'_> {
     fn headline(&self) -> &'static str {
         match self.inspection.outcome() {
             Outcome::Problem => "kab found a problem",
-            Outcome::Incomplete => "kab found no problem, but could not see everything",
+            Outcome::Incomplete => "kab found no problem, but could not see or decide everything",
+            Outcome::NoProblem if self.lacks_server() => {
+                "kab found no problem, but no API server validated the files"
+            }
             Outcome::NoProblem => "kab found no problem",
         }
+    }
+
+    fn lacks_server(&self) -> bool {
+        self.inspection.is_validated == Some(false)
+    }
+
+    /// Returns the headings that have gaps, with these.
+    fn gaps(&self) -> Vec<(&'static str, Vec<&Gap>)> {
+        let (undecided, unseen): (Vec<_>, _) =
+            self.inspection.not_seen.iter().partition(|gap| gap.is_undecided);
+        let groups = [("Undecided changes", undecided), ("What kab could not see", unseen)];
+        groups.into_iter().filter(|(_, gaps)| !gaps.is_empty()).collect()
     }
 
     fn totals(&self) -> String {
@@ -55,8 +70,12 @@ impl Page<'_> {
         }
     }
 
-    fn check_status(&self, status: &CheckStatus) -> (&'static str, &'static str) {
-        match status {
+    fn check_status(&self, check: &CheckResult) -> (&'static str, &'static str) {
+        match check.status {
+            CheckStatus::Passed if check.had_nothing_to_check() => {
+                ("neutral", "nothing to look at")
+            }
+            CheckStatus::Passed if self.lacks_server() => ("neutral", "no finding"),
             CheckStatus::Passed => ("good", "✓ passed"),
             CheckStatus::Found => ("", "see the findings"),
             CheckStatus::Incomplete => ("neutral", "? incomplete"),
@@ -81,6 +100,9 @@ impl Page<'_> {
     fn describe(&self, storage: &Storage) -> String {
         let quota = byte_size(storage.quota_bytes);
         match (storage.file_bytes.map(byte_size), storage.is_quota_assumed) {
+            (Some(file), _) if storage.is_quota_disproved => {
+                format!("etcd's file has {file}, and kab does not know its quota.")
+            }
             (Some(file), true) => {
                 format!("etcd's file has {file}. kab assumes a quota of {quota}.")
             }

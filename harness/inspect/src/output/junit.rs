@@ -4,7 +4,7 @@ use quick_junit::{NonSuccessKind, Report, SerializeError, TestCase, TestCaseStat
 
 use super::terminal;
 use crate::Inspection;
-use crate::inspection::Severity;
+use crate::inspection::{CheckStatus, Severity};
 
 pub fn junit(inspection: &Inspection) -> Result<String, SerializeError> {
     let mut suite = TestSuite::new(&inspection.target);
@@ -19,7 +19,11 @@ pub fn junit(inspection: &Inspection) -> Result<String, SerializeError> {
             status.set_message(&problem.title);
         } else if let Some(gap) = gap {
             status = TestCaseStatus::skipped();
-            status.set_message(format!("not seen: {} ({})", gap.subject, gap.why));
+            let state = if gap.is_undecided { "undecided" } else { "not seen" };
+            status.set_message(format!("{state}: {} ({})", gap.subject, gap.why));
+        } else if check.status == CheckStatus::Incomplete {
+            status = TestCaseStatus::skipped();
+            status.set_message("no API server validated the files");
         }
         let mut case = TestCase::new(check.id, status);
         if !findings.is_empty() {

@@ -21,7 +21,7 @@ use kab_report::output::html::{STYLE, STYLE_FILE};
 use kab_verdict::value::grouped;
 pub use terminal::terminal;
 
-use crate::inspection::{CheckStatus, Severity};
+use crate::inspection::{CheckResult, CheckStatus, Severity};
 use crate::names::Examples;
 use crate::{InspectError, Inspection};
 
@@ -108,27 +108,42 @@ fn name_list(objects: &Examples, max: usize) -> String {
     }
 }
 
-/// The last line: "2 problems, 1 warning, 9 checks passed, 1 incomplete."
+/// The last line: "2 problems, 1 warning, 1 undecided change, 9 checks passed, 1 incomplete."
 fn totals(inspection: &Inspection) -> String {
     let open = |severity| inspection.open_findings().filter(|one| one.severity == severity).count();
-    let checks = |status| inspection.checks.iter().filter(|one| one.status == status).count();
+    let checks = |is_counted: &dyn Fn(&CheckResult) -> bool| {
+        inspection.checks.iter().filter(|check| is_counted(check)).count()
+    };
+    let undecided = inspection.open_gaps().filter(|gap| gap.is_undecided).count() as u64;
+    let empty = checks(&CheckResult::had_nothing_to_check) as u64;
+    let passed = checks(&|check| check.status == CheckStatus::Passed) as u64 - empty;
+    let incomplete = checks(&|check| {
+        let mut gaps =
+            inspection.not_seen.iter().filter(|gap| gap.checks.contains(&check.id)).peekable();
+        let is_only_undecided = gaps.peek().is_some() && gaps.all(|gap| gap.is_undecided);
+        check.status == CheckStatus::Incomplete && !is_only_undecided
+    }) as u64;
+    let accepted = inspection.findings.len() - inspection.open_findings().count()
+        + (inspection.not_seen.len() - inspection.open_gaps().count());
+    let optional = [
+        (undecided, counted(undecided, "undecided change")),
+        (passed, format!("{} passed", counted(passed, "check"))),
+        (empty, format!("{} had nothing to look at", counted(empty, "check"))),
+        (incomplete, format!("{incomplete} incomplete")),
+        (accepted as u64, format!("{accepted} accepted")),
+    ];
     let mut parts = vec![
         counted(open(Severity::Problem) as u64, "problem"),
         counted(open(Severity::Warning) as u64, "warning"),
     ];
-    let passed = checks(CheckStatus::Passed) as u64;
-    parts.extend((passed > 0).then(|| format!("{} passed", counted(passed, "check"))));
-    let accepted = inspection.findings.len() - inspection.open_findings().count()
-        + (inspection.not_seen.len() - inspection.open_gaps().count());
-    let optional = [(checks(CheckStatus::Incomplete), "incomplete"), (accepted, "accepted")];
-    parts.extend(optional.iter().filter(|(n, _)| *n > 0).map(|(n, what)| format!("{n} {what}")));
+    parts.extend(optional.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text));
     parts.join(", ") + "."
 }
 
-/// Groups the gaps that the user has not accepted by their reason.
-fn gaps_by_reason(inspection: &Inspection) -> Vec<(&str, Examples)> {
+/// Groups what kab could not see by its reason, without what the user has accepted.
+fn unseen_by_reason(inspection: &Inspection) -> Vec<(&str, Examples)> {
     let mut groups: Vec<(&str, Examples)> = Vec::new();
-    for gap in inspection.open_gaps() {
+    for gap in inspection.open_gaps().filter(|gap| !gap.is_undecided) {
         match groups.iter_mut().find(|(why, _)| *why == gap.why) {
             Some((_, subjects)) => subjects.add(|| gap.subject.clone()),
             None => groups.push((&gap.why, Examples::from_iter([&gap.subject]))),

@@ -1,6 +1,6 @@
 //! The terminal text. It shortens long lists; the page and the JSON file have them whole.
 
-use super::{gaps_by_reason, name_list, totals};
+use super::{name_list, totals, unseen_by_reason};
 use crate::Inspection;
 use crate::inspection::{Finding, Severity};
 
@@ -23,14 +23,21 @@ pub fn terminal(inspection: &Inspection) -> String {
         }
     }
     let safe = &inspection.safe_changes;
+    let mark = if inspection.is_validated == Some(false) { "- " } else { "✓ " };
     let mut lines: String =
-        safe.iter().take(MAX_SAFE_CHANGES).map(|change| wrapped("✓ ", "  ", change)).collect();
+        safe.iter().take(MAX_SAFE_CHANGES).map(|change| wrapped(mark, "  ", change)).collect();
     if safe.len() > MAX_SAFE_CHANGES {
         lines +=
-            &format!("✓ The report has {} more safe changes.\n", safe.len() - MAX_SAFE_CHANGES);
+            &format!("{mark}The report has {} more such changes.\n", safe.len() - MAX_SAFE_CHANGES);
     }
     blocks.push(lines);
-    for (why, subjects) in gaps_by_reason(inspection) {
+    for gap in inspection.open_gaps().filter(|gap| gap.is_undecided) {
+        blocks.push(
+            wrapped("? Undecided: ", "  ", &format!("{}.", gap.why))
+                + &wrapped("  Id: ", "  ", &gap.id),
+        );
+    }
+    for (why, subjects) in unseen_by_reason(inspection) {
         let subjects = wrapped("? Not seen: ", "  ", &name_list(&subjects, MAX_NAMES));
         blocks.push(subjects + &wrapped("  Reason: ", "  ", &format!("{why}.")));
     }

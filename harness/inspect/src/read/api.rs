@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use http::header::{ACCEPT, RETRY_AFTER};
+use http::header::{ACCEPT, CONNECTION, RETRY_AFTER};
 use http::{Method, Request, Response, StatusCode, Uri};
 use http_body_util::BodyExt;
 use kube::Client;
@@ -135,7 +135,16 @@ impl Api {
 
     /// Returns the body of a successful response, before it has arrived.
     pub async fn open(&self, path: &str, accept: &str) -> Result<Body, Failure> {
-        let request = Request::get(path).header(ACCEPT, accept).body(Body::empty());
+        self.send(Request::get(path).header(ACCEPT, accept)).await
+    }
+
+    /// Like [`Self::open`], but the next request uses another connection, which can reach another API server.
+    pub async fn open_and_disconnect(&self, path: &str, accept: &str) -> Result<Body, Failure> {
+        self.send(Request::get(path).header(ACCEPT, accept).header(CONNECTION, "close")).await
+    }
+
+    async fn send(&self, request: http::request::Builder) -> Result<Body, Failure> {
+        let request = request.body(Body::empty());
         let response = self.client.send(request.map_err(|_| Failure::Malformed)?).await?;
         let (status, body) = (response.status(), response.into_body());
         match status.is_success() {

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use kab_scenario::{ObjectInFile, read_objects};
+use kab_scenario::{ObjectInFile, crd_folder, read_objects};
 use serde_json::Value;
 
 use crate::InspectError;
@@ -41,6 +41,7 @@ impl ObjectFiles {
 
 /// Reads the CRDs at `path`. Fails if there is none, or if one is incomplete.
 pub fn read_crds(path: &Path) -> Result<CrdFiles, InspectError> {
+    let path = &crd_folder(path).map_err(kab_scenario::Problems::from)?;
     let mut files = CrdFiles { path: path.display().to_string(), crds: Vec::new(), others: 0 };
     for ObjectInFile { file, object } in read_objects(path)? {
         if object["kind"] != "CustomResourceDefinition" {
@@ -64,7 +65,7 @@ pub fn read_crds(path: &Path) -> Result<CrdFiles, InspectError> {
 }
 
 /// The error continues the sentence "CRD NAME ...".
-fn parse(object: &Value) -> Result<Crd, String> {
+pub(crate) fn parse(object: &Value) -> Result<Crd, String> {
     if object["apiVersion"] != "apiextensions.k8s.io/v1" {
         return Err(format!(
             "has the apiVersion {}, but Kubernetes 1.22 and later serve only apiextensions.k8s.io/v1; \
@@ -85,7 +86,7 @@ fn parse(object: &Value) -> Result<Crd, String> {
     }
     match crd.spec.versions.iter().find(|version| !version.schema().is_object()) {
         Some(version) => Err(format!("has no `openAPIV3Schema` for {}; add one", version.name)),
-        None => Ok(crd),
+        None => Ok(Crd { manifest: object.clone(), ..crd }),
     }
 }
 

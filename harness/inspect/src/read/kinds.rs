@@ -61,12 +61,12 @@ pub fn qualified(resource: &str, group: &str) -> String {
 }
 
 impl Kind {
-    fn new(resource: ServedResource, custom: Option<Custom>) -> Self {
+    pub fn new(resource: ServedResource, custom: Option<Custom>) -> Self {
         let name = qualified(&resource.resource, &resource.group);
         Self { name, resource, custom, objects: Objects::default(), gap: None }
     }
 
-    fn of_crd(crd: &Crd) -> Option<Self> {
+    pub fn of_crd(crd: &Crd) -> Option<Self> {
         let custom = Custom {
             has_webhook: crd.conversion_webhook().is_some(),
             versions: crd.served().map(|version| (version.name.clone(), Ok(()))).collect(),

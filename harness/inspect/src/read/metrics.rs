@@ -12,6 +12,10 @@ use crate::seen::{Seen, Unseen};
 const PREFIXES: [&[u8]; 3] =
     [b"apiserver_storage_size", b"apiserver_resource_", b"apiserver_admission_webhook_"];
 
+/// After this many reads in a row that reach a known API server, kab assumes that it knows all.
+const MAX_REPEATS: usize = 5;
+const MAX_READS: usize = 30;
+
 #[derive(Debug, Default)]
 pub struct Metrics {
     /// The size of etcd's file, or of the largest if there are several clusters.
@@ -19,10 +23,59 @@ pub struct Metrics {
     /// By resource. The API server updates counts and sizes once a minute.
     pub counts: BTreeMap<String, u64>,
     pub sizes: BTreeMap<String, u64>,
-    /// By the name of the admission webhook.
-    pub calls: BTreeMap<String, Calls>,
-    /// Differs between the API servers behind a load balancer.
-    pub process_start: Option<u64>,
+    calls: CallsByWebhook,
+    /// The bits of its start time, which differ between the API servers behind a load balancer.
+    server: u64,
+}
+
+/// By the phase and the name, because a mutating and a validating webhook often share a name.
+pub type CallsByWebhook = BTreeMap<(Phase, String), Calls>;
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Phase {
+    #[default]
+    Validating,
+    Mutating,
+}
+
+/// The counters of each API server that kab reached, before it watches.
+pub struct Baseline(Seen<BTreeMap<u64, CallsByWebhook>>);
+
+impl Baseline {
+    /// Reads the metrics on new connections, until they reach no further API server.
+    pub async fn read(cluster: &Cluster) -> Self {
+        let (mut servers, mut repeats) = (BTreeMap::new(), 0);
+        for _ in 0..MAX_READS {
+            let Metrics { server, calls, .. } = match Metrics::read(cluster).await {
+                Ok(metrics) => metrics,
+                Err(unseen) => return Self(Err(unseen)),
+            };
+            repeats = if servers.insert(server, calls).is_some() { repeats + 1 } else { 0 };
+            if repeats == MAX_REPEATS {
+                break;
+            }
+        }
+        Self(Ok(servers))
+    }
+
+    /// Adds up the calls that these API servers have made since.
+    pub async fn calls_since(self, cluster: &Cluster) -> Seen<CallsByWebhook> {
+        let (mut unread, mut sum) = (self.0?, CallsByWebhook::new());
+        for _ in 0..MAX_READS {
+            let now = Metrics::read(cluster).await?;
+            let Some(before) = unread.remove(&now.server) else { continue };
+            for (webhook, calls) in now.calls {
+                let earlier = before.get(&webhook).copied().unwrap_or_default();
+                let sum = sum.entry(webhook).or_default();
+                sum.responded += calls.responded.saturating_sub(earlier.responded);
+                sum.failed += calls.failed.saturating_sub(earlier.failed);
+            }
+            if unread.is_empty() {
+                return Ok(sum);
+            }
+        }
+        Err(Unseen::new("webhooks/calls", "an API server restarted or left while kab watched"))
+    }
 }
 
 /// The calls of a webhook since the API server started. Each call is in one counter only, because
@@ -37,7 +90,8 @@ pub struct Calls {
 impl Metrics {
     pub async fn read(cluster: &Cluster) -> Seen<Self> {
         let unseen = |why| Unseen::new("metrics", why);
-        let body = cluster.api.open("/metrics", "text/plain").await.map_err(unseen)?;
+        let body =
+            cluster.api.open_and_disconnect("/metrics", "text/plain").await.map_err(unseen)?;
         let (mut metrics, mut lines) = (Self::default(), Lines::default());
         let mut add = |line: &[u8]| {
             let is_wanted = PREFIXES.iter().any(|prefix| line.starts_with(prefix))
@@ -51,28 +105,36 @@ impl Metrics {
     }
 
     fn add(&mut self, Sample { name, labels, value, .. }: Sample<'_>) {
+        if name == "process_start_time_seconds" {
+            self.server = value.to_bits();
+        }
         // The API server reports -1 for what it does not know.
         let Ok(value) = format!("{value:.0}").parse::<u64>() else { return };
         let label = |name| labels.get(name).unwrap_or_default().into_owned();
         let resource = || qualified(&label("resource"), &label("group"));
+        let webhook = || {
+            (
+                if label("type") == "admit" { Phase::Mutating } else { Phase::Validating },
+                label("name"),
+            )
+        };
         match name {
-            "process_start_time_seconds" => self.process_start = Some(value),
             "apiserver_storage_size_bytes" => self.file_bytes = self.file_bytes.max(Some(value)),
             "apiserver_resource_objects" => self.counts.extend([(resource(), value)]),
             "apiserver_resource_size_estimate_bytes" => self.sizes.extend([(resource(), value)]),
             "apiserver_admission_webhook_request_total" if label("code") == "200" => {
-                self.calls.entry(label("name")).or_default().responded += value;
+                self.calls.entry(webhook()).or_default().responded += value;
             }
             "apiserver_admission_webhook_rejection_count" if label("error_type") == "no_error" => {
-                self.calls.entry(label("name")).or_default().responded += value;
+                self.calls.entry(webhook()).or_default().responded += value;
             }
             "apiserver_admission_webhook_fail_open_count" => {
-                self.calls.entry(label("name")).or_default().failed += value;
+                self.calls.entry(webhook()).or_default().failed += value;
             }
             "apiserver_admission_webhook_rejection_count"
                 if label("error_type") == "calling_webhook_error" =>
             {
-                self.calls.entry(label("name")).or_default().failed += value;
+                self.calls.entry(webhook()).or_default().failed += value;
             }
             _ => {}
         }
@@ -90,7 +152,8 @@ mod tests {
             let Ok(Line::Sample(sample)) = exposition::parse(line.as_bytes()) else { panic!() };
             metrics.add(sample);
         }
-        (metrics.calls["a"].responded, metrics.calls["a"].failed)
+        let calls = metrics.calls[&(Phase::Validating, "a".to_owned())];
+        (calls.responded, calls.failed)
     }
 
     #[test]
@@ -104,5 +167,14 @@ mod tests {
             r#"request_total{code="400",name="a"} 2"#,
         ];
         assert_eq!(calls(&allowed_and_denied), (7, 0));
+    }
+
+    #[test]
+    fn a_mutating_webhook_does_not_hide_a_validating_one_of_its_name() {
+        let lines = [
+            r#"fail_open_count{name="a",type="validating"} 4"#,
+            r#"request_total{code="200",name="a",type="admit"} 4"#,
+        ];
+        assert_eq!(calls(&lines), (0, 4));
     }
 }

@@ -4,8 +4,9 @@
 pub mod api;
 pub mod files;
 pub mod kinds;
+pub mod labels;
 pub mod list;
-mod metrics;
+pub mod metrics;
 pub mod objects;
 pub mod owners;
 pub mod role;
@@ -14,6 +15,7 @@ pub mod webhooks;
 pub mod writes;
 
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
@@ -30,11 +32,12 @@ use kab_lab::progress::Progress;
 
 use self::api::{Api, Failure, JSON};
 use self::kinds::Kind;
-use self::metrics::Metrics;
+use self::labels::NamespaceLabels;
+use self::metrics::{Baseline, Metrics};
 use self::owners::Orphans;
 use self::webhooks::Webhooks;
 use crate::InspectError;
-use crate::crd::{self, Crd};
+use crate::crd::{self, Crd, ServiceRef};
 use crate::seen::{Seen, Unseen};
 
 const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
@@ -89,6 +92,20 @@ impl Cluster {
         }
     }
 
+    /// Leaves out what kab may not read, because the finding does not depend on it.
+    async fn api_services(&self, apis: &ServedApis) -> BTreeMap<String, ServiceRef> {
+        let mut services = BTreeMap::new();
+        for api in &apis.unavailable {
+            let Some((group, version)) = api.group_version.split_once('/') else { continue };
+            let path = format!("/apis/apiregistration.k8s.io/v1/apiservices/{version}.{group}");
+            let found: serde_json::Value = self.api.get(&path, JSON).await.unwrap_or_default();
+            if let Ok(service) = serde_json::from_value(found["spec"]["service"].clone()) {
+                services.insert(api.group_version.clone(), service);
+            }
+        }
+        services
+    }
+
     fn unreachable(&self, why: &Failure) -> InspectError {
         InspectError::Unreachable { context: self.context.clone(), why: why.to_string() }
     }
@@ -104,6 +121,10 @@ pub struct Snapshot {
     pub kinds: Vec<Kind>,
     pub metrics: Seen<Metrics>,
     pub webhooks: Webhooks,
+    /// The namespaces of the webhooks that guard pods, and kube-system.
+    pub labels: BTreeMap<String, Seen<NamespaceLabels>>,
+    /// The Services of the unavailable aggregated APIs, by their group version.
+    pub api_services: BTreeMap<String, ServiceRef>,
     pub orphans: Orphans,
     pub quotas: Seen<Vec<ResourceQuota>>,
     pub roles: Seen<Vec<ClusterRole>>,
@@ -117,17 +138,24 @@ impl Snapshot {
         progress.status(&format!("reading the CRDs of context {:?}", cluster.context));
         let apis = cluster.discover().await?;
         let (crds, mut kinds) = kinds::find(cluster, &apis).await;
-        let earlier_metrics = Metrics::read(cluster).await;
+        let admission = webhooks::read_admission(cluster).await;
+        let has_webhooks = webhooks::each(&admission).next().is_some();
+        let baseline = if has_webhooks { Some(Baseline::read(cluster).await) } else { None };
         kinds::read_versions(cluster, &mut kinds).await;
         // Before the objects, so that a deletion that was about to finish has finished.
         writes::observe(cluster, &mut kinds, progress).await;
+        let calls = match baseline {
+            Some(baseline) => baseline.calls_since(cluster).await,
+            None => Ok(BTreeMap::new()),
+        };
         let metrics = Metrics::read(cluster).await;
         progress.status("reading the objects");
         kinds::read_objects(cluster, &mut kinds).await;
         let orphans = owners::find_orphans(cluster, &apis, &kinds).await;
         progress.status("reading webhooks, quotas and RBAC");
-        let changes = [&earlier_metrics, &metrics];
-        let webhooks = webhooks::read(cluster, crds.as_deref().unwrap_or(&[]), changes).await;
+        let labels = labels::read(cluster, &admission).await;
+        let webhooks =
+            webhooks::read(cluster, crds.as_deref().unwrap_or(&[]), admission, calls).await;
         let policies = format!("{ADMISSION}/validatingadmissionpolicies");
         let policy_bindings = format!("{ADMISSION}/validatingadmissionpolicybindings");
         Ok(Self {
@@ -136,6 +164,7 @@ impl Snapshot {
             bindings: cluster.list_all(&format!("{RBAC}/clusterrolebindings")).await,
             policies: cluster.list_all(&policies).await,
             policy_bindings: cluster.list_all(&policy_bindings).await,
+            api_services: cluster.api_services(&apis).await,
             settings: cluster.settings,
             taken: wall(),
             apis,
@@ -143,6 +172,7 @@ impl Snapshot {
             kinds,
             metrics,
             webhooks,
+            labels,
             orphans,
         })
     }

@@ -123,7 +123,7 @@ pub struct Objects {
     /// See [`owners::identity`].
     pub(super) identities: Vec<u64>,
     /// The identities that owner references name, if the owner is in the same namespace.
-    pub(super) owners: Vec<u64>,
+    pub owners: Vec<u64>,
 }
 
 impl Objects {

@@ -26,6 +26,7 @@ rules:
       - validatingadmissionpolicybindings
     verbs: [list]
   - { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles, clusterrolebindings], verbs: [list] }
+  - { apiGroups: [apiregistration.k8s.io], resources: [apiservices], verbs: [get] }
   - { apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list] }
   - { apiGroups: [\"\"], resources: [services], verbs: [get] }
   - { apiGroups: [\"\"], resources: [resourcequotas], verbs: [list] }

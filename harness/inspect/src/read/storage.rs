@@ -9,6 +9,9 @@ use crate::inspection::{KindUsage, Storage};
 /// etcd's default for `--quota-backend-bytes`.
 const DEFAULT_QUOTA: u64 = 2 << 30;
 
+/// A full etcd's file can be a little larger than its quota.
+const MAX_OVERSHOOT: u64 = 128 << 20;
+
 impl Snapshot {
     pub fn storage(&self) -> Storage {
         let metrics = self.metrics.as_ref().ok();
@@ -44,8 +47,11 @@ impl Snapshot {
         }
         kinds.retain(|kind| kind.bytes > 0);
         kinds.sort_by_key(|kind| Reverse(kind.bytes));
+        let file_bytes = metrics.and_then(|metrics| metrics.file_bytes);
         Storage {
-            file_bytes: metrics.and_then(|metrics| metrics.file_bytes),
+            file_bytes,
+            is_quota_disproved: self.settings.etcd_quota.is_none()
+                && file_bytes > Some(DEFAULT_QUOTA + MAX_OVERSHOOT),
             quota_bytes: self.settings.etcd_quota.unwrap_or(DEFAULT_QUOTA),
             is_quota_assumed: self.settings.etcd_quota.is_none(),
             kinds,

@@ -6,22 +6,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use k8s_openapi::api::admissionregistration::v1::RuleWithOperations;
 use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde::Deserialize;
 
 use super::api::{Failure, JSON};
 use super::list::encoded;
-use super::metrics::{Calls, Metrics};
+use super::metrics::{CallsByWebhook, Phase};
 use super::{ADMISSION, Cluster};
 use crate::crd::{self, ClientConfig, Crd, ServiceRef};
 use crate::seen::{Seen, Unseen};
 
 pub struct Webhooks {
-    /// The validating ones, and the mutating ones.
-    pub admission: [Seen<Vec<Configuration>>; 2],
-    services: BTreeMap<ServiceRef, Seen<Backend>>,
+    pub admission: Admission,
+    pub services: BTreeMap<ServiceRef, Seen<Backend>>,
     /// The calls of each admission webhook while kab watched.
-    pub calls: Seen<BTreeMap<String, Calls>>,
+    pub calls: Seen<CallsByWebhook>,
 }
+
+/// The validating configurations, and the mutating ones.
+pub type Admission = [Seen<Vec<Configuration>>; 2];
 
 #[derive(Deserialize)]
 pub struct Configuration {
@@ -38,12 +41,36 @@ pub struct Webhook {
     failure_policy: Option<String>,
     #[serde(default)]
     pub rules: Vec<RuleWithOperations>,
+    #[serde(default)]
+    pub namespace_selector: LabelSelector,
+    #[serde(default)]
+    pub object_selector: LabelSelector,
+    #[serde(default)]
+    pub match_conditions: Vec<serde::de::IgnoredAny>,
+    #[serde(skip)]
+    pub phase: Phase,
 }
 
 impl Webhook {
     /// Returns true if the API server rejects a write when the call fails.
     pub fn fails_closed(&self) -> bool {
         self.failure_policy.as_deref() != Some("Ignore")
+    }
+
+    /// Returns true if it runs in the cluster, and no pod that it matches can start without it.
+    pub fn guards_pods(&self) -> bool {
+        let has = |all: &Option<Vec<String>>, names: &[&str]| {
+            all.iter().flatten().any(|one| one == "*" || names.contains(&one.as_str()))
+        };
+        let matches_pods = self.rules.iter().any(|rule| {
+            has(&rule.operations, &["CREATE"])
+                && has(&rule.api_groups, &[""])
+                && has(&rule.resources, &["pods", "pods/binding", "pods/*", "*/*"])
+                && rule.scope.as_deref() != Some("Cluster")
+        });
+        matches_pods
+            && self.fails_closed()
+            && self.client_config.service.as_ref().is_some_and(|service| !is_api_server(service))
     }
 }
 
@@ -52,58 +79,72 @@ impl Webhook {
 pub enum Backend {
     /// A URL, or a Service of type ExternalName.
     External,
+    /// The Service `default/kubernetes`: the API server calls itself, with its own certificates.
+    ApiServer,
     /// Contains the reason, which continues "Service NAME ...".
     Dead(&'static str),
     Ready {
         replicas: usize,
         /// Empty if the endpoints name no nodes.
         nodes: BTreeSet<String>,
+        /// The labels by which the Service selects its pods.
+        selector: BTreeMap<String, String>,
     },
 }
 
 impl Webhooks {
     pub fn backend(&self, client: &ClientConfig) -> &Seen<Backend> {
         static EXTERNAL: Seen<Backend> = Ok(Backend::External);
-        client.service.as_ref().and_then(|service| self.services.get(service)).unwrap_or(&EXTERNAL)
+        client
+            .service
+            .as_ref()
+            .and_then(|service| self.services.get(&service.backend()))
+            .unwrap_or(&EXTERNAL)
     }
 }
 
-/// `metrics` are from before and after kab watched.
-pub async fn read(cluster: &Cluster, crds: &[Crd], metrics: [&Seen<Metrics>; 2]) -> Webhooks {
-    let admission: [Seen<Vec<Configuration>>; 2] = [
+pub async fn read_admission(cluster: &Cluster) -> Admission {
+    let mut admission: Admission = [
         cluster.list_all(&format!("{ADMISSION}/validatingwebhookconfigurations")).await,
         cluster.list_all(&format!("{ADMISSION}/mutatingwebhookconfigurations")).await,
     ];
-    let webhooks = admission.iter().flatten().flatten().flat_map(|one| &one.webhooks);
-    let clients = webhooks.map(|webhook| &webhook.client_config);
+    for webhook in admission[1].iter_mut().flatten().flat_map(|one| &mut one.webhooks) {
+        webhook.phase = Phase::Mutating;
+    }
+    admission
+}
+
+pub fn each(admission: &Admission) -> impl Iterator<Item = &Webhook> {
+    admission.iter().flatten().flatten().flat_map(|one| &one.webhooks)
+}
+
+/// Adds the Services behind all webhooks.
+pub async fn read(
+    cluster: &Cluster,
+    crds: &[Crd],
+    admission: Admission,
+    calls: Seen<CallsByWebhook>,
+) -> Webhooks {
+    let clients = each(&admission).map(|webhook| &webhook.client_config);
     let clients = clients.chain(crds.iter().filter_map(Crd::conversion_webhook));
-    let wanted: BTreeSet<_> = clients.filter_map(|client| client.service.clone()).collect();
+    let wanted: BTreeSet<_> =
+        clients.filter_map(|client| Some(client.service.as_ref()?.backend())).collect();
     let mut services = BTreeMap::new();
     for service in wanted {
         let backend = read_backend(cluster, &service).await;
         services.insert(service, backend);
     }
-    Webhooks { admission, services, calls: calls(metrics) }
+    Webhooks { admission, services, calls }
 }
 
-fn calls(metrics: [&Seen<Metrics>; 2]) -> Seen<BTreeMap<String, Calls>> {
-    let [before, after] = metrics.map(|metrics| metrics.as_ref().map_err(Unseen::clone));
-    let (before, after) = (before?, after?);
-    if before.process_start != after.process_start {
-        return Err(Unseen::new(
-            "webhooks/calls",
-            "kab's two reads of the metrics reached different API servers",
-        ));
-    }
-    let since_before = |(name, now): (&String, &Calls)| {
-        let earlier = before.calls.get(name).copied().unwrap_or_default();
-        let responded = now.responded.saturating_sub(earlier.responded);
-        (name.clone(), Calls { responded, failed: now.failed.saturating_sub(earlier.failed) })
-    };
-    Ok(after.calls.iter().map(since_before).collect())
+fn is_api_server(service: &ServiceRef) -> bool {
+    (service.namespace.as_str(), service.name.as_str()) == ("default", "kubernetes")
 }
 
 async fn read_backend(cluster: &Cluster, service: &ServiceRef) -> Seen<Backend> {
+    if is_api_server(service) {
+        return Ok(Backend::ApiServer);
+    }
     let (namespace, name) = (encoded(&service.namespace), encoded(&service.name));
     let path = format!("/api/v1/namespaces/{namespace}/services/{name}");
     let spec = match cluster.api.get::<Service>(&path, JSON).await {
@@ -133,7 +174,9 @@ async fn read_backend(cluster: &Cluster, service: &ServiceRef) -> Seen<Backend> 
         }
     }
     Ok(match by_family.values().map(BTreeSet::len).max() {
-        Some(replicas) => Backend::Ready { replicas, nodes },
+        Some(replicas) => {
+            Backend::Ready { replicas, nodes, selector: spec.selector.unwrap_or_default() }
+        }
         None => Backend::Dead("has no ready endpoint"),
     })
 }

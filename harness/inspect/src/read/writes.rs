@@ -67,7 +67,7 @@ impl Writes {
         self.replaced_bytes * HISTORY_SECONDS / self.seconds.max(1)
     }
 
-    fn add(&mut self, line: &[u8], start: Mono) -> Result<(), Failure> {
+    pub fn add(&mut self, line: &[u8], start: Mono) -> Result<(), Failure> {
         let Event { name, object: Object { metadata } } = serde_json::from_slice(line)?;
         match name {
             "ADDED" => self.creates += 1,

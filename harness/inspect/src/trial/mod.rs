@@ -1,7 +1,7 @@
 //! Tries a change of a CRD on a local API server, so that pruning, defaults, CEL and ratcheting are
 //! the real ones.
 //!
-//! 1. Install the old CRD, and send the update as a dry run.
+//! 1. Install the old CRD, and send the update as a dry run (`validation`). Without objects, that is all.
 //! 2. Store copies of the objects without a schema, because a stored object can be older than its
 //!    CRD's rules.
 //! 3. Install the new CRD. Read each copy, and update one of its labels as a dry run.
@@ -10,7 +10,8 @@
 
 mod copies;
 mod paths;
-mod server;
+pub mod server;
+mod validation;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,22 +22,22 @@ use kab_report::display::numbers::counted;
 use serde_json::{Value, json};
 
 pub use self::copies::Copies;
-pub use self::server::TrialServer;
+use self::paths::Invalid;
 use self::server::{APPLY, Api, JSON, MERGE, Response};
-use crate::crd::{self, Crd};
+pub use self::server::{ServerUse, TrialServer};
+pub use self::validation::{Validation, validate};
+use crate::crd::Crd;
 use crate::names::Examples;
 use crate::read::list::encoded;
 use crate::read::objects::VersionUse;
 
 const MAX_CONCURRENT: usize = 8;
-const MAX_MESSAGE_CHARS: usize = 500;
 
 /// What the change does to an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Effect {
     Lost,
-    /// Contains the reason, which continues "the field ...".
-    Invalid(&'static str),
+    Invalid(Invalid),
     /// Ratcheting does not help.
     UpdateFails,
     ApplyFails,
@@ -56,8 +57,6 @@ impl Effect {
 pub struct Trial {
     /// The version of the new CRD in which kab tried the objects.
     pub version: String,
-    /// The API server's message, if it rejects the new CRD. It has seen no object at that time.
-    pub rejection: Option<String>,
     /// By the path of the field.
     pub effects: BTreeMap<(String, Effect), Examples>,
     pub managed_versions: BTreeMap<String, VersionUse>,
@@ -68,25 +67,21 @@ pub struct Trial {
 }
 
 impl Trial {
-    pub const fn is_complete(&self) -> bool {
-        self.rejection.is_none() && self.gaps.is_empty()
-    }
-
     pub fn describe(&self, crd: &str) -> String {
         let (objects, kubernetes) = (counted(self.tried, "object"), &self.kubernetes);
         format!("Tried the change of {crd} with {objects} on a local API server ({kubernetes}).")
     }
 }
 
-/// The error says why there is no trial.
+/// Call [`validate`] first. The error says why there is no trial.
 pub async fn run(
-    server: &mut TrialServer,
+    api: &Api,
     old: &Crd,
     new: &Crd,
+    is_rejected: bool,
     mut copies: Copies,
     progress: &dyn Progress,
 ) -> Result<Trial, String> {
-    let api = server.start(progress).await?;
     let count = counted(copies.count, "object");
     progress.status(&format!("trying the change of {} with {count}", old.name()));
     let mut trial = Trial {
@@ -95,8 +90,7 @@ pub async fn run(
         kubernetes: api.kubernetes.clone(),
         ..Trial::default()
     };
-    trial.rejection = try_update(api, old, new).await?;
-    if trial.rejection.is_some() || copies.count == 0 {
+    if is_rejected || copies.count == 0 {
         trial.version = new.storage().map(|version| version.name.clone()).unwrap_or_default();
         return Ok(trial);
     }
@@ -129,6 +123,7 @@ pub async fn run(
     Ok(trial)
 }
 
+/// Returns the parts of `crd` that decide how objects are stored, without its webhook.
 fn manifest(crd: &Crd) -> Value {
     json!({
         "apiVersion": "apiextensions.k8s.io/v1",
@@ -137,28 +132,6 @@ fn manifest(crd: &Crd) -> Value {
         "metadata": { "name": crd.name(), "annotations": { "api-approved.kubernetes.io": "unapproved" } },
         "spec": crd.spec,
     })
-}
-
-/// Installs `old`, and returns the API server's message if it rejects the update to `new`.
-async fn try_update(api: &Api, old: &Crd, new: &Crd) -> Result<Option<String>, String> {
-    let mut first = manifest(old);
-    for version in first["spec"]["versions"].as_array_mut().into_iter().flatten() {
-        version["served"] = true.into();
-    }
-    api.install(first, "old").await?;
-    let path = format!("{}/{}", crd::COLLECTION, old.name());
-    if !old.stored_versions().is_empty() {
-        let status = json!({ "status": { "storedVersions": old.stored_versions() } });
-        api.send(Method::PATCH, &format!("{path}/status"), MERGE, &status).await?;
-    }
-    let response = api.replace_spec(&manifest(new), "?dryRun=All").await?;
-    Ok((!response.is_success()).then(|| message(&response)))
-}
-
-/// Only for responses about CRDs.
-fn message(response: &Response) -> String {
-    let message = response.body["message"].as_str().unwrap_or_default();
-    message.chars().take(MAX_MESSAGE_CHARS).collect()
 }
 
 /// The CRDs of one trial.
@@ -289,7 +262,7 @@ impl<'a> Plan<'a> {
             && !invalid.is_empty()
             && !self.api.send(Method::PATCH, &path, APPLY, &label).await?.is_success()
         {
-            let mistyped = invalid.iter().filter(|(_, why)| paths::breaks_apply(why));
+            let mistyped = invalid.iter().filter(|(_, why)| why.breaks_apply());
             effects.extend(mistyped.map(|(path, _)| (path.clone(), Effect::ApplyFails)));
         }
         effects.extend(invalid.into_iter().map(|(path, why)| (path, Effect::Invalid(why))));
@@ -299,12 +272,12 @@ impl<'a> Plan<'a> {
     }
 
     /// Returns the validation errors in `response`. Fails for any other error.
-    fn errors(&self, response: &Response) -> Result<BTreeSet<(String, &'static str)>, String> {
+    fn errors(&self, response: &Response) -> Result<BTreeSet<(String, Invalid)>, String> {
         match response.status {
             200..300 => Ok(BTreeSet::new()),
             422 => Ok(paths::errors(&response.body, &self.new_schema)),
             // An embedded object with invalid metadata.
-            400 => Ok([(String::new(), "cannot be decoded")].into()),
+            400 => Ok([(String::new(), Invalid::Undecodable)].into()),
             _ => Err(response.unexpected()),
         }
     }

@@ -7,13 +7,32 @@ use serde_json::Value;
 
 use crate::change::schema::{OBJECT_HEADER, child, other_fields};
 
-const WRONG_TYPE: &str = "has the wrong type";
-const DUPLICATE: &str = "is a duplicate";
-const MISSING: &str = "is missing";
+/// Why the API server rejects a field. Its text continues "the field ...".
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+pub enum Invalid {
+    #[error("has the wrong type")]
+    WrongType,
+    #[error("is missing")]
+    Missing,
+    #[error("is a duplicate")]
+    Duplicate,
+    #[error("has a value that is not in the `enum`")]
+    NotInEnum,
+    #[error("is too long")]
+    TooLong,
+    #[error("has too many items")]
+    TooManyItems,
+    #[error("cannot be decoded")]
+    Undecodable,
+    #[error("fails validation")]
+    Other,
+}
 
-/// Returns true if server-side apply cannot parse an object with this error.
-pub fn breaks_apply(why: &str) -> bool {
-    [WRONG_TYPE, DUPLICATE, MISSING].contains(&why)
+impl Invalid {
+    /// Returns true if server-side apply cannot parse an object with this error.
+    pub const fn breaks_apply(self) -> bool {
+        matches!(self, Self::WrongType | Self::Duplicate | Self::Missing)
+    }
 }
 
 /// Returns the fields that `from` has and `to` lacks. `schema` describes `from`.
@@ -63,7 +82,7 @@ fn collect_missing(
 }
 
 /// Returns the field and the reason of each cause in a `Status` with the code 422.
-pub fn errors(status: &Value, schema: &Value) -> BTreeSet<(String, &'static str)> {
+pub fn errors(status: &Value, schema: &Value) -> BTreeSet<(String, Invalid)> {
     let causes = status["details"]["causes"].as_array().into_iter().flatten();
     let is_notice = |cause: &&Value| {
         cause["message"].as_str().is_some_and(|text| text.contains("rules were not checked"))
@@ -72,19 +91,19 @@ pub fn errors(status: &Value, schema: &Value) -> BTreeSet<(String, &'static str)
         .filter(|cause| !is_notice(cause))
         .map(|cause| {
             let why = match cause["reason"].as_str().unwrap_or_default() {
-                "FieldValueTypeInvalid" => WRONG_TYPE,
-                "FieldValueRequired" => MISSING,
-                "FieldValueDuplicate" => DUPLICATE,
-                "FieldValueNotSupported" => "has a value that is not in the `enum`",
-                "FieldValueTooLong" => "is too long",
-                "FieldValueTooMany" => "has too many items",
-                _ => "fails validation",
+                "FieldValueTypeInvalid" => Invalid::WrongType,
+                "FieldValueRequired" => Invalid::Missing,
+                "FieldValueDuplicate" => Invalid::Duplicate,
+                "FieldValueNotSupported" => Invalid::NotInEnum,
+                "FieldValueTooLong" => Invalid::TooLong,
+                "FieldValueTooMany" => Invalid::TooManyItems,
+                _ => Invalid::Other,
             };
             (in_schema(cause["field"].as_str().unwrap_or_default(), schema), why)
         })
         .collect();
     if errors.is_empty() {
-        errors.insert((String::new(), "fails validation"));
+        errors.insert((String::new(), Invalid::Other));
     }
     errors
 }

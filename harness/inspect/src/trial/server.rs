@@ -1,4 +1,4 @@
-//! The local API server of a trial. It starts at the first use.
+//! The local API server that validates CRDs and stores the copies of a trial.
 //!
 //! Nothing readable stays on disk, even if kab is killed: etcd's data is encrypted with a key that
 //! only the API server's memory has, and the logs, which can quote objects, have no file name.
@@ -11,7 +11,7 @@ use http::{Method, Request};
 use kab_cluster::client::{connect, install_tls_provider};
 use kab_lab::apiserver::{self, Features};
 use kab_lab::assets::Finder;
-use kab_lab::local::{EtcdSpec, Local, LocalSpec};
+use kab_lab::local::{Local, LocalSpec};
 use kab_lab::process::Supervisor;
 use kab_lab::progress::{Progress, run_blocking};
 use kab_lab::state::{LabDir, Labs};
@@ -21,27 +21,37 @@ use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 use tower::BoxError;
 
-use super::message;
 use crate::crd::COLLECTION;
 use crate::read::api::{Failure, read_all};
 
 pub use crate::read::api::JSON;
 pub const MERGE: &str = "application/merge-patch+json";
 pub const APPLY: &str = "application/apply-patch+yaml";
-const JSON_PATCH: &str = "application/json-patch+json";
+pub const JSON_PATCH: &str = "application/json-patch+json";
 const TABLE: &str = "application/json;as=Table;g=meta.k8s.io;v=v1";
 
 const TIMEOUT: Duration = Duration::from_secs(90);
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const MAX_MESSAGE_CHARS: usize = 500;
 
 /// etcd's largest recommended quota.
 const QUOTA_BYTES: u64 = 8 << 30;
 
+/// Whether an inspection of files uses the server.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ServerUse {
+    IfAvailable,
+    /// Without it, the inspection is incomplete.
+    Required,
+    Skipped,
+}
+
 /// Dropping it kills the processes, and then deletes their files.
 pub struct TrialServer {
-    finder: Finder,
-    /// A failure to start is kept, so that it costs its time only once.
-    running: Option<Result<Running, String>>,
+    /// The error says why kab cannot search for binaries.
+    finder: Result<Finder, String>,
+    pub(crate) usage: ServerUse,
+    running: Option<Running>,
 }
 
 struct Running {
@@ -52,22 +62,28 @@ struct Running {
 }
 
 impl TrialServer {
-    pub const fn new(finder: Finder) -> Self {
-        Self { finder, running: None }
+    pub const fn new(finder: Result<Finder, String>, usage: ServerUse) -> Self {
+        Self { finder, usage, running: None }
     }
 
-    pub(super) async fn start(&mut self, progress: &dyn Progress) -> Result<&Api, String> {
-        let running = match self.running.take() {
-            Some(running) => running,
-            None => Running::start(self.finder.clone(), progress)
-                .await
-                .map_err(|error| format!("the local API server did not start: {error}")),
-        };
-        self.running.insert(running).as_ref().map(|running| &running.api).map_err(Clone::clone)
+    /// A build takes minutes, so only a trial with objects may start one. The error says why there is no server.
+    pub(crate) async fn start(
+        &mut self,
+        may_build: bool,
+        progress: &dyn Progress,
+    ) -> Result<&Api, String> {
+        if self.usage == ServerUse::Skipped {
+            return Err("`--api-server skip` is set".to_owned());
+        }
+        let finder = Finder { may_build, ..self.finder.clone()? };
+        let running = Running::start(finder, progress).await;
+        let running =
+            running.map_err(|error| format!("the local API server did not start: {error}"))?;
+        Ok(&self.running.insert(running).api)
     }
 
     pub(crate) async fn stop(&mut self) {
-        if let Some(Ok(running)) = self.running.take() {
+        if let Some(running) = self.running.take() {
             running.local.stop_now().await;
         }
     }
@@ -81,11 +97,11 @@ impl Running {
         let (dir, supervisor) = (Labs::from_env()?.create(None)?, Supervisor::new()?);
         let logs = dir.path().join("logs");
         let mut spec = LocalSpec {
-            etcd: EtcdSpec { fsync: false, quota_bytes: QUOTA_BYTES, ..EtcdSpec::default() },
             features: Features { encryption: true, ..Features::default() },
             logs: Some(logs.clone()),
-            ..LocalSpec::default()
+            ..LocalSpec::unmeasured()
         };
+        spec.etcd.quota_bytes = QUOTA_BYTES;
         // Copies then need no namespaces.
         spec.apiserver
             .flags
@@ -115,6 +131,16 @@ pub struct Response {
 impl Response {
     pub const fn is_success(&self) -> bool {
         matches!(self.status, 200..300)
+    }
+
+    /// Only for responses about CRDs.
+    pub fn message(&self) -> String {
+        let message = self.body["message"].as_str().unwrap_or_default();
+        let Some((end, _)) = message.char_indices().nth(MAX_MESSAGE_CHARS) else {
+            return message.to_owned();
+        };
+        let start = &message[..end];
+        format!("{} …", start.rsplit_once(' ').map_or(start, |(words, _)| words))
     }
 
     /// Leaves out the message, because it can quote an object.
@@ -153,10 +179,26 @@ impl Api {
         response.map_err(|why| format!("the local API server does not respond: {why}"))
     }
 
-    pub async fn replace_spec(&self, crd: &Value, query: &str) -> Result<Response, String> {
-        let name = crd["metadata"]["name"].as_str().unwrap_or_default();
-        let patch = json!([{ "op": "replace", "path": "/spec", "value": crd["spec"] }]);
-        self.send(Method::PATCH, &format!("{COLLECTION}/{name}{query}"), JSON_PATCH, &patch).await
+    /// Reads `path` until `result` returns a value for it.
+    pub async fn poll<T>(
+        &self,
+        path: &str,
+        accept: &str,
+        result: impl Fn(&Value) -> Option<T>,
+    ) -> Result<T, String> {
+        let polled = async {
+            loop {
+                if let Some(found) =
+                    result(&self.send(Method::GET, path, accept, &Value::Null).await?.body)
+                {
+                    return Ok(found);
+                }
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        timeout(TIMEOUT, polled)
+            .await
+            .unwrap_or_else(|_| Err("the local API server does not serve the CRD".to_owned()))
     }
 
     /// Creates or updates `crd`, whose first version must be served, and waits until it is in force.
@@ -164,29 +206,23 @@ impl Api {
     pub async fn install(&self, mut crd: Value, stage: &str) -> Result<(), String> {
         let column = json!({ "name": stage, "type": "string", "jsonPath": ".metadata.name" });
         crd["spec"]["versions"][0]["additionalPrinterColumns"] = json!([column]);
-        let mut response = self.replace_spec(&crd, "").await?;
+        let path = format!("{COLLECTION}/{}", crd["metadata"]["name"].as_str().unwrap_or_default());
+        let patch = json!([{ "op": "replace", "path": "/spec", "value": crd["spec"] }]);
+        let mut response = self.send(Method::PATCH, &path, JSON_PATCH, &patch).await?;
         if response.status == 404 {
             response = self.send(Method::POST, COLLECTION, JSON, &crd).await?;
         }
         if !response.is_success() {
-            let message = message(&response);
+            let message = response.message();
             return Err(format!("the local API server rejects the {stage} CRD: {message}"));
         }
         let text = |pointer| crd.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
         let [group, version, plural] =
             ["/spec/group", "/spec/versions/0/name", "/spec/names/plural"].map(text);
         let path = format!("/apis/{group}/{version}/{plural}?limit=1");
-        let in_force = async {
-            loop {
-                let table = self.send(Method::GET, &path, TABLE, &Value::Null).await?.body;
-                if table["columnDefinitions"][1]["name"] == stage {
-                    return Ok(());
-                }
-                sleep(POLL_INTERVAL).await;
-            }
-        };
-        timeout(TIMEOUT, in_force)
-            .await
-            .unwrap_or_else(|_| Err(format!("the local API server does not serve the {stage} CRD")))
+        self.poll(&path, TABLE, |table| {
+            (table["columnDefinitions"][1]["name"] == stage).then_some(())
+        })
+        .await
     }
 }

@@ -63,6 +63,7 @@ pub(super) fn find(
         mirrors: &finder.mirrors,
         retry: RetryPolicy::default(),
         builds: Vec::new(),
+        may_build: true,
         remedies: REMEDIES.map(String::from).into(),
         progress,
     };

@@ -69,6 +69,7 @@ pub(super) struct Search<'a, P> {
     pub retry: RetryPolicy,
     /// The builds that contain the program. kab runs only the first, but uses any from the cache.
     pub builds: Vec<Build>,
+    pub may_build: bool,
     /// Advice besides a mirror and Go, in case all sources fail.
     pub remedies: Vec<String>,
     pub progress: &'a dyn Progress,
@@ -90,7 +91,12 @@ impl<P: Program> Search<'_, P> {
             Ok(asset) => return Ok(asset),
             Err(error) => error,
         };
-        let build = match self.builds.first().map(|build| self.build(build, &writer, &download)) {
+        let build = match self
+            .builds
+            .first()
+            .filter(|_| self.may_build)
+            .map(|build| self.build(build, &writer, &download))
+        {
             Some(Ok(asset)) => return Ok(asset),
             Some(Err(error)) => Some(Box::new(error)),
             None => None,

@@ -9,6 +9,8 @@ use kube::runtime::{WatchStreamExt, watcher};
 use kube::{Api, ResourceExt};
 use tokio::sync::watch;
 
+use super::manifest::CONTAINER;
+
 const INDEX: &str = "batch.kubernetes.io/job-completion-index";
 
 /// The reason of a waiting container that needs no more than time.
@@ -18,6 +20,7 @@ const CREATING: &str = "ContainerCreating";
 pub struct PodHealth {
     pub name: String,
     pub node: String,
+    pub cpu_limit: Option<String>,
     pub state: State,
 }
 
@@ -51,12 +54,28 @@ pub fn follow(pods: Api<Pod>, selector: &str) -> Health {
             sender.send_modify(|all| {
                 // The first cause counts: an evicted pod is also killed.
                 if !all.get(&index).is_some_and(|known| matches!(known.state, State::Failed(_))) {
-                    all.insert(index, PodHealth { name: pod.name_any(), node, state: state(&pod) });
+                    all.insert(
+                        index,
+                        PodHealth {
+                            name: pod.name_any(),
+                            node,
+                            cpu_limit: cpu_limit(&pod),
+                            state: state(&pod),
+                        },
+                    );
                 }
             });
         }
     });
     health
+}
+
+/// kab sets none, but a LimitRange or a mutating policy can.
+fn cpu_limit(pod: &Pod) -> Option<String> {
+    let spec = pod.spec.as_ref()?;
+    let worker = spec.containers.iter().filter(|container| container.name == CONTAINER);
+    let mut resources = worker.flat_map(|worker| &worker.resources).chain(&spec.resources);
+    resources.find_map(|resources| Some(resources.limits.as_ref()?.get("cpu")?.0.clone()))
 }
 
 fn state(pod: &Pod) -> State {

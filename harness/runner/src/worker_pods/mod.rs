@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use k8s_openapi::api::batch::v1::Job;
-use k8s_openapi::api::core::v1::{Event, Pod};
+use k8s_openapi::api::core::v1::{Event, Pod, Secret};
 use kab_backend::deploy::{DeployError, apply};
 use kab_evidence::error::with_causes;
 use kab_evidence::record::WorkerPodRecord;
@@ -32,13 +32,16 @@ use tokio::time::{sleep, timeout};
 
 pub use self::clock::Offset;
 use self::health::{Health, PodHealth, State};
-use self::manifest::{CA_FOLDER, NAME_LABEL};
+use self::manifest::{CA_FOLDER, NAME_LABEL, PULL_SECRET};
 pub use self::session::{Session, SessionError};
 pub use self::watchers::PodWatchers;
 use crate::link::Link;
 use crate::sync::{into_inner, locked};
 
 const JOB: &str = "kab-workers";
+
+/// The API group of the constraints that give each namespace its own range of users.
+const OPENSHIFT_SECURITY: &str = "security.openshift.io";
 
 /// How long a pod's status may take to show why its connection ended.
 const CAUSE_TIMEOUT: Duration = Duration::from_secs(15);
@@ -56,6 +59,10 @@ pub enum PodsError {
          version of kab, and that they have room for `cluster.workerPods`"
     )]
     NotStarted(String),
+    #[error(
+        "cannot read the Secret {name}: {source}; correct `cluster.workerPods.imagePullSecret`"
+    )]
+    PullSecret { name: String, source: Box<kube::Error> },
     #[error("a worker failed: {0}")]
     Lost(String),
 }
@@ -78,7 +85,14 @@ impl WorkerPods {
         progress: &dyn Progress,
     ) -> Result<Self, PodsError> {
         progress.status(&format!("starting {}", counted(wanted.count.into(), "worker pod")));
-        let job = manifest::job(JOB, wanted.count, manifest::restricted_pod(wanted));
+        if let Some(secret) = &wanted.image_pull_secret {
+            copy_pull_secret(&client, secret, namespace).await?;
+        }
+        let assigns_user = client
+            .list_api_groups()
+            .await
+            .is_ok_and(|all| all.groups.iter().any(|group| group.name == OPENSHIFT_SECURITY));
+        let job = manifest::job(JOB, wanted.count, manifest::restricted_pod(wanted, assigns_user));
         apply(&Api::<Job>::namespaced(client.clone(), namespace), "kab", JOB, &job).await?;
         let api = Api::namespaced(client.clone(), namespace);
         let health = health::follow(api.clone(), &format!("{NAME_LABEL}={JOB}"));
@@ -118,7 +132,7 @@ impl WorkerPods {
     ) -> Result<(Session, WorkerPodRecord), String> {
         loop {
             let pod = self.health.borrow().get(&worker).cloned();
-            let Some(PodHealth { name, node, state: now }) = pod else {
+            let Some(PodHealth { name, node, cpu_limit, state: now }) = pod else {
                 sleep(POLL_INTERVAL).await;
                 continue;
             };
@@ -132,14 +146,24 @@ impl WorkerPods {
                     }
                     text
                 }
-                State::Running => match self.connect(&name).await {
-                    Ok(session) => return Ok((session, WorkerPodRecord::new(name, node))),
-                    // It may not listen yet.
-                    Err(error @ (SessionError::Ended | SessionError::Forward(_))) => {
-                        format!("pod {name} runs, but {}", with_causes(&error))
+                State::Running => {
+                    match self.connect(&name).await {
+                        Ok(session) => {
+                            if let Some(limit) = &cpu_limit {
+                                progress.status(&format!("warning: the cluster has given pod {name} a CPU limit of {limit}"));
+                            }
+                            return Ok((
+                                session,
+                                WorkerPodRecord { cpu_limit, ..WorkerPodRecord::new(name, node) },
+                            ));
+                        }
+                        // It may not listen yet.
+                        Err(error @ (SessionError::Ended | SessionError::Forward(_))) => {
+                            format!("pod {name} runs, but {}", with_causes(&error))
+                        }
+                        Err(error) => return Err(format!("pod {name}: {}", with_causes(&error))),
                     }
-                    Err(error) => return Err(format!("pod {name}: {}", with_causes(&error))),
-                },
+                }
             };
             *state = Some(text);
             sleep(POLL_INTERVAL).await;
@@ -230,6 +254,25 @@ impl WorkerPods {
     pub fn stop(self) -> Vec<WorkerPodRecord> {
         into_inner(self.records)
     }
+}
+
+/// A pod can use only the Secrets of its own namespace.
+async fn copy_pull_secret(
+    client: &Client,
+    from: &model::SecretRef,
+    namespace: &str,
+) -> Result<(), PodsError> {
+    let secrets = |namespace| Api::<Secret>::namespaced(client.clone(), namespace);
+    let found =
+        secrets(&from.namespace).get(&from.name).await.map_err(|source| PodsError::PullSecret {
+            name: format!("{}/{}", from.namespace, from.name),
+            source: Box::new(source),
+        })?;
+    let copy = json!({
+        "apiVersion": "v1", "kind": "Secret", "metadata": { "name": PULL_SECRET },
+        "type": found.type_, "data": found.data,
+    });
+    Ok(apply(&secrets(namespace), "kab", PULL_SECRET, &copy).await?)
 }
 
 /// Returns the Job controller's reason, such as a quota or an admission policy.

@@ -35,7 +35,7 @@ use serde::{Deserialize, Serialize};
 use defaults::{is_one, one};
 
 pub use axis::{Axis, LimitScope, Threshold};
-pub use cluster::{Apiserver, Audit, Cluster, Component, Etcd, WorkerPods};
+pub use cluster::{Apiserver, Audit, Cluster, Component, Etcd, SecretRef, Toleration, WorkerPods};
 pub use curve::Curve;
 pub use datastore::Datastore;
 pub use defects::{Defect, Switches};

@@ -1,7 +1,7 @@
 //! Reads Kubernetes objects from a file, a folder or a Kustomize folder. `kab init`, `kab inspect`
 //! and scenarios all get their manifests here, so they accept the same files.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use serde_json::Value;
@@ -50,10 +50,36 @@ pub fn read_objects(path: &Path) -> Result<Vec<ObjectInFile>, Problems> {
     }
     Problems::check(problems)?;
     if found.is_empty() {
-        let problem = file_problem(path, "FILE", "there are no Kubernetes objects here");
+        let problem = file_problem(path, "there are no Kubernetes objects here");
         return Err(problem.maybe_help(path.is_dir().then(|| NO_SUBFOLDERS.to_owned())).into());
     }
     Ok(found)
+}
+
+/// Returns the subfolder with the CRDs if `path` is a Helm chart or an OLM bundle, and otherwise `path`.
+///
+/// # Errors
+/// Fails for a chart that has no folder `crds`.
+pub fn crd_folder(path: &Path) -> Result<PathBuf, Problem> {
+    if is_chart(path) {
+        return Some(path.join("crds"))
+            .filter(|crds| crds.is_dir())
+            .ok_or_else(|| unrendered_chart(path));
+    }
+    let is_bundle =
+        path.join("metadata/annotations.yaml").is_file() && path.join("manifests").is_dir();
+    Ok(if is_bundle { path.join("manifests") } else { path.to_owned() })
+}
+
+fn is_chart(path: &Path) -> bool {
+    path.join("Chart.yaml").is_file() && kustomize::folder(path).is_none()
+}
+
+fn unrendered_chart(path: &Path) -> Problem {
+    file_problem(path, "this is a Helm chart, which kab does not render").help(format!(
+        "render it first: `helm template --include-crds {} > rendered.yaml`",
+        path.display()
+    ))
 }
 
 /// Advice for a folder that lacks what the user expects in it.
@@ -64,8 +90,11 @@ pub(crate) const NO_SUBFOLDERS: &str =
 pub(crate) fn sources(path: &Path) -> Result<Vec<Arc<Source>>, Problem> {
     if let Some(folder) = kustomize::folder(path) {
         let text = kustomize::build(folder)
-            .map_err(|why| file_problem(path, "FILE", format!("kustomize failed: {why}")))?;
+            .map_err(|why| file_problem(path, format!("kustomize failed: {why}")))?;
         return Ok(vec![Source::new(format!("{} (kustomize)", folder.display()), text)]);
+    }
+    if is_chart(path) {
+        return Err(unrendered_chart(path));
     }
     let read = |file: &Path| Ok(Source::new(file.display().to_string(), read_manifests(file)?));
     if path.is_dir() {

@@ -24,7 +24,6 @@ const MAX_MANIFEST_BYTES: u64 = 32 << 20;
 pub fn read(path: &Path) -> Result<String, Problem> {
     read_up_to(
         path,
-        "SCENARIO",
         MAX_SCENARIO_BYTES,
         "a scenario is a few hundred lines; is this the right file?",
     )
@@ -35,19 +34,19 @@ pub fn read(path: &Path) -> Result<String, Problem> {
 /// # Errors
 /// Fails if the file is unreadable, too large, or not text.
 pub fn read_manifests(path: &Path) -> Result<String, Problem> {
-    read_up_to(path, "FILE", MAX_MANIFEST_BYTES, "split it into several files in one folder")
+    read_up_to(path, MAX_MANIFEST_BYTES, "split it into several files in one folder")
 }
 
-/// `argument` is the name of the command-line argument, for error messages.
-fn read_up_to(path: &Path, argument: &str, max_bytes: u64, help: &str) -> Result<String, Problem> {
+fn read_up_to(path: &Path, max_bytes: u64, help: &str) -> Result<String, Problem> {
     if path.is_dir() {
         let files = yaml_files(path);
         let names: Vec<_> = files.iter().take(10).map(String::as_str).collect();
-        return Err(file_problem(path, argument, "this is a directory, not a file")
-            .maybe_help(one_of(&names)));
+        return Err(
+            file_problem(path, "this is a directory, not a file").maybe_help(one_of(&names))
+        );
     }
     let unreadable = |why: io::Error| {
-        file_problem(path, argument, format!("cannot read this file: {why}"))
+        file_problem(path, format!("cannot read this file: {why}"))
             .help("check its name and permissions")
     };
     let mut bytes = Vec::new();
@@ -116,16 +115,16 @@ fn printable(text: &str) -> String {
 }
 
 /// Creates a problem that points at the file name.
-pub(crate) fn file_problem(path: &Path, argument: &str, message: impl Into<String>) -> Problem {
+pub(crate) fn file_problem(path: &Path, message: impl Into<String>) -> Problem {
     let name = path.display().to_string();
-    let source = Source::new(argument, &*name);
+    let source = Source::new(&*name, &*name);
     Problem::new(Place::new(&source, 0..name.len()), message)
 }
 
 /// Returns the files in `folder` that kubectl would read, sorted.
 pub(crate) fn manifest_files(folder: &Path) -> Result<Vec<PathBuf>, Problem> {
     let entries = fs::read_dir(folder).map_err(|why| {
-        file_problem(folder, "FILE", format!("cannot read this folder: {why}"))
+        file_problem(folder, format!("cannot read this folder: {why}"))
             .help("check its name and permissions")
     })?;
     let is_manifest = |file: &PathBuf| {

@@ -26,6 +26,13 @@ pub(crate) fn caveats(record: &RunRecord, cells: &[CellMeasurements]) -> Vec<Str
              are exact, because each uses one clock."
         ));
     }
+    let mut pods = record.cells.iter().flat_map(|cell| &cell.worker_pods);
+    if let Some(limit) = pods.find_map(|pod| pod.cpu_limit.as_ref()) {
+        caveats.push(format!(
+            "The cluster gave the worker pods a CPU limit of {limit}. If that throttled them, the latencies include \
+             their waiting time."
+        ));
+    }
     for (cell, measured) in record.cells.iter().zip(cells) {
         if let Some(rollback) = measured.watch.as_ref().and_then(|watch| watch.rollback.as_ref()) {
             caveats.push(format!(

@@ -6,9 +6,7 @@ use serde_json::{Value, json};
 use super::plane::Plane;
 use super::story::story;
 use crate::common::{KabProcess, Sandbox};
-use crate::inspect::{
-    CONTENT, Inspected, SAMPLES, command, crd, files_below, inspect, object, write,
-};
+use crate::inspect::{CONTENT, Inspected, command, crd, files_below, inspect, object, write};
 
 const OLD: &str = "
 type: object
@@ -147,10 +145,15 @@ fn objects_from_a_file_get_the_old_defaults_and_need_their_managed_fields() {
     old["spec"]["versions"].as_array_mut().unwrap().push(deprecated);
     let (sandbox, args) = files(&[object("Shop", "default", "plain", json!({}))]);
     write(&sandbox, "old.yaml", &[old]);
-    write(&sandbox, "next.yaml", &[mode("")]);
+    write(&sandbox, "next.yaml", &[mode(" }, size: { type: integer, default: 1")]);
     let inspected = inspect(&sandbox, &args);
     inspected.assert_exit(3);
     inspected.assert_finding(&format!("{ID}.mode"), "warning", &["default"]);
+    inspected.assert_finding(
+        &format!("{ID}.size"),
+        "warning",
+        &["1 of 1 object will get the default"],
+    );
     assert!(inspected.text.contains("--show-managed-fields"), "{}", inspected.text);
 }
 
@@ -177,8 +180,58 @@ fn copies_are_unreadable_on_disk_and_deleted_after_ctrl_c() {
     assert!(sandbox.lab_files().is_empty() && !sandbox.path().join("out").exists());
 }
 
+/// Its rule exceeds the budget, because the list has no `maxItems`.
+const COSTLY: &str = "{ type: object, properties: { tags: { type: array, items: { type: string }, \
+    x-kubernetes-validations: [{ rule: 'self.all(a, self.exists_one(b, a.contains(b)))' }] } } }";
+const TEXT: &str = "{ type: object, properties: { text: { type: string } } }";
+
 #[test]
-fn the_json_of_a_change_keeps_its_fields() {
-    let [old, next] = ["old", "next"].map(|name| format!("{SAMPLES}/{name}.yaml"));
-    inspect(&Sandbox::new(), &[&next, "--against", &old]).assert_has_fields_of("change.json");
+fn the_api_server_decides_about_each_crd_of_a_bundle() {
+    let sandbox = Sandbox::new();
+    let short = |kind| {
+        let mut crd = crd(kind, TEXT);
+        crd["spec"]["names"]["shortNames"] = json!(["same"]);
+        crd
+    };
+    let mut converted = crd("Good", TEXT);
+    let client =
+        json!({ "service": { "namespace": "system", "name": "webhook" }, "caBundle": "${CA}" });
+    converted["spec"]["conversion"] = json!({ "strategy": "Webhook", "webhook": { "clientConfig": client, "conversionReviewVersions": ["v1"] } });
+    let misspelt = crd("Typo", "{ type: string, maxLenght: 3 }");
+    write(
+        &sandbox,
+        "all.yaml",
+        &[converted, crd("Tag", COSTLY), misspelt, short("First"), short("Second")],
+    );
+    let inspected = inspect(&sandbox, &["all.yaml", "--api-server=require"]);
+    inspected.assert_exit(1);
+    inspected.assert_finding("install/tags.test.example.com", "problem", &["exceeds budget"]);
+    inspected.assert_finding("install/typos.test.example.com", "problem", &["maxLenght"]);
+    assert!(
+        inspected.list("findings").len() == 3 && inspected.text.contains("already in use"),
+        "{}",
+        inspected.text
+    );
+}
+
+#[test]
+fn only_a_change_that_the_api_server_accepts_has_a_tick() {
+    let sandbox = Sandbox::new();
+    let more = TEXT.replace("text:", "more: { type: string }, text:");
+    let costly = COSTLY.replace("tags:", "text: { type: string }, tags:");
+    write(&sandbox, "old.yaml", &[crd("Good", TEXT), crd("Bad", TEXT), crd("Mended", COSTLY)]);
+    let mended = "{ type: object, properties: { tags: { type: array, items: { type: string } } } }";
+    write(
+        &sandbox,
+        "next.yaml",
+        &[crd("Good", &more), crd("Bad", &costly), crd("Mended", mended), crd("New", COSTLY)],
+    );
+    let inspected = inspect(&sandbox, &["next.yaml", "--against", "old.yaml"]);
+    inspected.assert_exit(1);
+    assert_eq!(
+        inspected.ids("findings"),
+        ["change/bads.test.example.com", "change/news.test.example.com"]
+    );
+    assert_eq!(inspected.list("safeChanges").len(), 2, "{}", inspected.text);
+    assert!(inspected.text.contains("✓ goods.test.example.com: `spec.more`"), "{}", inspected.text);
 }

@@ -72,7 +72,11 @@ fn a_dead_conversion_webhook_that_no_read_needs() {
 
 #[test]
 fn an_unavailable_aggregated_api() {
-    assert_found_and_repaired("readable-versions/down.example.com/v1", "problem", &["unavailable"]);
+    assert_found_and_repaired(
+        "readable-versions/down.example.com/v1",
+        "problem",
+        &["unavailable", "Service default/deleted"],
+    );
 }
 
 #[test]
@@ -89,6 +93,24 @@ fn dead_admission_webhooks() {
 #[test]
 fn a_single_webhook_replica() {
     assert_found_and_repaired("webhook-replicas/default/single", "warning", &["only one"]);
+}
+
+#[test]
+fn a_webhook_that_guards_its_own_pods() {
+    assert_found_and_repaired(
+        "webhook-scope/guard",
+        "warning",
+        &["its own pods", "[default, kube-system]"],
+    );
+}
+
+#[test]
+fn a_webhook_in_the_api_server_needs_no_replicas_and_no_ca_bundle() {
+    let ids = story().broken.ids("findings");
+    assert!(
+        !ids.iter().any(|id| id.contains("loopback") || id.ends_with("/kubernetes")),
+        "{ids:?}"
+    );
 }
 
 #[test]

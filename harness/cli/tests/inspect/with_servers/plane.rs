@@ -29,12 +29,12 @@ pub struct Plane {
 }
 
 impl Plane {
-    pub async fn start() -> Self {
+    pub async fn start(more_apiservers: u32) -> Self {
         install_tls_provider();
         let (sandbox, supervisor) = (Sandbox::new(), Supervisor::new().unwrap());
         let assets = Finder::from_env(Vec::new()).unwrap().find(false, &Silent).unwrap();
         let features = Features { audit: Some("Metadata".into()), ..Features::default() };
-        let spec = LocalSpec { features, ..LocalSpec::unmeasured() };
+        let spec = LocalSpec { features, more_apiservers, ..LocalSpec::unmeasured() };
         let dir = sandbox.path().join("plane");
         std::fs::create_dir(&dir).unwrap();
         let local = Local::start(&spec, &assets, &dir, &supervisor, &Silent).await.unwrap();

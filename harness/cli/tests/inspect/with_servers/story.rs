@@ -48,7 +48,7 @@ pub fn story() -> &'static Story {
 }
 
 async fn run() -> Story {
-    let plane = Plane::start().await;
+    let plane = Plane::start(0).await;
     let with = |context, more: &[&str]| {
         inspect(&plane.sandbox, &[&["--context", context], &FAST[..], more].concat())
     };
@@ -107,14 +107,14 @@ async fn deploy_hardened(plane: &Plane) -> KubernetesSystem {
 }
 
 /// kab's stub webhook, which allows and converts everything.
-struct Hook {
+pub struct Hook {
     process: Child,
     url: String,
-    authority: String,
+    pub authority: String,
 }
 
 impl Hook {
-    fn start(plane: &Plane) -> Self {
+    pub fn start(plane: &Plane) -> Self {
         let pem = for_hosts("hook", vec!["127.0.0.1".into()], None).unwrap();
         let config = json!({ "responds": "allows", "host": "127.0.0.1", "certificate": pem.certificate, "key": pem.key });
         let file = plane.sandbox.path().join("hook.json");
@@ -126,7 +126,7 @@ impl Hook {
         Self { process, url, authority: pem.authority }
     }
 
-    fn client(&self, authority: &str) -> Value {
+    pub fn client(&self, authority: &str) -> Value {
         json!({ "url": self.url, "caBundle": BASE64_STANDARD.encode(authority) })
     }
 }
@@ -169,7 +169,7 @@ fn binding(role: &str, kind: &str, name: &str) -> Value {
     })
 }
 
-fn webhook(name: &str, client: Value, policy: &str, [group, resource]: [&str; 2]) -> Value {
+pub fn webhook(name: &str, client: Value, policy: &str, [group, resource]: [&str; 2]) -> Value {
     json!({
         "apiVersion": "admissionregistration.k8s.io/v1",
         "kind": "ValidatingWebhookConfiguration",
@@ -182,9 +182,20 @@ fn webhook(name: &str, client: Value, policy: &str, [group, resource]: [&str; 2]
     })
 }
 
-/// Returns a Service with endpoints. The webhooks behind it match only PodTemplates, which no test
+/// Returns a webhook for the pods of all namespaces but `skipped`.
+fn guard(skipped: &[&str]) -> Value {
+    let client = json!({ "service": { "namespace": "default", "name": "single" } });
+    let mut guard = webhook("guard", client, "Fail", ["", "pods"]);
+    let values = [skipped, &["none"]].concat();
+    let expression =
+        json!({ "key": "kubernetes.io/metadata.name", "operator": "NotIn", "values": values });
+    guard["webhooks"][0]["namespaceSelector"] = json!({ "matchExpressions": [expression] });
+    guard
+}
+
+/// Returns a Service with endpoints. The webhooks behind it match only pods and PodTemplates, which no test
 /// writes, so the API server never connects to these addresses.
-fn service(name: &str, replicas: u8) -> [Value; 2] {
+pub fn service(name: &str, replicas: u8) -> [Value; 2] {
     let metadata = json!({ "name": name, "namespace": "default", "labels": { "kubernetes.io/service-name": name } });
     let endpoints = (1..=replicas)
         .map(|i| json!({ "addresses": [format!("192.0.2.{i}")], "nodeName": format!("node-{i}") }));
@@ -288,10 +299,12 @@ async fn plant_faults(plane: &Plane, hook: &Hook) {
         webhook("single", at("single"), "Fail", ["", "podtemplates"]),
         webhook("leftover", at("dead"), "Fail", ["uninstalled.example.com", "things"]),
         webhook("expired", hook.client(&expired), "Ignore", ["test.example.com", "notes"]),
+        webhook("loopback", at("kubernetes"), "Fail", ["", "podtemplates"]),
         everything,
         binding("read-all", "Group", ODD_GROUP),
     ];
     plane.apply_all(objects.into_iter().chain(service("single", 1))).await;
+    plane.apply(&guard(&[])).await;
 }
 
 /// Follows the remedy of each finding.
@@ -336,6 +349,7 @@ async fn repair(plane: &Plane, hook: &Hook, broken: &Inspected) {
         object("Blob", "default", "full", json!({ "text": "a link" })),
         object("Blob", "other", "annotated", json!({ "text": "" })),
         crd("Void", TEXT),
+        guard(&["default", "kube-system"]),
         two_versions(TEXT),
         webhook("expired", hook.client(&hook.authority), "Ignore", ["test.example.com", "notes"]),
     ];

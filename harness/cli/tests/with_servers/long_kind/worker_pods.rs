@@ -45,11 +45,12 @@ fn pods_with_other_clocks_measure_what_one_process_does() {
     let cluster = Existing { sandbox: &sandbox, kind, kubeconfig: kept.kubeconfig.clone() };
     cluster.separate_from_this_machine();
     // They share the cluster, which takes minutes to prepare, but one failure must not hide the others.
-    let cases: [(&str, &dyn Fn()); 4] = [
+    let cases: [(&str, &dyn Fn()); 5] = [
         ("counts and times", &|| counts_are_the_same_and_times_are_right(&cluster, &counts)),
         ("no start", &|| a_pod_that_does_not_start_is_named(&cluster)),
         ("lost pod", &|| a_lost_pod_is_named_and_the_other_continues(&cluster)),
         ("restricted", &|| pods_are_restricted_and_end_without_kab(&cluster)),
+        ("managed cluster", &|| pods_follow_the_rules_of_a_managed_cluster(&cluster)),
     ];
     let failed = cases.iter().filter(|(_, case)| catch_unwind(AssertUnwindSafe(case)).is_err());
     assert_eq!(failed.map(|(name, _)| *name).collect::<Vec<_>>(), [""; 0]);
@@ -71,7 +72,11 @@ fn counts_are_the_same_and_times_are_right(
     let record = sandbox.record();
     assert_eq!(&record.verdicts[0].measurements, counts);
     assert_times_are_within_the_bound(sandbox, &record);
-    assert!(sandbox.read("report.md").contains("a delivery latency can be wrong by up to"));
+    let report = sandbox.read("report.md");
+    assert!(
+        report.contains("a delivery latency can be wrong by up to")
+            && !report.contains("CPU limit")
+    );
 }
 
 /// The true offsets limit the error of every time in both directions. No event can overtake the delay,
@@ -157,6 +162,32 @@ fn pods_are_restricted_and_end_without_kab(cluster: &Existing<'_>) {
     cluster.kubectl("-n kab01 wait --for condition=Complete job/kab-workers --timeout 3m");
     assert_exit(&cluster.sandbox.output(&["clean"]), 0);
     assert!(!cluster.kubectl("get namespaces").contains("kab01"));
+}
+
+/// It changes the cluster for good, so it comes last.
+fn pods_follow_the_rules_of_a_managed_cluster(cluster: &Existing<'_>) {
+    cluster.kubectl(&format!("apply -f - <<'END'\n{}END", include_str!("managed-cluster.yaml")));
+    cluster.kubectl(&format!("taint nodes {} {SLOW_NODE} pool=load:NoSchedule", NODES[0].0));
+    let set = "cluster.workerPods.tolerations=[{key: pool, value: load}]";
+    let secret =
+        |name| format!("cluster.workerPods.imagePullSecret={{namespace: default, name: {name}}}");
+    let missing = cluster.run(&[set, &secret("missing")]).wait();
+    assert!(
+        missing.stderr.contains("cannot read the Secret default/missing"),
+        "{}",
+        missing.stderr
+    );
+
+    let mut kab = cluster.run(&[set, &secret("registry"), LONG_LOAD]);
+    kab.await_line("step write");
+    let pods = cluster.kubectl("-n kab01 get pods,secrets -o yaml");
+    let ended = kab.wait();
+    for part in ["runAsUser: 1000650000", "do-not-disrupt", "imagePullSecrets", ".dockerconfigjson"]
+    {
+        assert!(pods.contains(part), "{part} is not in {pods}");
+    }
+    cluster.sandbox.completed_record(&ended);
+    assert!(cluster.sandbox.read("report.md").contains("a CPU limit of 2"), "{}", ended.stderr);
 }
 
 #[track_caller]

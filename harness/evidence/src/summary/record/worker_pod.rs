@@ -18,6 +18,9 @@ pub struct WorkerPodRecord {
     pub clock_offset: i64,
     /// The maximum error of that estimate, in nanoseconds.
     pub clock_error: u64,
+    /// The CPU limit that the cluster gave it, as a quantity.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cpu_limit: Option<String>,
     /// The pod's name and the cause, if it failed. The cell's measurements are then incomplete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,

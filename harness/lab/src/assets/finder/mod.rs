@@ -37,6 +37,8 @@ pub struct Finder {
     pub exact: bool,
     /// Features that the run needs. Binaries that are too old for them are rejected.
     pub features: Vec<Feature>,
+    /// Whether to build binaries that cannot be downloaded.
+    pub may_build: bool,
 }
 
 impl Finder {
@@ -55,6 +57,7 @@ impl Finder {
             etcd_of: None,
             exact: false,
             features: Vec::new(),
+            may_build: true,
         })
     }
 
@@ -124,7 +127,12 @@ impl Finder {
             mirrors: &self.mirrors,
             retry: self.retry,
             builds: builds.collect(),
-            remedies: vec![format!("set KUBEBUILDER_ASSETS to a folder that contains {component}")],
+            may_build: self.may_build,
+            remedies: (!self.may_build)
+                .then(|| "run `kab assets` once, which builds it with Go".to_owned())
+                .into_iter()
+                .chain([format!("set KUBEBUILDER_ASSETS to a folder that contains {component}")])
+                .collect(),
             progress,
         }
     }

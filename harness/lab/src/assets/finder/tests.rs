@@ -32,6 +32,7 @@ impl Fixture {
             folder
         };
         let finder = Finder {
+            may_build: true,
             given: vec![],
             kubebuilder_assets: Some(folder("kubebuilder")),
             search_path: folder("path").into_os_string(),
@@ -348,4 +349,14 @@ fn exact_rejects_other_minor_version() {
     assert!(fixture.find(&progress).is_err());
     let messages = progress.messages().join("\n");
     assert!(messages.contains("it is version v3.6.8, not 3.7"), "{messages}");
+}
+
+#[test]
+fn a_finder_that_may_not_build_still_uses_an_earlier_build() {
+    let mut fixture = Fixture::new();
+    go(&fixture);
+    for (may_build, is_found) in [(false, false), (true, true), (false, true)] {
+        fixture.finder.may_build = may_build;
+        assert_eq!(fixture.find(&Silent).is_ok(), is_found);
+    }
 }

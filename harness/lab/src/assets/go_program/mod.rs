@@ -163,6 +163,7 @@ impl GoProgram {
             mirrors: &finder.mirrors,
             retry: RetryPolicy::default(),
             builds: vec![self.build.clone()],
+            may_build: true,
             remedies,
             progress,
         }

@@ -1,0 +1,66 @@
+//! Two API servers behind a load balancer.
+
+use std::time::Duration;
+
+use serde_json::json;
+use tokio::io::copy_bidirectional;
+use tokio::net::{TcpListener, TcpStream};
+
+use super::plane::Plane;
+use super::story::{Hook, webhook};
+use crate::inspect::{crd, inspect, object};
+
+/// Sends each connection to the next server, and returns its own URL.
+async fn round_robin(servers: [String; 2]) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("https://{}", listener.local_addr().unwrap());
+    tokio::spawn(async move {
+        for server in servers.iter().cycle() {
+            let (mut client, _) = listener.accept().await.unwrap();
+            let mut server =
+                TcpStream::connect(server.trim_start_matches("https://")).await.unwrap();
+            tokio::spawn(async move { copy_bidirectional(&mut client, &mut server).await });
+        }
+    });
+    url
+}
+
+/// Only the first server calls the webhook, and only its metrics show that the webhook works.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_exit_code_does_not_depend_on_the_server_that_kab_reaches() {
+    let plane = Plane::start(1).await;
+    // kab tells servers apart by their start time, and these two started within a tick of the clock.
+    plane.local.restart("kube-apiserver-1", &plane.supervisor).await.unwrap();
+    let hook = Hook::start(&plane);
+    let text = "{ type: object, properties: { text: { type: string } } }";
+    plane.apply_all(["Note", "Page"].map(|kind| crd(kind, text))).await;
+    plane.apply_all(["Note", "Page"].map(|kind| object(kind, "default", "a", json!({})))).await;
+    plane.apply(&webhook("allows", hook.client(&hook.authority), "Fail", ["", "configmaps"])).await;
+    let servers = [0, 1].map(|index| plane.local.server_of(index).unwrap().to_owned());
+    let file = plane.sandbox.path().join("kubeconfig");
+    let direct = std::fs::read_to_string(&file).unwrap();
+
+    for order in [[0, 1], [1, 0]] {
+        let balancer = round_robin(order.map(|index| servers[index].clone())).await;
+        std::fs::write(&file, direct.replace(&servers[0], &balancer)).unwrap();
+        let inspected = std::thread::scope(|scope| {
+            let kab = scope.spawn(|| {
+                inspect(
+                    &plane.sandbox,
+                    &["--context", "admin", "--list-rate", "0", "--observe", "2s"],
+                )
+            });
+            let write = async {
+                let mut ticks = tokio::time::interval(Duration::from_millis(100));
+                while !kab.is_finished() {
+                    let path = "/api/v1/namespaces/default/configmaps?dryRun=All";
+                    plane.request("POST", path, json!({ "metadata": { "name": "a" } })).await;
+                    ticks.tick().await;
+                }
+            };
+            tokio::task::block_in_place(|| tokio::runtime::Handle::current().block_on(write));
+            kab.join().unwrap()
+        });
+        inspected.assert_exit(0);
+    }
+}

@@ -1,0 +1,140 @@
+//! The ways in which the schema of one field can change, and what each can do.
+
+use std::fmt;
+
+use serde_json::Value;
+
+/// What a change can do, the worst last.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Harm {
+    None,
+    /// Declares a field that objects could already have, with any value.
+    Declares,
+    /// Changes how objects or clients behave, but loses and rejects nothing.
+    Meaning,
+    /// The schemas alone do not decide it.
+    Unknown,
+    Rejects,
+    Loses,
+}
+
+/// Its text continues a sentence that starts with the field.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Difference {
+    NewOptional,
+    /// It is true of every object that the old schema allows.
+    HarmlessRule(String),
+    /// `allOf`, `anyOf`, `oneOf` or `not`.
+    HarmlessJunctor(&'static str),
+    Declared,
+    NewWithDefault,
+    DefaultAdded,
+    DefaultRemoved,
+    DefaultChanged,
+    Merging,
+    DeclaredAndPruned,
+    PatternChanged,
+    Format(String),
+    Rule(String),
+    Junctor(&'static str),
+    Type {
+        from: &'static str,
+        to: &'static str,
+    },
+    Enum,
+    EnumValuesRemoved(Vec<String>),
+    Pattern,
+    Embedded,
+    Limit {
+        key: &'static str,
+        from: Option<Value>,
+        to: Value,
+    },
+    MultipleOf(Value),
+    UniqueItems,
+    UniqueKeys,
+    OtherKeys,
+    Required,
+    NoOtherFields,
+    NotNullable,
+    NotEmbedded,
+    Removed,
+    Prunes,
+}
+
+impl Difference {
+    pub const fn harm(&self) -> Harm {
+        use Difference::*;
+        match self {
+            NewOptional | HarmlessRule(_) | HarmlessJunctor(_) => Harm::None,
+            Declared => Harm::Declares,
+            NewWithDefault | DefaultAdded | DefaultRemoved | DefaultChanged | Merging => {
+                Harm::Meaning
+            }
+            DeclaredAndPruned | PatternChanged | Format(_) | Rule(_) | Junctor(_) => Harm::Unknown,
+            Type { .. }
+            | Enum
+            | EnumValuesRemoved(_)
+            | Pattern
+            | Embedded
+            | Limit { .. }
+            | MultipleOf(_)
+            | UniqueItems
+            | UniqueKeys
+            | OtherKeys
+            | Required
+            | NoOtherFields => Harm::Rejects,
+            NotNullable | NotEmbedded | Removed | Prunes => Harm::Loses,
+        }
+    }
+
+    /// Returns true for a rule that compares a value with the previous one.
+    pub fn is_transition_rule(&self) -> bool {
+        matches!(self, Self::Rule(cel) if cel.contains("oldSelf"))
+    }
+}
+
+impl fmt::Display for Difference {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        use Difference::*;
+        match self {
+            NewOptional => write!(f, "is new and optional"),
+            HarmlessRule(cel) => {
+                write!(f, "has the new rule `{cel}`, which only new fields can break")
+            }
+            HarmlessJunctor(key) => {
+                write!(f, "has another `{key}`, which allows all that was valid")
+            }
+            Declared => write!(f, "is new, where any field was allowed"),
+            NewWithDefault => write!(f, "is new and has a default, which stored objects get, too"),
+            DefaultAdded => write!(f, "gets a default, also in stored objects"),
+            DefaultRemoved => write!(f, "loses its default"),
+            DefaultChanged => write!(f, "has another default"),
+            Merging => write!(f, "is merged differently by server-side apply"),
+            DeclaredAndPruned => write!(f, "is new, and drops the fields that it does not name"),
+            PatternChanged => write!(f, "has another `pattern`"),
+            Format(format) => write!(f, "must now have the format `{format}`"),
+            Rule(cel) => write!(f, "has the new rule `{cel}`"),
+            Junctor(key) => write!(f, "has another `{key}`"),
+            Type { from, to } => write!(f, "changes from {from} to {to}"),
+            Enum => write!(f, "now allows only the values of an `enum`"),
+            EnumValuesRemoved(values) => write!(f, "no longer allows {}", values.join(", ")),
+            Pattern => write!(f, "must now match a `pattern`"),
+            Embedded => write!(f, "must now be a Kubernetes object"),
+            Limit { key, from: None, to } => write!(f, "gets `{key}: {to}`"),
+            Limit { key, from: Some(from), to } => {
+                write!(f, "changes its `{key}` from {from} to {to}")
+            }
+            MultipleOf(step) => write!(f, "must now be a multiple of {step}"),
+            UniqueItems => write!(f, "no longer allows duplicates"),
+            UniqueKeys => write!(f, "now needs unique keys"),
+            OtherKeys => write!(f, "has other list keys"),
+            Required => write!(f, "is now required"),
+            NoOtherFields => write!(f, "gets `additionalProperties: false`"),
+            NotNullable => write!(f, "can no longer be null"),
+            NotEmbedded => write!(f, "no longer keeps its `apiVersion`, `kind` and `metadata`"),
+            Removed => write!(f, "is removed"),
+            Prunes => write!(f, "no longer keeps fields that the schema does not name"),
+        }
+    }
+}

@@ -1,0 +1,388 @@
+//! Compares two OpenAPI schemas of a CRD, at any depth. A change that only allows more is not listed,
+//! except for new fields.
+
+use std::sync::LazyLock;
+
+use kab_condition::absent::holds_without;
+use serde_json::{Value, json};
+
+use super::{Difference, FieldChange, junctors};
+
+/// The fields that the API server keeps in each object, whatever the schema says.
+pub const OBJECT_HEADER: [&str; 3] = ["apiVersion", "kind", "metadata"];
+
+const PRESERVE: &str = "x-kubernetes-preserve-unknown-fields";
+const INT_OR_STRING: &str = "x-kubernetes-int-or-string";
+const EMBEDDED: &str = "x-kubernetes-embedded-resource";
+
+const ANY_TYPE: &str = "any type";
+
+/// The schema of a field that may have any value.
+static ANYTHING: LazyLock<Value> = LazyLock::new(|| json!({ PRESERVE: true, "nullable": true }));
+
+/// What `additionalProperties: true` means: the value may have any type, but each object in it is emptied.
+static EMPTIED: LazyLock<Value> = LazyLock::new(|| json!({ "nullable": true }));
+
+/// Appends a field to a path such as `spec.ports[]`. `*` stands for any key of a map.
+pub fn child(path: &str, field: &str) -> String {
+    if path.is_empty() { field.to_owned() } else { format!("{path}.{field}") }
+}
+
+/// Names `path` at the start of a sentence.
+pub fn shown(path: &str) -> String {
+    if path.is_empty() { "The object".to_owned() } else { format!("`{path}`") }
+}
+
+pub fn keeps_unknown_fields(schema: &Value) -> bool {
+    other_fields(schema).is_some()
+}
+
+/// Returns the schema of the fields that `properties` does not name, or `None` if they are pruned.
+pub fn other_fields(schema: &Value) -> Option<&Value> {
+    match &schema["additionalProperties"] {
+        values @ Value::Object(_) => Some(values),
+        Value::Bool(allows) => allows.then(|| &*EMPTIED),
+        _ => (schema[PRESERVE] == true).then(|| &*ANYTHING),
+    }
+}
+
+pub fn compare(old: &Value, new: &Value) -> Vec<FieldChange> {
+    let mut changes = Vec::new();
+    Node { old, new, path: String::new(), changes: &mut changes }.compare();
+    changes
+}
+
+/// One place in both schemas.
+struct Node<'a> {
+    old: &'a Value,
+    new: &'a Value,
+    path: String,
+    changes: &'a mut Vec<FieldChange>,
+}
+
+impl Node<'_> {
+    fn add(&mut self, difference: Difference) {
+        self.add_at(self.path.clone(), difference);
+    }
+
+    fn add_at(&mut self, path: String, difference: Difference) {
+        self.changes.push(FieldChange { path, difference, versions: Vec::new() });
+    }
+
+    fn descend(&mut self, old: &Value, new: &Value, path: String) {
+        Node { old, new, path, changes: self.changes }.compare();
+    }
+
+    fn compare(&mut self) {
+        let (old, new) = (self.old, self.new);
+        if old == new {
+            return;
+        }
+        if !accepts_type(new, old) {
+            return self.add(Difference::Type { from: type_name(old), to: type_name(new) });
+        }
+        self.values();
+        self.bounds();
+        self.lists();
+        self.rules();
+        if matches!(old["type"].as_str(), Some("object") | None) && old[INT_OR_STRING] != true {
+            self.old_fields();
+            self.new_fields();
+            self.unnamed_fields();
+        }
+        if old.get("items").is_some() || (new.get("items").is_some() && type_name(old) == ANY_TYPE)
+        {
+            self.descend(&items(old), &items(new), format!("{}[]", self.path));
+        }
+    }
+
+    fn values(&mut self) {
+        let (old, new) = (self.old, self.new);
+        if old["nullable"] == true && new["nullable"] != true {
+            self.add(Difference::NotNullable);
+        }
+        match (old["enum"].as_array(), new["enum"].as_array()) {
+            (None, Some(_)) => self.add(Difference::Enum),
+            (Some(before), Some(after)) => {
+                let removed = before.iter().filter(|value| !after.contains(value));
+                let removed: Vec<_> = removed.map(Value::to_string).collect();
+                if !removed.is_empty() {
+                    self.add(Difference::EnumValuesRemoved(removed));
+                }
+            }
+            _ => {}
+        }
+        match (old.get("pattern"), new.get("pattern")) {
+            (None, Some(_)) => self.add(Difference::Pattern),
+            (Some(before), Some(after)) if before != after => self.add(Difference::PatternChanged),
+            _ => {}
+        }
+        if let Some(format) = new["format"].as_str()
+            && old["format"] != format
+            && !["int64", "double", "password"].contains(&format)
+        {
+            self.add(Difference::Format(format.to_owned()));
+        }
+        match (old.get("default"), new.get("default")) {
+            (None, Some(_)) => self.add(Difference::DefaultAdded),
+            (Some(_), None) => self.add(Difference::DefaultRemoved),
+            (before, after) if before != after => self.add(Difference::DefaultChanged),
+            _ => {}
+        }
+        match [old, new].map(|schema| schema[EMBEDDED] == true) {
+            [false, true] => self.add(Difference::Embedded),
+            [true, false] if !keeps_header(new) => self.add(Difference::NotEmbedded),
+            _ => {}
+        }
+    }
+
+    fn bounds(&mut self) {
+        let (old, new) = (self.old, self.new);
+        // With these signs, a higher number is always stricter.
+        let bounds = [
+            ("maximum", -1.0, "exclusiveMaximum"),
+            ("maxLength", -1.0, ""),
+            ("maxItems", -1.0, ""),
+            ("maxProperties", -1.0, ""),
+            ("minimum", 1.0, "exclusiveMinimum"),
+            ("minLength", 1.0, ""),
+            ("minItems", 1.0, ""),
+            ("minProperties", 1.0, ""),
+        ];
+        for (key, sign, exclusive) in bounds {
+            let strictness = |of: &Value| Some((sign * of[key].as_f64()?, of[exclusive] == true));
+            let implied = (sign > 0.0 && key != "minimum").then_some((0.0, false));
+            if strictness(new) <= strictness(old).or(implied) {
+                continue;
+            }
+            self.add(match old[key] == new[key] {
+                true => Difference::Limit { key: exclusive, from: None, to: true.into() },
+                false => {
+                    Difference::Limit { key, from: old.get(key).cloned(), to: new[key].clone() }
+                }
+            });
+        }
+        if let Some(step) = new["multipleOf"].as_f64()
+            && !old["multipleOf"].as_f64().is_some_and(|before| (before / step).fract() == 0.0)
+        {
+            self.add(Difference::MultipleOf(new["multipleOf"].clone()));
+        }
+    }
+
+    fn lists(&mut self) {
+        let (old, new) = (self.old, self.new);
+        let keys = |of| strings(of, "x-kubernetes-list-map-keys");
+        let [before, after] =
+            [old, new].map(|of| of["x-kubernetes-list-type"].as_str().unwrap_or("atomic"));
+        let keeps_keys = keys(old).iter().all(|key| keys(new).contains(key));
+        match (before, after) {
+            ("atomic", "set") => self.add(Difference::UniqueItems),
+            ("atomic" | "set", "map") => self.add(Difference::UniqueKeys),
+            ("map", "map") if !keeps_keys => self.add(Difference::OtherKeys),
+            _ if before != after
+                || keys(old).len() != keys(new).len()
+                || is_atomic_map(old) != is_atomic_map(new) =>
+            {
+                self.add(Difference::Merging);
+            }
+            _ => {}
+        }
+    }
+
+    /// Unless only new fields can break a rule, it takes objects to decide what the rule rejects.
+    fn rules(&mut self) {
+        let (old, new) = (self.old, self.new);
+        let rules = |of: &Value| -> Vec<(String, bool)> {
+            let all = of["x-kubernetes-validations"].as_array().into_iter().flatten();
+            let text = |rule: &Value| rule["rule"].as_str().unwrap_or_default().to_owned();
+            all.map(|rule| (text(rule), rule["optionalOldSelf"] == true)).collect()
+        };
+        let known: Vec<_> =
+            rules(old).iter().map(|(cel, optional)| (one_line(cel), *optional)).collect();
+        for (cel, optional) in rules(new) {
+            let line = one_line(&cel);
+            if known.contains(&(line.clone(), optional)) {
+                continue;
+            }
+            self.add(match holds_without(&cel, |path| is_absent(old, new, path)) {
+                true => Difference::HarmlessRule(line),
+                false => Difference::Rule(line),
+            });
+        }
+        let int_or_string = json!([{ "type": "integer" }, { "type": "string" }]);
+        for key in junctors::KEYS {
+            if new.get(key).is_some_and(|after| *after != old[key] && *after != int_or_string) {
+                self.add(
+                    match junctors::accepts_all(old, new, key, &|name| is_absent(old, new, &[name]))
+                    {
+                        true => Difference::HarmlessJunctor(key),
+                        false => Difference::Junctor(key),
+                    },
+                );
+            }
+        }
+    }
+
+    fn is_header(&self, name: &str) -> bool {
+        (self.path.is_empty() || self.new[EMBEDDED] == true) && OBJECT_HEADER.contains(&name)
+    }
+
+    fn becomes_required(&self, name: &str) -> bool {
+        strings(self.new, "required").contains(&name)
+            && self.new["properties"][name].get("default").is_none()
+            && !strings(self.old, "required").contains(&name)
+            && !(self.is_header(name) && (name != "metadata" || self.path.is_empty()))
+    }
+
+    fn old_fields(&mut self) {
+        let (old, new) = (self.old, self.new);
+        for name in strings(new, "required") {
+            if self.becomes_required(name) {
+                self.add_at(child(&self.path, name), Difference::Required);
+            }
+        }
+        for (name, before) in properties(old) {
+            let path = child(&self.path, name);
+            match new["properties"].get(name) {
+                None if self.is_header(name) => {}
+                Some(after) if self.is_header(name) => {
+                    self.descend(&preserving(before), &preserving(after), path);
+                }
+                after => match after.or_else(|| other_fields(new)) {
+                    Some(after) => self.descend(before, after, path),
+                    None => self.add_at(path, Difference::Removed),
+                },
+            }
+        }
+    }
+
+    fn new_fields(&mut self) {
+        let (old, new) = (self.old, self.new);
+        for (name, after) in
+            properties(new).filter(|(name, _)| old["properties"].get(name).is_none())
+        {
+            let path = child(&self.path, name);
+            if self.is_header(name) {
+                let before = json!({ "type": after["type"], PRESERVE: true });
+                self.descend(&before, &preserving(after), path);
+                continue;
+            }
+            if let Some(before @ Value::Object(_)) = old.get("additionalProperties") {
+                self.descend(before, after, path);
+                continue;
+            }
+            if after.get("default").is_some() {
+                self.add_at(path.clone(), Difference::NewWithDefault);
+            }
+            match other_fields(old) {
+                _ if self.becomes_required(name) => {}
+                Some(before) if *before == *ANYTHING && prunes(after) => {
+                    self.add_at(path, Difference::DeclaredAndPruned);
+                }
+                Some(_) => self.add_at(path, Difference::Declared),
+                None if after.get("default").is_some() => {}
+                None => self.add_at(path, Difference::NewOptional),
+            }
+        }
+    }
+
+    fn unnamed_fields(&mut self) {
+        match (other_fields(self.old), other_fields(self.new)) {
+            (Some(before), Some(after)) => self.descend(before, after, child(&self.path, "*")),
+            (Some(_), None) if self.new["additionalProperties"] == false => {
+                self.add(Difference::NoOtherFields);
+            }
+            (Some(_), None) => self.add(Difference::Prunes),
+            (None, _) => {}
+        }
+    }
+}
+
+/// Returns true if the new schema declares the field at `path`, but no stored object can have it.
+fn is_absent(old: &Value, new: &Value, path: &[impl AsRef<str>]) -> bool {
+    let Some((name, below)) = path.split_first() else { return false };
+    let name = name.as_ref();
+    let Some(after) = new["properties"].get(name).filter(|after| after.get("default").is_none())
+    else {
+        return false;
+    };
+    old["type"] == "object"
+        && !OBJECT_HEADER.contains(&name)
+        && match old["properties"].get(name) {
+            Some(before) => is_absent(before, after, below),
+            None => !keeps_unknown_fields(old),
+        }
+}
+
+/// Returns true if `schema` keeps the header of an object without being an embedded resource.
+fn keeps_header(schema: &Value) -> bool {
+    other_fields(schema) == Some(&*ANYTHING)
+        && OBJECT_HEADER.iter().all(|name| schema["properties"].get(name).is_none())
+}
+
+/// The items of a list inherit `x-kubernetes-preserve-unknown-fields`.
+fn items(list: &Value) -> Value {
+    let items = list.get("items").unwrap_or(&EMPTIED);
+    if list[PRESERVE] == true { preserving(items) } else { items.clone() }
+}
+
+fn properties(schema: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    schema["properties"].as_object().into_iter().flatten()
+}
+
+fn one_line(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Returns true if `schema` has an object, at any depth, from which the API server drops unknown fields.
+fn prunes(schema: &Value) -> bool {
+    let values = ["items", "additionalProperties"].iter().filter_map(|key| schema.get(key));
+    let mut below = properties(schema).map(|(_, field)| field).chain(values);
+    (schema["type"] == "object" && !keeps_unknown_fields(schema))
+        || schema["additionalProperties"] == true
+        || below.any(prunes)
+}
+
+fn preserving(schema: &Value) -> Value {
+    let mut schema = schema.clone();
+    if let Some(keys) = schema.as_object_mut() {
+        keys.insert(PRESERVE.to_owned(), true.into());
+    }
+    schema
+}
+
+fn strings<'a>(schema: &'a Value, key: &str) -> Vec<&'a str> {
+    schema[key].as_array().into_iter().flatten().filter_map(Value::as_str).collect()
+}
+
+fn is_atomic_map(schema: &Value) -> bool {
+    schema["x-kubernetes-map-type"] == "atomic"
+}
+
+fn type_name(schema: &Value) -> &'static str {
+    match schema["type"].as_str() {
+        _ if schema[INT_OR_STRING] == true => "an integer or string",
+        Some("array") => "a list",
+        Some("object") => "an object",
+        Some("string") => "a string",
+        Some("integer") => "an integer",
+        Some("number") => "a number",
+        Some("boolean") => "a boolean",
+        _ => ANY_TYPE,
+    }
+}
+
+/// Returns true if `new` allows each type that `old` allows.
+fn accepts_type(new: &Value, old: &Value) -> bool {
+    let (before, after) = (type_name(old), type_name(new));
+    before == after
+        || matches!(
+            (before, after),
+            (_, ANY_TYPE)
+                | ("an integer", "a number")
+                | ("an integer" | "a string", "an integer or string")
+        )
+}
+
+#[cfg(test)]
+mod tests;

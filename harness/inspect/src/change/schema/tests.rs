@@ -1,0 +1,126 @@
+use super::*;
+use crate::change::Harm;
+
+/// Compares two schemas of the items of the list `spec.a`, given as the inside of a YAML map.
+fn changes(old: &str, new: &str) -> Vec<(String, Harm)> {
+    let [old, new] = [old, new].map(|items| {
+        let text = format!(
+            "{{ type: object, properties: {{ spec: {{ type: object, properties: \
+                 {{ a: {{ type: array, items: {{ {items} }} }} }} }} }} }}"
+        );
+        kab_scenario::parse_yaml("test", text.replace("KEEP", &format!("{PRESERVE}: true")))
+            .unwrap()
+    });
+    compare(&old, &new).into_iter().map(|change| (change.path, change.difference.harm())).collect()
+}
+
+#[test]
+fn a_stricter_schema_is_harmful_and_the_way_back_is_not() {
+    let with_b = "type: object, properties: { b: { type: string } }";
+    let list = "type: array, items: { type: string }";
+    let rule = "type: string, x-kubernetes-validations: [{ rule: self != '' }]";
+    for (old, new, path, harm) in [
+        ("type: number", "type: integer", "", Harm::Rejects),
+        ("x-kubernetes-int-or-string: true", "type: string", "", Harm::Rejects),
+        ("KEEP", "type: string", "", Harm::Rejects),
+        ("type: string", "type: string, maxLength: 5", "", Harm::Rejects),
+        ("type: string, minLength: 1", "type: string, minLength: 2", "", Harm::Rejects),
+        ("type: integer", "type: integer, minimum: 0", "", Harm::Rejects),
+        ("type: integer, maximum: 9", "type: integer, maximum: 8", "", Harm::Rejects),
+        ("maximum: 9", "maximum: 9, exclusiveMaximum: true", "", Harm::Rejects),
+        ("type: integer, multipleOf: 2", "type: integer, multipleOf: 4", "", Harm::Rejects),
+        ("type: string, enum: [x, z]", "type: string, enum: [x]", "", Harm::Rejects),
+        ("type: string", "type: string, enum: [x]", "", Harm::Rejects),
+        ("type: string", "type: string, pattern: x", "", Harm::Rejects),
+        ("type: string", "type: string, format: uuid", "", Harm::Unknown),
+        ("type: string", rule, "", Harm::Unknown),
+        (with_b, &format!("{with_b}, oneOf: [{{ required: [b] }}]"), "", Harm::Unknown),
+        ("type: string, nullable: true", "type: string", "", Harm::Loses),
+        (with_b, "type: object", ".b", Harm::Loses),
+        ("type: object, KEEP", "type: object", "", Harm::Loses),
+        ("type: object, KEEP", "type: object, additionalProperties: true", ".*", Harm::Loses),
+        (
+            "type: object, KEEP",
+            "type: object, KEEP, additionalProperties: false",
+            "",
+            Harm::Rejects,
+        ),
+        ("type: object, KEEP", "type: object, additionalProperties: { KEEP }", ".*", Harm::Loses),
+        ("type: object, additionalProperties: { type: string }", with_b, "", Harm::Loses),
+        (with_b, &format!("{with_b}, required: [b]"), ".b", Harm::Rejects),
+        (list, &format!("{list}, x-kubernetes-list-type: set"), "", Harm::Rejects),
+        (
+            "type: object, additionalProperties: { type: number }",
+            "type: object, additionalProperties: { type: integer }",
+            ".*",
+            Harm::Rejects,
+        ),
+    ] {
+        assert_eq!(changes(old, new), [(format!("spec.a[]{path}"), harm)], "{old} to {new}");
+        let back = changes(new, old);
+        assert!(back.iter().all(|(_, harm)| *harm <= Harm::Meaning), "{new} to {old}: {back:?}");
+    }
+}
+
+#[test]
+fn changes_that_reject_and_lose_nothing_are_harmless() {
+    let b = |schema: &str| format!("type: object, properties: {{ b: {{ {schema} }} }}");
+    for (old, new) in [
+        ("type: string".to_owned(), "type: string, description: x, minLength: 0".to_owned()),
+        ("type: integer, format: int32".to_owned(), "type: integer, format: int64".to_owned()),
+        (b("type: string"), "type: object, KEEP".to_owned()),
+        ("type: object".to_owned(), b(&(b("type: string") + ", required: [b]"))),
+    ] {
+        let found = changes(&old, &new);
+        assert!(found.iter().all(|(_, harm)| *harm == Harm::None), "{new}: {found:?}");
+    }
+}
+
+#[test]
+fn the_header_of_an_object_is_never_lost() {
+    let bare = json!({ "type": "object" });
+    let header = |metadata| json!({ "type": "object", "properties": { "kind": { "type": "string" }, "metadata": metadata } });
+    let name =
+        json!({ "type": "object", "properties": { "name": { "type": "string", "maxLength": 9 } } });
+    assert!(compare(&header(name), &bare).is_empty());
+    assert!(compare(&bare, &header(bare.clone())).is_empty());
+}
+
+#[test]
+fn a_default_is_never_safe() {
+    let new = "type: object, required: [b], properties: { b: { type: string, default: x } }";
+    for old in ["type: object", "type: object, properties: { b: { type: string } }"] {
+        assert_eq!(changes(old, new), [("spec.a[].b".to_owned(), Harm::Meaning)]);
+    }
+}
+
+#[test]
+fn a_restriction_is_safe_if_only_new_fields_can_break_it() {
+    let worst = |old: &str, new: &str, c: &str| {
+        let old = format!("type: object, properties: {{ b: {{ type: string }} }}, {old}");
+        let new = format!(
+            "type: object, properties: {{ b: {{ type: string }}, c: {{ type: string, {c} }} }}, {new}"
+        );
+        changes(&old, &new).into_iter().map(|(_, harm)| harm).max()
+    };
+    let (rule, only_b) =
+        ("x-kubernetes-validations: [{ rule: '!has(self.c)' }]", "oneOf: [{ required: [b] }]");
+    for (old, new, harm) in [
+        ("", rule, Harm::None),
+        ("KEEP", &format!("KEEP, {rule}"), Harm::Unknown),
+        ("", "x-kubernetes-validations: [{ rule: '!has(self.b)' }]", Harm::Unknown),
+        (
+            "oneOf: [{ properties: { b: {} } }]",
+            "oneOf: [{ properties: { b: {}, c: {} } }]",
+            Harm::None,
+        ),
+        (only_b, "oneOf: [{ required: [b] }, { required: [c] }]", Harm::None),
+        (only_b, "oneOf: [{ required: [b] }, { properties: { c: {} } }]", Harm::Unknown),
+        (only_b, "oneOf: [{ required: [c] }]", Harm::Unknown),
+        ("", "not: { required: [b, c] }", Harm::None),
+        ("", "not: { required: [b] }", Harm::Unknown),
+    ] {
+        assert_eq!(worst(old, new, ""), Some(harm), "{old} to {new}");
+    }
+    assert_eq!(worst("", rule, "default: x"), Some(Harm::Unknown));
+}

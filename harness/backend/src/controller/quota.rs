@@ -48,8 +48,10 @@ pub(super) async fn initialize_status(
 #[derive(Default)]
 pub(super) struct Usage {
     /// The last content and status of each quota, by its namespace and name.
-    last: Mutex<HashMap<[Option<String>; 2], (Value, Value)>>,
+    last: Mutex<HashMap<[Option<String>; 2], ContentAndUsage>>,
 }
+
+type ContentAndUsage = (Value, Value);
 
 impl Usage {
     /// A deletion repeats the last status, so the result for it is false.

@@ -46,7 +46,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     for usage in &storage.kinds {
         let (name, size) = (&usage.name, byte_size(usage.bytes));
         let kind = custom.iter().find(|kind| kind.name == *name);
-        let trend = kind.and_then(|kind| trend(snapshot, &storage, kind, out));
+        let trend = kind.and_then(|kind| trend(&storage, kind));
         let count = usage.objects.map(|count| counted(count, "object"));
         let title = match (&trend, count) {
             (Some(_), Some(count)) => format!("Objects of {name} pile up: {count} use {size}"),
@@ -56,6 +56,12 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
             }
             _ => continue,
         };
+        let limit = kind.and_then(|kind| {
+            Some(limit(snapshot, kind, out)?.saturating_mul(mean_bytes(&kind.objects)))
+        });
+        if limit.is_some_and(|bytes| bytes <= storage.quota_bytes / 2) {
+            continue;
+        }
         let finding = out.warning(name, title);
         finding.details.extend(trend);
         finding.detail(describe_quota(&storage));
@@ -73,12 +79,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
 }
 
 /// Describes the growth of `kind`, if it fills etcd within the horizon.
-fn trend(
-    snapshot: &Snapshot,
-    storage: &Storage,
-    kind: &Kind,
-    out: &mut Findings<'_>,
-) -> Option<String> {
+fn trend(storage: &Storage, kind: &Kind) -> Option<String> {
     let objects = &kind.objects;
     let created = objects.extrapolated(objects.created_last_day);
     let period = objects.oldest_seconds.clamp(MIN_PERIOD_SECONDS, DAY_SECONDS);
@@ -88,10 +89,6 @@ fn trend(
     let writes = kind.custom.as_ref().and_then(|custom| custom.writes.as_ref().ok());
     let is_steady = writes.is_some_and(|writes| writes.deletes >= writes.creates.max(1));
     if objects.count() < MIN_OBJECTS || seconds_left > HORIZON_SECONDS || is_steady {
-        return None;
-    }
-    let limit = limit(snapshot, kind, out).map(|count| count.saturating_mul(mean_bytes(objects)));
-    if limit.is_some_and(|bytes| bytes <= storage.quota_bytes / 2) {
         return None;
     }
     Some(format!(

@@ -18,6 +18,6 @@ pub fn check(name: &str, validation: Option<&Seen<Validation>>, out: &mut Findin
     if let Some(Validation::Rejected(message)) = out.seen(validation) {
         out.problem(name, format!("The API server rejects the new CRD {name}"))
             .detail(format!("It responds: {message}"))
-            .remedy("Correct the CRD. Remove a stored version only after you have migrated the objects.");
+            .remedy("Correct the CRD. If the response names `storedVersions`, migrate the objects first.");
     }
 }

@@ -55,6 +55,11 @@ fn the_proposed_quota_ends_the_growth_and_is_never_below_the_count() {
         parse::<Value>(&remedy(&large).unwrap())["spec"]["hard"][format!("count/{ORDERS}")],
         "10000"
     );
+    for (count, is_reported) in [(8000, false), (12_000, true)] {
+        let mut limited = with_orders(count);
+        limited.quotas = Ok(vec![parse(&remedy(&limited).unwrap())]);
+        assert_eq!(finding(&limited, "growth").is_some(), is_reported, "{count}");
+    }
     large.kinds[0].gap = Some(Unseen::new(ORDERS, "a sample"));
     assert_eq!(remedy(&large), None);
 }

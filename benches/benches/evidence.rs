@@ -2,6 +2,7 @@
 //! latency, and reading the clock.
 
 use std::hint::black_box;
+use std::time::Duration;
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use kab_evidence::clock::Mono;
@@ -9,6 +10,10 @@ use kab_evidence::histogram::Latencies;
 use kab_evidence::id::OpId;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
+
+/// Appending without a pause is faster than most disks, and the writer would drop lines. So the benchmark waits for
+/// the disk after this many, and does not count the wait.
+const BATCH_LINES: u64 = 10_000;
 
 fn record(n: u64) -> OpRecord {
     let at = |later: u64| Mono::from_nanos(5_000_000_000_000 + n * 1_000_000 + later);
@@ -37,13 +42,21 @@ fn evidence(c: &mut Criterion) {
     let Ok(oplog) = JsonlWriter::append_to(&dir.path().join("ops.jsonl")) else { return };
     let mut n = 0;
     group.bench_function("a line of the ledger appended", |b| {
-        b.iter(|| {
-            n += 1;
-            oplog.append(record(n));
+        b.iter_custom(|lines| {
+            let (mut took, last) = (Duration::ZERO, n + lines);
+            while n < last {
+                let start = Mono::now();
+                for _ in 0..BATCH_LINES.min(last - n) {
+                    n += 1;
+                    oplog.append(record(n));
+                }
+                took += Mono::now().since(start);
+                assert_eq!(oplog.flush().map_err(|error| error.to_string()), Ok(()));
+            }
+            took
         });
     });
-    let written = oplog.finish();
-    assert!(written.is_ok_and(|lines| lines == n), "lines were lost: the bench means nothing");
+    assert_eq!(oplog.finish().map_err(|error| error.to_string()), Ok(n));
 
     let mut latencies = Latencies::new();
     group.bench_function("a latency counted", |b| {

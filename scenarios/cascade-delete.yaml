@@ -133,7 +133,7 @@ spec:
     - name: guard
       systems: [bare]
       arms: [protect-the-crd]
-      apply: { manifests: [design/keep-data.yaml] }
+      apply: { manifests: [design-guards/keep-data.yaml] }
     - name: guarded
       systems: [bare]
       arms: [protect-the-crd]

@@ -20,8 +20,8 @@ spec:
     - says: Members of etcd 3.5.0 to 3.5.2 could disagree about their data after a crash under load
       url: https://github.com/etcd-io/etcd/issues/13766
   mitigation: >-
-    Retry a create with an unknown outcome under the same name, and treat 409 AlreadyExists as
-    success. Not tested: keep fsync on, etcd's default, to survive a power failure.
+    Retry a create with an unknown outcome under the same name. Store a request ID in the object, and after
+    409 AlreadyExists read it back, because another client may have taken the name. Not tested: keep fsync on, etcd's default, to survive a power failure.
   impact: dataLoss
   affects: { when: the database process can crash while clients write }
   headline:

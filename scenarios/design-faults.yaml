@@ -33,10 +33,16 @@ spec:
       apply:
         manifests:
           - { apiVersion: v1, kind: Namespace, metadata: { name: "{namespace}", labels: { shop.example.com/tenant: "true" } } }
-          - design/roles.yaml
+          - design/role.yaml
+          - design/tenant/account.yaml
     - name: design
       apply:
-        manifests: [design/keep-data.yaml, design/keep-fields.yaml, design/metadata.yaml, design/priority.yaml, design/quota.yaml]
+        manifests:
+          - design-guards/keep-data.yaml
+          - design-guards/keep-fields.yaml
+          - design-guards/metadata.yaml
+          - design/priority.yaml
+          - design/tenant/quota.yaml
     # Otherwise, the controller manager needs up to 30 s to find the new kind.
     - name: discovered
       fault: { restart: kube-controller-manager }

@@ -7,9 +7,10 @@ metadata:
   summary: Does each remedy still work when all the others are in force?
 spec:
   question: >-
-    kab applies all files of the recommended design to one cluster with three etcd members and two API servers, and
+    kab applies the recommended design to one cluster with three etcd members and two API servers, and
     stores 19,400 of the 20,000 orders that the quota allows. It then provokes each problem for which the table of
-    needs names a remedy. Which remedies hold, and what do they break together? A second cluster gets only the CRD
+    needs names a remedy. Which remedies hold, and what do they break together? Near the end, it adds the two optional
+    guards, and repeats their tests. A second cluster gets only the CRD
     and the roles, to show that the steps do harm without the policies, the quota and the priority level. kab lowers
     etcd's quota from 2 GiB to 96 MiB. It sends the deletions and the changes of the CRD as dry runs, which pass through
     the same admission; `cascade-delete`, `namespace-deletion` and `schema-evolution-loss` send real ones.
@@ -42,10 +43,16 @@ spec:
       apply:
         manifests:
           - { apiVersion: v1, kind: Namespace, metadata: { name: "{namespace}", labels: { shop.example.com/tenant: "true" } } }
-          - design/roles.yaml
+          - design/role.yaml
+          - design/tenant/account.yaml
     - name: design
       apply:
-        manifests: [design/keep-data.yaml, design/keep-fields.yaml, design/metadata.yaml, design/priority.yaml, design/quota.yaml]
+        manifests:
+          - design-guards/keep-data.yaml
+          - design-guards/keep-fields.yaml
+          - design-guards/metadata.yaml
+          - design/priority.yaml
+          - design/tenant/quota.yaml
     - name: originals
       apply:
         manifests:
@@ -121,7 +128,7 @@ spec:
     # Several writers.
     - name: counter
       contend: { strategy: put, writers: [16], for: 3s, counter: { field: spec.quantity } }
-    - name: blind
+    - name: defaultPatch
       request:
         as: admin
         headers: { impersonate-user: "system:serviceaccount:{namespace}:app" }
@@ -129,7 +136,7 @@ spec:
         path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/unique"
         body: { spec: { quantity: 2 } }
     # With new names, each violation involves only one order.
-    - name: finalizers
+    - name: defaultFinalizers
       history: { operations: 3000, keys: 2, requests: finalizerRaces, reuseNames: false, deadline: 10s }
 
     # Tenants.
@@ -139,13 +146,13 @@ spec:
         namespaces: ["{namespace}", neighbour]
         resources: [orders, secrets, resourcequotas, rolebindings, namespaces, customresourcedefinitions, validatingadmissionpolicybindings]
         intent:
-          - { who: ["{namespace}/app"], may: [get, list, watch, create, update, delete], what: [orders], in: ["{namespace}"] }
-          - { who: ["{namespace}/app"], may: [update], what: [orders/status], in: ["{namespace}"] }
-          - { who: [neighbour/app], may: [get, list, watch, create, update, delete], what: [orders], in: [neighbour] }
-          - { who: [neighbour/app], may: [update], what: [orders/status], in: [neighbour] }
+          - { who: ["{namespace}/app"], may: [get, list, watch, create, update, patch, delete], what: [orders], in: ["{namespace}"] }
+          - { who: ["{namespace}/app"], may: [update, patch], what: [orders/status], in: ["{namespace}"] }
+          - { who: [neighbour/app], may: [get, list, watch, create, update, patch, delete], what: [orders], in: [neighbour] }
+          - { who: [neighbour/app], may: [update, patch], what: [orders/status], in: [neighbour] }
     # In processes of their own, so that these requests do not wait while kab reads the LISTs.
     - name: crowded
-      load: { rate: 20/s, duration: 8s, mix: { get: 4, update: 1 }, keys: { of: open, pick: sequential }, identities: 2, workers: 2 }
+      load: { rate: 50/s, duration: 20s, mix: { get: 4, update: 1 }, keys: { of: open, pick: sequential }, identities: 2, workers: 2 }
     - name: flood
       parallel: true
       request:
@@ -154,12 +161,25 @@ spec:
         path: /apis/shop.example.com/v1/namespaces/neighbour/orders
         repeat: 10000
         inFlight: 32
-        within: 10s
+        within: 22s
         deadline: 60s
     - name: ownList
       parallel: true
       after: 2s
       request: { path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders?fieldSelector=spec.customer%3Dnobody", deadline: 60s }
+    # Since client-go 1.35, an informer gets all objects through such a watch.
+    - name: crowdedByWatches
+      load: { rate: 50/s, duration: 20s, mix: { get: 4, update: 1 }, keys: { of: open, pick: sequential }, identities: 2, workers: 2 }
+    - name: watchFlood
+      parallel: true
+      request:
+        as: admin
+        headers: { impersonate-user: "system:serviceaccount:neighbour:app" }
+        path: /apis/shop.example.com/v1/namespaces/neighbour/orders?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true&timeoutSeconds=2
+        repeat: 10000
+        inFlight: 32
+        within: 20s
+        deadline: 60s
 
     # Deleting everything, and removing fields.
     - name: namespaceDeleted
@@ -232,6 +252,27 @@ spec:
       request: { path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/marker", until: { status: 404, atMost: 60s } }
     - name: partsAfter
       request: { path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders?fieldSelector=spec.customer%3Drestored", select: /items }
+
+    # The optional guards.
+    - name: optional
+      apply: { manifests: [design-optional/role-without-patch.yaml, design-optional/finalizers-at-creation.yaml] }
+    - name: optionalInForce
+      request:
+        server: 1
+        method: PATCH
+        path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/unique?dryRun=All"
+        body: { metadata: { finalizers: [shop.example.com/late] } }
+        until: { status: 403, atMost: 10s }
+    - name: blind
+      request:
+        as: admin
+        headers: { impersonate-user: "system:serviceaccount:{namespace}:app" }
+        method: PATCH
+        path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/unique"
+        body: { spec: { quantity: 2 } }
+        until: { status: 403, atMost: 10s }
+    - name: finalizers
+      history: { operations: 3000, keys: 2, requests: finalizerRaces, reuseNames: false, deadline: 10s }
 
     # Too many orders, and too large ones. Each node renews such a Lease every 10 s.
     - name: lease
@@ -322,8 +363,8 @@ spec:
 
     - id: no-update-is-lost
       where: { guards: applied }
-      statement: 16 writers of one order lose no update, and the tenant's account cannot write without a resourceVersion.
-      otherwise: An update is lost, or the tenant's account can write without a resourceVersion.
+      statement: 16 writers of one order lose no update, and with the optional role, the tenant's account cannot patch.
+      otherwise: An update is lost, or the tenant's account can patch despite the optional role.
       problem: refuted
       needs: [counter.acknowledged >= 20, counter.conflicts > 0]
       confirmed: counter.lost == 0 && blind.status == 403
@@ -332,7 +373,7 @@ spec:
 
     - id: finalizers-hold
       where: { guards: applied }
-      statement: With several writers of the same orders, no DELETE ignores a finalizer.
+      statement: With the optional policy and several writers of the same orders, no DELETE ignores a finalizer.
       otherwise: A DELETE removes an order that has a finalizer.
       problem: refuted
       needs: [finalizers.ops.writes >= 200]
@@ -361,9 +402,18 @@ spec:
       refuted: crowded.response.p99 > duration("1s") || crowded.ops.ok < crowded.ops.scheduled
       shows: { what: response time of one LIST of the quiet tenant, value: ownList.took }
 
+    - id: watches-do-not-bypass-the-level
+      where: { guards: applied }
+      statement: While a neighbour's 32 clients start informers, reads and updates of single orders succeed, with a P99 of at most 1 s.
+      otherwise: While a neighbour's 32 clients start informers, reads or updates of single orders fail, or have a P99 above 1 s.
+      problem: refuted
+      needs: [watchFlood.outcomes.applied >= 32, host.backgroundCores < 0.3, host.steal < 0.1]
+      confirmed: crowdedByWatches.response.p99 <= duration("1s") && crowdedByWatches.ops.ok == crowdedByWatches.ops.scheduled
+      refuted: crowdedByWatches.response.p99 > duration("1s") || crowdedByWatches.ops.ok < crowdedByWatches.ops.scheduled
+
     - id: a-restore-works
       where: { guards: applied }
-      statement: With rewritten owner references and retries, a restore brings back the order, its status and its 20 parts.
+      statement: With rewritten owner references and retries, an administrator can create a deleted order, its status and its 20 parts again.
       otherwise: After the restore, the order lacks its status or some parts.
       problem: refuted
       needs: [collected.outcomes.invalid == 20, marker.status == 201, markerCollected.status == 404]
@@ -395,6 +445,16 @@ spec:
       refuted: countedAfterRace.value == "19401"
       threshold: 19,401 orders are stored at this moment.
 
+    - id: the-default-allows-races
+      where: { guards: applied }
+      statement: Without the optional guards, a tenant can patch without a resourceVersion, and a DELETE can ignore a new finalizer.
+      otherwise: Even without the optional guards, a patch is rejected, or no DELETE ignores a finalizer.
+      problem: confirmed
+      needs: [defaultFinalizers.ops.writes >= 200]
+      confirmed: defaultPatch.status == 200 && defaultFinalizers.anomalies.ignoredFinalizer > 0
+      refuted: defaultPatch.status != 200 || defaultFinalizers.anomalies.ignoredFinalizer == 0
+      shows: { what: ignored finalizers, value: defaultFinalizers.anomalies.ignoredFinalizer, of: defaultFinalizers.ops.checked }
+
     - id: removing-finalizers-races
       where: { guards: applied }
       statement: If other clients write to a deleted order while its last finalizer is removed, some responses contradict each other.
@@ -414,7 +474,7 @@ spec:
       otherwise: Even without the guards, one of the steps does no harm, so it proves nothing about its guard.
       confirmed: >-
         [guarded.status, namespaceDeleted.status, collectionDeleted.status, fieldRemoved.status, nestedRemoved.status].all(status, status == 200)
-        && finalizers.anomalies.ignoredFinalizer > 0 && total.number >= 20000.0 && renewed.outcomes.applied == 0
+        && defaultFinalizers.anomalies.ignoredFinalizer > 0 && total.number >= 20000.0 && renewed.outcomes.applied == 0
       refuted: >-
         [guarded.status, namespaceDeleted.status, collectionDeleted.status, fieldRemoved.status, nestedRemoved.status].exists(status, status != 200)
-        || finalizers.anomalies.ignoredFinalizer == 0 || total.number < 20000.0 || renewed.outcomes.applied > 0
+        || defaultFinalizers.anomalies.ignoredFinalizer == 0 || total.number < 20000.0 || renewed.outcomes.applied > 0

@@ -32,10 +32,16 @@ spec:
       apply:
         manifests:
           - { apiVersion: v1, kind: Namespace, metadata: { name: "{namespace}", labels: { shop.example.com/tenant: "true" } } }
-          - design/roles.yaml
+          - design/role.yaml
+          - design/tenant/account.yaml
     - name: design
       apply:
-        manifests: [design/keep-data.yaml, design/keep-fields.yaml, design/metadata.yaml, design/priority.yaml, design/quota.yaml]
+        manifests:
+          - design-guards/keep-data.yaml
+          - design-guards/keep-fields.yaml
+          - design-guards/metadata.yaml
+          - design/priority.yaml
+          - design/tenant/quota.yaml
     # Otherwise, the controller manager needs up to 30 s to find the new kind.
     - name: discovered
       fault: { restart: kube-controller-manager }
@@ -66,6 +72,7 @@ spec:
         keys: { of: open, pick: sequential }
         payload: { size: 800B }
         identities: 2
+        retries: 10
     - name: read
       parallel: true
       load: { rate: 20/s, duration: 15m, mix: { get: 1 }, keys: { of: open }, identities: 2 }
@@ -91,6 +98,7 @@ spec:
       statement: For 15 minutes, 99 % of the writes succeed, and 99 % of their events arrive within 1 s.
       otherwise: With five servers on this machine, more than 1 % of the events need over 1 s, or more than 1 % of the writes fail.
       problem: refuted
+      capacity: true
       oneOutcome: The scenario runs one load. In `watch-fan-out`, 3,000 watchers miss the same objective.
       needs: [watch.openedWatchers == 500, watch.coverage >= 0.99, host.backgroundCores < 0.3, host.steal < 0.1]
       # Events that have not arrived have no latency, so no percentile includes them.
@@ -102,8 +110,7 @@ spec:
         || write.ops.ok * 100 < write.ops.scheduled * 99
       shows: { what: CPU cores that the servers used, value: write.cost.cores }
       threshold: >-
-        The same time as Kubernetes' objective for a write. If the servers and the clients use all CPU cores, a failure
-        shows the limit of the machine, and not of the design.
+        The same time as Kubernetes' objective for a write.
 
     - id: every-event-arrives
       statement: Each watcher receives every change once and in order.
@@ -111,10 +118,11 @@ spec:
       problem: refuted
       needs: [watch.openedWatchers == 500, watch.coverage >= 0.99]
       confirmed: watch.delivered == watch.expected && watch.violations == 0
-      refuted: watch.violations > 0
+      refuted: watch.violations > 0 || watch.coalesced + watch.relisted > 0
+      shows: { what: changes that watchers missed, value: watch.coalesced + watch.lost, of: watch.expected }
       threshold: >-
-        A watcher has missed a change if it receives a later one. If events are still on their way at the end,
-        this is inconclusive.
+        A watcher has missed a change if it receives a later one, or has to list the objects again. That also counts
+        on a saturated machine. If events are still on their way at the end, this is inconclusive.
 
     - id: two-compactions
       control: true

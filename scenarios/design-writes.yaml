@@ -10,7 +10,7 @@ spec:
     The recommended design runs on three etcd members and two API servers, which share one disk. For 15 minutes,
     clients send 15 creates, 80 updates, 5 deletes and 20 reads per second through both API servers, and ten
     clients watch. An update is a GET and a PUT. The orders have about 1 kB, and their number grows from 5,500 to
-    14,500. Clients do not retry. Do the writes meet Kubernetes' latency objective, and does any fail?
+    14,500. Clients retry conflicts. Do the writes meet Kubernetes' latency objective, and does any fail?
   headline: { what: "response time of creates and updates, p99", value: write.response.p99 }
   tier: nightly
   systems: [bare]
@@ -34,10 +34,16 @@ spec:
       apply:
         manifests:
           - { apiVersion: v1, kind: Namespace, metadata: { name: "{namespace}", labels: { shop.example.com/tenant: "true" } } }
-          - design/roles.yaml
+          - design/role.yaml
+          - design/tenant/account.yaml
     - name: design
       apply:
-        manifests: [design/keep-data.yaml, design/keep-fields.yaml, design/metadata.yaml, design/priority.yaml, design/quota.yaml]
+        manifests:
+          - design-guards/keep-data.yaml
+          - design-guards/keep-fields.yaml
+          - design-guards/metadata.yaml
+          - design/priority.yaml
+          - design/tenant/quota.yaml
     # Otherwise, the controller manager needs up to 30 s to find the new kind.
     - name: discovered
       fault: { restart: kube-controller-manager }
@@ -68,6 +74,7 @@ spec:
         keys: { of: open, pick: sequential }
         payload: { size: 800B }
         identities: 2
+        retries: 10
     - name: cancel
       parallel: true
       load: { rate: 5/s, duration: 15m, mix: { delete: 1 }, keys: { of: cancelled, pick: sequential }, identities: 2 }
@@ -101,6 +108,7 @@ spec:
         For 15 minutes, P99 response time of writes and reads is at most 1 s, and at least 99 % of the requests succeed.
       otherwise: With five servers on this machine, P99 response time is more than 1 s, or more than 1 % of the requests fail.
       problem: refuted
+      capacity: true
       oneOutcome: The scenario runs one load. `write-throughput` raises the rate until writes miss the same objective.
       needs: [run.valid, host.backgroundCores < 0.3, host.steal < 0.1]
       confirmed: >-
@@ -112,12 +120,12 @@ spec:
       shows: { what: CPU cores that the servers used, value: write.cost.cores }
       threshold: >-
         Kubernetes' own objective for single objects (kubernetes/community, sig-scalability/slos/api_call_latency.md).
-        If the servers and the clients use all CPU cores, a failure shows the limit of the machine, and not of the design.
 
     - id: every-write-succeeds
-      statement: Every write succeeds at the first attempt.
-      otherwise: Some writes fail, so clients must retry.
+      statement: Every write succeeds, after at most ten retries.
+      otherwise: Some writes fail despite retries.
       problem: refuted
+      capacity: true
       needs: [write.ops.ok > 0]
       confirmed: write.ops.ok == write.ops.scheduled && cancel.ops.ok == cancel.ops.scheduled
       refuted: write.ops.ok < write.ops.scheduled || cancel.ops.ok < cancel.ops.scheduled
@@ -132,10 +140,11 @@ spec:
       problem: refuted
       needs: [write.stored.expected > 0, watch.openedWatchers == 10, watch.coverage >= 0.99]
       confirmed: write.stored.missing == 0 && watch.delivered == watch.expected
-      refuted: write.stored.missing > 0 || !watch.reliable
+      refuted: write.stored.missing > 0 || !watch.reliable || watch.coalesced + watch.relisted > 0
+      shows: { what: changes that watchers missed, value: watch.coalesced + watch.lost, of: watch.expected }
       threshold: >-
-        A watcher has missed a change if it receives a later one. If events are still on their way at the end,
-        this is inconclusive.
+        A watcher has missed a change if it receives a later one, or has to list the objects again. That also counts
+        on a saturated machine. If events are still on their way at the end, this is inconclusive.
 
     - id: a-loss-is-found
       control: true

@@ -27,6 +27,7 @@ spec:
     unit: bytes
   remedies:
     - name: one-string
+      demonstration: true
       what: Store each object's 10 kB of data as one string that clients decode.
       cost: >-
         The cost of the metadata stays.

@@ -85,7 +85,7 @@ spec:
     - name: guard
       systems: [bare]
       arms: [protect-tenants]
-      apply: { manifests: [design/keep-data.yaml] }
+      apply: { manifests: [design-guards/keep-data.yaml] }
     - name: guarded
       systems: [bare]
       arms: [protect-tenants]

@@ -29,6 +29,7 @@ spec:
   affects: { when: "a record can reach 1.5 MiB as JSON, where one character can need six bytes" }
   remedies:
     - name: base64-text
+      demonstration: true
       what: Store the text in base64, so that JSON escapes cannot enlarge it. The limit of 1.5 MiB stays.
       cost: >-
         The text grows by a third, so only 1.1 MiB of UTF-8 fit. kab tested this on a kind without

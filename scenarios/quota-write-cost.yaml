@@ -33,6 +33,7 @@ spec:
 
   remedies:
     - name: numbered-names
+      demonstration: true
       what: Replace the quota with an admission policy that allows only 500 different names.
       cost: >-
         Each limit needs an admission policy.

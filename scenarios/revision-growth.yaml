@@ -34,6 +34,7 @@ spec:
     for: { conventional: databaseAfter.number - databaseBefore.number }
   remedies:
     - name: frequent-compaction
+      demonstration: true
       what: Compact more often; in this short test, every two seconds.
       cost: >-
         Continue tokens and old resourceVersions expire sooner, for all clients of the cluster. The file

@@ -32,6 +32,7 @@ spec:
     for: { conventional: secret.delivery.delivered }
   remedies:
     - name: close-watches
+      demonstration: true
       what: After the revocation, change a description in the CRD's schema, which closes its watches.
       cost: >-
         The watches close only about 1 s after the change, and you need permission to change the CRD.

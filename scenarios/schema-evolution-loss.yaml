@@ -116,7 +116,7 @@ spec:
     - name: guard
       systems: [bare]
       arms: [forbid-field-removal]
-      apply: { manifests: [design/keep-fields.yaml] }
+      apply: { manifests: [design-guards/keep-fields.yaml] }
     - name: guarded
       systems: [bare]
       arms: [forbid-field-removal]

@@ -1,5 +1,5 @@
-# LISTs of orders get few seats in each API server, which the tenants share fairly. All other requests stay
-# in their default priority level.
+# LISTs of orders get few seats in each API server, which the tenants share fairly. So do watches while they start,
+# because an informer gets all objects through its watch. All other requests stay in their default priority level.
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: PriorityLevelConfiguration
 metadata: { name: shop-lists }
@@ -23,6 +23,6 @@ spec:
   matchingPrecedence: 1000
   distinguisherMethod: { type: ByNamespace }
   rules:
-    - subjects: [{ kind: Group, group: { name: "system:serviceaccounts" } }]
+    - subjects: [{ kind: Group, group: { name: "system:authenticated" } }]
       resourceRules:
-        - { verbs: [list], apiGroups: [shop.example.com], resources: ["*"], namespaces: ["*"], clusterScope: true }
+        - { verbs: [list, watch], apiGroups: [shop.example.com], resources: ["*"], namespaces: ["*"], clusterScope: true }

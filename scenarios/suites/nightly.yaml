@@ -88,6 +88,13 @@ spec:
         - { scenario: no-multi-region }
     - title: The recommended design
       run:
+        - { scenario: design-size }
+        - scenario: design-size
+          as: design-size-replicated
+          set: [cluster.etcd.members=3, cluster.apiserver.replicas=2, writes=45/s]
+        - { scenario: postgresql-size }
+        - { scenario: design-operations }
+        - { scenario: design-quota-cost }
         - { scenario: design-remedies }
         - { scenario: design-faults }
         - { scenario: design-writes }

@@ -144,6 +144,7 @@ pub async fn work(config: &WorkerConfig) -> Result<WorkerReport, WorkerError> {
         connections: Some(config.connections),
         waiting: Waiting::Timer,
         must_succeed: false,
+        retries: 0,
     };
     let oplog = Arc::new(JsonlWriter::append_to(&config.oplog)?);
     let start = spec.start;

@@ -112,6 +112,7 @@ pub(crate) async fn drive(
         connections: load.connections,
         waiting: Waiting::Timer,
         must_succeed: false,
+        retries: 0,
     };
     let summary =
         run_load(&spec, &oplog, std::future::pending()).await.map_err(|error| failed(&error))?;

@@ -64,6 +64,7 @@ pub async fn seed(
         connections: None,
         waiting: Waiting::Timer,
         must_succeed: true,
+        retries: 0,
     };
     let summary = run_load(&load, oplog, stop).await?;
     let Some(failure) = &summary.first_failure else { return Ok(summary) };

@@ -29,6 +29,8 @@ pub struct LoadSpec {
     pub waiting: Waiting,
     /// Stops the load at the first operation that is not acknowledged.
     pub must_succeed: bool,
+    /// How often an operation starts again after a conflict or status 429.
+    pub retries: u32,
 }
 
 /// How the generator waits for the next start time.

@@ -4,6 +4,7 @@
 use std::future::pending;
 use std::num::NonZeroU64;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
@@ -187,5 +188,30 @@ async fn abandoned_before_write_is_a_failure() {
     for record in oplog.finish() {
         assert_eq!(record.class, "abandoned");
         assert_eq!(record.outcome, Outcome::Failed, "{record:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_retry_reads_again_and_stays_one_operation() {
+    for (retries, outcome, class, requests) in
+        [(1, Outcome::Failed, "http-409", 4), (5, Outcome::Ok, "http-200-retried", 6)]
+    {
+        let version = AtomicU32::new(1);
+        let server = ScriptedServer::start(move |seen| match seen.method.as_str() {
+            "GET" => Reaction::Responds(200, JSON, object(version.fetch_add(1, Ordering::Relaxed))),
+            _ if String::from_utf8_lossy(&seen.body).contains(r#""resourceVersion":"3""#) => {
+                Reaction::Responds(200, JSON, object(4))
+            }
+            _ => Reaction::Responds(409, JSON, Vec::new()),
+        });
+        let server = server.await;
+        let mut spec = LoadSpec { retries, ..updates(server.address, 1) };
+        spec.work.deadlines = Deadlines::all(LONG_DEADLINE);
+        let (_, records) = run(&spec).await;
+        let [record] = &records[..] else { panic!("{records:?}") };
+        assert_eq!(
+            (record.outcome, &*record.class, server.seen().len()),
+            (outcome, class, requests)
+        );
     }
 }

@@ -22,7 +22,7 @@ const range = (format, low, high) => [...new Set([format(low), format(high)])].j
 
 function pointOfNeed({ need, support, label, sentence, managed, baseline, run }, input) {
   const point = (kind, text) => ({ kind, title: need, text, run });
-  if (support === 'notTested') return point('unknown', `${label} in this suite.`);
+  if (support === 'notTested') return point('unknown', `${label}. ${sentence}`);
   if (support === 'no' && baseline === 'no') return point('note', `PostgreSQL fails at this, too. ${sentence}`);
   if (support === 'no') return point('no', sentence);
   if (support === 'yes') return point('yes', sentence);

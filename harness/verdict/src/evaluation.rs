@@ -14,14 +14,14 @@ use kab_scenario::{Plan, load_stored};
 use crate::claims::caveats::caveats;
 use crate::claims::claim::{evaluate_at, lacks_watchers, verdict_of};
 use crate::claims::control;
-use crate::claims::resumed;
 use crate::claims::unfinished::{self, finished};
 use crate::claims::validity::{add_problems, cell_problems, died, missing_evidence, run_problems};
+use crate::claims::{resumed, saturation};
 use crate::differences::side_by_side::{SideBySide, side_by_side};
 use crate::findings::risk::{Risk, risk};
 use crate::findings::threshold::{Threshold, thresholds};
 use crate::findings::tone;
-use crate::measure::measurements::CellMeasurements;
+use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::values::axes::plain;
 
 /// An evaluated run: the input of all reports.
@@ -100,6 +100,11 @@ pub fn evaluate(folder: &RunFolder) -> Result<Evaluation, FolderError> {
 /// Evaluates the stored measurements again, by the claims of the plan. Without a plan, the run keeps
 /// its stored verdicts.
 pub fn reevaluate(StoredRun { evaluation: mut stored, plan }: StoredRun) -> Evaluation {
+    stored
+        .cells
+        .iter_mut()
+        .flat_map(|cell| &mut cell.steps)
+        .for_each(StepMeasurements::mark_deadline);
     let Some(plan) = plan else { return stored };
     let finished = finished(&stored.record, Some(&plan));
     decide(&mut stored.record, &plan.scenario.spec.claims, &stored.cells, &finished);
@@ -112,6 +117,7 @@ fn interpret(
     Scenario { metadata, mut spec, .. }: Scenario,
 ) -> Evaluation {
     tone::apply_problem_defaults(&mut spec);
+    saturation::withdraw_failures(&mut evaluation.record, &spec, &evaluation.cells);
     expect_remedies(&mut evaluation.record, &spec);
     Evaluation {
         risk: Some(Risk {
@@ -185,6 +191,7 @@ fn evaluate_with(
         if conditions.is_some_and(|known| known.host.file_system == "tmpfs") {
             measured.clear_written_bytes();
         }
+        measured.steps.iter_mut().for_each(StepMeasurements::mark_deadline);
         measured.died = died(&record, index, &events);
         record.cells[index].validity = Validity::default();
         let mut problems = cell_problems(&record, index, &measured, &events);

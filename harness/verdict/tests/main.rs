@@ -10,6 +10,7 @@ mod intervals;
 mod kinds;
 mod measure;
 mod resumed;
+mod saturation;
 mod server;
 mod steps;
 #[path = "support/streams.rs"]

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use flate2::read::GzDecoder;
 use kab_evidence::credentials::redact;
-use kab_report::needs::{SATURATED, Support};
+use kab_report::needs::{OPEN, SATURATED, Support};
 use kab_report::publish::{Publication, PublishError};
 use kab_scenario::load_suite;
 use kab_verdict::cost::{CostModel, Shape, Workload};
@@ -31,9 +31,11 @@ const SUITES: [(&str, &str); 6] = [
 
 /// The scenarios whose steps have changed since their published run. Until they run again, their pages show
 /// the scenario as it ran.
-const AWAITING_A_RUN: [&str; 8] = [
+const AWAITING_A_RUN: [&str; 10] = [
     "conversion-outage",
     "data-exposure",
+    "design-subscribers",
+    "design-writes",
     "namespace-teardown",
     "nodes-under-load",
     "rolling-upgrade",
@@ -78,7 +80,7 @@ fn needs_text(needs: &[Value]) -> String {
     format!(
         "| Use a database if you need | Because | PostgreSQL and NATS |\n|---|---|---|\n{rows}\n\
          Custom resources met {} more needs only with a remedy: {}. [The recommended design](docs/design.md) \
-         combines these remedies in files that you can apply, and kab tests it as a whole.\n",
+         combines these remedies in files that you can apply.\n",
         remedied.len(),
         remedied.join(", ")
     )
@@ -94,8 +96,8 @@ fn example_text() -> String {
     let cost = model.predict(&Workload { objects, bytes, fields, writes, subscribers, structure });
     format!(
         "Take 100,000 orders of {:.0} kB with {fields} fields each, {writes} updates/s and {subscribers} subscribers. \
-         They need about **{:.0} MiB in etcd, {:.1} GiB of memory (RSS) in each API server, and {:.1} CPU cores**. This \
-         is extrapolated from 10,000 objects, and leaves out etcd's memory, the controller manager and your informers.\n",
+         They need about **{:.0} MiB in etcd, {:.1} GiB of memory (RSS) in each API server, and {:.1} CPU cores** with single servers and \
+         no policies. This is extrapolated from 10,000 objects, and leaves out etcd's memory and all controllers.\n",
         bytes / 1000.0,
         (cost.etcd / f64::from(1 << 20) / 10.0).round() * 10.0,
         cost.resident / f64::from(1 << 30),
@@ -111,6 +113,7 @@ fn the_readme_shows_what_is_published() {
     shows("answer", &format!("{}\n", answer.split(" Use a database if").next().unwrap()));
     let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
     shows("needs", &needs_text(matrix["needs"].as_array().unwrap()));
+    shows("size", &format!("{}\n", matrix["provenSize"].as_str().unwrap()));
     shows("example", &example_text());
     let readme = read("README.md");
     assert!(readme.lines().count() <= 120 && readme.len() <= 7000, "{} bytes", readme.len());
@@ -145,7 +148,7 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
             fs::copy(folder(name).join(file), again.path().join(name).join(file)).unwrap();
         }
     }
-    for page in ["kine-lost-creates.md", "local-and-kind.md"] {
+    for page in ["finalizer-races.md", "kine-lost-creates.md", "local-and-kind.md"] {
         fs::copy(folder(page), again.path().join(page)).unwrap();
     }
     let mut outdated = BTreeSet::new();
@@ -186,10 +189,8 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
         }
         assert_eq!(matrix.needs.is_empty(), suite != "nightly");
         assert!(
-            matrix
-                .needs
-                .iter()
-                .all(|need| need.support != Support::NotTested || need.label == SATURATED),
+            matrix.needs.iter().all(|need| need.support != Support::NotTested
+                || [SATURATED, OPEN].contains(&need.label)),
             "{:#?}",
             matrix.needs
         );

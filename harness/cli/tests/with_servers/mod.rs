@@ -4,6 +4,7 @@ mod access;
 mod blocked_cleanup;
 mod conventional;
 mod datastores;
+mod design;
 mod durability;
 mod encodings;
 mod engine_user;

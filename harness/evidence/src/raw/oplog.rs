@@ -68,6 +68,12 @@ pub struct OpRecord {
     pub detail: Option<String>,
 }
 
+/// Ends the class of an operation that succeeded only after a retry.
+pub const RETRIED: &str = "-retried";
+
+/// The class of an operation that got no complete response within its deadline.
+pub const DEADLINE: &str = "deadline";
+
 impl OpRecord {
     /// Returns the response time, measured from the scheduled start. A stalled server or a late
     /// generator thus shows in every operation that it delayed.

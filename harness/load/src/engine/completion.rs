@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 
 use kab_evidence::clock::Mono;
-use kab_evidence::oplog::Outcome;
+use kab_evidence::oplog::{DEADLINE, Outcome};
 use kab_wire::ConnectionError;
 
 use super::Engine;
@@ -99,11 +99,9 @@ impl Engine<'_> {
                     "not-sent",
                     "connected, but the request could not be written in time",
                 ),
-                Location::Assigned { .. } => (
-                    outcome_without_response,
-                    "deadline",
-                    "no complete response within the deadline",
-                ),
+                Location::Assigned { .. } => {
+                    (outcome_without_response, DEADLINE, "no complete response within the deadline")
+                }
             };
             match location {
                 Location::Waiting => pool.waiting.retain(|waiting| *waiting != slot),

@@ -4,12 +4,14 @@
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::time::Duration;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
-use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
+use kab_evidence::oplog::{OpKind, OpRecord, Outcome, RETRIED};
 use kab_wire::{Aborted, Event, Media};
 
+use super::retry;
 use crate::dialect::{Dialect, RequestBuffer};
 use crate::summary::Ended;
 use crate::work::Prepared;
@@ -50,6 +52,7 @@ pub(crate) struct Flight {
     pub queued: bool,
     pub was_assigned: bool,
     resends: u8,
+    retried: u32,
     deadline: Mono,
     status: Option<u16>,
     media: Media,
@@ -67,6 +70,8 @@ pub(crate) enum Progress {
     FollowUp(Media),
     /// The server did not process the request, so it is safe to send it again (RFC 9113, section 8.7).
     Resend,
+    /// The server rejected the request, and the operation starts again after this pause.
+    Retry(Media, Duration),
     /// The operation has ended. The media type is set if the response was complete.
     Ended(Option<Media>, End),
 }
@@ -110,6 +115,7 @@ impl Flights {
             client,
             requeues: 0,
             resends: 0,
+            retried: 0,
             queued: false,
             was_assigned: false,
             deadline,
@@ -168,7 +174,12 @@ impl Flights {
 
 impl Flight {
     /// Handles one event of the response.
-    pub(crate) fn on_event(&mut self, event: Event<'_>, dialect: &dyn Dialect) -> Progress {
+    pub(crate) fn on_event(
+        &mut self,
+        event: Event<'_>,
+        dialect: &dyn Dialect,
+        retries: u32,
+    ) -> Progress {
         match event {
             Event::Head(head) => (self.status, self.media) = (Some(head.status), head.media),
             Event::Data(data) => {
@@ -182,7 +193,7 @@ impl Flight {
                 let space = limit.saturating_sub(self.body.len()).min(data.len());
                 self.body.extend_from_slice(&data[..space]);
             }
-            Event::End => return self.complete(dialect),
+            Event::End => return self.complete(dialect, retries),
             Event::Aborted(Aborted::Unprocessed)
                 if self.resends < MAX_RESENDS && self.status.is_none() =>
             {
@@ -207,9 +218,19 @@ impl Flight {
         Progress::Pending
     }
 
-    fn complete(&mut self, dialect: &dyn Dialect) -> Progress {
+    fn complete(&mut self, dialect: &dyn Dialect, retries: u32) -> Progress {
         let (status, media) = (self.status.unwrap_or(0), self.media);
         let outcome = dialect.classify(self.kind, status);
+        if outcome == Outcome::Failed
+            && self.retried < retries
+            && let Some(pause) =
+                retry::pause(self.kind, status, &self.body, self.index, self.retried)
+            && Mono::now().plus(pause) < self.deadline
+        {
+            self.retried += 1;
+            self.await_next_request();
+            return Progress::Retry(media, pause);
+        }
         if outcome != Outcome::Ok {
             let decoded = dialect.error_message(media, &self.body);
             let detail =
@@ -220,10 +241,10 @@ impl Flight {
         let decoded = dialect.read(self.kind, media, &self.body);
         if !self.request.has_follow_up {
             (self.record.uid, self.record.rv) = (decoded.uid, decoded.rv);
-            let class = if self.resends == 0 {
-                http_class(status)
-            } else {
-                format!("http-{status}-resent").into()
+            let class = match (self.retried, self.resends) {
+                (0, 0) => http_class(status),
+                (0, _) => format!("http-{status}-resent").into(),
+                _ => format!("http-{status}{RETRIED}").into(),
             };
             return Progress::Ended(Some(media), (outcome, class, None));
         }
@@ -235,10 +256,14 @@ impl Flight {
             let end = (Outcome::Failed, "no-version".into(), Some(detail));
             return Progress::Ended(Some(media), end);
         }
+        self.await_next_request();
+        Progress::FollowUp(media)
+    }
+
+    fn await_next_request(&mut self) {
         self.body.clear();
         (self.status, self.media) = (None, Media::Unspecified);
         (self.location, self.requeues) = (Location::Waiting, 0);
-        Progress::FollowUp(media)
     }
 
     /// Returns true if only the read of a read-modify-write can have been sent.

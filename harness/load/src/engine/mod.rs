@@ -1,15 +1,20 @@
 //! The single-threaded event loop of the load generator. Each iteration starts the scheduled
 //! operations, expires deadlines, and waits for a response or the next start time.
 //!
-//! `flight` tracks the operations in flight, `pool` their connections, and `completion` records how
-//! they end.
+//! `flight` tracks the operations in flight, `pool` their connections, `retry` starts rejected ones
+//! again, and `completion` records how they end.
 
 mod completion;
 mod flight;
 mod pool;
+mod retry;
 mod stop_signal;
 
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
 use kab_evidence::clock::Mono;
+use kab_evidence::id::OpId;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::oplog::{OpRecord, Outcome};
 use kab_wire::{Event, Reactor, ReadBuffer, Ready, Request};
@@ -48,6 +53,8 @@ pub(crate) struct Engine<'a> {
     ended: Vec<Completed>,
     /// The slots of operations that need another request: a follow-up or a resend.
     to_resend: Vec<usize>,
+    /// The operations that wait for a retry: the end of the pause, the slot and the operation in it.
+    paused: BinaryHeap<Reverse<(Mono, usize, OpId)>>,
 }
 
 /// A finished operation that is not logged yet.
@@ -90,6 +97,7 @@ impl<'a> Engine<'a> {
             closed: Vec::new(),
             ended: Vec::new(),
             to_resend: Vec::new(),
+            paused: BinaryHeap::new(),
         }
     }
 
@@ -106,6 +114,7 @@ impl<'a> Engine<'a> {
                 _ => {}
             }
             let behind = self.start_due(limit)?;
+            self.retry_due();
             self.flush();
             self.expire();
             if self.next.is_none() && self.flights.count() == 0 && self.arrivals.is_finished() {
@@ -210,17 +219,14 @@ impl<'a> Engine<'a> {
         }
     }
 
-    /// Returns the next start time or deadline, whichever is earlier.
+    /// Returns the next start time, retry or deadline, whichever is earliest.
     fn next_wake_up(&self) -> Option<Mono> {
         let due = self.next.as_ref().map(|(due, _)| match self.spec.waiting {
             Waiting::Timer => due.at,
             Waiting::Hybrid => due.at.minus(Waiting::MARGIN),
             Waiting::Spin => Mono::from_nanos(0),
         });
-        match (due, self.flights.next_deadline()) {
-            (Some(a), Some(b)) => Some(a.min(b)),
-            (a, b) => a.or(b),
-        }
+        [due, self.next_retry(), self.flights.next_deadline()].into_iter().flatten().min()
     }
 
     /// Waits for sockets, reads the responses, and logs the finished operations.
@@ -231,15 +237,20 @@ impl<'a> Engine<'a> {
             let (pool, _) = Pool::split_key(ready.key);
             let (flights, tally) = (&mut self.flights, &mut self.tally);
             let (ended, to_resend) = (&mut self.ended, &mut self.to_resend);
-            let dialect = &*self.spec.work.dialect;
+            let (dialect, retries) = (&*self.spec.work.dialect, self.spec.retries);
+            let paused = &mut self.paused;
             let mut sink = |at: Mono, tag: u64, event: Event<'_>| {
                 let slot = usize::try_from(tag).unwrap_or(usize::MAX);
                 let Some(flight) = flights.get(slot) else { return };
-                let media = match flight.on_event(event, dialect) {
+                let media = match flight.on_event(event, dialect, retries) {
                     Progress::Pending => return,
                     Progress::Resend => return to_resend.push(slot),
                     Progress::FollowUp(media) => {
                         to_resend.push(slot);
+                        Some(media)
+                    }
+                    Progress::Retry(media, pause) => {
+                        paused.push(Reverse((at.plus(pause), slot, flight.record.op)));
                         Some(media)
                     }
                     Progress::Ended(media, end) => {

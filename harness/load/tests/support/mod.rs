@@ -200,6 +200,7 @@ pub fn load(address: SocketAddr, rate: f64, count: u32) -> LoadSpec {
         connections: None,
         waiting: Waiting::Timer,
         must_succeed: false,
+        retries: 0,
     }
 }
 

@@ -16,7 +16,7 @@ pub fn or_no_data<T: ToString>(value: Option<T>) -> String {
 /// Formats a percentile, or says that it needs `min_samples` samples.
 pub fn percentile(value: Option<Nanos>, latency: &Summary, min_samples: u64) -> String {
     match value {
-        Some(value) => value.to_string(),
+        Some(value) => latency.beyond_deadline(value).unwrap_or_else(|| value.to_string()),
         None if latency.count == 0 => NO_DATA.to_owned(),
         None => format!("n < {}", grouped(min_samples)),
     }
@@ -54,7 +54,7 @@ pub fn rough_time(seconds: f64) -> String {
 /// Returns the text of `number` for a summary, where times have two significant digits.
 pub fn rough(number: &Number) -> String {
     match (number.unit, number.value) {
-        (Unit::Seconds, Some(seconds)) => rough_time(seconds),
+        (Unit::Seconds, Some(seconds)) if !number.is_beyond_deadline => rough_time(seconds),
         _ => number.text.clone(),
     }
 }

@@ -29,10 +29,13 @@ pub(crate) fn table(thresholds: &[Threshold]) -> Option<Table> {
     Some(table)
 }
 
-/// The API server's peak memory at the limit, and the durability: `2.10 GiB, no fsync`. Empty if both are
+/// The API server's peak memory at the limit, and the durability: `API server memory 2.10 GiB, no fsync`. Empty if both are
 /// unknown.
 pub(crate) fn footprint(threshold: &Threshold) -> String {
-    let memory = threshold.memory.and_then(|memory| i64::try_from(memory).ok()).map(bytes);
+    let memory = threshold
+        .memory
+        .and_then(|memory| i64::try_from(memory).ok())
+        .map(|size| format!("API server memory {}", bytes(size)));
     let fsync = threshold.fsync.map(|on| if on { "with fsync" } else { "no fsync" }.to_owned());
     memory.into_iter().chain(fsync).collect::<Vec<_>>().join(", ")
 }
@@ -84,6 +87,6 @@ mod tests {
         threshold.fsync = Some(true);
         assert_eq!(footprint(&threshold), "with fsync");
         (threshold.memory, threshold.fsync) = (Some(2 << 30), Some(false));
-        assert_eq!(footprint(&threshold), "2.00 GiB, no fsync");
+        assert_eq!(footprint(&threshold), "API server memory 2.00 GiB, no fsync");
     }
 }

@@ -9,7 +9,7 @@ use super::Matrix;
 use crate::display::thresholds;
 
 pub(super) const LIMITS_CAPTION: &str = "Each limit is the highest tested value below the first failure. It holds for its own load, \
-    duration and objective on this machine, so other scenarios find other limits. Do not combine the limits.";
+    duration and objective on the machine that is named below, so other scenarios find other limits. Do not combine the limits.";
 
 /// The limits that one run found for one quantity, formatted for display.
 pub(super) struct LimitGroup {

@@ -38,6 +38,9 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
 pub(super) fn overview(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     let Answer { verdict, reason } = matrix.answer();
     writeln!(out, "{}\n", format!("**{}** {}", escape(&verdict), escape(&reason)).trim_end())?;
+    if !matrix.proven_size.is_empty() {
+        writeln!(out, "{}\n", escape(&matrix.proven_size))?;
+    }
     if !matrix.needs.is_empty() {
         needs(out, &matrix.needs)?;
     }
@@ -103,15 +106,15 @@ fn scales(matrix: &Matrix) -> String {
     }
 }
 
-/// `**76,000 to 88,000** (latest run: 88,000; 110,000 fail: CPU)`, with memory and durability below.
+/// `**76,000 to 88,000** (latest run: 88,000; 110,000 failed; bottleneck: CPU)`, with memory and durability below.
 fn limit(limit: &Limit) -> String {
     let value = |end: &str| escape(end.lines().next().unwrap_or_default());
     let within =
         if limit.variant.is_empty() { String::new() } else { escape(&limit.variant) + ": " };
     let why = limit.used_up.as_ref().and_then(|why| why.split(':').next());
-    let why = why.map(|why| format!(": {}", escape(why))).unwrap_or_default();
+    let why = why.map(|why| format!("; bottleneck: {}", escape(why))).unwrap_or_default();
     let failed = value(&limit.failed);
-    let failed = if limit.is_found { format!("{failed} fail{why}") } else { failed };
+    let failed = if limit.is_found { format!("{failed} failed{why}") } else { failed };
     let (passed, footprint) = (value(&limit.passed), escape(&limit.footprint));
     match &limit.range {
         Some(range) => {

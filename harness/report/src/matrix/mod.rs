@@ -61,6 +61,9 @@ pub struct Matrix {
     /// What applications need, the worst result first; empty if the suite tests none of it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub needs: Vec<NeedResult>,
+    /// The load that the recommended design has carried, in sentences; empty if the suite does not test it.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub proven_size: String,
     /// Costs per unit, if the suite measured them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub costs: Option<CostModel>,
@@ -148,6 +151,7 @@ impl Matrix {
         };
         Self {
             needs: needs::evaluate(&runs.iter().filter(is_current).collect::<Vec<_>>()),
+            proven_size: needs::proven_size(&runs.iter().collect::<Vec<_>>()),
             costs: CostModel::fit(runs),
             related: Vec::new(),
             pages: Vec::new(),

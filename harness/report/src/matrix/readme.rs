@@ -145,9 +145,14 @@ fn problem_cell(experiment: &Experiment) -> String {
 }
 
 fn remedy_cell(experiment: &Experiment) -> String {
-    let remedies = experiment.remedies.iter().rev();
+    let remedies = experiment.remedies.iter().rev().filter(|remedy| !remedy.demonstration);
     let Some(best) = remedies.max_by_key(|remedy| (remedy.avoids(), remedy.effect)) else {
-        return "–".to_owned();
+        return if experiment.remedies.is_empty() {
+            "–"
+        } else {
+            "none that is fit for production"
+        }
+        .to_owned();
     };
     let ArmRow { status, number, .. } = arms::remedy(best);
     // The lower number of a remedy that failed would read as a partial success.

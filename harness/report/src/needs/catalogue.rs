@@ -18,13 +18,15 @@ pub(super) static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| {
 #[serde(deny_unknown_fields)]
 pub(super) struct Catalogue {
     pub answers: Answers,
+    /// The sentences about the size that the recommended design has carried.
+    pub size: Vec<DesignTest>,
     pub needs: Vec<Need>,
     /// The text directly below the table of needs.
     pub caption: String,
     /// Follows the sentence of a need whose test with the recommended design did not run, or was inconclusive.
     #[serde(rename = "withoutDesign")]
     pub without_design: String,
-    /// Follows a timed test that failed on a saturated machine.
+    /// Follows a test of capacity that failed on a saturated machine.
     pub saturated: String,
     pub background: Vec<Background>,
 }
@@ -79,6 +81,8 @@ pub(super) struct Need {
     pub plain: Test,
     pub yes: String,
     pub no: String,
+    /// Why the verdicts of this need do not count. The row then shows only their numbers.
+    pub open: Option<String>,
     pub remedy: Option<Remedy>,
     pub baseline: Option<Baseline>,
     /// Replaces "not tested" if the need does not apply to PostgreSQL and NATS.
@@ -97,9 +101,6 @@ pub(super) struct DesignTest {
     pub test: Test,
     pub yes: String,
     pub no: String,
-    /// The test measures speed, so its failure on a saturated machine decides nothing.
-    #[serde(default)]
-    pub timed: bool,
 }
 
 /// A limit that another claim or scenario found. If its test passes, `says` follows the sentence of the need.

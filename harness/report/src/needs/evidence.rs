@@ -7,9 +7,6 @@ use kab_verdict::results::RunResults;
 use super::catalogue::Test;
 use crate::display::numbers::rough;
 
-/// The share of the machine's CPU cores from which a run counts as limited by them.
-const SATURATED_SHARE: f64 = 0.85;
-
 #[derive(Clone, Copy)]
 pub(super) struct Evidence<'a> {
     pub runs: &'a [&'a RunResults],
@@ -25,7 +22,7 @@ impl<'a> Evidence<'a> {
         self.runs.iter().copied().find(|run| {
             let scenario = &run.record.scenario;
             run.name == name
-                && scenario.name == name
+                && name.starts_with(&scenario.name)
                 && run.record.state == RunState::Complete
                 && !scenario.set.iter().any(|set| set.contains("steps.") || set.contains("claims."))
         })
@@ -46,13 +43,21 @@ impl<'a> Evidence<'a> {
         (!results.contains(&None)).then_some(true)
     }
 
-    /// Returns a text such as `1.9 of 2 CPU cores (AMD EPYC)`, if the test's cell used almost all CPU cores of the machine.
-    pub(super) fn saturation(self, test: &Test) -> Option<String> {
+    /// Returns true if a claim of the test is inconclusive because the machine was too small.
+    pub(super) fn is_saturated(self, test: &Test) -> bool {
+        self.run(test).into_iter().flat_map(|run| &run.record.verdicts).any(|found| {
+            found.cell == test.cell
+                && test.met_if.contains_key(&found.claim)
+                && found.on_saturated_machine.is_some()
+        })
+    }
+
+    /// Describes the machine of the test's run, and how much of it was busy: `1.4 of 2 CPU cores (AMD EPYC)`.
+    fn busy_cores(self, test: &Test) -> Option<String> {
         let run = self.run(test)?;
         let measured = run.cells.iter().find(|cell| cell.cell == test.cell)?;
-        let (used, host) = (measured.pressure.as_ref()?.own_cores, &run.record.conditions.host);
-        let is_saturated = used >= SATURATED_SHARE * f64::from(host.cores);
-        is_saturated.then(|| format!("{used:.1} of {} CPU cores ({})", host.cores, host.cpu))
+        let (busy, host) = (measured.pressure.as_ref()?.busy_cores, &run.record.conditions.host);
+        Some(format!("{busy:.1} of {} CPU cores ({})", host.cores, host.cpu))
     }
 
     /// Replaces the placeholders `{arm}` and `{arm:path}` with measurements in the cell of the arm's test. Returns
@@ -74,9 +79,10 @@ impl<'a> Evidence<'a> {
         Some(filled)
     }
 
-    /// Like [`Self::fill`], for a sentence whose only arm is `test`.
+    /// Like [`Self::fill`], for a sentence whose only arm is `test`. It also knows `{cores}`.
     pub(super) fn fill_from(self, test: &Test, sentence: &str) -> Option<String> {
-        self.fill(sentence, |arm| (arm == "test").then_some(test))
+        let sentence = sentence.replace("{cores}", &self.busy_cores(test).unwrap_or_default());
+        self.fill(&sentence, |arm| (arm == "test").then_some(test))
     }
 
     fn number(self, test: &Test, path: Option<&str>) -> Option<Number> {

@@ -15,8 +15,11 @@ pub use catalogue::{Answer, Concerns};
 use catalogue::{Background, CATALOGUE, Need};
 use evidence::Evidence;
 
-/// The label of a need that failed a timed test while the run used all CPU cores.
-pub const SATURATED: &str = "Not shown: the CPU was saturated";
+/// The label of a need that failed a test of capacity on a saturated machine.
+pub const SATURATED: &str = "Inconclusive: the machine was too small";
+
+/// The label of a need whose verdict differs between runs.
+pub const OPEN: &str = "Open: runs disagree";
 
 /// Whether a system meets a need, the worst first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -28,7 +31,7 @@ pub enum Support {
     WithRemedy,
     /// The problem did not occur.
     Yes,
-    /// A claim did not run or was inconclusive, or the machine was too slow for the test.
+    /// A claim did not run or was inconclusive, the machine was too small for the test, or runs disagree.
     NotTested,
 }
 
@@ -96,6 +99,16 @@ pub(crate) fn evaluate(runs: &[&RunResults]) -> Vec<NeedResult> {
     results
 }
 
+/// Says up to which size the recommended design is proven; empty if no run decided that.
+pub(crate) fn proven_size(runs: &[&RunResults]) -> String {
+    let evidence = Evidence { runs, default: "" };
+    let sentences = CATALOGUE.size.iter().filter_map(|size| {
+        let sentence = if evidence.is_met(&size.test)? { &size.yes } else { &size.no };
+        evidence.fill_from(&size.test, sentence)
+    });
+    sentences.collect::<Vec<_>>().join(" ")
+}
+
 /// Chooses the overall answer.
 pub(crate) fn answer(results: &[NeedResult]) -> Answer {
     let texts = &CATALOGUE.answers;
@@ -155,19 +168,18 @@ impl Need {
         let is_met = matches!(support, Support::Yes | Support::WithRemedy);
         let mut design_runs = Vec::new();
         for design in self.design.iter().filter(|_| is_met) {
-            let saturation = evidence.saturation(&design.test).filter(|_| design.timed);
-            let sentence = match (evidence.is_met(&design.test), saturation) {
-                (Some(true), _) => evidence.fill_from(&design.test, &design.yes),
-                (_, Some(cores)) => {
+            let sentence = match evidence.is_met(&design.test) {
+                Some(true) => evidence.fill_from(&design.test, &design.yes),
+                None if evidence.is_saturated(&design.test) => {
                     (support, label) = (Support::NotTested, SATURATED);
-                    let cause = CATALOGUE.saturated.replace("{cores}", &cores);
-                    evidence.fill_from(&design.test, &design.no).map(|no| format!("{no} {cause}"))
+                    evidence
+                        .fill_from(&design.test, &format!("{} {}", design.no, CATALOGUE.saturated))
                 }
-                (Some(false), None) => {
+                Some(false) => {
                     (support, label) = (Support::No, "Not in the recommended design");
                     evidence.fill_from(&design.test, &design.no)
                 }
-                (None, None) => continue,
+                None => continue,
             };
             sentences.extend(sentence);
             design_runs.extend(design.test.run.as_deref());
@@ -190,9 +202,13 @@ impl Need {
         }
         let has_remedy = support == Support::WithRemedy && self.remedy.is_some();
         let no_baseline = self.no_baseline.as_deref().unwrap_or("not tested");
-        let (baseline, baseline_text) = self
+        let (mut baseline, baseline_text) = self
             .on_baseline(evidence, has_remedy)
             .unwrap_or((Support::NotTested, no_baseline.to_owned()));
+        if let Some(why) = self.open.as_ref().filter(|_| is_decided) {
+            (support, label, baseline) = (Support::NotTested, OPEN, Support::NotTested);
+            sentences.push(why.clone());
+        }
         let remedy = self.remedy.as_ref().filter(|_| support == Support::WithRemedy);
         NeedResult {
             id: &self.id,

@@ -31,6 +31,27 @@ answers:
     Custom resources suit a bounded set of small objects that clients read by name or label, where only the latest
     state matters.
 
+# The size that the recommended design is proven for. `{cores}` names the machine, and how much of it was busy.
+size:
+  - test: { run: design-size, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
+    yes: >-
+      The recommended design is proven up to {test:open.ops.ok + cancelled.ops.ok} orders of 1 kB with
+      {test:write.rate.intended + cancel.rate.intended} writes/s and {test:watch.watchers} watchers at the same time, for 15
+      minutes on one etcd member and one API server, where it used {cores}.
+    no: >-
+      On one etcd member and one API server, the recommended design failed at
+      {test:write.rate.intended + cancel.rate.intended} writes/s with {test:watch.watchers} watchers, although it used only {cores}.
+  - test: { run: design-size-replicated, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
+    yes: >-
+      With three members and two API servers on that machine, it carried
+      {test:write.rate.intended + cancel.rate.intended} writes/s.
+    no: >-
+      With three members and two API servers on that machine, it failed at
+      {test:write.rate.intended + cancel.rate.intended} writes/s.
+  - test: { run: postgresql-size, cell: conventional, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
+    yes: PostgreSQL and NATS carried {test:write.rate.intended + cancel.rate.intended} writes/s with {cores}.
+    no: PostgreSQL and NATS failed at {test:write.rate.intended + cancel.rate.intended} writes/s.
+
 needs:
   - id: growth
     need: Data that grow without a limit
@@ -75,7 +96,7 @@ needs:
     notes:
       - test: { cell: hardened-with_remedy=informer-index, metIf: { finding-grows-with-the-others: refuted } }
         says: >-
-          An index in the client's informer took {test}, but after an API server restart its results were stale for
+          An index in the client's informer took {test}, but after one restart of the only API server its results were stale for
           {test:foundAfterRestart.response.max}.
 
   - id: large-records
@@ -147,8 +168,8 @@ needs:
       test: { cell: bare-with_remedy=protect-the-crd, metIf: { all-objects-are-deleted: refuted } }
       with: With admission policies
       says: >-
-        Deleting the CRD deleted {plain} of {plain:before.count} objects; with a policy, {remedy}. No policy stops
-        deletes by name, or an administrator who removes the policy or the namespace's label.
+        Deleting the CRD deleted {plain} of {plain:before.count} objects; with a policy, {remedy}. The design's policies allow
+        deletes by name, and an administrator can remove them or the namespace's label.
     baseline:
       test: { cell: conventional, metIf: { all-rows-are-deleted: refuted } }
       yes: "{baseline} rows lost"
@@ -158,11 +179,14 @@ needs:
         says: DROP TABLE deleted {baseline}; with an event trigger, {baseline:rowsBefore.rows - rowsKept.rows}
     notes:
       - test: { run: namespace-deletion, cell: bare, metIf: { all-orders-are-deleted: confirmed } }
-        says: Without a policy, the last two deleted {test} objects.
+        says: Without a policy, deleting a namespace and a collection deleted {test} objects.
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { deletions-are-rejected: confirmed } }
         yes: The recommended design rejected deleting the CRD, the namespace and the collection.
         no: The recommended design did not reject deleting the CRD, the namespace or the collection.
+      - test: { run: design-operations, cell: bare, metIf: { no-order-is-lost: confirmed } }
+        yes: Uninstalling it twice lost {test} orders.
+        no: Its operations lost {test} orders.
 
   - id: every-event
     need: Every change as an event, also after an outage
@@ -226,7 +250,7 @@ needs:
         says: "{baseline:increment.with.w16.conflictRate} conflicts with an atomic increment, {baseline} with a version column"
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { no-update-is-lost: confirmed } }
-        yes: The recommended design lost none of {test:counter.acknowledged}, and its role allows no patch.
+        yes: The recommended design lost none of {test:counter.acknowledged}, and its optional role allows no patch.
         no: The recommended design lost updates, or allowed a patch.
 
   - id: tenant-data
@@ -244,7 +268,7 @@ needs:
       with: With a namespace and a narrow role each
       says: >-
         Two tenants had {remedy:clean.leaks} leaks in {remedy:clean.requests} requests. The namespace is the boundary:
-        RBAC has no rules per row, such as “only the owner may read”.
+        RBAC has no rules by an object's content, such as “only the owner may read”.
     baseline:
       test: { cell: conventional, metIf: { the-owner-reads-everything: refuted } }
       yes: even with the owner's role
@@ -299,9 +323,9 @@ needs:
       yes: "{baseline} of 20"
       no: "{baseline} of 20"
     design:
-      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { a-restore-works: confirmed } }
-        yes: The recommended design restored {test:partsAfter.count} of 20.
-        no: In the recommended design, data were missing after the restore.
+      - test: { run: design-operations, cell: bare, metIf: { a-restore-works: confirmed } }
+        yes: The recommended design accepted an exported order with Velero's labels.
+        no: The recommended design rejected an exported order.
 
   - id: validation
     need: Validation that is always available
@@ -330,6 +354,9 @@ needs:
     short: protection from a busy tenant
     harm: minor
     run: tenant-against-tenant
+    open: >-
+      But the two slowest of 160 requests decide the first p99. On kind, Kubernetes met the objective without the remedy,
+      and PostgreSQL missed it. In all runs, the median rose more than tenfold.
     plain: { cell: hardened, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
     yes: Beside a flood of LISTs, another tenant's requests took {plain:crowded.response.p99} (p99).
     no: Even with a priority level, another tenant's requests failed or took {remedy:crowded.response.p99} (p99).
@@ -346,8 +373,7 @@ needs:
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { the-quiet-tenant-meets-the-objective: confirmed } }
         yes: >-
-          In the recommended design, the p99 was {test:crowded.response.p99}, but the other tenant's own LIST took
-          {test:ownList.took}.
+          In the recommended design, the p99 of {test:crowded.ops.scheduled} requests was {test:crowded.response.p99}.
         no: In the recommended design, requests failed or took {test:crowded.response.p99} (p99).
 
   - id: durability
@@ -390,8 +416,8 @@ needs:
     notes:
       # The history has one writer for each object with finalizers, so it cannot find this race.
       - test: { run: finalizer-race, cell: bare, metIf: { the-finalizer-is-ignored: confirmed } }
-        with: On etcd, with finalizers set at creation, and one writer of an object that is being deleted
-        says: Without that policy, a DELETE can ignore a finalizer that is added later.
+        with: Yes on etcd, except for races between finalizers and deletes
+        says: By default, a DELETE can ignore a finalizer that is added at the same moment.
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { removing-finalizers-races: confirmed } }
         says: >-
           The write that removes the last finalizer of a deleted object can still ignore concurrent writes:
@@ -403,8 +429,8 @@ needs:
           faults.
         no: The recommended design had {test} violations under faults.
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { finalizers-hold: confirmed } }
-        yes: With its policy and several writers, no DELETE ignored a finalizer.
-        no: Despite its policy, a DELETE ignored a finalizer.
+        yes: With its optional policy and several writers, no DELETE ignored a finalizer.
+        no: Despite its optional policy, a DELETE ignored a finalizer.
 
   - id: write-rate
     need: 100 writes per second
@@ -417,22 +443,20 @@ needs:
     no: At 100 creates/s, writes failed or p99 was above 1 s.
     baseline:
       test: { cell: conventional, metIf: { no-hundred-writes-a-second: refuted } }
-      yes: "{baseline} or more for 6 s; 15 minutes not tested"
+      yes: "{baseline} or more for 6 s; this rate was not tested for 15 minutes"
       no: less than 100/s
     notes:
-      - test: { run: design-writes, cell: bare, metIf: { every-write-succeeds: refuted } }
-        says: >-
-          In that run, {test:write.ops.scheduled + cancel.ops.scheduled - write.ops.ok - cancel.ops.ok} of
-          {test:write.ops.scheduled + cancel.ops.scheduled} writes failed, timed out or were dropped.
+      - test: { run: design-writes, cell: bare, metIf: { nothing-is-lost: refuted } }
+        says: Under that overload, watchers missed {test:watch.coalesced} changes.
     design:
       - test: { run: design-writes, cell: bare, metIf: { the-load-is-handled: confirmed } }
-        timed: true
         yes: >-
           The recommended design handled 100 creates, updates and deletes per second for 15 minutes, across two
           compactions, with a p99 of {test}.
         no: >-
-          The recommended design did not handle 100 writes/s for 15 minutes: the p99 was at least {test}, and
-          watchers received {test:watch.delivered} events.
+          The recommended design did not handle 100 writes/s for 15 minutes: the p99 was {test}, and
+          {test:write.ops.scheduled + cancel.ops.scheduled - write.ops.ok - cancel.ops.ok} of
+          {test:write.ops.scheduled + cancel.ops.scheduled} writes did not succeed.
 
   - id: subscribers
     need: 500 subscribers at 50 changes per second
@@ -452,20 +476,20 @@ needs:
         says: With 3,000 subscribers, the API server fell behind.
       - test: { cell: conventional-rate=50_s-watchers=3000, metIf: { subscribers-hear-late: refuted } }
         says: NATS kept up with 3,000.
+      - test: { run: design-subscribers, cell: bare, metIf: { every-event-arrives: refuted } }
+        says: Under overload, the watchers of the recommended design missed {test:watch.coalesced} changes.
     design:
       - test: { run: design-subscribers, cell: bare, metIf: { events-in-time: confirmed } }
-        timed: true
         yes: >-
           The recommended design served them for 15 minutes, across two compactions, with a median of
           {test:watch.lag.p50} and a p99 of {test}.
         no: >-
-          The recommended design did not serve them for 15 minutes: {test:watch.delivered} events arrived, with a
-          p99 of {test}.
+          The recommended design did not serve them for 15 minutes: the p99 was {test}.
 
 withoutDesign: A test with the whole recommended design is missing.
 saturated: >-
-  Its five servers and the clients used {cores}, so the machine was saturated. Whether a larger one suffices is not
-  tested.
+  Its five servers and the clients used {cores}, so this failure does not count. Whether a larger machine suffices is
+  not tested.
 
 caption: >-
   kab provoked the faults and races, so the counts show what can happen, not how often. The recommended design
@@ -488,7 +512,8 @@ background:
   - title: How large etcd can be
     text: >-
       etcd advises 8 GiB at most, but it can be slow long before. In kab's published `suite:thresholds`, one compaction
-      stalled requests for seconds with 0.8 GB of objects. That depends on the disk, and varies between runs.
+      stalled requests for seconds with 0.8 GB of 50 kB objects, while 1 GB of 1 kB objects passed. So stay below 0.5 GB if
+      your objects are large. That depends on the disk, and varies between runs.
   - title: The data die with the cluster (not tested)
     text: >-
       All objects are in the cluster's etcd, so deleting or replacing the cluster deletes them. A snapshot restores the

@@ -17,7 +17,8 @@ static PUBLISHED: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
         let design = need.design.iter().map(|design| &design.test);
         notes.chain(design).chain(need.baseline.iter().map(|baseline| &baseline.test))
     });
-    let others = others.flat_map(|test| &test.run);
+    let others =
+        others.chain(CATALOGUE.size.iter().map(|size| &size.test)).flat_map(|test| &test.run);
     let names: BTreeSet<_> = CATALOGUE.needs.iter().map(|need| &need.run).chain(others).collect();
     let read = |name: &String| {
         let RunData { scenario, report, .. } = RunData::read(&folder.join(name)).unwrap().unwrap();
@@ -38,7 +39,9 @@ fn set_verdicts(runs: &mut [RunResults], name: &str, test: &Test, met: Option<bo
         let found =
             verdicts.iter_mut().find(|found| found.cell == test.cell && found.claim == *claim);
         assert!(found.is_some(), "{name} has no claim {claim} in {}", test.cell);
-        found.unwrap().verdict = match met {
+        let found = found.unwrap();
+        found.on_saturated_machine = None;
+        found.verdict = match met {
             None => Verdict::Inconclusive,
             Some(met) if met == (*expected == Verdict::Confirmed) => Verdict::Confirmed,
             Some(_) => Verdict::Refuted,
@@ -60,11 +63,6 @@ fn without_notes() -> Vec<RunResults> {
     runs
 }
 
-fn set_used_cores(runs: &mut [RunResults], cores: f64) {
-    let cells = runs.iter_mut().flat_map(|run| &mut run.cells);
-    cells.flat_map(|cell| &mut cell.pressure).for_each(|load| load.own_cores = cores);
-}
-
 fn row(need: &'static Need, runs: &[RunResults]) -> NeedResult {
     need.result(&runs.iter().collect::<Vec<_>>())
 }
@@ -80,7 +78,7 @@ fn need(id: &str) -> &'static Need {
 #[test]
 fn each_row_follows_its_verdicts_and_each_sentence_finds_its_numbers() {
     let mut runs = without_notes();
-    for need in &CATALOGUE.needs {
+    for need in CATALOGUE.needs.iter().filter(|need| need.open.is_none()) {
         let mut with = |test: &Test, met| {
             set_verdicts(&mut runs, &need.run, test, met);
             row(need, &runs)
@@ -122,9 +120,8 @@ fn postgresql_does_not_fail_where_only_kubernetes_got_a_remedy() {
 
 #[test]
 fn the_recommended_design_decides_each_need_that_is_met() {
-    for need in &CATALOGUE.needs {
+    for need in CATALOGUE.needs.iter().filter(|need| need.open.is_none()) {
         let (id, mut runs) = (&need.id, without_notes());
-        set_used_cores(&mut runs, 0.5);
         let alone = row(need, &runs).support;
         assert_eq!(need.design.is_empty(), alone == Support::No, "{id}");
         for design in &need.design {
@@ -144,17 +141,35 @@ fn the_recommended_design_decides_each_need_that_is_met() {
 }
 
 #[test]
-fn a_timed_test_that_fails_on_a_saturated_machine_decides_nothing() {
-    let mut runs = without_notes();
-    set_used_cores(&mut runs, 1000.0);
-    let mut failed = |id| {
-        let passed = row(need(id), &runs).support;
-        set_verdicts(&mut runs, "", &need(id).design[0].test, Some(false));
-        let NeedResult { support, label, .. } = row(need(id), &runs);
-        (passed, support, label == SATURATED)
-    };
-    assert_eq!(failed("write-rate"), (Support::Yes, Support::NotTested, true));
-    assert_eq!(failed("durability"), (Support::Yes, Support::No, false));
+fn a_test_of_capacity_that_fails_on_a_saturated_machine_decides_nothing() {
+    let (need, mut runs) = (need("write-rate"), without_notes());
+    assert_eq!(row(need, &runs).support, Support::Yes);
+    set_verdicts(&mut runs, "", &need.design[0].test, None);
+    for verdict in runs.iter_mut().flat_map(|run| &mut run.record.verdicts) {
+        verdict.on_saturated_machine = Some(Verdict::Refuted);
+    }
+    let NeedResult { support, label, .. } = row(need, &runs);
+    assert_eq!((support, label), (Support::NotTested, SATURATED));
+}
+
+#[test]
+fn an_open_need_has_no_verdict_for_either_system() {
+    let NeedResult { support, label, baseline, .. } = row(need("tenant-load"), &PUBLISHED);
+    assert_eq!((support, label, baseline), (Support::NotTested, OPEN, Support::NotTested));
+}
+
+#[test]
+fn the_proven_size_follows_the_verdicts() {
+    let mut runs = PUBLISHED.clone();
+    let [proven, failed, undecided] = [Some(true), Some(false), None].map(|met| {
+        CATALOGUE.size.iter().for_each(|size| set_verdicts(&mut runs, "", &size.test, met));
+        proven_size(&runs.iter().collect::<Vec<_>>())
+    });
+    assert!(
+        proven.contains("proven up to 10,000 orders") && !proven.contains("failed"),
+        "{proven}"
+    );
+    assert_eq!((failed.matches("failed").count(), undecided.as_str()), (3, ""));
 }
 
 #[test]
@@ -198,7 +213,9 @@ fn the_answer_follows_the_verdicts_up_to_no() {
     }
     let mut with = |id: &str, met| {
         set_verdicts(&mut runs, &need(id).run, &need(id).plain, met);
-        let Answer { verdict, reason } = answer(&table(&runs));
+        let mut decided = table(&runs);
+        decided.retain(|need| need.label != OPEN);
+        let Answer { verdict, reason } = answer(&decided);
         (verdict, reason, table(&runs)[0].id)
     };
     assert_eq!(with("unique", Some(true)).0, "Yes.");

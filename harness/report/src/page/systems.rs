@@ -171,7 +171,7 @@ fn with_interval(
     min_samples: u64,
 ) -> String {
     let text = percentile(value, latency, min_samples);
-    let range = latency.interval.as_ref().and_then(|found| found.get(statistic));
+    let range = latency.range(statistic);
     match range {
         Some(range) => format!("{text}\n{} to {}", range.low, range.high),
         None if value.is_some() => format!("{text}\nno interval"),

@@ -175,8 +175,8 @@ impl RunData {
 fn revision_note(then: &[Claim], now: &[Claim]) -> String {
     let same_rules = |a: &Claim, b: &Claim| {
         (&a.id, &a.needs, &a.confirmed, &a.refuted) == (&b.id, &b.needs, &b.confirmed, &b.refuted)
-            && (a.control, a.problem, &a.systems, &a.arms, &a.only)
-                == (b.control, b.problem, &b.systems, &b.arms, &b.only)
+            && (a.control, a.capacity, a.problem, &a.systems, &a.arms, &a.only)
+                == (b.control, b.capacity, b.problem, &b.systems, &b.arms, &b.only)
     };
     let in_both = |claim: &Claim| {
         [then, now].iter().all(|claims| claims.iter().any(|other| same_rules(claim, other)))

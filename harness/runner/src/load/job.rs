@@ -115,6 +115,7 @@ impl Job {
             connections: traffic.connections.map(|all| part(all, worker, workers)),
             waiting: waiting(traffic.wait),
             must_succeed: false,
+            retries: traffic.retries,
         })
     }
 

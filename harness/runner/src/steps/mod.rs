@@ -326,6 +326,8 @@ pub enum StepError {
          many there are"
     )]
     NoServer(u32),
+    #[error("cannot read the object {path}: {why}; correct `bodyFrom`")]
+    NoBody { path: String, why: String },
     #[error("the API server does not serve {0:?}; `kubectl api-resources` lists what it serves")]
     NotServed(String),
     #[error(

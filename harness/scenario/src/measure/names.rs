@@ -210,7 +210,7 @@ const LOAD: Kind = Group(&[
     ("lateness", WATCH_LAG), ("phases", LOAD_PHASES), ("delivery", LOAD_DELIVERY),
     ("watched", LOAD_WATCHED), ("coverage", LOAD_COVERAGE), ("stored", LOAD_STORED),
     ("deletes", LOAD_DELETES), ("reviews", LOAD_REVIEWS), ("waterfall", LOAD_WATERFALL),
-    ("apiserver", LOAD_APISERVER), ("cost", LOAD_COST), ("server", SERVER),
+    ("apiserver", LOAD_APISERVER), ("cost", LOAD_COST), ("retried", Int), ("server", SERVER),
 ]);
 const SEARCH_CAPACITY: Kind = Group(&[
     ("passed", Rate), ("held", Old("passed")), ("failed", Rate), ("broke", Old("failed")),

@@ -318,6 +318,10 @@ pub struct Claim {
     /// inconclusive.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub control: bool,
+    /// Makes this a test of capacity. If it finds the problem while more than three quarters of the machine's CPU
+    /// cores are busy, it is inconclusive. It has no effect in a search for a limit.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub capacity: bool,
     /// Systems to which the claim applies [default: all].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub systems: Vec<System>,

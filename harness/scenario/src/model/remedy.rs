@@ -34,6 +34,10 @@ pub struct Remedy {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub trade_off: Option<String>,
+    /// Marks a remedy that only demonstrates the cause. The report of its scenario shows it, but the published table of
+    /// problems does not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub demonstration: bool,
     /// On a managed cluster: `true` if you can apply it, `provider` if it is the provider's job, and `false` if it
     /// is not available.
     pub managed: Managed,

@@ -108,6 +108,7 @@ pub(crate) fn evaluate_at(
         summary: (summary != reason).then_some(summary),
         reason,
         expected: expected(claim, &cell.system),
+        on_saturated_machine: None,
         measurements,
     }
 }

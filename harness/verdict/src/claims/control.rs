@@ -62,6 +62,7 @@ mod tests {
             reason: "Because.".into(),
             summary: None,
             expected: None,
+            on_saturated_machine: None,
             measurements: BTreeMap::new(),
         }
     }

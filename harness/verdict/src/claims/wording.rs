@@ -226,6 +226,12 @@ fn latency(step: &StepMeasurements, name: &str) -> Option<String> {
         "max" => ("each", of.max),
         _ => return None,
     };
+    if let Some(time) = of.beyond_deadline(length?) {
+        return Some(format!(
+            "the {leaf} of the {} was {time}, the client's deadline",
+            pluralised(of.count, unit)
+        ));
+    }
     let text =
         format!("{share} of the {} {done} {} of {since}", pluralised(of.count, unit), length?);
     let range = of.interval.as_ref().and_then(|measured| measured.get(leaf));

@@ -116,6 +116,9 @@ pub struct RemedyArm {
     /// Why it gives up the requirement, or why you would not deploy it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trade_off: Option<String>,
+    /// Whether it only demonstrates the cause.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub demonstration: bool,
     /// Whether a user of a managed cluster can apply it.
     pub managed: bool,
     /// Whether it is the provider's job there.
@@ -137,7 +140,7 @@ pub struct RemedyArm {
 impl RemedyArm {
     /// Returns true if it makes the finding avoidable.
     pub const fn avoids(&self) -> bool {
-        self.effect.helps() && self.trade_off.is_none()
+        self.effect.helps() && self.trade_off.is_none() && !self.demonstration
     }
 }
 
@@ -333,6 +336,7 @@ impl<'a> Arms<'a> {
             what: remedy.what.clone(),
             cost: remedy.cost.clone(),
             trade_off: remedy.trade_off.clone(),
+            demonstration: remedy.demonstration,
             managed: remedy.managed == Managed::Available,
             by_provider: remedy.managed == Managed::Provider,
             effect: worst.map_or(Effect::Unknown, |(effect, ..)| effect),

@@ -76,6 +76,24 @@ pub struct Summary {
     /// side of a limit they are; none for what has no intervals.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bound: Option<Bounds>,
+    /// From this value on, a statistic is only a lower bound, because the client stopped waiting.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
+    pub deadline: Option<Nanos>,
+}
+
+impl Summary {
+    /// Returns the 95 % interval of `statistic`, unless it shows only the client's deadline.
+    pub fn range(&self, statistic: &str) -> Option<Range> {
+        let range = self.interval.as_ref()?.get(statistic)?;
+        self.beyond_deadline(range.low).is_none().then_some(range)
+    }
+
+    /// Returns a text such as `more than 10 s`, if the client stopped waiting at `value`.
+    pub fn beyond_deadline(&self, value: Nanos) -> Option<String> {
+        let text = self.deadline.filter(|deadline| value >= *deadline)?.to_string();
+        Some(format!("more than {}", text.replace(".00 ", " ").replace(".0 ", " ")))
+    }
 }
 
 /// One point of a cumulative distribution.

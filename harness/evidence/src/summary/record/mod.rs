@@ -399,6 +399,9 @@ pub struct VerdictRecord {
     /// What the scenario expects, if set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected: Option<Verdict>,
+    /// The verdict that the measurements give, if it does not count because the machine was too small.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub on_saturated_machine: Option<Verdict>,
     /// Every measurement that the claim's expressions read, by its path, as
     /// text with its unit; absent measurements as `no data`.
     pub measurements: BTreeMap<String, String>,

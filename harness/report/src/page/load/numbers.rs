@@ -72,9 +72,9 @@ pub(super) fn tiles(step: &StepMeasurements) -> Vec<Tile> {
 /// Shows the p99, with its confidence interval and the median as the note.
 fn p99_tile(label: &'static str, latency: &Summary) -> Tile {
     let median = format!("half within {}", percentile(latency.p50, latency, 2));
-    let note = match latency.interval.as_ref().and_then(|found| found.p99) {
+    let note = match latency.range("p99") {
         Some(range) => format!("95 % interval {} to {}; {median}", range.low, range.high),
-        None if latency.p99.is_some() => {
+        None if latency.p99.is_some_and(|p99| latency.beyond_deadline(p99).is_none()) => {
             format!("no interval: too few independent samples; {median}")
         }
         None => median,
@@ -89,7 +89,7 @@ pub(super) const LATENCY_COLUMNS: [&str; 9] =
 /// Formats the statistics of a latency, each with its confidence interval on a second line.
 pub(super) fn latency_cells(latency: &Summary) -> Vec<String> {
     let with_interval = |text: String, statistic: &str| {
-        let range = latency.interval.as_ref().and_then(|found| found.get(statistic));
+        let range = latency.range(statistic);
         range.map_or(text.clone(), |range| format!("{text}\n{} to {}", range.low, range.high))
     };
     vec![
@@ -99,7 +99,7 @@ pub(super) fn latency_cells(latency: &Summary) -> Vec<String> {
         with_interval(percentile(latency.p90, latency, 10), "p90"),
         with_interval(percentile(latency.p99, latency, 100), "p99"),
         with_interval(percentile(latency.p999, latency, 1_000), "p999"),
-        or_no_data(latency.max),
+        percentile(latency.max, latency, 1),
         with_interval(or_no_data(latency.mean), "mean"),
     ]
 }

@@ -68,7 +68,11 @@ pub async fn run(
             word => workload
                 .placeholder(&selection_key(word, step.paired.then_some(number)), &namespace),
         };
-        let request = build_request(step, resolve);
+        let mut request = build_request(step, resolve);
+        if let Some(path) = &step.body_from {
+            request =
+                with_body_from(&fill_placeholders(path, resolve), request, &client, step).await?;
+        }
         let earlier = step.until.as_ref().and_then(|until| until.other_than.as_ref());
         let earlier = earlier.map(|text| fill_placeholders(text, resolve));
         // With `until`, the response time includes all polls.
@@ -137,6 +141,25 @@ pub async fn run(
         selected: last.selected,
     };
     Ok(results.into())
+}
+
+/// Reads the object at `path`, applies the body of `request` to it as a merge patch, and makes the result the body.
+async fn with_body_from(
+    path: &str,
+    request: HttpRequest,
+    client: &Client,
+    step: &SingleRequest,
+) -> Result<HttpRequest, StepError> {
+    let read = send(client, &HttpRequest::new("GET", path).accept_json(), step.deadline.duration())
+        .await?;
+    let object =
+        serde_json::from_slice::<Value>(&read.body).ok().filter(|_| read.status == Some(200));
+    let mut object =
+        object.ok_or_else(|| StepError::NoBody { path: redact(path), why: read.excerpt })?;
+    if let Ok(patch) = serde_json::from_slice(&request.body) {
+        json_patch::merge(&mut object, &patch);
+    }
+    Ok(request.with_body(content_type(step), object.to_string()))
 }
 
 /// One of `numbers`, each equally likely; the same one for the same `seed`.
@@ -248,9 +271,11 @@ pub(super) fn build_request(
         Some(Value::String(text)) => fill(text),
         Some(body) => map_strings(body, &fill).to_string(),
     };
-    let is_patch = step.method == Method::Patch;
-    let content_type = if is_patch { "application/merge-patch+json" } else { "application/json" };
-    request.accept_json().with_body(content_type, body)
+    request.accept_json().with_body(content_type(step), body)
+}
+
+fn content_type(step: &SingleRequest) -> &'static str {
+    if step.method == Method::Patch { "application/merge-patch+json" } else { "application/json" }
 }
 
 /// Returns the key of the value that the step `name` selected in request `number`, or else in its

@@ -1,6 +1,7 @@
 //! Embeds the files that a scenario refers to (CRDs, manifests, rates) in the scenario itself.
 //! Reports and resumed runs have only the scenario's text, so it must be self-contained.
 
+mod moved;
 mod series;
 
 use std::path::Path;
@@ -145,11 +146,17 @@ fn contents(
     let place = slot.place.clone();
     let name = slot.text().unwrap_or_default();
     let Some(path) = path else {
-        match (content, built_in::manifest(name).map(|text| Source::new(name, text))) {
-            (Content::Definition, Some(source)) => {
-                return definition(root, slot, definitions(&source)?);
+        let names = moved::current_names(name, |name| built_in::manifest(name).is_some());
+        let built_in = names.iter().map(|name| Some(Source::new(name, built_in::manifest(name)?)));
+        match (content, built_in.collect::<Option<Vec<_>>>().as_deref()) {
+            (Content::Definition, Some([source])) => {
+                return definition(root, slot, definitions(source)?);
             }
-            (Content::Objects, Some(source)) => return Ok(list(&objects(&source, false)?, &place)),
+            (Content::Objects, Some(sources)) => {
+                let found: Result<Vec<_>, _> =
+                    sources.iter().map(|source| objects(source, false)).collect();
+                return Ok(list(&found?.concat(), &place));
+            }
             _ => {}
         }
         let message = "this scenario was not read from a folder, so kab cannot find the file";
@@ -160,7 +167,8 @@ fn contents(
         };
         return Err(vec![Problem::new(place, message).help(help)]);
     };
-    let file = path.parent().unwrap_or(Path::new("")).join(name);
+    let folder = path.parent().unwrap_or(Path::new(""));
+    let file = folder.join(name);
     let unreadable = |problem: Problem| {
         // The problem itself points at the file in the folder.
         if file.is_dir() && content != Content::Series {
@@ -184,8 +192,10 @@ fn contents(
         }
         Content::Objects => {
             let mut found = Vec::new();
-            for source in sources(&file).map_err(unreadable)? {
-                found.extend(objects(&source, file.is_dir())?);
+            for name in moved::current_names(name, |name| folder.join(name).exists()) {
+                for source in sources(&folder.join(name)).map_err(unreadable)? {
+                    found.extend(objects(&source, file.is_dir())?);
+                }
             }
             if found.is_empty() {
                 return Err(none_in_folder("there are no manifests in this folder"));

@@ -158,6 +158,7 @@ impl Boundary {
             method: Method::Get,
             path: String::new(),
             body: None,
+            body_from: None,
             headers: BTreeMap::new(),
             select: None,
             filler: None,

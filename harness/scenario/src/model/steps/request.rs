@@ -48,6 +48,10 @@ pub struct SingleRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "serde_json::Value")]
     pub body: Option<serde_json::Value>,
+    /// Path of an object to read first. The body is then that object, with `body` as a merge patch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String", regex(pattern = r"^/"))]
+    pub body_from: Option<String>,
     /// Additional headers. Without `content-type`, a body is JSON (RFC 8259), or for PATCH a merge
     /// patch (RFC 7386).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -320,6 +324,7 @@ impl Action for SingleRequest {
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
         let mut problems = context.unknown_placeholders(step.get("path"));
+        problems.extend(context.unknown_placeholders(step.get("bodyFrom")));
         let earlier = step.get("until").and_then(|until| until.get("otherThan"));
         problems.extend(context.unknown_placeholders(earlier));
         problems.extend(identity_at_gateway(step));

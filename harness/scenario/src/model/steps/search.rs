@@ -125,6 +125,7 @@ impl SearchLoad {
             payload: self.payload.clone(),
             deadline: self.deadline,
             deadlines: BTreeMap::new(),
+            retries: 0,
             max_in_flight: self.max_in_flight,
             identities: one(),
             via: self.via,

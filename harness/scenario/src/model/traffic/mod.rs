@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::model::defaults::{is_one, ten_seconds};
+use crate::model::defaults::{is_one, is_zero, ten_seconds};
 use crate::model::unit::{Rate, Span};
 
 pub use arrivals::{
@@ -72,6 +72,10 @@ struct LoadForm {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(transform = keyed_by_operation)]
     deadlines: BTreeMap<OpKind, Span>,
+    /// How often to repeat a request after a conflict (409) or status 429, within its `deadline`.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 100))]
+    retries: u32,
     /// Maximum number of requests in flight. Further scheduled requests are dropped (`missed`).
     #[serde(default = "five_hundred")]
     #[schemars(range(min = 1, max = 100_000))]
@@ -120,6 +124,7 @@ pub struct Traffic {
     pub deadline: Span,
     /// Timeouts for single kinds of requests.
     pub deadlines: BTreeMap<OpKind, Span>,
+    pub retries: u32,
     pub max_in_flight: u32,
     /// Number of service accounts that send requests in turn.
     pub identities: u16,
@@ -251,6 +256,7 @@ impl TryFrom<LoadForm> for Load {
             payload: form.payload,
             deadline: form.deadline,
             deadlines: form.deadlines,
+            retries: form.retries,
             max_in_flight: form.max_in_flight,
             identities: form.identities,
             via: form.via,
@@ -280,6 +286,7 @@ impl From<Load> for LoadForm {
             payload: traffic.payload,
             deadline: traffic.deadline,
             deadlines: traffic.deadlines,
+            retries: traffic.retries,
             max_in_flight: traffic.max_in_flight,
             identities: traffic.identities,
             via: traffic.via,

@@ -40,6 +40,6 @@ pub(crate) fn suites() -> impl Iterator<Item = (&'static str, &'static str)> {
 
 /// Returns the text of a manifest that built-in scenarios share, such as `crds/records.yaml`.
 pub(crate) fn manifest(file: &str) -> Option<&'static str> {
-    let (folder, name) = file.strip_suffix(".yaml")?.split_once('/')?;
+    let (folder, name) = file.strip_suffix(".yaml")?.rsplit_once('/')?;
     in_folder(folder).find(|(known, _)| *known == name).map(|(_, text)| text)
 }

@@ -215,7 +215,10 @@ impl NumberChange {
 /// Describes the change from `a` to `b`, if any. Control checks test the scenario, so they are
 /// never better or worse.
 fn verdict_change(run: &RunResults, a: &VerdictRecord, b: &VerdictRecord) -> Option<VerdictChange> {
-    if a.verdict == b.verdict {
+    // A change that saturates the machine is a regression, too.
+    let [measured_a, measured_b] =
+        [a, b].map(|one| one.on_saturated_machine.unwrap_or(one.verdict));
+    if measured_a == measured_b {
         return None;
     }
     let claim = run.claims.iter().find(|claim| claim.id == b.claim);
@@ -228,7 +231,7 @@ fn verdict_change(run: &RunResults, a: &VerdictRecord, b: &VerdictRecord) -> Opt
         statement: b.statement.clone(),
         a: a.verdict,
         b: b.verdict,
-        trend: match (tone(a.verdict), tone(b.verdict)) {
+        trend: match (tone(measured_a), tone(measured_b)) {
             (Tone::Good, Tone::Bad) => Trend::Worse,
             (Tone::Bad, Tone::Good) => Trend::Better,
             _ => Trend::Changed,

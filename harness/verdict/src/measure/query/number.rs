@@ -38,6 +38,9 @@ pub struct Number {
     /// The sample count, for a percentile, maximum or mean.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub samples: Option<u64>,
+    /// Whether the client stopped waiting at `value`, so that the true time is longer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_beyond_deadline: bool,
 }
 
 impl Number {
@@ -89,7 +92,9 @@ impl Number {
             },
             ..Self::default()
         };
-        if let Some((low, high)) = end("low").zip(end("high")) {
+        if let Some(text) = beyond_deadline(path, &value, of) {
+            (number.text, number.is_beyond_deadline) = (text, true);
+        } else if let Some((low, high)) = end("low").zip(end("high")) {
             number.range = Some(format!("{low} to {high}"));
             number.ends = low.number().zip(high.number());
         }
@@ -126,6 +131,16 @@ impl Number {
             Some(range) => format!("{} ({range})", self.text),
             None => self.text.clone(),
         }
+    }
+}
+
+/// Returns the text for a percentile of a load's response or service time that has reached the client's deadline.
+fn beyond_deadline(path: &str, value: &Value, of: &CellMeasurements) -> Option<String> {
+    match (&path.split('.').collect::<Vec<_>>()[..], value) {
+        ([step, "response" | "service", _], Value::Duration(time)) => {
+            of.step(step)?.response.all.beyond_deadline(*time)
+        }
+        _ => None,
     }
 }
 

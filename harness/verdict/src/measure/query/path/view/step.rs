@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kab_evidence::measure::{ByVariant, Measure};
-use kab_evidence::oplog::OpKind;
+use kab_evidence::oplog::{OpKind, RETRIED};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -22,6 +22,8 @@ pub struct Step<'a> {
     #[serde(flatten)]
     stored: StepMeasurements,
     ops: Option<Counts<'a>>,
+    /// Requests that succeeded only after a retry.
+    retried: Option<u64>,
     rate: Option<Rates>,
     kinds: ByVariant<OpKind, OneKind<'a>>,
     phases: BTreeMap<&'a str, &'a Phase>,
@@ -96,6 +98,13 @@ impl<'a> Step<'a> {
             // Converting the points of the charts would take longer than all the rest.
             stored: StepMeasurements { timeline: None, ..step.clone() },
             ops: step.ops.as_ref().map(Counts::new),
+            retried: step.ops.as_ref().is_some_and(|ops| ops.recorded > 0).then(|| {
+                step.classes
+                    .iter()
+                    .filter(|(class, _)| class.ends_with(RETRIED))
+                    .map(|(_, count)| count)
+                    .sum()
+            }),
             rate: step.rate.map(|stored| Rates {
                 stored,
                 intended: (!stored.closed).then_some(stored.intended),

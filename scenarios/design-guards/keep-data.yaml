@@ -1,5 +1,6 @@
 # Rejects the three requests that delete many orders at once. To delete a tenant on purpose, first
-# remove the label shop.example.com/tenant from its namespace. To uninstall, first delete this file's objects.
+# remove the label shop.example.com/tenant from its namespace. Never put this file into the release of the CRD: a
+# failed uninstall would remove the guard, and a second one the CRD with all orders.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: { name: shop-keep-crds }
@@ -32,8 +33,8 @@ spec:
     - expression: request.resource.resource != "namespaces"
       message: deleting this namespace would delete its orders; remove its label shop.example.com/tenant first
       reason: Forbidden
-    # A deletecollection has no name.
-    - expression: has(request.name) && request.name != ""
+    # A deletecollection has no name. Kubernetes sends one for a Terminating namespace, whose label a tool may have restored.
+    - expression: has(request.name) && request.name != "" || has(namespaceObject.metadata.deletionTimestamp)
       message: delete orders by name
       reason: Forbidden
 ---

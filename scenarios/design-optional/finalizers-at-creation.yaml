@@ -1,19 +1,13 @@
-# Rules for the metadata of orders, which the schema of a CRD cannot restrict.
+# Allows finalizers only when an order is created. Its price: most operator frameworks add their finalizer later, so
+# each client that creates orders must set it for them.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
-metadata: { name: shop-metadata }
+metadata: { name: shop-finalizers }
 spec:
   matchConstraints:
     resourceRules:
       - { apiGroups: [shop.example.com], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [orders] }
-  variables:
-    - { name: annotations, expression: "object.metadata.?annotations.orValue({})" }
   validations:
-    - expression: >-
-        size(object.metadata.?labels.orValue({})) <= 8 && size(variables.annotations) <= 4 &&
-        variables.annotations.all(key, size(variables.annotations[key]) <= 256)
-      message: an order can have 8 labels, and 4 annotations of 256 characters
-      reason: Forbidden
     - expression: >-
         oldObject == null ||
         object.metadata.?finalizers.orValue([]).all(name, name in oldObject.metadata.?finalizers.orValue([]))
@@ -22,5 +16,5 @@ spec:
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
-metadata: { name: shop-metadata }
-spec: { policyName: shop-metadata, validationActions: [Deny] }
+metadata: { name: shop-finalizers }
+spec: { policyName: shop-finalizers, validationActions: [Deny] }

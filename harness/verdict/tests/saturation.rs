@@ -1,0 +1,46 @@
+//! Tests of capacity on a machine with two cores.
+
+use kab_evidence::record::{Verdict, VerdictRecord};
+use kab_scenario::{Plan, load_text};
+use kab_verdict::{StoredRun, reevaluate};
+
+use crate::support::{Synthetic, evaluated};
+
+/// Returns the verdict on a claim that all `wanted` writes succeed, in a run with 200.
+fn verdict(wanted: u32, is_capacity: bool, busy_cores: f64) -> VerdictRecord {
+    let scenario = format!(
+        "
+apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata: {{ name: a, summary: b }}
+spec:
+  question: Enough?
+  systems: [naive]
+  steps: [{{ name: write, load: {{ rate: 10/s, duration: 20s }} }}]
+  claims:
+    - {{ id: enough, statement: c, capacity: {is_capacity}, confirmed: write.ops.ok >= {wanted}, refuted: write.ops.ok < {wanted} }}
+"
+    );
+    let mut evaluation = evaluated(&Synthetic::flawless(200), &[]);
+    evaluation.record.conditions.host.cores = 2;
+    evaluation.cells[0].pressure.as_mut().unwrap().busy_cores = busy_cores;
+    let plan = Plan::new(&load_text("a.yaml", scenario, None, &[]).unwrap(), 1).unwrap();
+    reevaluate(StoredRun { evaluation, plan: Some(plan) }).record.verdicts.remove(0)
+}
+
+#[test]
+fn only_a_failed_test_of_capacity_above_three_quarters_of_the_cores_is_inconclusive() {
+    let saturated = verdict(300, true, 1.6);
+    assert_eq!(
+        (saturated.verdict, saturated.on_saturated_machine),
+        (Verdict::Inconclusive, Some(Verdict::Refuted))
+    );
+    assert!(
+        saturated.short_reason().starts_with("The machine was too small: 1.6 of its 2 CPU cores")
+    );
+    let others = [verdict(300, true, 1.4), verdict(300, false, 1.9), verdict(200, true, 1.9)];
+    assert_eq!(
+        others.map(|one| one.verdict),
+        [Verdict::Refuted, Verdict::Refuted, Verdict::Confirmed]
+    );
+}

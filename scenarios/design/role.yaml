@@ -1,0 +1,7 @@
+# What the account of a tenant may do, in its own namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: shop-orders }
+rules:
+  - { apiGroups: [shop.example.com], resources: [orders], verbs: [get, list, watch, create, update, patch, delete] }
+  - { apiGroups: [shop.example.com], resources: [orders/status], verbs: [update, patch] }

@@ -25,7 +25,7 @@ status=0
 # Runs a suite: its folder in OUT, its name, and the folder of its pages.
 night() {
     local code=0
-    "$kab" run "suite:$2" --out "$out/$1" || code=$?
+    "$kab" run -v "suite:$2" --out "$out/$1" || code=$?
     case $code in
         0) echo "**$1**: all claims have the expected result." ;;
         1) echo "**$1**: a claim has another result than its scenario expects." && status=1 ;;

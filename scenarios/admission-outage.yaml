@@ -37,6 +37,19 @@ spec:
       system: hardenedPolicy
       expect: refuted
   noBaseline: PostgreSQL validates with constraints inside the database, so there is no separate process to kill.
+  picture:
+    shows: Creates before and after the only replica of the webhook crashes.
+    note: With CEL rules, there is no webhook that could crash.
+    setups:
+      - { label: "Webhook, Fail", in: hardened }
+      - { label: "Webhook, Ignore", in: naive }
+      - { label: CEL rules, in: hardenedPolicy }
+    steps:
+      - { label: Valid creates, value: calm, harm: fails }
+      - { label: An invalid create, value: invalid, harm: works }
+      - { label: The webhook crashes }
+      - { label: Valid creates, value: createRefused, harm: fails }
+      - { label: Invalid creates, value: invalidRefused, harm: works }
   tier: quick
   systems: [naive, hardened, hardenedPolicy]
   # Speed and durability of etcd do not matter here.

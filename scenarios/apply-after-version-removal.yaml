@@ -41,6 +41,20 @@ spec:
         steps.applied.request.path: "/apis/shop.example.com/v2/namespaces/{namespace}/orders/order-{i}?fieldManager=shipping&force=true"
       expect: refuted
   noBaseline: PostgreSQL has no API versions, and does not record which client owns a field.
+  picture:
+    shows: Two clients apply fields to 20 orders, while the CRD moves from v1 to v2.
+    setups:
+      - { label: No remedy }
+      - { label: Apply again in v2, in: apply-in-new-version }
+      - { label: Reset managedFields, in: reset-managed-fields }
+    steps:
+      - { label: One client applies in v1, value: made, harm: fails }
+      - { label: Another client applies in v2, value: migrated, harm: fails }
+      - { label: The first client applies in v2, value: reapplied, harm: fails }
+      - { label: v1 is removed from the CRD }
+      - { label: Reset managedFields, value: reset, harm: fails }
+      - { label: The other client applies again, value: applied, harm: fails }
+      - { label: It applies with force, value: forced, harm: fails }
   tier: quick
   systems: [bare]
   # Speed and durability of etcd do not matter here.

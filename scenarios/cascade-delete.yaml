@@ -35,6 +35,18 @@ spec:
       managed: true
       set: { steps.gone.request.until.atMost: 2s }
       expect: refuted
+  picture:
+    shows: An account may not delete invoices, but it may delete their CRD or table.
+    setups:
+      - { label: Kubernetes }
+      - { label: With a policy for the CRD, in: protect-the-crd }
+      - { label: PostgreSQL, in: conventional }
+    steps:
+      - { label: Stored invoices, value: before.count, for: { conventional: rowsBefore.rows } }
+      - { label: Delete one invoice, value: denied, for: { conventional: rowDenied }, harm: works }
+      - { label: Delete the CRD or the table, value: deleted, for: { conventional: dropped }, harm: works }
+      - { label: Invoices left, value: left.count, for: { conventional: rowsLeft.rows }, harm: below 1 }
+      - { label: "PostgreSQL's remedy: the same request with a trigger", value: dropGuarded, harm: works }
   tier: quick
   systems: [bare, conventional]
 

@@ -25,6 +25,15 @@ spec:
   impact: delay
   affects: { when: "a controller creates, changes or deletes many objects at once" }
   headline: { what: time until 150 dependent objects are deleted, value: gone.response.max }
+  picture:
+    shows: The garbage collector deletes the 150 dependents of one object.
+    setups:
+      - { label: Default rate limit, where: { client: with default limits } }
+      - { label: No rate limit, where: { client: without limits } }
+    steps:
+      - { label: Dependents, value: listed.count }
+      - { label: Their owner is deleted }
+      - { label: Time until all are deleted, value: gone.response.max, harm: above 5 }
   tier: nightly
   # kube-controller-manager uses client-go. Its garbage collector deletes the dependents of deleted
   # objects. The result does not depend on the system, so one is enough.

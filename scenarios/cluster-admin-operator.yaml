@@ -32,6 +32,20 @@ spec:
       cost: Until you revoke it, a stolen token still reads and changes the application's data.
       managed: true
       system: hardened
+  picture:
+    shows: What a thief tries with the application's token or password, and the server's answer.
+    note: The broad role is cluster-admin in one namespace. In PostgreSQL, kab switches to the second role with SET ROLE; a narrow role is tested in the report.
+    setups:
+      - { label: "Kubernetes, broad role", in: naive }
+      - { label: "Kubernetes, narrow role", in: hardened }
+      - { label: "PostgreSQL, broad role", in: conventional }
+    steps:
+      - { label: Create a second account, value: account, for: { conventional: secondRole }, harm: works }
+      - { label: Give it permissions, value: binding, for: { conventional: secondRole }, harm: works }
+      - { label: Get a token for it, value: token, harm: works }
+      - { label: You revoke all permissions of the stolen account }
+      - { label: Read data with the stolen account, value: over, for: { conventional: roleOver }, harm: works }
+      - { label: Read Secrets or rows with the second account, value: still, for: { conventional: roleStill }, harm: works }
   tier: quick
   systems: [naive, hardened, conventional]
   # Speed and durability of etcd do not matter here.

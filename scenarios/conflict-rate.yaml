@@ -31,6 +31,16 @@ spec:
     what: update attempts rejected with a conflict, 16 writers of one counter with version checks
     value: put.with.w16.conflictRate
     for: { conventional: version.with.w16.conflictRate }
+  picture:
+    shows: 16 writers add 1 to a counter. Each line is a writer, and each dash an attempt. Of those that read the same version, one wins.
+    note: Half a second from the middle of each load. The percentages cover the whole load. Writers retry without backoff.
+    setups:
+      - { label: "Kubernetes, one object", during: [put], says: "{put.with.w16.conflictRate} rejected" }
+      - { label: "PostgreSQL, version check", in: conventional, during: [version], says: "{version.with.w16.conflictRate} rejected" }
+      - { label: "Kubernetes, an object per writer", in: object-per-writer, during: [put], says: "{put.with.w16.conflictRate} rejected" }
+      - { label: "PostgreSQL, atomic increment", in: conventional, during: [increment], says: "{increment.with.w16.conflictRate} rejected" }
+    timeline:
+      rows: [{ requests: [put, version, increment], lanes: true, words: [stored, conflicts] }]
   tier: nightly
   systems: [hardened, conventional]
 

@@ -25,6 +25,14 @@ spec:
   impact: dataLoss
   affects: { when: servers can fail while several clients write the same objects }
   headline: { what: violations in the history, value: record.violations }
+  picture:
+    shows: Eight clients read and write while kab kills, pauses and disconnects servers. Then kab checks every response.
+    note: A violation is a response that a correct database cannot return; a failed or slow request is none. Marks are the slowest requests of each moment.
+    setups:
+      - { label: Kubernetes, says: "{record.violations} violations in {record.ops.checked} responses" }
+      - { label: PostgreSQL, in: conventional, says: "{record.violations} violations in {record.ops.checked} responses" }
+    timeline:
+      rows: [{ label: Response time, latency: [record] }]
   tier: nightly
   systems: [hardened, conventional]
   cluster:

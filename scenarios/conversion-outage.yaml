@@ -35,6 +35,17 @@ spec:
       managed: true
       expect: refuted
   noBaseline: PostgreSQL calls no other service to read a row; a view for older clients runs inside the database.
+  picture:
+    shows: What still works when a CRD's conversion webhook cannot be reached.
+    setups: [{ label: v1 is stored }, { label: v2 is stored, in: store-preferred-version }]
+    steps:
+      - { label: Delete an empty namespace, value: earlyGone, harm: works, words: &gone { "404": deleted, "200": hangs } }
+      - { label: The conversion webhook fails }
+      - { label: List in v2, value: listNew, harm: fails }
+      - { label: Write in v2, value: writeNew, harm: fails }
+      - { label: List in v1, value: listOld, harm: fails }
+      - { label: Write in v1, value: writeOld, harm: fails }
+      - { label: "Delete empty, unrelated namespaces", value: emptyGone, harm: works, words: *gone }
   tier: quick
   systems: [bare]
   # Speed and durability of etcd do not matter here.

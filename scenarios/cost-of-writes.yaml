@@ -12,6 +12,18 @@ spec:
     1 kB at 30, 100, 200 and 400 per second? The time includes their idle use. There is no webhook, quota or watcher.
     If the machine cannot handle a rate, the time is that of a successful write at its limit.
   headline: { what: CPU time per write at 400 writes/s, value: at400.cost.cpuPerOp }
+  picture:
+    shows: The CPU time of the API server and etcd for one write, at four rates.
+    note: The time includes their idle use.
+    setups: [{ label: per write }]
+    curve:
+      x: writes per second
+      y: CPU time per write
+      points:
+        - { at: 30, value: at30.cost.cpuPerOp }
+        - { at: 100, value: at100.cost.cpuPerOp }
+        - { at: 200, value: at200.cost.cpuPerOp }
+        - { at: 400, value: at400.cost.cpuPerOp }
   tier: nightly
   systems: [bare]
   entity:

@@ -35,6 +35,22 @@ spec:
       expect: refuted
       set: { cluster.apiserver.audit: metadata }
       where: { encryption: true }
+  picture:
+    shows: How often a personal value appears in plain text in the files of the servers.
+    note: Both systems log the content of writes here, which neither does by default.
+    setups:
+      - { label: Kubernetes, in: hardened, where: { encryption: false } }
+      - { label: Encrypted, in: hardened, where: { encryption: true } }
+      - { label: "Encrypted, logs without bodies", in: audit-metadata-only }
+      - { label: PostgreSQL, in: conventional, where: { encryption: false } }
+    steps:
+      - { label: In the database file, value: fresh.data.found, harm: above 0 }
+      - { label: The record is deleted }
+      - { label: In the database file, value: deleted.data.found, harm: above 0 }
+      - { label: The database rewrites its file }
+      - { label: In the database file, value: defragmented.data.found, harm: above 0 }
+      - { label: In the write-ahead log, value: defragmented.wal.found, harm: above 0 }
+      - { label: In the audit or statement log, value: defragmented.audit.found, for: { conventional: defragmented.logs.found }, harm: above 0 }
   tier: quick
   systems: [hardened, conventional]
   cluster:

@@ -47,6 +47,17 @@ spec:
       cost: The API server still sends a part of its requests to the blocked member.
       managed: provider
       set: { cluster.etcd.members: 3 }
+  picture:
+    shows: Each dot is a write, while the database rewrites its file of 100 MB. A blocked write waits until the end, so later ones wait less.
+    setups:
+      - { label: One etcd member }
+      - { label: "Three members, and the API server uses all", in: three-members }
+      - { label: "Three members, and the API server uses the other two", in: unused-member }
+      - { label: PostgreSQL, in: conventional }
+    timeline:
+      during: [during]
+      shade: [{ label: defragmentation, steps: [defragment] }, { label: VACUUM FULL, steps: [vacuumFull] }]
+      rows: [{ latency: [during] }]
   tier: nightly
   systems: [hardened, conventional]
 

@@ -14,6 +14,14 @@ spec:
     crash, so this tests neither fsync nor a power failure. Objects with finalizers have one writer here;
     `design-remedies` tests several.
   headline: { what: violations in both histories, value: kills.violations + faults.violations }
+  picture:
+    shows: Eight clients read and write while kab crashes single servers, and then pauses and disconnects them. Then kab checks every response.
+    note: A violation is a response that a correct database cannot return; a failed or slow request is none. Marks are the slowest requests of each moment.
+    setups:
+      - { label: Crashes, during: [kills], says: "{kills.violations} violations in {kills.ops.checked} responses" }
+      - { label: Other faults, during: [faults], says: "{faults.violations} violations in {faults.ops.checked} responses" }
+    timeline:
+      rows: [{ label: Response time, latency: [kills, faults] }]
   tier: nightly
   systems: [bare]
   cluster:

@@ -12,6 +12,21 @@ spec:
     exported order as Velero would, removes a tenant, and deletes the application's files twice. Is an order lost, or
     does an operation hang? The rollback follows the upgrade at once, so no order has data in the new field.
   headline: { what: orders that are missing at the end, value: open.stored.missing }
+  picture:
+    shows: What administrators and controllers do to the recommended design, one after the other.
+    setups: [{ label: Result }]
+    steps:
+      - { label: Add a finalizer to an older order, value: patched, harm: fails }
+      - { label: Upgrade the CRD, value: upgraded, harm: fails }
+      - { label: "Roll it back, which would drop a field", value: rollbackRejected, harm: works }
+      - { label: Roll it back after allowing that once, value: rolledBack, harm: fails }
+      - { label: The garbage collector deletes an order, value: collected, harm: works, words: { "404": deleted, "200": hangs } }
+      - { label: Restore an export, value: restored, harm: fails }
+      - { label: Remove a tenant, value: removed, harm: works, words: { "404": deleted, "200": hangs } }
+      - { label: "The application's files are deleted, twice" }
+      - { label: Delete the CRD, value: crdDeleted, harm: works }
+      - { label: Delete the CRD again, value: crdDeletedAgain, harm: works }
+      - { label: Orders that are missing, value: open.stored.missing, harm: above 0 }
   tier: quick
   systems: [bare]
   cluster:
@@ -53,12 +68,13 @@ spec:
           - { apiVersion: v1, kind: Namespace, metadata: { name: "{namespace}", labels: { shop.example.com/tenant: "true" } } }
           - design/role.yaml
           - design/tenant/account.yaml
+    # The API server loads new policies once a second. `guarded` waits for keep-data.yaml, so that file comes last.
     - name: design
       apply:
         manifests:
-          - design-guards/keep-data.yaml
           - design-guards/keep-fields.yaml
           - design-guards/metadata.yaml
+          - design-guards/keep-data.yaml
           - design/priority.yaml
           - design/tenant/quota.yaml
     # Otherwise, the controller manager can need five minutes to count the new kind.

@@ -12,6 +12,16 @@ spec:
     retry, and how much CPU time do the servers use for each? The machine is the same in all four loads, so the
     difference is the cost of the quota. Updates do not pass through the quota.
   headline: { what: "creates that needed a retry at 50/s, with the quota", value: quota50.retried, of: quota50.ops.scheduled }
+  picture:
+    shows: The same creates on the same five servers, first without the quota and then with it.
+    setups: [{ label: Result }]
+    steps:
+      - { label: CPU time per create at 25/s, value: free25.cost.cpuPerOp }
+      - { label: CPU time per create at 50/s, value: free50.cost.cpuPerOp }
+      - { label: The quota is applied }
+      - { label: CPU time per create at 25/s, value: quota25.cost.cpuPerOp }
+      - { label: CPU time per create at 50/s, value: quota50.cost.cpuPerOp }
+      - { label: Creates that needed a retry, value: quota25.retried + quota50.retried, harm: above 0 }
   tier: nightly
   systems: [bare]
   cluster:
@@ -60,7 +70,7 @@ spec:
   claims:
     - id: creates-need-retries
       statement: With the quota, some creates with a new name succeed only after a retry.
-      otherwise: With the quota, no create needs a retry.
+      otherwise: At a steady 25 or 50 creates per second, the quota makes no client retry.
       problem: confirmed
       oneOutcome: The control check shows the other outcome, without the quota.
       needs: [counted.found, quota50.ops.ok > 0]

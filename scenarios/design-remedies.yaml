@@ -14,6 +14,21 @@ spec:
     and the roles, to show that the steps do harm without the policies, the quota and the priority level. kab lowers
     etcd's quota from 2 GiB to 96 MiB. It sends the deletions and the changes of the CRD as dry runs, which pass through
     the same admission; `cascade-delete`, `namespace-deletion` and `schema-evolution-loss` send real ones.
+  picture:
+    shows: Each provoked problem, without and with the policies, the quota and the priority level.
+    note: The CRD and the roles are the same in both columns.
+    setups:
+      - { label: Without the guards, where: { guards: left out } }
+      - { label: With the guards, where: { guards: applied } }
+    steps:
+      - { label: Delete the CRD, value: guarded, harm: works }
+      - { label: "Delete a tenant's namespace", value: namespaceDeleted, harm: works }
+      - { label: Remove a field from the CRD, value: fieldRemoved, harm: works }
+      - { label: Store large annotations, value: large, harm: works }
+      - { label: Renew a Lease afterwards, value: renewed, harm: fails }
+      - { label: Store invalid orders, value: invalid, harm: works }
+      - { label: "Response time of a tenant beside another's LISTs, p99", value: crowded.response.p99, harm: above 1 }
+      - { label: Valid creates that fail with 409, value: many.outcomes.conflict + manyOther.outcomes.conflict, harm: above 0 }
   tier: nightly
   systems: [bare]
   cluster:

@@ -15,6 +15,15 @@ spec:
     clients retry conflicts. Do requests and events meet Kubernetes' latency objective, and is every change delivered?
     The clients and all servers share one machine and one disk, and no gateway or controller of an application runs.
   headline: { what: "response time of creates and updates, p99", value: write.response.p99 }
+  picture:
+    shows: Writes, reads and watchers together for 15 minutes, on Kubernetes with the recommended design.
+    note: A dot is the median of a few seconds, and its line ends at the slowest request. The objective is for the p99.
+    timeline:
+      during: [write]
+      rows:
+        - { label: "Response time of creates and updates, with retries", latency: [write], limit: 1s }
+        - { label: Creates and updates, requests: [write] }
+        - { label: CPU cores that servers and clients use, level: cpu }
   tier: nightly
   systems: [bare]
   cluster:

@@ -12,6 +12,15 @@ spec:
     orders of about 1 kB, at the first API server, and share its CPU cores. Does each of them receive every change
     within 1 s?
   headline: { what: "delivery latency, p99", value: watch.lag.p99 }
+  picture:
+    shows: 500 watchers for 15 minutes, with five servers and the clients on one machine.
+    note: A dot is the median of a few seconds, and its line ends at the slowest request. Clients give up after 10 s.
+    timeline:
+      during: [write]
+      rows:
+        - { label: Events sent to watchers per second, level: eventsSent }
+        - { label: Response time of writes, latency: [write], limit: 1s }
+        - { label: CPU cores that servers and clients use, level: cpu }
   tier: nightly
   systems: [bare]
   cluster:

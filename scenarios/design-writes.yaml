@@ -12,6 +12,15 @@ spec:
     clients watch. An update is a GET and a PUT. The orders have about 1 kB, and their number grows from 5,500 to
     14,500. Clients retry conflicts. Do the writes meet Kubernetes' latency objective, and does any fail?
   headline: { what: "response time of creates and updates, p99", value: write.response.p99 }
+  picture:
+    shows: 100 writes per second for 15 minutes, with five servers and the clients on one machine.
+    note: A dot is the median of a few seconds, and its line ends at the slowest request. Clients give up after 10 s.
+    timeline:
+      during: [write]
+      rows:
+        - { label: Response time of creates and updates, latency: [write], limit: 1s }
+        - { label: Creates and updates, requests: [write] }
+        - { label: CPU cores that servers and clients use, level: cpu }
   tier: nightly
   systems: [bare]
   cluster:
@@ -135,12 +144,20 @@ spec:
         of: write.ops.scheduled + cancel.ops.scheduled
 
     - id: nothing-is-lost
-      statement: Every acknowledged create is stored, and each watcher receives every change.
-      otherwise: An acknowledged create is missing, or a watcher misses a change.
+      statement: Every acknowledged create is stored.
+      otherwise: An acknowledged create is missing.
       problem: refuted
-      needs: [write.stored.expected > 0, watch.openedWatchers == 10, watch.coverage >= 0.99]
-      confirmed: write.stored.missing == 0 && watch.delivered == watch.expected
-      refuted: write.stored.missing > 0 || !watch.reliable || watch.coalesced + watch.relisted > 0
+      needs: [write.stored.expected > 0]
+      confirmed: write.stored.missing == 0
+      refuted: write.stored.missing > 0
+
+    - id: no-change-is-missed
+      statement: Each watcher receives every change.
+      otherwise: Watchers miss changes.
+      problem: refuted
+      needs: [watch.openedWatchers == 10, watch.coverage >= 0.99]
+      confirmed: watch.delivered == watch.expected
+      refuted: "!watch.reliable || watch.coalesced + watch.relisted > 0"
       shows: { what: changes that watchers missed, value: watch.coalesced + watch.lost, of: watch.expected }
       threshold: >-
         A watcher has missed a change if it receives a later one, or has to list the objects again. That also counts

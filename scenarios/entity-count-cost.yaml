@@ -47,6 +47,19 @@ spec:
       set:
         cluster.apiserver.flags: { watch-cache: "false" }
   noBaseline: "Not tested: kab does not measure PostgreSQL's memory. Its cache has a fixed size (shared_buffers)."
+  picture:
+    shows: The API server's memory before and after it gets 2,000 more objects, for three shapes of object.
+    note: The live heap is what remains after a garbage collection. The process needs more.
+    setups:
+      - { label: 10 kB in 250 records, where: { shape: 10 kB in 250 records } }
+      - { label: 10 kB in 300 fields, where: { shape: 10 kB in 300 fields } }
+      - { label: 10 kB in one string, where: { shape: 10 kB in one string } }
+    curve:
+      x: stored objects
+      y: Live heap of the API server, MiB
+      points:
+        - { at: 200, value: heapOfSome.number / 1048576 }
+        - { at: 2200, value: heapOfMany.number / 1048576 }
   tier: nightly
   systems: [bare]
   cluster: { etcd: { fsync: false } }

@@ -47,6 +47,25 @@ spec:
   noBaseline: >-
     The cluster stores no Leases in the application's PostgreSQL database. The scenario `full-disk`
     tests what happens to the application when that database is full.
+  picture:
+    shows: An application fills etcd, and an administrator recovers it. Meanwhile, kab renews a Lease as each node does.
+    note: kab lowered etcd's quota, which is 2 GiB by default. One etcd member.
+    timeline:
+      during: [first, afterDisarm]
+      shade:
+        - label: etcd is full
+          steps: [duringMore, renewed, duringDeletes, afterDeletes, afterCompact, afterDefragment]
+          whileFailing: true
+      phases:
+        - { label: 1. delete, steps: [cleared, afterDeletes] }
+        - { label: 2. compact, steps: [compact, afterCompact] }
+        - { label: 3. defragment, steps: [defragment, afterDefragment] }
+        - { label: 4. disarm the alarm, steps: [disarm, afterDisarm] }
+      rows:
+        - { label: "Size of etcd's file", level: etcdSize }
+        - { label: Creates of the application, requests: [first, more], words: [stored, rejected] }
+        - label: Lease renewals
+          requests: [duringFirst, duringMore, renewed, duringDeletes, afterDeletes, afterCompact, afterDefragment, afterDisarm]
   tier: quick
   systems: [hardened]
   # For etcd's default:
@@ -115,6 +134,17 @@ spec:
       request: { via: apiserver, as: admin, path: /api/v1/nodes, select: /items/0/metadata/name }
     - name: first
       seed: { count: 200, payload: { size: 50kB } }
+    - name: duringFirst
+      parallel: true
+      request: &renewing
+        via: apiserver
+        as: admin
+        method: PATCH
+        path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
+        body: { spec: { holderIdentity: "first-{i}" } }
+        repeat: 20000
+        rate: 5/s
+        whileOthersRun: true
     - name: oversized
       request:
         method: POST
@@ -125,6 +155,9 @@ spec:
       load:
         arrivals: { closed: { clients: 8, until: { operations: 600 } } }
         payload: { size: 50kB }
+    - name: duringMore
+      parallel: true
+      request: { <<: *renewing, body: { spec: { holderIdentity: "more-{i}" } } }
 
     - name: full
       etcd: status
@@ -199,6 +232,10 @@ spec:
         arrivals: { closed: { clients: 4, until: { operations: 150 } } }
         mix: { delete: 1 }
         keys: { of: first, pick: sequential }
+    - name: duringDeletes
+      arms: [problem]
+      parallel: true
+      request: { <<: *renewing, body: { spec: { holderIdentity: "deletes-{i}" } } }
     - name: afterDeletes
       arms: [problem]
       request:
@@ -206,7 +243,9 @@ spec:
         as: admin
         method: PATCH
         path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
-        body: { spec: { renewTime: "2030-01-01T00:00:03.000000Z" } }
+        body: { spec: { renewTime: "2030-01-01T00:00:03.00000{i}Z" } }
+        repeat: 6
+        rate: 5/s
     - name: compact
       arms: [problem]
       etcd: compact
@@ -217,7 +256,9 @@ spec:
         as: admin
         method: PATCH
         path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
-        body: { spec: { renewTime: "2030-01-01T00:00:04.000000Z" } }
+        body: { spec: { renewTime: "2030-01-01T00:00:04.00000{i}Z" } }
+        repeat: 6
+        rate: 5/s
     - name: defragment
       arms: [problem]
       etcd: defragment
@@ -228,7 +269,9 @@ spec:
         as: admin
         method: PATCH
         path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
-        body: { spec: { renewTime: "2030-01-01T00:00:05.000000Z" } }
+        body: { spec: { renewTime: "2030-01-01T00:00:05.00000{i}Z" } }
+        repeat: 6
+        rate: 5/s
     - name: disarm
       arms: [problem]
       etcd: disarm
@@ -239,7 +282,9 @@ spec:
         as: admin
         method: PATCH
         path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node"
-        body: { spec: { renewTime: "2030-01-01T00:00:06.000000Z" } }
+        body: { spec: { renewTime: "2030-01-01T00:00:06.00000{i}Z" } }
+        repeat: 6
+        rate: 5/s
 
     - name: scaledAgain
       arms: [problem]
@@ -364,7 +409,7 @@ spec:
         afterDeletes.status >= 500 && afterCompact.status >= 500 && afterDefragment.status >= 500
         && afterDisarm.status == 200
       refuted: afterDeletes.status == 200 || afterCompact.status == 200 || afterDefragment.status == 200
-      threshold: One write after each step decides. The order is that of etcd's maintenance guide.
+      threshold: The last of six writes after each step decides. The order is that of etcd's maintenance guide.
       expect: { hardened: confirmed }
 
     - id: nodes-look-ready

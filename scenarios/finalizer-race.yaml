@@ -32,6 +32,21 @@ spec:
     value: guard.outcomes.applied - left.count
     of: guard.outcomes.applied
     for: { conventional: rowsGuarded.rows - rowsLeft.rows }
+  picture:
+    shows: For each of 300 objects, one client adds a finalizer while another deletes the object. An acknowledged finalizer must keep it.
+    note: In PostgreSQL, a row with a foreign key takes the place of the finalizer.
+    setups:
+      - { label: Kubernetes }
+      - { label: DELETE with a precondition, in: delete-precondition }
+      - { label: Finalizer at creation, in: finalizer-at-creation }
+      - { label: PostgreSQL, in: conventional }
+    steps:
+      - { label: Finalizers that were acknowledged, value: guard.outcomes.applied, for: { conventional: rowsGuarded.rows } }
+      - { label: Objects that still exist, value: left.count, for: { conventional: rowsLeft.rows } }
+      - label: Deleted despite their finalizer
+        value: guard.outcomes.applied - left.count
+        for: { conventional: rowsGuarded.rows - rowsLeft.rows }
+        harm: above 0
   tier: nightly
   systems: [bare, conventional]
 

@@ -47,6 +47,17 @@ spec:
       managed: provider
       expect: confirmed
       set: { cluster.etcd.quota: 32MiB }
+  picture:
+    shows: Another process fills the disk of the database, while clients read and write.
+    note: The first load under the fault reads and writes, and the second only reads. In between, kab forces PostgreSQL to start a new log file. In the gaps, kab sends nothing and waits.
+    setups:
+      - { label: One etcd member }
+      - { label: "Three members, one disk is full", in: three-members }
+      - { label: PostgreSQL, in: conventional }
+    timeline:
+      during: [before, after]
+      shade: [{ label: the disk is full, steps: [filled, later] }]
+      rows: [{ label: Reads and writes, requests: [before, full, later, after] }]
   tier: quick
   systems: [hardened, conventional]
   # The disk is in memory: this scenario does not test power loss.

@@ -34,6 +34,12 @@ spec:
   noBaseline: >-
     The question is about the API server's encoder. The gateway for PostgreSQL returns pages of at most
     500 rows.
+  picture:
+    shows: The API server's memory while clients list the same 20 MB.
+    timeline:
+      during: [calm, sixteen]
+      shade: [{ label: 16 clients list, steps: [sixteen] }]
+      rows: [{ label: Memory of the API server (RSS), level: apiServerMemory }]
   tier: nightly
   # Clients connect to the API server directly, so one system is enough.
   systems: [hardened]

@@ -34,6 +34,17 @@ spec:
       managed: true
       set: { steps.gone.request.until.atMost: 1s }
       expect: refuted
+  picture:
+    shows: Two requests, each for a namespace with 100 orders.
+    setups:
+      - { label: Kubernetes }
+      - { label: With a policy, in: protect-tenants }
+      - { label: PostgreSQL, in: conventional }
+    steps:
+      - { label: Delete one namespace or schema, value: namespaceDeleted, for: { conventional: dropped }, harm: works }
+      - { label: Delete all orders of the other, value: collectionDeleted, for: { conventional: emptied }, harm: works }
+      - { label: Orders left of 200, value: leftInNamespace.count + leftInCollection.count, for: { conventional: rowsLeft.rows }, harm: below 200 }
+      - { label: "PostgreSQL's remedy: the same request with a trigger", value: deleteGuarded, harm: works }
   tier: quick
   systems: [bare, conventional]
   cluster: { controllerManager: {} }

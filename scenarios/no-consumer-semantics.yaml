@@ -38,6 +38,19 @@ spec:
         any upgrade of the control plane can lose changes.
       managed: true
       system: hardened
+  picture:
+    shows: An application with several replicas subscribes to changes. It should get each change once.
+    setups:
+      - { label: "Kubernetes, typical design", in: naive }
+      - { label: With a leader and a checkpoint, in: hardened }
+      - { label: NATS, in: conventional }
+    steps:
+      - { label: "Repeated changes, without a fault", value: write.delivery.duplicated, harm: above 0 }
+      - { label: One replica crashes }
+      - { label: Repeated changes, value: duringCrash.delivery.duplicated, harm: above 0 }
+      - { label: Lost changes, value: duringCrash.delivery.lost, harm: above 0 }
+      - { label: All replicas crash while they are busy }
+      - { label: Lost changes, value: atWork.delivery.lost, harm: above 0 }
   tier: quick
   systems: [naive, hardened, conventional]
 

@@ -40,6 +40,19 @@ spec:
   headline:
     what: response time of a query for 10 of 50,000 objects, median
     value: askLarge.response.p50
+  picture:
+    shows: The response time of a query that finds the same ten objects, as the namespace grows.
+    setups:
+      - { label: Kubernetes, in: hardened }
+      - { label: "with an index in the client's informer", in: informer-index }
+      - { label: PostgreSQL with an index, in: conventional }
+    curve:
+      x: objects in the namespace
+      y: Response time, median
+      points:
+        - { at: 1000, value: askSmall.response.p50 }
+        - { at: 10000, value: askMedium.response.p50 }
+        - { at: 50000, value: askLarge.response.p50 }
   tier: nightly
   systems: [hardened, conventional]
   optional:

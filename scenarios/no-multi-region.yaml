@@ -27,6 +27,19 @@ spec:
   headline:
     what: response time of creates with a round-trip time of 130 ms between regions, median
     value: far.response.p50
+  picture:
+    shows: How long a create takes as the regions move apart.
+    setups:
+      - { label: "Kubernetes, through all members" }
+      - { label: "Kubernetes, through the local leader", in: local-member }
+      - { label: PostgreSQL, in: conventional }
+    curve:
+      x: round-trip time between regions, ms
+      y: Response time of creates, median
+      points:
+        - { at: 0, value: near.response.p50 }
+        - { at: 130, value: far.response.p50 }
+        - { at: 400, value: farthest.response.p50 }
   tier: quick
   # The hardened system has a ResourceQuota, whose additional write `quota-write-cost` measures.
   systems: [naive, conventional]

@@ -30,6 +30,17 @@ spec:
     what: pairs of accounts in which readers see a wrong total after a client crash, before any repair
     value: killed.halfDone
     of: killed.clients
+  picture:
+    shows: Each client moves money between its two accounts, with one write for each account or in one transaction.
+    setups:
+      - { label: Kubernetes }
+      - { label: The transfer is stored first, in: stored-intent }
+      - { label: PostgreSQL, in: conventional }
+    steps:
+      - { label: "Wrong totals, without a crash", value: peaceful.broken, harm: above 0 }
+      - { label: The clients crash at a random time }
+      - { label: Wrong totals that readers see, value: killed.halfDone, harm: above 0 }
+      - { label: "Wrong totals in the end, after any repair", value: killed.broken, harm: above 0 }
   tier: nightly
   systems: [hardened, conventional]
 

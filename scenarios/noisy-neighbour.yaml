@@ -28,6 +28,12 @@ spec:
     value: renewedCrowded.attempts - renewedCrowded.outcomes.applied
     of: renewedCrowded.attempts
   noBaseline: The cluster's controllers do not use the application's PostgreSQL or NATS.
+  picture:
+    shows: Each dot is a Lease renewal of a cluster controller, before and during a flood of LISTs.
+    timeline:
+      during: [renewedAlone, flood]
+      shade: [{ label: "32 clients list 5,000 objects", steps: [flood] }]
+      rows: [{ label: Response time of Lease renewals, latency: [renewedAlone, renewedCrowded], limit: 10s }]
   tier: nightly
   # Clients connect to the API server directly, so one system is enough.
   systems: [naive]

@@ -58,6 +58,17 @@ spec:
       managed: false
       expect: confirmed
       set: { cluster.etcd.flags.max-request-bytes: "10485760" }
+  picture:
+    shows: The application allows messages of 1,048,576 characters. kab searches the longest one that can be stored.
+    note: The message has only < characters, which JSON stores as six bytes each.
+    setups:
+      - { label: Kubernetes }
+      - { label: A higher limit in etcd, in: higher-etcd-limit }
+      - { label: Stored in base64, in: base64-text }
+      - { label: PostgreSQL, in: conventional }
+    steps:
+      - { label: Longest message that is stored, value: message.accepted.filler, harm: below 1048576 }
+      - { label: A longer one is rejected by, value: message.refused.by, words: { etcdClient: "etcd's client" } }
   tier: quick
   systems: [hardened, conventional]
   # Durability of etcd does not matter here.

@@ -36,6 +36,16 @@ spec:
       cost: It does not repair stored objects, and it must be as strict as the type of every client.
       managed: true
       system: hardened
+  picture:
+    shows: One object with a value that the clients cannot decode, and what it does to them.
+    setups:
+      - { label: CRD without types, in: naive }
+      - { label: CRD with types, in: hardened }
+      - { label: PostgreSQL without a constraint, in: conventional }
+    steps:
+      - { label: Store the malformed object, value: poison, for: { conventional: poisonRow }, harm: works }
+      - { label: New typed clients that cannot start, value: late.watchers - late.openedWatchers, harm: above 0 }
+      - { label: List all rows, value: lists, harm: fails }
   tier: quick
   systems: [naive, hardened, conventional]
   # Speed and durability of etcd do not matter here.

@@ -11,6 +11,15 @@ spec:
     the same objectives? The requests pass through a REST gateway, and NATS sends only the id and revision of a change.
     Neither uses TLS, and no quota or policy checks the writes.
   headline: { what: "response time of creates and updates, p99", value: write.response.p99 }
+  picture:
+    shows: Writes, reads and subscribers together for 15 minutes, on PostgreSQL and NATS.
+    note: A dot is the median of a few seconds, and its line ends at the slowest request. The objective is for the p99.
+    timeline:
+      during: [write]
+      rows:
+        - { label: "Response time of creates and updates, with retries", latency: [write], limit: 1s }
+        - { label: Creates and updates, requests: [write] }
+        - { label: CPU cores that servers and clients use, level: cpu }
   tier: nightly
   systems: [conventional]
   parameters:

@@ -32,6 +32,16 @@ spec:
       system: hardened
       set: { steps.put.contend.keys: 16, steps.put.contend.pick: sequential }
       expect: refuted
+  picture:
+    shows: 16 writers add 1 to a counter. Each line is a writer, and each dash an attempt. Of those that read the same version, one wins.
+    note: Half a second from the middle of each load. The percentages cover the whole load. Writers retry without backoff.
+    setups:
+      - { label: "Kubernetes, one object", during: [put], says: "{put.with.w16.conflictRate} rejected" }
+      - { label: "PostgreSQL, version check", in: conventional, during: [version], says: "{version.with.w16.conflictRate} rejected" }
+      - { label: "Kubernetes, an object per writer", in: object-per-writer, during: [put], says: "{put.with.w16.conflictRate} rejected" }
+      - { label: "PostgreSQL, atomic increment", in: conventional, during: [increment], says: "{increment.with.w16.conflictRate} rejected" }
+    timeline:
+      rows: [{ requests: [put, version, increment], lanes: true, words: [stored, conflicts] }]
   tier: quick
   systems: [hardened, conventional]
 

@@ -9,7 +9,7 @@ spec:
   risk: no-index-no-join
   severity: major
   question: >-
-    An application searches ten objects with a certain date, first among 1,000 objects and then among
+    An application searches ten objects with a certain date, at five sizes from 1,000 objects to
     20,000. Kubernetes uses a selectable field, and PostgreSQL an index. Does the query then use more CPU
     time? `no-index-no-join` tests larger collections and other queries.
   evidence:
@@ -24,6 +24,19 @@ spec:
   headline:
     what: CPU time of gateway and servers for a query for 10 of 20,000 objects
     value: askLarge.cost.cpuPerOp
+  picture:
+    shows: The CPU time of one query that finds the same ten objects, as the collection grows.
+    note: The query filters by a field. Each point is the mean of many queries, for the application and all servers together.
+    setups: [{ label: Kubernetes, in: hardened }, { label: PostgreSQL with an index, in: conventional }]
+    curve:
+      x: objects in the collection
+      y: CPU time per query
+      points:
+        - { at: 1000, value: askSmall.cost.cpuPerOp }
+        - { at: 5000, value: ask5000.cost.cpuPerOp }
+        - { at: 10000, value: ask10000.cost.cpuPerOp }
+        - { at: 15000, value: ask15000.cost.cpuPerOp }
+        - { at: 20000, value: askLarge.cost.cpuPerOp }
   tier: quick
   systems: [hardened, conventional]
 
@@ -43,7 +56,7 @@ spec:
         body: { code: other-000000, message: one of many, when: "2030-01-01T00:00:00Z" }
     - name: toSmall
       systems: [naive, hardened]
-      copy: { of: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/other-000000", count: 989 }
+      copy: { of: &other "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/other-000000", count: 989 }
     - name: rowsSmall
       systems: [conventional]
       sql:
@@ -63,9 +76,55 @@ spec:
         repeat: 4000
         within: 4s
         deadline: 60s
+    - name: to5000
+      systems: [naive, hardened]
+      copy: { of: *other, count: 4000, from: 1000 }
+    - name: rows5000
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: >-
+          SET session_replication_role = replica;
+          INSERT INTO kab.todo (tenant, code, message, due, revision)
+          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0 FROM generate_series(991, 4990) n;
+          ANALYZE kab.todo
+        deadline: 60s
+    # Loading the copies must not count as the cost of the queries.
+    - { name: calm5000, wait: { until: elapsed, atMost: 1s } }
+    - { name: ask5000, request: { <<: *ask, within: 2s } }
+    - name: to10000
+      systems: [naive, hardened]
+      copy: { of: *other, count: 5000, from: 5000 }
+    - name: rows10000
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: >-
+          SET session_replication_role = replica;
+          INSERT INTO kab.todo (tenant, code, message, due, revision)
+          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0 FROM generate_series(4991, 9990) n;
+          ANALYZE kab.todo
+        deadline: 60s
+    - { name: calm10000, wait: { until: elapsed, atMost: 1s } }
+    - { name: ask10000, request: { <<: *ask, within: 2s } }
+    - name: to15000
+      systems: [naive, hardened]
+      copy: { of: *other, count: 5000, from: 10000 }
+    - name: rows15000
+      systems: [conventional]
+      sql:
+        as: admin
+        statement: >-
+          SET session_replication_role = replica;
+          INSERT INTO kab.todo (tenant, code, message, due, revision)
+          SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0 FROM generate_series(9991, 14990) n;
+          ANALYZE kab.todo
+        deadline: 60s
+    - { name: calm15000, wait: { until: elapsed, atMost: 1s } }
+    - { name: ask15000, request: { <<: *ask, within: 2s } }
     - name: toLarge
       systems: [naive, hardened]
-      copy: { of: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos/other-000000", count: 19000, from: 1000 }
+      copy: { of: *other, count: 5000, from: 15000 }
     - name: rowsLarge
       systems: [conventional]
       sql:
@@ -74,11 +133,10 @@ spec:
           SET session_replication_role = replica;
           INSERT INTO kab.todo (tenant, code, message, due, revision)
           SELECT '{namespace}', 'other-' || n, 'one of many', '2030-01-01', 0
-          FROM generate_series(991, 19990) n;
+          FROM generate_series(14991, 19990) n;
           ANALYZE kab.todo;
           SELECT FROM kab.todo WHERE tenant = '{namespace}'
         deadline: 60s
-    # Loading the copies must not count as the cost of the queries.
     - name: calm
       wait: { until: elapsed, atMost: 2s }
     - name: askLarge
@@ -99,10 +157,10 @@ spec:
 
     - id: the-query-finds-ten
       control: true
-      statement: Both queries return the ten objects.
+      statement: The queries return the ten objects.
       otherwise: A query returns more or fewer than ten objects.
-      confirmed: askSmall.count == 10 && askLarge.count == 10
-      refuted: askSmall.count != 10 || askLarge.count != 10
+      confirmed: "[askSmall.count, ask5000.count, ask10000.count, ask15000.count, askLarge.count].all(count, count == 10)"
+      refuted: "[askSmall.count, ask5000.count, ask10000.count, ask15000.count, askLarge.count].exists(count, count != 10)"
 
     - id: the-table-is-filled
       control: true

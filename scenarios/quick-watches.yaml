@@ -29,6 +29,18 @@ spec:
       expect: refuted
   noBaseline: >-
     Consumers of NATS never list objects. `watch-is-not-a-log` tests what they receive after a restart.
+  picture:
+    shows: 200 clients watch while the only API server crashes. A client that cannot resume its watch must list all objects.
+    note: The server accepts watches shortly before it reports ready, and some clients return later. With 100 objects the LISTs are cheap; their cost grows with the objects.
+    setups:
+      - { label: Kubernetes }
+      - { label: "Without the watch cache (a server flag)", in: no-watch-cache }
+    timeline:
+      during: [calm, settle]
+      shade: [{ label: "crash, until the server is ready", steps: [crashed, restarted] }]
+      rows:
+        - { label: Working watches, watches: [streams] }
+        - { label: LISTs of all objects, lists: [streams] }
   tier: quick
   systems: [hardened]
   cluster: { etcd: { fsync: false } }

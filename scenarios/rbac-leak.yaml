@@ -45,6 +45,15 @@ spec:
       cost: You must maintain the roles. A permission to patch an object still reveals its content.
       managed: true
       system: hardened
+  picture:
+    shows: kab tries every verb on every resource with the application's accounts, which should only use their own kind.
+    setups:
+      - { label: cluster-admin in the namespace, in: naive }
+      - { label: Narrow role, in: hardened }
+    steps:
+      - { label: Requests tried, value: own.requests }
+      - { label: Requests allowed, value: own.allowed }
+      - { label: Permissions beyond the intent, value: own.leaks, harm: above 0 }
   tier: nightly
   systems: [naive, hardened, conventional]
   cluster:

@@ -48,6 +48,19 @@ spec:
         cluster.apiserver.flags.watch-cache: "false"
       expect: refuted
       overhead: { what: CPU time of etcd for the same writes and watchers, value: calm.server.etcd.cpu }
+  picture:
+    shows: Clients watch while the only API server restarts. A client that cannot resume its watch must list all objects.
+    note: With 100 objects, the LISTs cause no overload.
+    setups:
+      - { label: Kubernetes }
+      - { label: Watches are drained at shutdown, in: drain-watches }
+      - { label: Without the watch cache, in: no-watch-cache }
+    timeline:
+      during: [calm, settle]
+      shade: [{ label: API server restarts, steps: [restarted] }]
+      rows:
+        - { label: Working watches, watches: [streams, operators] }
+        - { label: LISTs of all objects, lists: [streams, operators] }
   tier: quick
   systems: [hardened]
   # Speed and durability of etcd do not matter here.

@@ -39,6 +39,18 @@ spec:
       managed: provider
       set: { steps.restored.etcd: restoreBumped }
       expect: refuted
+  picture:
+    shows: Ten clients watch while an administrator restores etcd from a backup. Clients create objects before and after it.
+    note: After the restore, kab waits 15 s for the watchers to reconnect. Then each of them should receive 150 creates.
+    setups:
+      - { label: A plain restore, says: "of the 1,500 events after it, {after.watched.received} are ever delivered" }
+      - { label: With a revision bump, in: bump-revisions, says: "of the 1,500 events after it, {after.watched.received} are ever delivered" }
+    timeline:
+      during: [before, settle]
+      shade: [{ label: restore, steps: [stopped, restarted] }]
+      rows:
+        - { label: Creates, requests: [before, since, after] }
+        - { label: Events sent to watchers per second, level: eventsSent }
   tier: quick
   systems: [hardened, conventional]
   optional:

@@ -47,6 +47,17 @@ spec:
       managed: false
       expect: confirmed
       set: { cluster.apiserver.flags.min-request-timeout: "2" }
+  picture:
+    shows: A client loses its permission while it has an open watch or subscription.
+    setups:
+      - { label: Kubernetes }
+      - { label: An edit of the CRD closes all watches, in: close-watches }
+      - { label: NATS, in: conventional }
+    steps:
+      - { label: Access is revoked }
+      - { label: A new request, value: requests.status, harm: is 200, words: { "403": rejected, "200": works } }
+      - { label: "7 s later, another client creates 20 objects" }
+      - { label: New objects that the client still receives, value: stream.count - 1, for: { conventional: secret.delivery.delivered }, harm: above 0 }
   tier: quick
   systems: [hardened, conventional]
   # Speed and durability of etcd do not matter here.

@@ -39,6 +39,16 @@ spec:
         cluster.apiserver.flags.watch-cache: "false"
       expect: refuted
       overhead: { what: CPU time of etcd for the same writes and watchers, value: calm.server.etcd.cpu }
+  picture:
+    shows: Clients watch while an administrator changes the CRD twice. A client that cannot resume must list all objects.
+    setups: [{ label: Kubernetes }, { label: Without the watch cache, in: no-watch-cache }]
+    timeline:
+      during: [calm, later]
+      shade: [{ label: a field is added, steps: [extended] }, { label: a description is edited, steps: [described] }]
+      phases: [{ label: the objects change, steps: [edited] }, { label: only another kind changes, steps: [quiet] }]
+      rows:
+        - { label: Working watches, watches: [streams, operators] }
+        - { label: LISTs of all objects, lists: [streams, operators] }
   tier: quick
   systems: [hardened]
   # Speed and durability of etcd do not matter here.

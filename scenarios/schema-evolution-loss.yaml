@@ -42,6 +42,20 @@ spec:
       set:
         steps.labelled.request.path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/labelled-{i}?fieldValidation=Strict"
       expect: confirmed
+  picture:
+    shows: An upgrade removes the field address by mistake, and a rollback restores it.
+    setups:
+      - { label: Kubernetes }
+      - { label: With a policy, in: forbid-field-removal }
+      - { label: PostgreSQL, in: conventional }
+    steps:
+      - { label: Remove the field or column, value: removed, for: { conventional: columnRemoved }, harm: works }
+      - { label: Add a label to 20 of 40 orders, value: labelled, for: { conventional: rowsLabelled } }
+      - { label: The rollback restores the field }
+      - { label: Labelled orders without their address, value: labelledAfter.outcomes.invalid, harm: above 0 }
+      - { label: Other orders without their address, value: untouchedAfter.outcomes.invalid, harm: above 0 }
+      - { label: Rows without their address, value: rowsBefore.rows - rowsAfter.rows, harm: above 0 }
+      - { label: "PostgreSQL's remedy: the same request with a trigger", value: dropGuarded, harm: works }
   tier: quick
   systems: [bare, conventional]
 

@@ -24,6 +24,15 @@ spec:
     nothing else, with a queue behind it.
   impact: delay
   affects: { when: watchers can hang or become too slow }
+  picture:
+    shows: Some watchers stop reading while objects keep changing. Five others keep reading.
+    setups:
+      - { label: Some stop reading, where: { stopsReadingAfter: 0s } }
+      - { label: All keep reading, where: { stopsReadingAfter: 1h } }
+    steps:
+      - { label: Watches that the API server closes, value: many.server.watch.terminated }
+      - { label: Healthy watches that end, value: healthy.endedEarly, harm: above 0 }
+      - { label: Events that healthy watchers lose, value: healthy.lost, harm: above 0 }
   tier: quick
   # Clients connect to the API server directly, so one system is enough.
   systems: [naive]

@@ -33,6 +33,15 @@ spec:
         steps.deleted.request.body.preconditions: { resourceVersion: "{cachedVersion}" }
         steps.cleaned.request.body.preconditions: { resourceVersion: "{made}" }
       expect: refuted
+  picture:
+    shows: A controller deletes unused objects, while its API server is behind.
+    setups: [{ label: A plain DELETE }, { label: With a precondition, in: delete-precondition }]
+    steps:
+      - { label: "The controller's API server falls behind" }
+      - { label: A user marks the object as in use, value: used }
+      - { label: "The controller's watch shows it as", value: cached.value, harm: is unused }
+      - { label: The controller deletes it, value: deleted, harm: works }
+      - { label: The object in use, value: read, harm: fails, words: { "404": is gone, "200": still exists } }
   tier: quick
   systems: [hardened]
   cluster: { apiserver: { replicas: 2 } }

@@ -26,6 +26,15 @@ spec:
     with each update, and as a precondition with each delete.
   impact: delay
   affects: { when: clients read with `resourceVersion=0` from several API servers }
+  picture:
+    shows: A client reads one object through two API servers, of which one is behind.
+    setups: [{ label: resourceVersion=0 }, { label: Default reads, in: consistent-read }]
+    steps:
+      - { label: The second API server falls behind }
+      - { label: Change the value from old to new, value: changed }
+      - { label: Read from the first API server, value: first.value, harm: is old }
+      - { label: Then read from the second, value: second.value, harm: is old }
+      - { label: Write there with the old version, value: staleUpdate, harm: works }
   tier: quick
   systems: [hardened]
   cluster: { apiserver: { replicas: 2 } }

@@ -27,6 +27,16 @@ spec:
   headline:
     what: response time of the quiet tenant while 32 clients list 5,000 objects without a pause, median
     value: crowded.response.p50
+  picture:
+    shows: Each dot is a request of the quiet tenant, before and during another tenant's flood of LISTs.
+    setups:
+      - { label: Kubernetes }
+      - { label: With a small priority level for LISTs, in: small-priority-level }
+      - { label: PostgreSQL, in: conventional }
+    timeline:
+      during: [alone, crowded]
+      shade: [{ label: the other tenant lists, steps: [flood, floodRows] }]
+      rows: [{ latency: [alone, crowded], limit: 1s }]
   tier: nightly
   systems: [hardened, conventional]
   # API Priority and Fairness estimates the cost of a LIST from the last count of the objects. With

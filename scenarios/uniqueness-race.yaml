@@ -28,6 +28,16 @@ spec:
     what: creates that stored a duplicate, when 100 clients send the same value at once
     value: stored.count - 3
     of: race.attempts + race2.attempts + race3.attempts
+  picture:
+    shows: 100 clients create the same unique value at once. Each line is a create, from its start to its response. Only one may be stored.
+    note: The second of three races. One stored create is correct, and each further one is a duplicate.
+    setups:
+      - { label: "Kubernetes, a webhook checks the value" }
+      - { label: "Kubernetes, the value is the name", in: name-as-key }
+      - { label: PostgreSQL with a unique index, in: conventional }
+    timeline:
+      during: [race2]
+      rows: [{ requests: [race2], lanes: true, harm: works, words: [rejected, stored] }]
   tier: nightly
   systems: [hardened, conventional]
   # The hardened webhook lists before it allows; the database has a unique index.

@@ -65,6 +65,18 @@ spec:
       system: hardened
       overhead: { what: updates lost, value: changed.delivery.lost, of: changed.delivery.expected }
       expect: confirmed
+  picture:
+    shows: Clients write while the subscriber is offline. After it returns, it should receive each of these changes.
+    note: Bars stand at the time of the write. During the second outage, clients update each object twice.
+    setups:
+      - { label: Kubernetes }
+      - { label: NATS, in: conventional }
+    timeline:
+      during: [present, returnsAgain, resumesAgain]
+      shade:
+        - { label: offline, steps: [leaves, returns, quits, resumes] }
+        - { label: "offline, and the servers restart", steps: [leavesAgain, returnsAgain, quitsAgain, resumesAgain] }
+      rows: [{ label: Updates, requests: [present, recent, changed], harm: undelivered }]
   tier: quick
   systems: [hardened, conventional]
   optional:

@@ -38,6 +38,15 @@ spec:
       set:
         cluster.apiserver.flags.watch-cache: "false"
       expect: refuted
+  picture:
+    shows: A client is offline during some changes, and then tries to resume its watch after each of these events.
+    setups: [{ label: Kubernetes }, { label: Without the watch cache, in: no-watch-cache }]
+    steps:
+      - { label: A compaction of etcd, value: afterCompaction.value, harm: is ERROR, words: &resumes { ADDED: resumes, ERROR: too old } }
+      - { label: 41 s without a write, value: afterInterval.value, harm: is ERROR, words: *resumes }
+      - { label: "77 s, and then 200 other writes", value: afterOthers.value, harm: is ERROR, words: *resumes }
+      - { label: A change of the CRD, value: afterEdit.value, harm: is ERROR, words: *resumes }
+      - { label: A restart of the API server, value: afterRestart.value, harm: is ERROR, words: *resumes }
   tier: nightly
   # Clients connect to the API server directly, so one system is enough.
   systems: [hardened]

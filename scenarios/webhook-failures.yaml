@@ -21,6 +21,22 @@ spec:
     operations that the webhook checks.
   impact: outage
   affects: { when: a webhook selects all kinds and operations }
+  picture:
+    shows: Writes while another application's webhook for all kinds is healthy, or fails in one of three ways.
+    setups:
+      - { label: Healthy, where: { webhook: allows } }
+      - { label: No response, where: { webhook: silent } }
+      - { label: Expired certificate, where: { webhook: expired } }
+      - { label: Malformed response, where: { webhook: garbage } }
+    steps:
+      - { label: With the policy Fail }
+      - { label: Create, value: strictCreate, harm: fails }
+      - { label: Update the status, value: strictStatus, harm: fails }
+      - { label: Remove a finalizer, value: strictFinalizer, harm: fails }
+      - { label: Delete, value: strictDelete, harm: fails }
+      - { label: With the policy Ignore }
+      - { label: Create, value: lenientCreate, harm: fails }
+      - { label: Delete, value: lenientDelete, harm: fails }
   tier: quick
   systems: [bare]
   # Speed and durability of etcd do not matter here.

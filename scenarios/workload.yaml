@@ -16,6 +16,16 @@ spec:
     is one long text; objects with many fields use more memory and CPU. The load lasts 30 s, so one short
     stall can decide a p99: do not rank the systems by it.
   headline: { what: "response time of writes, p99", value: write.response.p99 }
+  picture:
+    shows: Each dot is the median of the writes of a moment, while clients also read and subscribe.
+    note: The objective is for the p99. One short stall can decide it, so do not rank the systems by this run.
+    setups:
+      - { label: "Kubernetes, typical design", in: naive }
+      - { label: "Kubernetes, hardened", in: hardened }
+      - { label: PostgreSQL and NATS, in: conventional }
+    timeline:
+      during: [write]
+      rows: [{ latency: [write], limit: 1s }]
   tier: nightly
   systems: [naive, hardened, conventional]
 

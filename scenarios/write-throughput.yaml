@@ -27,6 +27,11 @@ spec:
   headline:
     what: highest rate of creates through the gateway that meets the latency objective for 6 s
     value: creates.capacity.passed
+  picture:
+    shows: The response time at each rate that kab tried for 6 s, while it searched for the limit.
+    note: A rate also fails if a write fails, or needs more than 1,000 requests in flight. The limit is the highest rate that passed reliably.
+    setups: [{ label: Kubernetes, in: hardened }, { label: PostgreSQL, in: conventional }]
+    curve: { x: creates per second, y: "Response time, p99", search: creates, limit: 1s }
   tier: nightly
   systems: [hardened, conventional]
 

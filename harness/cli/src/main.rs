@@ -25,6 +25,7 @@ fn main() -> ExitCode {
     kab_scenario::built_in::install(include!(concat!(env!("OUT_DIR"), "/built_in.rs")));
     let cli = Cli::parse();
     init_logging(cli.verbose);
+    progress::set_verbose(cli.verbose > 0);
     open_files::raise_limit();
     match dispatch(cli.command) {
         Ok(exit) => exit.into(),

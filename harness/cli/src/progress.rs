@@ -1,6 +1,7 @@
 //! Prints progress messages with the elapsed time to stderr. During long waits, a spinner or a repeated message
 //! shows that kab is still working.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::thread;
 use std::time::Duration;
@@ -14,6 +15,17 @@ use kab_lab::progress::Progress;
 /// Without a terminal, the last message is repeated after this much silence.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(8);
 
+static IS_VERBOSE: AtomicBool = AtomicBool::new(false);
+
+/// Records `-v`, with which runs print each step and all verdicts.
+pub fn set_verbose(is_verbose: bool) {
+    IS_VERBOSE.store(is_verbose, Ordering::Relaxed);
+}
+
+pub fn is_verbose() -> bool {
+    IS_VERBOSE.load(Ordering::Relaxed)
+}
+
 /// Returns true if stderr may use colours: it is a terminal, and `NO_COLOR`, `CLICOLOR` and `TERM` allow them.
 pub fn use_colours() -> bool {
     AutoStream::choice(&std::io::stderr()) != ColorChoice::Never
@@ -26,6 +38,8 @@ pub struct StderrProgress {
     start: Mono,
     bar: ProgressBar,
     last: Arc<Mutex<LastMessage>>,
+    /// If set, only alerts and the heartbeat get lines of their own, and the status follows this text.
+    prefix: Option<String>,
 }
 
 #[derive(Debug)]
@@ -55,7 +69,17 @@ impl StderrProgress {
                 .name("progress".into())
                 .spawn(move || heartbeat(start, &last));
         }
-        Self { start, bar, last }
+        Self { start, bar, last, prefix: None }
+    }
+
+    /// Keeps the progress of a run on one line, unless the user has asked for all steps. A log gets the heartbeat for
+    /// a run `in_suite`, which is its position and name, and all steps for a single run.
+    pub fn of_run(in_suite: Option<&str>) -> Self {
+        let mut progress = Self::new();
+        if !is_verbose() && (in_suite.is_some() || !progress.bar.is_hidden()) {
+            progress.prefix = Some(in_suite.map(|run| format!("{run}: ")).unwrap_or_default());
+        }
+        progress
     }
 
     fn style(&self, template: &str) {
@@ -69,18 +93,30 @@ impl Progress for StderrProgress {
     fn status(&self, message: &str) {
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Mono::now();
-        self.bar.suspend(|| print(self.start, now, message));
         // Only the first line is repeated.
-        let message = message.lines().next().unwrap_or_default().to_owned();
-        *last = LastMessage { message, at: now, printed: now };
-        if !self.bar.is_hidden() {
+        let first_line = message.lines().next().unwrap_or_default();
+        if let Some(prefix) = &self.prefix {
+            (last.message, last.at) = (format!("{prefix}{first_line}"), now);
+            self.style("{spinner} {elapsed:>3} {wide_msg}");
+            self.bar.set_message(redact(&last.message));
+        } else {
+            self.bar.suspend(|| print(self.start, now, message));
+            *last = LastMessage { message: first_line.to_owned(), at: now, printed: now };
             self.style("         {spinner} {elapsed}");
+        }
+        if !self.bar.is_hidden() {
             self.bar.reset();
             self.bar.enable_steady_tick(Duration::from_millis(250));
         }
     }
 
     fn notice(&self, message: &str) {
+        if self.prefix.is_none() {
+            self.alert(message);
+        }
+    }
+
+    fn alert(&self, message: &str) {
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         last.printed = Mono::now();
         self.bar.suspend(|| print(self.start, last.printed, message));

@@ -26,6 +26,6 @@ mod storage;
 mod summary;
 
 pub use kab_terms::{counts, credentials};
-pub use raw::{attempt, event, oplog, series, span, store, watch};
+pub use raw::{attempt, contend, event, oplog, series, span, store, watch};
 pub use storage::{folder, jsonl, lock, suite};
 pub use summary::{calibration, capacity, host, record};

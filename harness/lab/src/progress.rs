@@ -12,6 +12,11 @@ pub trait Progress: Send + Sync {
         self.status(message);
     }
 
+    /// Like [`Self::notice`], for an event that the user must see even if kab prints only results.
+    fn alert(&self, message: &str) {
+        self.notice(message);
+    }
+
     /// Reports that `done` of `total` bytes of the download `what` have arrived.
     fn bytes(&self, what: &str, done: u64, total: Option<u64>);
 }
@@ -60,6 +65,7 @@ pub async fn run_blocking<T: Send + 'static>(
 /// A progress message from the blocking thread.
 enum ProgressMessage {
     Status(String),
+    Alert(String),
     Bytes(String, u64, Option<u64>),
 }
 
@@ -67,6 +73,7 @@ impl ProgressMessage {
     fn print(self, progress: &dyn Progress) {
         match self {
             Self::Status(text) => progress.status(&text),
+            Self::Alert(text) => progress.alert(&text),
             Self::Bytes(what, done, total) => progress.bytes(&what, done, total),
         }
     }
@@ -78,6 +85,10 @@ impl Progress for ChannelProgress {
     fn status(&self, text: &str) {
         // The receiver is dropped when the run is stopped.
         let _ = self.0.send(ProgressMessage::Status(text.to_owned()));
+    }
+
+    fn alert(&self, text: &str) {
+        let _ = self.0.send(ProgressMessage::Alert(text.to_owned()));
     }
 
     fn bytes(&self, what: &str, done: u64, total: Option<u64>) {

@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use crate::display::labels::{self, Status};
 use crate::ordered;
-use crate::plot::{Curves, Drawing, Point};
+use crate::plot::{Curve, CurveLine, Drawing, Point};
 
 /// Keeps the page below 1 MB, at up to 250 bytes per point.
 const MAX_POINTS: usize = 3_200;
@@ -134,18 +134,27 @@ impl History {
     fn figure(&self, scenario: &Scenario, first: usize) -> Option<Figure> {
         let suites = &self.suites[first..];
         let charted_series = scenario.charted_series();
-        let lines: Vec<(String, Vec<Option<Point>>)> = charted_series
+        let lines: Vec<_> = charted_series
             .iter()
             .map(|series| {
-                let mut points = vec![None; suites.len()];
+                let mut points: Vec<_> =
+                    (0..suites.len()).map(|at| Point::new(at as f64, None)).collect();
                 for past in series.points.iter().filter(|past| past.suite >= first) {
-                    let point = |value| Point { value, tone: Some(past.tone) };
-                    points[past.suite - first] = past.number.value.map(point);
+                    let point = &mut points[past.suite - first];
+                    *point = Point {
+                        is_problem: past.tone == Tone::Bad,
+                        ..Point::new(point.at, past.number.value)
+                    };
                 }
-                (labels::system(&series.system).to_owned(), points)
+                CurveLine {
+                    name: labels::system(&series.system).to_owned(),
+                    tone: None,
+                    result: None,
+                    points,
+                }
             })
             .collect();
-        if lines.iter().all(|(_, points)| points.iter().all(Option::is_none)) {
+        if lines.iter().flat_map(|line| &line.points).all(|point| point.value.is_none()) {
             return None;
         }
         let latest = |series: &&Series| {
@@ -154,9 +163,9 @@ impl History {
             Some(Latest { system, status: Status::of(past.tone), number: past.number.text.clone() })
         };
         let what = scenario.what.replace('`', "");
-        let curves = Curves {
+        let curves = Curve {
             over: "suite started (UTC)".to_owned(),
-            values: suites.iter().map(PastSuite::label).collect(),
+            names: suites.iter().map(PastSuite::label).collect(),
             what: match scenario.unit {
                 Unit::Seconds => "time",
                 Unit::Bytes => "size",
@@ -170,7 +179,7 @@ impl History {
         Some(Figure {
             name: scenario.name.clone(),
             what: kab_verdict::axes::sentence(&what),
-            drawing: curves.small(),
+            drawing: curves.draw(380),
             latest: charted_series.iter().filter_map(latest).collect(),
         })
     }

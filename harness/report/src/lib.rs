@@ -1,8 +1,8 @@
 //! Renders reports of evaluated runs, without a cluster. The caller evaluates them with [`kab_verdict`].
 //!
 //! ```text
-//! evaluation ─┬─ finding, costs ─> page ─> output   report.html, report.md, terminal
-//!             └──────────────────────────> output   report.json
+//! evaluation ─┬─ finding, picture, costs ─> page ─> output   report.html, report.md, terminal
+//!             └───────────────────────────────────> output   report.json
 //! report.json of many runs ─ past ─> matrix, changes, history, publish
 //! ```
 //!
@@ -11,6 +11,7 @@
 //! | building blocks | [`display`] | labels, numbers, tables and Markdown escaping |
 //! | | [`plot`] | SVG charts |
 //! | one run | [`finding`] | the main result |
+//! | | [`picture`] | the timeline, curve or table of steps that shows it |
 //! | | [`costs`] | the cost model as tables |
 //! | | [`page`] | the content of the report, independent of its format |
 //! | | [`output`] | HTML, Markdown, JSON and terminal text |
@@ -31,6 +32,7 @@ mod ordered;
 pub mod output;
 pub mod page;
 pub mod past;
+pub mod picture;
 pub mod plot;
 pub mod publish;
 
@@ -51,6 +53,8 @@ pub struct Rendered {
     pub json: PathBuf,
     /// The finding and the verdicts, as terminal text.
     pub verdicts: String,
+    /// The same in a few lines, unless the run needs attention.
+    pub brief: Option<terminal::Brief>,
     /// The tables that compare systems and list costs, as terminal text. May be empty.
     pub side_by_side: String,
 }
@@ -84,6 +88,7 @@ pub fn render(folder: &RunFolder, evaluation: Evaluation) -> Result<Rendered, Re
         json: write_file("json", &document::json(&evaluation)?)?,
         markdown: write_file("md", &markdown::markdown(&page))?,
         verdicts: terminal::verdicts(&page),
+        brief: terminal::Brief::of(&page, &evaluation.claims),
         side_by_side: terminal::side_by_side(&page),
         html: write_file("html", &html::html(&page)?)?,
         evaluation,

@@ -11,6 +11,7 @@ mod contrast;
 mod files;
 mod history;
 mod latencies;
+mod pictures;
 mod report;
 mod schemas;
 mod search;

@@ -75,8 +75,7 @@ fn the_page_is_self_contained_and_accessible() {
     assert_eq!(count("<svg"), count("role=\"img\" aria-label=\""));
     assert_eq!(count("<svg"), count("<desc>"));
     assert_eq!(count("<figure>"), count("<figcaption>"));
-    assert_eq!(count("<figure>"), 7);
-    assert!(page.find("<figure>") < page.find("<details"), "no chart is in view without a click");
+    assert_eq!(count("<figure>"), 6);
 }
 
 #[test]

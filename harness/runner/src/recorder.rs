@@ -172,7 +172,7 @@ impl CellRecorder<'_> {
 
     /// Prints a warning, and records it for the report.
     pub fn warn(&self, text: String) {
-        self.notice(&format!("warning: {text}"));
+        self.progress.alert(&format!("warning: {text}"));
         self.event(EventKind::Warning { text });
     }
 

@@ -51,7 +51,7 @@ impl Request {
             return None;
         }
         self.cleanup.abandon();
-        progress.notice(&format!("warning: {warning}"));
+        progress.alert(&format!("warning: {warning}"));
         Some(warning)
     }
 

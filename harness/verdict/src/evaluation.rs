@@ -8,6 +8,7 @@ use kab_evidence::folder::{FolderError, RunFolder};
 use kab_evidence::jsonl;
 use kab_evidence::record::{CellRecord, RunRecord, RunState, Validity, Verdict, VerdictRecord};
 use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES, REMEDY};
+use kab_scenario::model::picture::Picture;
 use kab_scenario::model::{Claim, Curve, Scenario, Spec, remedy_of};
 use kab_scenario::{Plan, load_stored};
 
@@ -35,6 +36,8 @@ pub struct Evaluation {
     pub claims: Vec<Claim>,
     /// The charts over a matrix axis that the scenario requests.
     pub curves: Vec<Curve>,
+    /// The picture that the scenario requests.
+    pub picture: Option<Picture>,
     /// The run's event log: process starts, exits and faults.
     pub events: Vec<Event>,
     /// Caveats to show before the numbers.
@@ -127,6 +130,7 @@ fn interpret(
         tests_operator: spec.operator.is_some(),
         thresholds: thresholds(&spec, &evaluation.record, &evaluation.cells),
         curves: spec.curves,
+        picture: spec.picture,
         claims: spec.claims,
         ..evaluation
     }
@@ -220,6 +224,7 @@ fn evaluate_with(
         cells,
         claims,
         curves,
+        picture: None,
         events,
         notes,
         risk,

@@ -30,6 +30,6 @@ pub use measure::measurements::{self, CellMeasurements, StepMeasurements};
 pub use measure::operations::{delivery, kinds, outcome, timeline, waterfall};
 pub use measure::query::{expression, number, path};
 pub use measure::search::objective;
-pub use measure::{history, server, watch};
+pub use measure::{history, marks, server, watch};
 pub use values::value::{self, Nanos, Value};
 pub use values::{axes, distribution, interval};

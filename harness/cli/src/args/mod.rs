@@ -47,7 +47,7 @@ pub struct Cli {
     /// The command to run.
     #[command(subcommand)]
     pub command: Command,
-    /// Print more details to stderr; repeat the option for even more.
+    /// Print every step and verdict of a run to stderr; repeat the option for debug messages.
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
     pub verbose: u8,
 }

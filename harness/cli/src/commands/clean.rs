@@ -108,7 +108,7 @@ pub async fn clean_before_run(request: &Request, progress: &dyn Progress) {
         let is_given = server.as_ref().is_some_and(|server| given.contains(server));
         if !is_given {
             let server = server.unwrap_or_else(|| kubeconfig.display().to_string());
-            progress.notice(&format!(
+            progress.alert(&format!(
                 "note: an earlier run ({name}) left objects in the cluster at {server}; `kab clean` removes them"
             ));
         }
@@ -120,12 +120,12 @@ pub async fn clean_before_run(request: &Request, progress: &dyn Progress) {
                 let lab = lab.path.display();
                 progress.status(&format!("removed {lab}, which an earlier run left behind"));
             }
-            failures.iter().for_each(|why| progress.status(&format!("warning: {why}")));
+            failures.iter().for_each(|why| progress.alert(&format!("warning: {why}")));
         }
         Err(Failure { error, .. }) => {
             let error = with_causes(&*error);
             progress
-                .status(&format!("warning: cannot remove what earlier runs left behind: {error}"));
+                .alert(&format!("warning: cannot remove what earlier runs left behind: {error}"));
         }
     }
 }

@@ -1,10 +1,11 @@
 //! Executes or resumes a single run, evaluates it and writes its report. `kab run`, `kab resume`, `kab report`
 //! and suites share this code.
 
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use kab_evidence::clock::ClockAnchor;
+use kab_evidence::clock::{ClockAnchor, Mono};
 use kab_evidence::folder::{FolderError, RunFolder};
 use kab_evidence::record::RunState;
 use kab_lab::state::Labs;
@@ -18,7 +19,7 @@ use super::clean::{clean_after_run, clean_before_run};
 use super::{block_on, print};
 use crate::args::{AssetArgs, Resume};
 use crate::exit::{Exit, Failure, OrExit};
-use crate::progress::StderrProgress;
+use crate::progress::{StderrProgress, is_verbose};
 use crate::signals;
 
 /// Returns the default output folder, `reports/NAME-TIME`.
@@ -49,6 +50,24 @@ impl Reuse {
     }
 }
 
+/// The place of a run in its suite.
+#[derive(Debug, Clone, Copy)]
+pub struct InSuite<'a> {
+    pub index: usize,
+    pub count: usize,
+    pub name: &'a str,
+}
+
+impl InSuite<'_> {
+    fn position(self) -> String {
+        format!("{}/{}", self.index + 1, self.count)
+    }
+
+    pub fn print_heading(self) {
+        anstream::eprintln!("\n== {} of {}: {}", self.index + 1, self.count, self.name);
+    }
+}
+
 /// Runs `plan`, and writes evidence and report to `out`.
 pub fn start_run(
     loaded: Loaded,
@@ -56,8 +75,9 @@ pub fn start_run(
     out: PathBuf,
     reuse: &Reuse,
     assets: &AssetArgs,
+    in_suite: Option<InSuite<'_>>,
 ) -> Result<Exit, Failure> {
-    execute(&request(loaded, plan, out, reuse, assets)?, None)
+    execute(&request(loaded, plan, out, reuse, assets)?, None, in_suite)
 }
 
 /// Completes a request with the environment: kab's own path, the state folder and the latest calibration.
@@ -84,27 +104,37 @@ fn request(
 }
 
 /// Runs the unfinished matrix cells of a single run.
-pub fn resume_run(args: &Resume, reuse: &Reuse) -> Result<Exit, Failure> {
+pub fn resume_run(
+    args: &Resume,
+    reuse: &Reuse,
+    in_suite: Option<InSuite<'_>>,
+) -> Result<Exit, Failure> {
     let asked = ClockAnchor::now();
     let reopened = Reopened::open(&args.run, args.force).or_exit(Exit::Usage)?;
     let out = reopened.folder.path().to_owned();
     let request =
         request(reopened.loaded.clone(), reopened.plan.clone(), out, reuse, &args.assets)?;
-    execute(&Request { asked, ..request }, Some(reopened))
+    execute(&Request { asked, ..request }, Some(reopened), in_suite)
 }
 
 /// Runs `request`, or resumes `reopened`, until it ends or a signal arrives.
-fn execute(request: &Request, reopened: Option<Reopened>) -> Result<Exit, Failure> {
+fn execute(
+    request: &Request,
+    reopened: Option<Reopened>,
+    in_suite: Option<InSuite<'_>>,
+) -> Result<Exit, Failure> {
+    let start = Mono::now();
+    let label = in_suite.map(|run| format!("{} {}", run.position(), run.name));
     let outcome = block_on(async {
         let stop = signals::listen().or_exit(Exit::Environment)?;
-        let progress = StderrProgress::new();
+        let progress = StderrProgress::of_run(label.as_deref());
         clean_before_run(request, &progress).await;
         Ok(match reopened {
             Some(reopened) => kab_runner::resume(request, reopened, &stop, &progress).await,
             None => kab_runner::run(request, &stop, &progress).await,
         })
     })?;
-    let exit = finish(request, outcome);
+    let exit = finish(request, outcome, in_suite.filter(|_| !is_verbose()), start);
     // Deleting the cluster is quicker than cleaning it, and it may be the cause of an error.
     if matches!(exit, Err(_) | Ok(Exit::Interrupted)) {
         request.release_shared_cluster();
@@ -113,8 +143,14 @@ fn execute(request: &Request, reopened: Option<Reopened>) -> Result<Exit, Failur
     exit
 }
 
-/// Writes the report and prints the run folder, even if the run failed or was interrupted.
-fn finish(request: &Request, outcome: Result<RunState, RunError>) -> Result<Exit, Failure> {
+/// Writes the report and prints the run folder, even if the run failed or was interrupted. A run of a suite that is
+/// `briefly` shown prints all verdicts only if something was unexpected.
+fn finish(
+    request: &Request,
+    outcome: Result<RunState, RunError>,
+    briefly: Option<InSuite<'_>>,
+    start: Mono,
+) -> Result<Exit, Failure> {
     if let Err(RunError::Folder(error @ (FolderError::Occupied(_) | FolderError::Busy(_)))) =
         outcome
     {
@@ -124,11 +160,21 @@ fn finish(request: &Request, outcome: Result<RunState, RunError>) -> Result<Exit
         let rendered = write_reports(&folder)?;
         // A run that failed before its first step has no verdicts worth printing.
         let began = rendered.evaluation.record.cells.iter().any(|cell| !cell.steps.is_empty());
-        let exit = match outcome.is_ok() || began {
-            true => print_summary(&rendered),
-            false => Exit::Environment,
+        let is_as_expected = RunOutcome::of(&rendered.evaluation.record) == RunOutcome::AsExpected;
+        let exit = match briefly.zip(rendered.brief.as_ref().filter(|_| is_as_expected)) {
+            Some((run, brief)) => {
+                anstream::eprint!("\n{}", brief.text(&run.position(), Mono::now().since(start)));
+                Exit::AsExpected
+            }
+            None if outcome.is_ok() || began => {
+                briefly.into_iter().for_each(InSuite::print_heading);
+                print_summary(&rendered)
+            }
+            None => Exit::Environment,
         };
-        print(&format!("{}", folder.path().display()))?;
+        if briefly.is_none() || !std::io::stdout().is_terminal() {
+            print(&format!("{}", folder.path().display()))?;
+        }
         Ok(exit)
     });
     match outcome {

@@ -11,7 +11,7 @@ pub fn run(args: &Resume) -> Result<Exit, Failure> {
     if SuiteFolder::exists(&args.run) {
         return suite::resume(args);
     }
-    let outcome = resume_run(args, &Reuse::default());
+    let outcome = resume_run(args, &Reuse::default(), None);
     suggest_resume(&outcome, &args.run);
     outcome
 }

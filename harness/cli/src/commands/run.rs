@@ -50,7 +50,7 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     requirements.announce();
     let out = args.out.clone().unwrap_or_else(|| default_out(name, &started));
     let reuse = Reuse { lab: args.cluster.lab()?, shared: None };
-    let outcome = start_run(loaded, plan, out.clone(), &reuse, &args.assets);
+    let outcome = start_run(loaded, plan, out.clone(), &reuse, &args.assets, None);
     suggest_resume(&outcome, &out);
     outcome
 }

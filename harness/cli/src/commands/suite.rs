@@ -18,16 +18,21 @@ use kab_scenario::model::System;
 use kab_scenario::{LoadedSuite, Plan, Problems, SuiteRun, load_suite};
 
 use super::assets::finder;
-use super::one_run::{Reuse, default_out, report_run, resume_run, start_run, suggest_resume};
+use super::one_run::{
+    InSuite, Reuse, default_out, report_run, resume_run, start_run, suggest_resume,
+};
 use super::requirements::Requirements;
 use super::scenario_args::{seed, source, with_workers};
 use super::{print, print_problems};
 use crate::args::{AssetArgs, Resume, Run};
 use crate::exit::{Exit, Failure, OrExit};
-use crate::progress::StderrProgress;
+use crate::progress::{StderrProgress, is_verbose};
 
 const NO_BASELINE: &str =
     "The comparison with PostgreSQL and NATS is left out, because kab could not get them.";
+
+const AS_EXPECTED: &str = "All verdicts are as expected, and all control checks passed.\n\
+    kab provoked each fault once, so the numbers show what can happen, not how often.";
 
 /// A suite whose runs are all planned, so that an invalid one is reported before anything starts.
 struct PlannedSuite {
@@ -57,6 +62,7 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         print(&requirements.describe())?;
         return Ok(Exit::AsExpected);
     }
+    anstream::eprintln!("suite:{}: {}", metadata.name, metadata.summary);
     requirements.announce();
     let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &started));
     let record = planned.record(started, &requirements);
@@ -105,10 +111,17 @@ fn run_all(
     let mut exits = Vec::new();
     let reuse = Reuse::for_suite(args.cluster.lab()?);
     for (index, (run, plan)) in planned.suite.runs.into_iter().zip(planned.plans).enumerate() {
-        print_heading(index, &run.name, record.runs.len());
+        let place = announce(index, record.runs.len(), &run.name);
         let outcome = match &record.runs[index].not_run {
-            Some(reason) => Ok(skip(reason)),
-            None => start_run(run.loaded, plan, folder.run(&run.name), &reuse, &args.assets),
+            Some(reason) => Ok(skip(place, reason)),
+            None => start_run(
+                run.loaded,
+                plan,
+                folder.run(&run.name),
+                &reuse,
+                &args.assets,
+                Some(place),
+            ),
         };
         if !record_exit(&run.name, outcome, &mut exits) {
             break;
@@ -134,7 +147,11 @@ fn plan_all(suite: &LoadedSuite, seed: u64) -> Result<Vec<Plan>, Failure> {
 /// Gets PostgreSQL and NATS, or prints why that failed.
 fn can_get_baseline(plans: &[Plan], assets: &AssetArgs) -> Result<bool, Failure> {
     let cells: Vec<_> = plans.iter().flat_map(|plan| &plan.cells).collect();
-    let servers = kab_runner::get_servers(&cells, &finder(assets)?, &StderrProgress::new());
+    let servers = kab_runner::get_servers(
+        &cells,
+        &finder(assets)?,
+        &StderrProgress::of_run(Some("PostgreSQL and NATS")),
+    );
     if let Err(error) = &servers {
         anstream::eprintln!("{}\n{NO_BASELINE}", with_causes(error));
     }
@@ -182,11 +199,18 @@ fn entry(run: &SuiteRun, seed: u64) -> SuiteEntry {
     }
 }
 
-fn print_heading(index: usize, name: &str, all: usize) {
-    anstream::eprintln!("\n== {} of {all}: {name}", index + 1);
+fn announce(index: usize, count: usize, name: &str) -> InSuite<'_> {
+    let place = InSuite { index, count, name };
+    if is_verbose() {
+        place.print_heading();
+    }
+    place
 }
 
-fn skip(reason: &str) -> Exit {
+fn skip(place: InSuite<'_>, reason: &str) -> Exit {
+    if !is_verbose() {
+        place.print_heading();
+    }
     anstream::eprintln!("Not run. {reason}");
     Exit::Inconclusive
 }
@@ -205,7 +229,11 @@ fn record_exit(name: &str, outcome: Result<Exit, Failure>, exits: &mut Vec<Exit>
 fn finish(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Result<Exit, Failure> {
     let RenderedMatrix { matrix, html } =
         render_matrix(folder, record).or_exit(Exit::Environment)?;
-    anstream::eprint!("\n{}", terminal::problems(&matrix));
+    anstream::eprintln!();
+    // The results of a short suite are still on the screen.
+    if is_verbose() || matrix.overview().is_empty() {
+        anstream::eprint!("{}", terminal::problems(&matrix));
+    }
     let answer = matrix.answer();
     for sentence in [answer.verdict, answer.reason] {
         if !sentence.is_empty() {
@@ -228,7 +256,13 @@ fn finish(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Result<
         let Ok(run) = run.read_record() else { continue };
         anstream::eprint!("{}", terminal::exit_reasons(name, &run, exit == Exit::Inconclusive));
     }
+    if exit == Exit::AsExpected && matrix.rows().any(|row| row.risk.is_some()) {
+        anstream::eprintln!("{AS_EXPECTED}");
+    }
     anstream::eprintln!("findings: {}", html.display());
+    if let Some(page) = matrix.published.and(folder.path().parent()) {
+        anstream::eprintln!("your case: {}#case", page.join("published/index.html").display());
+    }
     print(&folder.path().display().to_string())?;
     let outcome = Ok(exit);
     suggest_resume(&outcome, folder.path());
@@ -275,8 +309,8 @@ pub fn resume(args: &Resume) -> Result<Exit, Failure> {
     let (count, reuse) = (record.runs.len(), Reuse::for_suite(None));
     for index in 0..count {
         let entry = &mut record.runs[index];
-        print_heading(index, &entry.name, count);
-        let outcome = resume_entry(&folder, entry, &reuse, args);
+        let name = entry.name.clone();
+        let outcome = resume_entry(&folder, entry, announce(index, count, &name), &reuse, args);
         let continues = record_exit(&entry.name, outcome, &mut exits);
         folder.write_record(&record).or_exit(Exit::Environment)?;
         if !continues {
@@ -291,23 +325,32 @@ pub fn resume(args: &Resume) -> Result<Exit, Failure> {
 fn resume_entry(
     folder: &SuiteFolder,
     entry: &mut SuiteEntry,
+    place: InSuite<'_>,
     reuse: &Reuse,
     args: &Resume,
 ) -> Result<Exit, Failure> {
     let path = folder.run(&entry.name);
     let Ok(run) = RunFolder::open(&path) else {
-        return start_entry(entry, &path, reuse, &args.assets);
+        return start_entry(entry, place, &path, reuse, &args.assets);
     };
     let record = run.read_record().or_exit(Exit::Usage)?;
     if record.state == RunState::Complete {
+        if !is_verbose() {
+            place.print_heading();
+        }
         return report_run(&run);
     }
-    resume_run(&Resume { run: path, force: args.force, assets: args.assets.clone() }, reuse)
+    resume_run(
+        &Resume { run: path, force: args.force, assets: args.assets.clone() },
+        reuse,
+        Some(place),
+    )
 }
 
 /// Starts a run that the suite had not reached, or could not run.
 fn start_entry(
     entry: &mut SuiteEntry,
+    place: InSuite<'_>,
     out: &Path,
     reuse: &Reuse,
     assets: &AssetArgs,
@@ -316,7 +359,7 @@ fn start_entry(
     let plan = Plan::new(&loaded, entry.seed).or_exit(Exit::Usage)?;
     entry.not_run = Requirements::of([(&entry.name, &plan)], assets)?.unmet(&entry.name);
     match &entry.not_run {
-        Some(reason) => Ok(skip(reason)),
-        None => start_run(loaded, plan, out.to_owned(), reuse, assets),
+        Some(reason) => Ok(skip(place, reason)),
+        None => start_run(loaded, plan, out.to_owned(), reuse, assets, Some(place)),
     }
 }

@@ -72,7 +72,7 @@ fn needs_text(needs: &[Value]) -> String {
     let with = |support: &'static str| needs.iter().filter(move |need| need["support"] == support);
     let row = |need: &Value| {
         let [name, run, sentence, baseline] =
-            ["need", "run", "sentence", "baselineText"].map(|name| text(need, name));
+            ["need", "run", "result", "baselineText"].map(|name| text(need, name));
         format!("| [{name}](reports/published/{run}/report.md) | {sentence} | {baseline} |\n")
     };
     let rows: String = with("no").filter(|need| need["baseline"] != "no").map(row).collect();
@@ -117,6 +117,16 @@ fn the_readme_shows_what_is_published() {
     shows("example", &example_text());
     let readme = read("README.md");
     assert!(readme.lines().count() <= 120 && readme.len() <= 7000, "{} bytes", readme.len());
+}
+
+#[test]
+fn each_page_says_that_the_machine_was_too_small_only_where_it_was() {
+    let says =
+        |page: &str| read(&format!("reports/published/{page}")).contains("machine was too small");
+    assert!(
+        ["README.md", "findings.md", "index.html", "design-writes/report.md"].into_iter().all(says)
+    );
+    assert!(!says("design-size/report.md"));
 }
 
 /// `needs.yaml` cites the first two results, which its own suite does not have.
@@ -224,5 +234,5 @@ fn pages_have_no_credential_and_no_folder_of_the_machine_and_stay_small() {
             assert!(!text.contains(folder), "{folder} in {}", file.display());
         }
     }
-    assert!(size < 10_000_000, "{size} bytes");
+    assert!(size < 12_000_000, "{size} bytes");
 }

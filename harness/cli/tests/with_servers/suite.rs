@@ -75,6 +75,14 @@ fn a_suite_has_a_front_page_and_the_exit_code_of_its_worst_run() {
         message.lines().filter(|line| line.starts_with("Not as expected:")).collect();
     let reason = "Not as expected: bad [conventional], claim `risk` was refuted: \"The list is answered with 201.\"";
     assert_eq!((&reasons[..], message.lines().nth_back(1)), (&[reason][..], Some(reason)));
+    let (expected, unexpected) = message.split_once("== 2 of 2: bad").unwrap();
+    assert!(expected.contains("✗ 1/2  The list is answered with 200."), "{message}");
+    assert!(!expected.contains("ask.status") && !expected.contains("GET /api/todo"), "{message}");
+    assert!(
+        unexpected.contains("ask.status = 200") && !message.contains("All verdicts"),
+        "{message}"
+    );
+    assert_eq!(String::from_utf8_lossy(&ended.stdout).lines().last(), out.to_str());
 
     let read = |name: &str| std::fs::read_to_string(out.join(name)).unwrap();
     let matrix: serde_json::Value = serde_json::from_str(&read("matrix.json")).unwrap();
@@ -96,6 +104,21 @@ fn a_suite_has_a_front_page_and_the_exit_code_of_its_worst_run() {
 }
 
 #[test]
+fn only_a_request_that_accompanies_other_steps_ends_with_them() {
+    let sandbox = Sandbox::new();
+    let steps = "    - { name: beside, parallel: true, request: { path: /api/todo, repeat: 9000, rate: 20/s, whileOthersRun: true } }
+    - { name: longer, parallel: true, request: { path: /api/todo, repeat: 10, rate: 10/s } }";
+    let (file, out) = (scenario(&sandbox, "beside", 200, steps), sandbox.out());
+    assert_exit(
+        &sandbox.output(&["run", file.to_str().unwrap(), "--out", out.to_str().unwrap()]),
+        0,
+    );
+    let cell = kab_verdict::evaluate(&RunFolder::open(&out).unwrap()).unwrap().cells.remove(0);
+    let sent = |step| cell.attempts.iter().find(|of| of.step == step).unwrap().attempts;
+    assert!(sent("longer") == 10 && (2..9000).contains(&sent("beside")), "{:?}", cell.attempts);
+}
+
+#[test]
 fn an_interrupted_suite_keeps_finished_runs_and_resumes() {
     let sandbox = Sandbox::new();
     let first = scenario(&sandbox, "first", 200, "");
@@ -104,7 +127,7 @@ fn an_interrupted_suite_keeps_finished_runs_and_resumes() {
     let third = scenario(&sandbox, "third", 200, "");
     let name = suite(&sandbox, &[&first, &second, &third]);
     let out = sandbox.out();
-    let args = ["run", &name, "--seed", "1", "--out", out.to_str().unwrap()];
+    let args = ["run", &name, "-v", "--seed", "1", "--out", out.to_str().unwrap()];
     let mut kab = KabProcess::start(sandbox.kab(&args));
     kab.await_line("step stay");
     kab.signal(Signal::INT);
@@ -119,7 +142,8 @@ fn an_interrupted_suite_keeps_finished_runs_and_resumes() {
     assert_eq!(state("third"), None, "a signal ends the suite, not only a run");
 
     let mut kab = KabProcess::start(sandbox.kab(&["resume", out.to_str().unwrap()]));
-    kab.await_line("step stay");
+    // Without `-v`, a log has only the heartbeat.
+    kab.await_line("2/3 second: step stay");
     kab.signal(Signal::INT);
     assert_eq!(kab.wait().code, Some(130));
     let matrix = std::fs::read_to_string(out.join("matrix.md")).unwrap();

@@ -5,8 +5,6 @@ use kab_report::display::numbers::{amount, byte_size};
 use kab_report::display::prose::{Prose, prose};
 use kab_report::output::html::STYLE;
 use kab_report::plot::{self, Bar, Plot};
-use kab_verdict::number::Number;
-use kab_verdict::tone::Tone;
 use kab_verdict::value::grouped;
 
 use super::{evidence_file, name_list, totals};
@@ -122,12 +120,12 @@ impl Page<'_> {
         let rest: u64 = parts.iter().skip(MAX_BARS).map(|(_, bytes)| bytes).sum();
         parts.truncate(MAX_BARS);
         parts.extend((rest > 0).then(|| ("all others".to_owned(), rest)));
-        let bar = |(name, bytes): (String, u64)| {
-            let number =
-                Number { text: byte_size(bytes), value: Some(bytes as f64), ..Number::default() };
-            Bar { name, number, tone: Tone::Neutral }
+        let bar = |(name, bytes): (String, u64)| Bar {
+            name,
+            value: bytes as f64,
+            text: byte_size(bytes),
         };
-        plot::bars(&parts.into_iter().map(bar).collect::<Vec<_>>(), None)
+        plot::bars(&parts.into_iter().map(bar).collect::<Vec<_>>())
     }
 
     fn rows<'s>(&self, storage: &'s Storage) -> Vec<(&'s str, [String; 5])> {

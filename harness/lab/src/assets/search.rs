@@ -176,7 +176,7 @@ impl<P: Program> Search<'_, P> {
     ) -> Result<Asset, BuildError> {
         let go = on_path("go", self.search_path).ok_or(BuildError::NoGo)?;
         let (name, download) = (self.program.name(), with_causes(&**download));
-        self.progress.status(&format!("{download}; building {name} instead"));
+        self.progress.alert(&format!("{download}; building {name} instead"));
         let unwritable = |source| BuildError::Write { folder: self.cache.folder().into(), source };
         let work_dir = writer.work_dir().map_err(unwritable)?;
         let (file, origin) = build.run(&go, work_dir.path(), self.progress)?;
@@ -191,7 +191,7 @@ impl<P: Program> Search<'_, P> {
     fn if_usable(&self, binary: &Binary, origin: &str) -> Option<Asset> {
         let report = |reason: &Unusable| {
             let (file, reason) = (binary.file.display(), with_causes(reason));
-            self.progress.status(&format!("ignoring {file} ({origin}): {reason}"));
+            self.progress.alert(&format!("ignoring {file} ({origin}): {reason}"));
         };
         self.asset(binary, origin.to_owned()).inspect_err(report).ok()
     }

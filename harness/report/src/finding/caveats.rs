@@ -82,6 +82,14 @@ pub fn durability_warnings(record: &RunRecord) -> Vec<String> {
     sentences
 }
 
+/// Warns if a test of capacity failed on a machine that was too small.
+pub fn saturation_warning(record: &RunRecord) -> Option<&'static str> {
+    record.verdicts.iter().any(|verdict| verdict.on_saturated_machine.is_some()).then_some(
+        "The machine was too small for this load, so the test of capacity is inconclusive. What was lost under that \
+         overload still counts.",
+    )
+}
+
 /// Warns if the load generator and the servers shared CPU cores, which slows all systems alike.
 pub fn shared_cores_warning(record: &RunRecord) -> Option<String> {
     let conditions = &record.conditions;

@@ -1,4 +1,4 @@
-//! The main result of a run: title, verdict, headline number and chart. It heads the run's report, and is the run's
+//! The main result of a run: title, verdict and headline number. It heads the run's report, and is the run's
 //! entry on the front page of a suite.
 //!
 //! An arm is one compared setup: with the problem, with a remedy, or the baseline (PostgreSQL and
@@ -6,7 +6,6 @@
 
 pub mod arms;
 pub(crate) mod caveats;
-mod chart;
 mod tested_range;
 
 use std::cmp::Ordering;
@@ -21,8 +20,6 @@ use kab_verdict::threshold::Threshold;
 use kab_verdict::tone::Tone;
 
 use arms::ArmRow;
-pub use chart::Chart;
-use chart::{arm_bars, headline_chart};
 pub use tested_range::TestedRange;
 use tested_range::tested_range;
 
@@ -52,8 +49,6 @@ pub struct Finding {
     pub documented: Option<Source>,
     /// The scenario whose finding has the same cause.
     pub part_of: Option<String>,
-    /// The chart of the headline number.
-    pub chart: Option<Chart>,
     /// The scenario's advice on what to do about the problem.
     pub mitigation: Option<Prose>,
     /// The worst consequence of the problem.
@@ -148,7 +143,6 @@ impl Finding {
             number,
             extent: lead.extent(),
             systems: rows(risk, shown),
-            chart: arm_bars(&arms, risk).or_else(|| headline_chart(risk)),
             arms,
             // A part of another finding tests no remedies itself.
             class: experiment
@@ -173,12 +167,12 @@ impl Finding {
     }
 
     /// Returns true if the problem affects applications that store personal data.
-    pub const fn is_personal(&self) -> bool {
+    const fn is_personal(&self) -> bool {
         matches!(self.affects, Some(Affects::PersonalData(_)))
     }
 
     /// Returns the condition under which an application is affected at any scale.
-    pub fn when(&self) -> Option<&str> {
+    fn when(&self) -> Option<&str> {
         match &self.affects {
             Some(Affects::When(when)) => Some(when.trim_end_matches('.')),
             _ => None,
@@ -198,13 +192,11 @@ impl Finding {
         self.number.as_ref().map_or("", |number| &number.what)
     }
 
-    /// Returns true if the chart does not print the number of each system.
-    pub const fn needs_table(&self) -> bool {
-        match self.chart {
-            Some(Chart::Bars(..)) => false,
-            Some(Chart::Curves(_)) => self.systems.len() > 1,
-            None => !self.systems.is_empty(),
-        }
+    /// Says which applications have the problem, as the end of "Concerns you".
+    pub fn concerns(&self) -> Option<String> {
+        let personal =
+            self.is_personal().then(|| "if you store personal data, at any scale".to_owned());
+        self.when().map(|when| format!("if {when}")).or(personal)
     }
 
     /// Returns true if any system has a headline number.
@@ -216,6 +208,13 @@ impl Finding {
     pub fn class_words(&self) -> Option<(&'static str, &'static str)> {
         self.class.map(labels::class)
     }
+}
+
+/// Returns the system and the axis values of the cell that the finding is about.
+pub(crate) fn lead_cell(risk: &Risk) -> Option<(String, Axes)> {
+    let risk = risk.found();
+    let (system, lead) = lead_system(&risk)?;
+    Some((system.to_owned(), headline_cell(&risk, lead)?.axes.clone()))
 }
 
 /// Returns the cell that provides the headline number. The other arms are compared with it.

@@ -11,6 +11,9 @@ use super::{
 use crate::display::labels::Status;
 use crate::display::markdown::{escape, escape_prose, render};
 use crate::needs::{self, Answer, NeedResult};
+use crate::output::markdown::picture;
+use crate::page::PICTURE_FILE;
+use crate::page::method::METHOD;
 
 pub(super) fn markdown(matrix: &Matrix) -> String {
     render(|out| write(out, matrix))
@@ -20,6 +23,12 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     writeln!(out, "# kab, suite {}\n\n{}\n", escape(&matrix.suite), escape(&matrix.summary))?;
     writeln!(out, "Started {}. {}.\n", escape(&matrix.began), escape(&matrix.conditions))?;
     overview(out, matrix)?;
+    for (_, row) in matrix.overview() {
+        writeln!(out, "## {}", escape(&row.overview_text()))?;
+        let file = format!("{}/{PICTURE_FILE}", row.name);
+        row.picture.iter().try_for_each(|shown| picture(out, shown, &file))?;
+        writeln!(out)?;
+    }
     writeln!(out, "## Findings\n")?;
     let heads: String = matrix
         .systems
@@ -38,8 +47,23 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
 pub(super) fn overview(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     let Answer { verdict, reason } = matrix.answer();
     writeln!(out, "{}\n", format!("**{}** {}", escape(&verdict), escape(&reason)).trim_end())?;
-    if !matrix.proven_size.is_empty() {
-        writeln!(out, "{}\n", escape(&matrix.proven_size))?;
+    if !matrix.needs.is_empty() {
+        writeln!(out, "To check your own needs and numbers, open `index.html` in a browser.\n")?;
+    }
+    if !matrix.proven_size.is_empty() || !matrix.single_limits.is_empty() {
+        writeln!(out, "## How far it goes\n\n{}\n", escape(&matrix.proven_size))?;
+    }
+    if !matrix.single_limits.is_empty() {
+        writeln!(out, "| Single limit | Passed | | Conditions |\n|---|---:|---|---|")?;
+        for limit in &matrix.single_limits {
+            let [passed, failed] = [&limit.passed, &limit.failed].map(|text| escape(text));
+            writeln!(
+                out,
+                "| [{}]({}/report.md) | **{passed}** | {failed} | {} |",
+                limit.label, limit.folder, limit.conditions
+            )?;
+        }
+        writeln!(out, "\n{}\n", needs::limits().caption)?;
     }
     if !matrix.needs.is_empty() {
         needs(out, &matrix.needs)?;
@@ -53,33 +77,48 @@ pub(super) fn overview(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
 }
 
 fn needs(out: &mut String, needs: &[NeedResult]) -> std::fmt::Result {
-    writeln!(
-        out,
-        "| You need | Custom resources | What kab measured | PostgreSQL and NATS |\n|---|---|---|---|"
-    )?;
-    for row in needs {
-        let need = row.run.map_or_else(
-            || escape(row.need),
-            |run| format!("[{}]({run}/report.md)", escape(row.need)),
-        );
-        let managed = if row.managed { "" } else { "<br>❌ No on a managed cluster" };
-        write!(out, "| {need} | {} {}{managed} ", row.support.emoji(), escape(row.label))?;
-        let links = row.design_runs.iter().map(|run| format!(" [{run}]({run}/report.md)"));
+    writeln!(out, "## What do you need?")?;
+    for group in needs::groups(needs) {
         writeln!(
             out,
-            "| {}{} | {} {} |",
-            escape(&row.sentence),
-            links.collect::<String>(),
-            row.baseline.emoji(),
-            escape(&row.baseline_text)
+            "\n| {} {} | What happened | PostgreSQL, NATS |\n|---|---|---|",
+            group.support.emoji(),
+            group.heading
         )?;
+        for row in group.needs {
+            let need = row.run.map_or_else(
+                || escape(row.need),
+                |run| format!("[{}]({run}/report.md)", escape(row.need)),
+            );
+            let managed = if row.managed { "" } else { " **Not on a managed cluster.**" };
+            let (sign, words) = (row.baseline.emoji(), row.baseline.words());
+            writeln!(out, "| {need} | {}{managed} | {sign} {words} |", escape(&row.result))?;
+        }
     }
-    writeln!(out, "\n{}\n", needs::caption())?;
-    for note in needs::background() {
-        let source = note.url.as_ref().map(|url| format!(" ([source]({url}))")).unwrap_or_default();
-        writeln!(out, "- **{}:** {}{source}", note.title, note.text)?;
-    }
-    writeln!(out)
+    writeln!(out, "\n{}\n", needs::caption())
+}
+
+/// Renders `method.md`, to which the report of each run links.
+pub(super) fn method(matrix: &Matrix) -> String {
+    render(|out| {
+        let began = matrix.began.split('T').next().unwrap_or_default();
+        writeln!(out, "# Conditions and method\n")?;
+        writeln!(
+            out,
+            "Measured from {began} on, with {}. Each report gives its own date and machine.",
+            escape(&matrix.conditions)
+        )?;
+        METHOD.iter().try_for_each(|paragraph| writeln!(out, "\n{}", escape(paragraph)))?;
+        if !matrix.needs.is_empty() {
+            writeln!(out, "\n## What the table of needs leaves out\n")?;
+            for note in needs::background() {
+                let source =
+                    note.url.as_ref().map(|url| format!(" ([source]({url}))")).unwrap_or_default();
+                writeln!(out, "- **{}:** {}{source}", note.title, note.text)?;
+            }
+        }
+        Ok(())
+    })
 }
 
 /// Renders the scaling limits in the layout of SIG Scalability (kubernetes/community,
@@ -160,6 +199,7 @@ fn line(out: &mut String, matrix: &Matrix, row: &Row) -> std::fmt::Result {
     let (status, verdict) = row.status();
     write!(out, "| **{} {}**: {}", status.sign, escape(verdict), escape(row.heading()))?;
     row.not_run.iter().try_for_each(|reason| write!(out, "<br>{}", escape(reason)))?;
+    row.saturation_warning.iter().try_for_each(|warning| write!(out, "<br>{warning}"))?;
     row.class_words().iter().try_for_each(|(name, _)| write!(out, " (*{name}*)"))?;
     let number = row.finding.as_ref().and_then(|found| found.number.as_ref());
     if let Some(what) = number.map(|number| &number.what) {

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! suite folder ─ read ─> Matrix ─┬─ html      index.html
-//!                                ├─ markdown  matrix.md
+//!                                ├─ markdown  matrix.md, method.md
 //!                                ├─ json      matrix.json
 //!                                └─ junit     junit.xml
 //! ```
@@ -71,9 +71,11 @@ pub struct Matrix {
     related: Vec<related::RelatedSuite>,
     #[serde(skip)]
     pages: Vec<related::RelatedPage>,
+    #[serde(skip)]
+    single_limits: Vec<limits::SingleLimit>,
     /// The link to the published results, if they are beside this suite.
     #[serde(skip)]
-    published: Option<&'static str>,
+    pub published: Option<&'static str>,
     pub parts: Vec<Part>,
     /// What changed between versions of Kubernetes, if it tested several.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -116,6 +118,7 @@ pub fn render_matrix(
     };
     write_file("matrix.json", &matrix.json()?)?;
     write_file("matrix.md", &markdown::markdown(&matrix))?;
+    write_file("method.md", &markdown::method(&matrix))?;
     write_file("junit.xml", &junit::junit(&matrix)?)?;
     Ok(RenderedMatrix { html: write_file("index.html", &html::html(&matrix)?)?, matrix })
 }
@@ -155,6 +158,7 @@ impl Matrix {
             costs: CostModel::fit(runs),
             related: Vec::new(),
             pages: Vec::new(),
+            single_limits: Vec::new(),
             published: None,
             suite: record.suite.clone(),
             summary: record.summary.clone(),
@@ -180,14 +184,15 @@ impl Matrix {
         to: &Path,
     ) -> Result<Vec<(&'static str, String)>, ReportError> {
         (self.related, self.pages) = (related::suites(to, &self.suite), related::pages(to));
+        if !self.needs.is_empty() {
+            self.single_limits = limits::single_limits(to, &self.related);
+        }
         let mut files = vec![
-            ("README.md", readme::readme(self)),
+            ("method.md", markdown::method(self)),
             ("index.html", html::html(self)?),
             ("matrix.json", self.json()?),
         ];
-        files.extend(
-            self.costs.as_ref().map(|model| (readme::MEMORY_CHART, readme::memory_chart(model))),
-        );
+        files.extend(readme::files(self));
         Ok(files)
     }
 

@@ -1,4 +1,4 @@
-//! The overview of a short suite: one line and one chart for each family of risks.
+//! The overview of a short suite: one picture for each family of risks.
 
 use kab_verdict::tone::Tone;
 
@@ -7,7 +7,7 @@ use super::{Matrix, Row};
 /// Where the published results are, from the default folder of a suite.
 pub(super) const PUBLISHED_PAGE: &str = "../published/index.html";
 
-/// More charts do not fit on one screen.
+/// With more pictures, the page is no overview.
 const MAX_FAMILIES: usize = 6;
 
 impl Matrix {

@@ -1,4 +1,4 @@
-//! Renders the README of a published suite: the overall answer, the costs, and each problem with its result on
+//! Renders the Markdown pages of a published suite: the overall answer, the costs, and each problem with its result on
 //! Kubernetes, with the best remedy, and on the baseline.
 
 use std::fmt::Write as _;
@@ -21,26 +21,55 @@ use crate::{costs, plot};
 /// `kab publish` recognizes its own folders by this heading.
 pub(crate) const README_HEADING: &str = "# Findings of kab, suite ";
 
-pub(super) const MEMORY_CHART: &str = "memory.svg";
+const MEMORY_CHART: &str = "memory.svg";
 
 const TABLE_HEAD: &str = "| Finding | Class | Kubernetes | With the best remedy tested | PostgreSQL and NATS |\n|---|---|---|---|---|\n";
 
 const LEGEND: &str = "✗ is a problem and ✓ is none. ↓ marks a remedy that reduces the problem, and ⇄ one that works \
     only as a trade-off. In this table, each remedy was tested alone, and some exclude each other.";
 
-pub(super) fn readme(matrix: &Matrix) -> String {
-    render(|out| write(out, matrix))
+/// Returns names and contents. The README has the answer; if that is a table of needs, the rest gets pages of its own.
+pub(super) fn files(matrix: &Matrix) -> Vec<(&'static str, String)> {
+    let mut files = Vec::new();
+    let has_pages = !matrix.needs.is_empty();
+    if let Some(model) = &matrix.costs {
+        files.extend([
+            ("costs.md", render(|out| costs_page(out, model))),
+            (MEMORY_CHART, memory_chart(model)),
+        ]);
+    }
+    if has_pages {
+        files.push((
+            "findings.md",
+            render(|out| writeln!(out, "# All findings\n").and_then(|()| findings(out, matrix))),
+        ));
+    }
+    let readme = render(|out| {
+        writeln!(out, "{README_HEADING}{}\n", escape(&matrix.suite))?;
+        if !has_pages {
+            writeln!(out, "{}\n", escape(&matrix.summary))?;
+        }
+        overview(out, matrix)?;
+        match has_pages {
+            true => write!(out, "[All findings](findings.md) · ")?,
+            false => findings(out, matrix)?,
+        }
+        if matrix.costs.is_some() {
+            write!(out, "[What it costs](costs.md) · ")?;
+        }
+        writeln!(out, "[Conditions and method](method.md)")
+    });
+    files.push(("README.md", readme));
+    files
 }
 
-fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
-    writeln!(out, "{README_HEADING}{}\n", escape(&matrix.suite))?;
-    writeln!(out, "{}\n", escape(&matrix.summary))?;
-    overview(out, matrix)?;
-    if let Some(model) = &matrix.costs {
-        writeln!(out, "## What it costs\n\n![API server memory per object]({MEMORY_CHART})")?;
-        costs::tables(model).iter().take(3).try_for_each(|costs| table(out, costs))?;
-        writeln!(out, "\n{}\n", costs::LIMITS)?;
-    }
+fn costs_page(out: &mut String, model: &CostModel) -> std::fmt::Result {
+    writeln!(out, "# What it costs\n\n![API server memory per object]({MEMORY_CHART})")?;
+    costs::tables(model).iter().take(3).try_for_each(|costs| table(out, costs))?;
+    writeln!(out, "\n{}", costs::LIMITS)
+}
+
+fn findings(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     let (problems, others): (Vec<_>, Vec<_>) =
         matrix.findings().into_iter().partition(|row| row.tone == Tone::Bad);
     // A comparison has its own table of problems, and runs no remedies.
@@ -82,29 +111,25 @@ fn write(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
             row.name
         )?;
     }
-    writeln!(
-        out,
-        "\nMeasured from {} on, with {}. Each report gives its own date and machine. Open `index.html` \
-         for all results, with charts and the cost of each remedy. `kab publish` made these pages.",
-        matrix.began.split('T').next().unwrap_or_default(),
-        escape(&matrix.conditions)
-    )
+    writeln!(out)
 }
 
 /// Draws the live heap per object for each measured shape, as an SVG file.
-pub(super) fn memory_chart(model: &CostModel) -> String {
-    let samples = model.objects.samples.iter();
-    let mut bars: Vec<_> = samples
-        .map(|sample| {
-            (
-                costs::shape_label(&sample.name, &sample.shape),
-                sample.many.heap,
-                costs::size(sample.many.heap),
-            )
-        })
-        .collect();
-    bars.sort_by(|a, b| a.1.total_cmp(&b.1));
-    plot::bar_file("Live heap of each API server per stored object", &bars)
+fn memory_chart(model: &CostModel) -> String {
+    let bars = model.objects.samples.iter().map(|sample| plot::Bar {
+        name: costs::shape_label(&sample.name, &sample.shape),
+        value: sample.many.heap,
+        text: costs::size(sample.many.heap),
+    });
+    let mut bars: Vec<_> = bars.collect();
+    bars.sort_by(|a, b| a.value.total_cmp(&b.value));
+    let plot = plot::bars(&bars);
+    plot::file(
+        "Live heap of each API server per stored object",
+        ["", ""],
+        &[],
+        &plot.file.unwrap_or(plot.wide),
+    )
 }
 
 /// Formats one row of the table of problems.
@@ -120,7 +145,12 @@ fn finding(row: &Row) -> String {
         "| [**{}**]({}/report.md){} | {} | {problem} | {remedy} | {baseline} |\n",
         escape(row.heading().trim_end_matches('.')),
         row.name,
-        number.map(|number| format!("<br>{}", escape(&number.what))).unwrap_or_default(),
+        number
+            .map(|number| &*number.what)
+            .into_iter()
+            .chain(row.saturation_warning)
+            .map(|line| format!("<br>{}", escape(line)))
+            .collect::<String>(),
         row.class_words().map_or("–", |(name, _)| name),
     )
 }

@@ -17,6 +17,7 @@ use crate::display::numbers::byte_size;
 use crate::display::prose::Prose;
 use crate::finding::{Finding, caveats};
 use crate::page::OperatorBugs;
+use crate::picture::Picture;
 
 /// The fields of `report.json` that a row needs.
 #[derive(Debug, Deserialize)]
@@ -29,6 +30,9 @@ pub(crate) struct Report {
     /// The highest values that work, if kab searched them.
     #[serde(default)]
     pub thresholds: Vec<Threshold>,
+    /// A picture in another format must not make the report unreadable.
+    #[serde(default)]
+    pub picture: Option<serde_json::Value>,
 }
 
 /// One run of a suite.
@@ -95,12 +99,13 @@ pub struct Row {
     pub(super) shared_conditions: Option<String>,
     #[serde(skip)]
     pub finding: Option<Finding>,
-    /// Sentences about the reliability of the finding.
     #[serde(skip)]
-    pub certainty: Vec<String>,
+    pub picture: Option<Picture>,
     /// Conditions that favour a system.
     #[serde(skip)]
     pub bias_warnings: Vec<String>,
+    #[serde(skip)]
+    pub saturation_warning: Option<&'static str>,
 }
 
 /// Whether a run has completed.
@@ -145,10 +150,11 @@ impl Row {
             tone: Tone::Neutral,
             ..Self::default()
         };
-        let Some(Report { record, risk, thresholds }) = report else {
+        let Some(Report { record, risk, thresholds, picture }) = report else {
             return Self { not_run: entry.not_run.clone(), ..row };
         };
         row.thresholds.clone_from(thresholds);
+        row.picture = picture.as_ref().and_then(|picture| Picture::deserialize(picture).ok());
         row.state = match &record.state {
             RunState::Complete => State::Complete,
             RunState::Running => State::Broken("kab was killed, or is still running".to_owned()),
@@ -211,7 +217,7 @@ impl Row {
         }
         row.tone = row.finding.as_ref().map_or(Tone::Neutral, |found| found.status.tone);
         row.title = row.finding.as_ref().map(|found| text(&found.title));
-        row.certainty = caveats::certainty(risk);
+        row.saturation_warning = caveats::saturation_warning(record);
         row.bias_warnings = caveats::durability_warnings(record);
         row
     }

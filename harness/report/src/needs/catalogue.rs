@@ -20,6 +20,8 @@ pub(super) struct Catalogue {
     pub answers: Answers,
     /// The sentences about the size that the recommended design has carried.
     pub size: Vec<DesignTest>,
+    /// The single limits that the front page takes from `suite:thresholds`.
+    pub limits: Limits,
     pub needs: Vec<Need>,
     /// The text directly below the table of needs.
     pub caption: String,
@@ -29,6 +31,23 @@ pub(super) struct Catalogue {
     /// Follows a test of capacity that failed on a saturated machine.
     pub saturated: String,
     pub background: Vec<Background>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Limits {
+    /// The conditions that they share.
+    pub caption: String,
+    pub tiles: Vec<LimitTile>,
+}
+
+/// The limit that `run` has searched.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct LimitTile {
+    pub run: String,
+    pub label: String,
+    pub conditions: String,
 }
 
 /// The possible overall answers, from worst to best, and two sentences that may be added to them.
@@ -81,8 +100,10 @@ pub(super) struct Need {
     pub plain: Test,
     pub yes: String,
     pub no: String,
-    /// Why the verdicts of this need do not count. The row then shows only their numbers.
-    pub open: Option<String>,
+    /// A shorter `yes` for the front page.
+    pub brief: Option<String>,
+    /// Why the verdicts of this need do not count, in one sentence for the front page and in all detail.
+    pub open: Option<[String; 2]>,
     pub remedy: Option<Remedy>,
     pub baseline: Option<Baseline>,
     /// Replaces "not tested" if the need does not apply to PostgreSQL and NATS.
@@ -101,6 +122,8 @@ pub(super) struct DesignTest {
     pub test: Test,
     pub yes: String,
     pub no: String,
+    /// The result on the front page if the machine was too small.
+    pub saturated: Option<String>,
 }
 
 /// A limit that another claim or scenario found. If its test passes, `says` follows the sentence of the need.
@@ -111,6 +134,8 @@ pub(super) struct Note {
     pub says: String,
     /// A condition that replaces "Yes", unless the test shows that the limit does not exist.
     pub with: Option<String>,
+    /// The result on the front page under that condition.
+    pub brief: Option<String>,
 }
 
 /// Which applications have a need.
@@ -148,6 +173,8 @@ pub(super) struct Remedy {
     /// False if it needs server flags or access to etcd.
     pub managed: Option<bool>,
     pub says: String,
+    /// The result on the front page: the remedy, one number, and the one limit that could change the answer.
+    pub brief: String,
 }
 
 /// The test on PostgreSQL and NATS, with the sentence for each result.

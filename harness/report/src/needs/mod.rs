@@ -12,7 +12,7 @@ use kab_verdict::results::RunResults;
 use serde::Serialize;
 
 pub use catalogue::{Answer, Concerns};
-use catalogue::{Background, CATALOGUE, Need};
+use catalogue::{Background, CATALOGUE, Limits, Need};
 use evidence::Evidence;
 
 /// The label of a need that failed a test of capacity on a saturated machine.
@@ -38,6 +38,10 @@ pub enum Support {
 impl Support {
     pub(crate) const fn emoji(self) -> &'static str {
         ["❌", "⚠️", "✅", "–"][self as usize]
+    }
+
+    pub(crate) const fn words(self) -> &'static str {
+        ["no", "remedy", "yes", "no result"][self as usize]
     }
 
     /// Returns the symbol for HTML pages, which cannot rely on a font with emojis.
@@ -74,7 +78,9 @@ pub struct NeedResult {
     pub label: &'static str,
     /// False if the remedy is not available on a managed cluster.
     pub managed: bool,
-    /// The measured result of custom resources.
+    /// One result of custom resources, for the front page.
+    pub result: String,
+    /// The measured result of custom resources, with all its limits.
     pub sentence: String,
     /// The result of PostgreSQL and NATS.
     pub baseline: Support,
@@ -87,6 +93,34 @@ impl NeedResult {
     pub(crate) fn is_optional(&self) -> bool {
         self.concerns == Concerns::Some
     }
+}
+
+/// The needs with the same answer.
+pub(crate) struct NeedGroup<'a> {
+    pub heading: &'static str,
+    pub support: Support,
+    pub needs: Vec<&'a NeedResult>,
+}
+
+/// Groups `results`, which are sorted, by their answer.
+pub(crate) fn groups(results: &[NeedResult]) -> Vec<NeedGroup<'_>> {
+    let heading = |need: &NeedResult| match (need.support, need.baseline) {
+        (Support::No, Support::No) => "Fails in both systems",
+        (Support::No, _) => "Use a database for",
+        (Support::WithRemedy, _) => "Needs a remedy",
+        (Support::Yes, _) => "Works",
+        (Support::NotTested, _) => "Still open",
+    };
+    let groups =
+        crate::ordered::group(results.iter().map(|need| ((heading(need), need.support), need)));
+    groups
+        .into_iter()
+        .map(|((heading, support), needs)| NeedGroup { heading, support, needs })
+        .collect()
+}
+
+pub(crate) fn limits() -> &'static Limits {
+    &CATALOGUE.limits
 }
 
 /// Evaluates every need, the worst first; empty if `runs` decide none.
@@ -164,6 +198,16 @@ impl Need {
         let evidence = Evidence { runs, default: &self.run };
         let not_tested = (Support::NotTested, "Not tested", String::new());
         let (mut support, mut label, sentence) = self.on_kubernetes(evidence).unwrap_or(not_tested);
+        let brief = match support {
+            Support::Yes => self.brief.as_ref(),
+            Support::WithRemedy => self.remedy.as_ref().map(|remedy| &remedy.brief),
+            _ => None,
+        };
+        let mut result =
+            brief.and_then(|brief| self.fill(brief, evidence)).unwrap_or_else(|| sentence.clone());
+        if support == Support::NotTested {
+            result = format!("{label}.");
+        }
         let mut sentences = vec![sentence];
         let is_met = matches!(support, Support::Yes | Support::WithRemedy);
         let mut design_runs = Vec::new();
@@ -172,11 +216,15 @@ impl Need {
                 Some(true) => evidence.fill_from(&design.test, &design.yes),
                 None if evidence.is_saturated(&design.test) => {
                     (support, label) = (Support::NotTested, SATURATED);
+                    result = design.saturated.clone().unwrap_or_else(|| format!("{label}."));
                     evidence
                         .fill_from(&design.test, &format!("{} {}", design.no, CATALOGUE.saturated))
                 }
                 Some(false) => {
                     (support, label) = (Support::No, "Not in the recommended design");
+                    result = evidence
+                        .fill_from(&design.test, &design.no)
+                        .unwrap_or_else(|| format!("{label}."));
                     evidence.fill_from(&design.test, &design.no)
                 }
                 None => continue,
@@ -198,6 +246,11 @@ impl Need {
                 && applies != Some(false)
             {
                 (support, label) = (Support::WithRemedy, with.as_str());
+                result = note
+                    .brief
+                    .as_ref()
+                    .and_then(|brief| self.fill(brief, evidence))
+                    .unwrap_or_else(|| format!("{label}."));
             }
         }
         let has_remedy = support == Support::WithRemedy && self.remedy.is_some();
@@ -205,9 +258,10 @@ impl Need {
         let (mut baseline, baseline_text) = self
             .on_baseline(evidence, has_remedy)
             .unwrap_or((Support::NotTested, no_baseline.to_owned()));
-        if let Some(why) = self.open.as_ref().filter(|_| is_decided) {
+        if let Some([brief, why]) = self.open.as_ref().filter(|_| is_decided) {
             (support, label, baseline) = (Support::NotTested, OPEN, Support::NotTested);
             sentences.push(why.clone());
+            result.clone_from(brief);
         }
         let remedy = self.remedy.as_ref().filter(|_| support == Support::WithRemedy);
         NeedResult {
@@ -221,6 +275,7 @@ impl Need {
             support,
             label,
             managed: remedy.and_then(|remedy| remedy.managed).unwrap_or(true),
+            result,
             sentence: sentences.join(" "),
             baseline,
             baseline_text,

@@ -4,6 +4,7 @@
 # {plain} is the headline number of that cell, and {plain:PATH} any other measurement.
 # A test can name another `run`. `design` has the tests with the whole recommended design, which must pass, too.
 # A note adds what another claim found, and appears if its test passes. In both, {test:PATH} is from the test's cell.
+# The front page shows one result for each need: `brief`, or else `yes` or `no`. The need's report has all sentences.
 # `harm` is our judgement of what happens if the need is not met. Equal rows keep the order of this file.
 
 answers:
@@ -52,6 +53,17 @@ size:
     yes: PostgreSQL and NATS carried {test:write.rate.intended + cancel.rate.intended} writes/s with {cores}.
     no: PostgreSQL and NATS failed at {test:write.rate.intended + cancel.rate.intended} writes/s.
 
+limits:
+  caption: >-
+    Each limit was searched alone, for seconds, with one etcd member, one API server and the clients on two cores.
+    Do not combine them.
+  tiles:
+    - { run: threshold-objects, label: Objects of 1 kB, conditions: "single reads and writes, p99 within 1 s" }
+    - { run: threshold-bytes, label: Objects of 50 kB, conditions: "the same, with a compaction" }
+    - { run: threshold-list-many-fields, label: Objects in one LIST, conditions: "10 kB in 300 records each, within 5 s, without fsync" }
+    - { run: threshold-writes, label: Writes, conditions: "creates of 1 kB for 20 s, p99 within 1 s" }
+    - { run: threshold-watchers, label: Watchers, conditions: "10 changes/s, p99 within 1 s, without fsync" }
+
 needs:
   - id: growth
     need: Data that grow without a limit
@@ -60,9 +72,7 @@ needs:
     run: etcd-quota-brownout
     plain: { cell: hardened, metIf: { business-data-stop-the-cluster: refuted } }
     yes: The cluster kept working when the application wrote more than etcd's quota.
-    no: >-
-      etcd's quota is 2 GiB by default, and providers set their own. Once full (32 MiB here), etcd rejected {plain} of
-      the cluster's own writes.
+    no: Once full (32 MiB here, 2 GiB by default), etcd rejected {plain} of the cluster's own writes.
     baseline:
       test: { run: postgresql-limits, cell: conventional, metIf: { it-keeps-growing: confirmed } }
       yes: "no quota; tested with {baseline}"
@@ -141,6 +151,7 @@ needs:
     remedy:
       test: { cell: hardened-with_remedy=count-and-size-limits, metIf: { business-data-stop-the-cluster: refuted } }
       with: With a ResourceQuota and size limits, if clients limit their updates
+      brief: "Limits on number and size: {plain} Lease renewals failed without, {remedy} with them. Updates can still fill etcd."
       says: >-
         Too many objects blocked {plain} Lease renewals (node heartbeats); with limits, {remedy}. Updates still
         filled etcd, which keeps old versions for up to 600 s. So also keep (objects + 600 × writes/s) × size in etcd below half of its quota.
@@ -167,6 +178,7 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=protect-the-crd, metIf: { all-objects-are-deleted: refuted } }
       with: With admission policies
+      brief: "A policy against deleting the CRD: {plain} objects lost without, {remedy} with it. Deletes by name still pass."
       says: >-
         Deleting the CRD deleted {plain} of {plain:before.count} objects; with a policy, {remedy}. The design's policies allow
         deletes by name, and an administrator can remove them or the namespace's label.
@@ -215,6 +227,7 @@ needs:
     remedy:
       test: { cell: hardened-with_remedy=name-as-key, metIf: { duplicates-get-in: refuted } }
       with: With a hash of the value as the name, if all writers derive it
+      brief: "A name derived from the value: {plain} racing creates stored a duplicate without, {remedy} with it. One field only."
       says: With a webhook, {plain} racing creates stored a duplicate; with the name, {remedy}. This covers one fixed field, within a namespace.
     baseline:
       test: { cell: conventional, metIf: { duplicates-get-in: refuted } }
@@ -238,6 +251,7 @@ needs:
     remedy:
       test: { cell: hardened, metIf: { who-looks-loses-nothing: confirmed } }
       with: With resourceVersion and retries
+      brief: "resourceVersion and retries: {plain:mergePatch.lost} updates lost without, none with them. With 16 writers, {remedy} conflict."
       says: >-
         Plain patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} increments. With the version,
         none was lost, but 16 writers without backoff had {remedy} conflicts.
@@ -266,6 +280,7 @@ needs:
         cell: hardened
         metIf: { more-than-was-meant: refuted, nothing-is-reported-where-nothing-is-wrong: confirmed }
       with: With a namespace and a narrow role each
+      brief: "A namespace and a narrow role each: {remedy:clean.leaks} leaks in {remedy:clean.requests} requests. No rules by an object's content."
       says: >-
         Two tenants had {remedy:clean.leaks} leaks in {remedy:clean.requests} requests. The namespace is the boundary:
         RBAC has no rules by an object's content, such as “only the owner may read”.
@@ -293,6 +308,7 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=forbid-field-removal, metIf: { an-unrelated-write-deletes-the-field: refuted } }
       with: With an admission policy against removing fields
+      brief: "A policy against removing fields: {plain} of 40 objects lost data without, {remedy} with it. It does not check lists."
       says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}. It does not check lists, fields below the third level, or a new version.
     baseline:
       test: { cell: conventional, metIf: { dropping-the-column-deletes-it: refuted } }
@@ -317,6 +333,7 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=rewrite-owner-references, metIf: { data-are-missing: refuted } }
       with: With rewritten owner references
+      brief: "Rewritten owner references: {plain} of 20 dependents lost without, {remedy} with them. UIDs change."
       says: Restoring an unchanged export lost {plain} of 20 dependent objects; with the remedy, {remedy}. UIDs change.
     baseline:
       test: { cell: conventional, metIf: { rows-are-missing: refuted } }
@@ -338,6 +355,7 @@ needs:
     remedy:
       test: { cell: hardenedPolicy, metIf: { writes-fail-or-skip-validation: refuted } }
       with: With CEL rules instead of a webhook
+      brief: "CEL rules: {plain} writes failed with a crashed webhook, {remedy} with rules. They cannot call other services."
       says: With its only webhook replica down, {plain} valid writes failed. CEL needs no such process, but cannot read the clock or call other services.
     baseline:
       test: { run: postgresql-limits, cell: conventional, metIf: { it-validates-by-itself: confirmed } }
@@ -354,15 +372,18 @@ needs:
     short: protection from a busy tenant
     harm: minor
     run: tenant-against-tenant
-    open: >-
-      But the two slowest of 160 requests decide the first p99. On kind, Kubernetes met the objective without the remedy,
-      and PostgreSQL missed it. In all runs, the median rose more than tenfold.
+    open:
+      - Two test clusters gave opposite results, from too few requests for a p99.
+      - >-
+        But the two slowest of 160 requests decide the first p99. On kind, Kubernetes met the objective without the remedy,
+        and PostgreSQL missed it.
     plain: { cell: hardened, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
     yes: Beside a flood of LISTs, another tenant's requests took {plain:crowded.response.p99} (p99).
     no: Even with a priority level, another tenant's requests failed or took {remedy:crowded.response.p99} (p99).
     remedy:
       test: { cell: hardened-with_remedy=small-priority-level, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
       with: With a small API priority level for LISTs
+      brief: "A priority level for LISTs: the other tenant's p99 was {plain:crowded.response.p99} without, {remedy:crowded.response.p99} with it."
       says: >-
         The objective is a p99 of 1 s. A tenant's 32 parallel LISTs delayed another to {plain:crowded.response.p99};
         with the remedy, to {remedy:crowded.response.p99}. Even then, the median rose from {remedy:alone.response.p50} to {remedy}.
@@ -384,6 +405,7 @@ needs:
     run: crash-durability
     plain: { cell: hardened, metIf: { acknowledged-writes-are-lost: refuted } }
     yes: "With one etcd member, {plain} acknowledged writes were lost in a run with two crashes. Power loss was not tested."
+    brief: "{plain} acknowledged writes were lost in two crashes. Power loss was not tested."
     no: "{plain} acknowledged writes were lost."
     baseline:
       test: { cell: conventional, metIf: { acknowledged-writes-are-lost: refuted } }
@@ -417,6 +439,7 @@ needs:
       # The history has one writer for each object with finalizers, so it cannot find this race.
       - test: { run: finalizer-race, cell: bare, metIf: { the-finalizer-is-ignored: confirmed } }
         with: Yes on etcd, except for races between finalizers and deletes
+        brief: "On etcd, {plain} violations under {plain:record.faults.effective} faults. But set finalizers at creation: a DELETE can ignore a later one."
         says: By default, a DELETE can ignore a finalizer that is added at the same moment.
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { removing-finalizers-races: confirmed } }
         says: >-
@@ -443,10 +466,12 @@ needs:
     no: At 100 creates/s, writes failed or p99 was above 1 s.
     baseline:
       test: { cell: conventional, metIf: { no-hundred-writes-a-second: refuted } }
-      yes: "{baseline} or more for 6 s; this rate was not tested for 15 minutes"
+      yes: "{baseline} or more for 6 s"
       no: less than 100/s
     notes:
-      - test: { run: design-writes, cell: bare, metIf: { nothing-is-lost: refuted } }
+      - test: { run: design-size, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
+        says: On single servers, the design carried {test:write.rate.intended + cancel.rate.intended} writes/s for 15 minutes.
+      - test: { run: design-writes, cell: bare, metIf: { no-change-is-missed: refuted } }
         says: Under that overload, watchers missed {test:watch.coalesced} changes.
     design:
       - test: { run: design-writes, cell: bare, metIf: { the-load-is-handled: confirmed } }
@@ -457,6 +482,7 @@ needs:
           The recommended design did not handle 100 writes/s for 15 minutes: the p99 was {test}, and
           {test:write.ops.scheduled + cancel.ops.scheduled - write.ops.ok - cancel.ops.ok} of
           {test:write.ops.scheduled + cancel.ops.scheduled} writes did not succeed.
+        saturated: For single servers, see the proven size above. For five servers, this machine was too small.
 
   - id: subscribers
     need: 500 subscribers at 50 changes per second
@@ -485,6 +511,7 @@ needs:
           {test:watch.lag.p50} and a p99 of {test}.
         no: >-
           The recommended design did not serve them for 15 minutes: the p99 was {test}.
+        saturated: One API server served them for 10 s; NATS was tested no longer. For 15 minutes on five servers, this machine was too small.
 
 withoutDesign: A test with the whole recommended design is missing.
 saturated: >-
@@ -492,9 +519,8 @@ saturated: >-
   not tested.
 
 caption: >-
-  kab provoked the faults and races, so the counts show what can happen, not how often. The recommended design
-  combines the remedies of this table, and kab tests it with three etcd members and two API servers on one machine.
-  Its files and its rules for clients are in kab's manual, in docs/design.md.
+  kab provoked the faults and races, so the counts show what can happen, not how often. The recommended design combines
+  the remedies; its files are in kab's manual, in docs/design.md.
 
 background:
   - title: What you get for free

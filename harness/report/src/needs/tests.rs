@@ -21,13 +21,8 @@ static PUBLISHED: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
         others.chain(CATALOGUE.size.iter().map(|size| &size.test)).flat_map(|test| &test.run);
     let names: BTreeSet<_> = CATALOGUE.needs.iter().map(|need| &need.run).chain(others).collect();
     let read = |name: &String| {
-        let RunData { scenario, report, .. } = RunData::read(&folder.join(name)).unwrap().unwrap();
-        RunResults::with_scenario(
-            name,
-            Some(scenario),
-            report.record.into_owned(),
-            report.measurements.into_owned(),
-        )
+        let data = RunData::read(&folder.join(name)).unwrap().unwrap();
+        data.results(name, data.evaluated_by(kab_verdict::reevaluate))
     };
     names.into_iter().map(read).collect()
 });

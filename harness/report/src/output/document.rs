@@ -13,6 +13,8 @@ use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 
+use crate::picture::Picture;
+
 /// The version of [`Document`]'s format that this build of kab writes.
 pub const REPORT_VERSION: SchemaVersion = SchemaVersion(1);
 
@@ -38,6 +40,10 @@ pub struct Document<'a> {
     /// The highest values that work, if kab searched them.
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     pub thresholds: Cow<'a, [Threshold]>,
+    /// The points of the picture at the top of the report. They are derived from `measurements`, and their format may change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "serde_json::Value")]
+    pub picture: Option<serde_json::Value>,
     /// The claims that were evaluated.
     pub claims: Cow<'a, [Claim]>,
     /// Events of the run, such as process starts, faults and warnings.
@@ -64,6 +70,7 @@ pub fn json(evaluation: &Evaluation) -> Result<String, serde_json::Error> {
         side_by_side: Cow::Borrowed(&evaluation.side_by_side),
         risk: evaluation.risk.as_ref().map(Cow::Borrowed),
         thresholds: Cow::Borrowed(&evaluation.thresholds),
+        picture: Picture::of(evaluation).map(serde_json::to_value).transpose()?,
         claims: Cow::Borrowed(&evaluation.claims),
         events: Cow::Borrowed(&evaluation.events),
         notes: Cow::Borrowed(&evaluation.notes),

@@ -7,7 +7,11 @@ use kab_verdict::tone::Tone;
 
 use crate::display::markdown::{escape, escape_prose, one_line, render, table, table_row};
 use crate::finding::Finding;
-use crate::page::{Card, Figure, HistorySection, LoadSection, Page, SearchSection, SystemsSection};
+use crate::page::method::METHOD;
+use crate::page::{
+    Card, Figure, HistorySection, LoadSection, PICTURE_FILE, Page, SearchSection, SystemsSection,
+};
+use crate::picture::{Picture, StepCell};
 
 /// Renders `report.md`.
 pub fn markdown(page: &Page) -> String {
@@ -29,6 +33,8 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
                 .try_for_each(|why| writeln!(out, "- {}: {}", escape(item), escape_prose(why)))?;
         }
     }
+    page.picture.iter().try_for_each(|shown| picture(out, shown, PICTURE_FILE))?;
+    page.finding.iter().try_for_each(|found| advice(out, page, found))?;
     operator_bugs(out, page)?;
     page.costs.iter().try_for_each(|item| table(out, item))?;
     writeln!(out, "\n## What was tested\n\n{}\n", escape(&page.question))?;
@@ -39,6 +45,11 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
     if !page.controls.is_empty() {
         writeln!(out, "\n{}:\n", page.checks())?;
         page.controls.iter().try_for_each(|claim| card(out, claim))?;
+    }
+    if !page.claims.is_empty() {
+        writeln!(out, "\n<details><summary>How this was decided</summary>\n")?;
+        page.claims.iter().chain(&page.controls).try_for_each(|claim| decision(out, claim))?;
+        writeln!(out, "\n</details>")?;
     }
     page.notes.iter().try_for_each(|note| writeln!(out, "\n> {}", escape(note)))?;
     page.histories.iter().try_for_each(|item| history(out, page, item))?;
@@ -74,8 +85,16 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
     }
     writeln!(out, "\n## Conditions\n\n{}\n", escape(&page.fidelity))?;
     pairs(out, &page.conditions)?;
-    writeln!(out, "\n## Method\n\n{}\n", escape(&page.method))?;
+    writeln!(out, "\n## Method\n")?;
     page.limitations.iter().try_for_each(|limit| writeln!(out, "- {}", escape(limit)))?;
+    match page.in_suite {
+        true => {
+            writeln!(out, "\n[The method](../method.md) is the same for all runs of the suite.")?
+        }
+        false => {
+            METHOD.iter().try_for_each(|paragraph| writeln!(out, "\n{}", escape(paragraph)))?
+        }
+    }
     writeln!(out, "\n## Reproduce this run\n\n```sh\n{}\n```\n", page.command.replace('`', "'"))?;
     writeln!(out, "Run {}, started {}.\n", escape(&page.run), escape(&page.began))?;
     pairs(out, &page.input)
@@ -94,7 +113,7 @@ fn operator_bugs(out: &mut String, page: &Page) -> std::fmt::Result {
     page.operator.gaps.iter().try_for_each(|gap| writeln!(out, "\n> {}", escape(gap)))
 }
 
-/// Writes the top of the report: the result, its reliability, and the mitigation.
+/// Writes the title, the verdict and the headline number.
 fn finding(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
     writeln!(
         out,
@@ -103,15 +122,6 @@ fn finding(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
         found.status.sign,
         found.verdict
     )?;
-    if let Some((name, meaning)) = found.class_words() {
-        writeln!(out, "\nClass: **{name}** ({meaning}).")?;
-    }
-    if let Some(source) = &found.documented {
-        writeln!(out, "\nDocumented: [{}]({}).", escape(&source.says), source.url)?;
-    }
-    if let Some(scenario) = &found.part_of {
-        writeln!(out, "\nSame cause as {}.", escape(scenario))?;
-    }
     if let Some(number) = &found.number {
         let contrast = number.contrast.as_ref().map(|text| format!("; {text}")).unwrap_or_default();
         let (what, cell) = (escape(&number.what), escape(&number.measured_in));
@@ -121,8 +131,63 @@ fn finding(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
     if found.status.tone == Tone::Neutral {
         writeln!(out, "\n{}", escape_prose(&page.answer.0))?;
     }
-    found.extent.iter().try_for_each(|line| writeln!(out, "\n- {}.", escape(line)))?;
-    page.headline_chart.iter().try_for_each(|figure| image(out, page, figure))?;
+    found.extent.iter().try_for_each(|line| writeln!(out, "\n- {}.", escape(line)))
+}
+
+/// Writes a table of steps, or embeds the `file` of any other picture.
+pub(crate) fn picture(out: &mut String, picture: &Picture, file: &str) -> std::fmt::Result {
+    let Some(steps) = picture.table() else {
+        return writeln!(out, "\n![{}]({file})", escape(&picture.shows));
+    };
+    let heads: String = steps.columns.iter().map(|head| format!(" {} |", escape(head))).collect();
+    writeln!(
+        out,
+        "\n{}\n\n| |{heads}\n|---|{}",
+        escape(&picture.shows),
+        "---|".repeat(steps.columns.len())
+    )?;
+    let cell = |cell: &Option<StepCell>| {
+        let Some(cell) = cell else { return " – |".to_owned() };
+        let bold = if cell.tone == Tone::Bad { "**" } else { "" };
+        let detail = if cell.detail.is_empty() {
+            String::new()
+        } else {
+            format!(" ({})", escape(&cell.detail))
+        };
+        format!(" {bold}{}{}{bold}{detail} |", cell.sign(), escape(&cell.text))
+    };
+    for row in &steps.rows {
+        match row.cells.is_empty() {
+            true => writeln!(
+                out,
+                "| **▶ {}** |{}",
+                escape(&row.label),
+                " |".repeat(steps.columns.len())
+            )?,
+            false => writeln!(
+                out,
+                "| {} |{}",
+                escape(&row.label),
+                row.cells.iter().map(cell).collect::<String>()
+            )?,
+        }
+    }
+    if picture.note.is_empty() { Ok(()) } else { writeln!(out, "\n{}", escape(&picture.note)) }
+}
+
+/// Writes whom the finding concerns, what to do, the remedies beside PostgreSQL, and how far to trust it.
+fn advice(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
+    found
+        .concerns()
+        .iter()
+        .try_for_each(|when| writeln!(out, "\n**Concerns you** {}.", escape(when)))?;
+    found
+        .starts()
+        .iter()
+        .try_for_each(|starts| writeln!(out, "\n**Starts:** {}", escape(starts)))?;
+    if let Some(mitigation) = &found.mitigation {
+        writeln!(out, "\n**What to do.** {}", escape_prose(mitigation))?;
+    }
     if !found.arms.is_empty() {
         writeln!(out, "\n| {} | Result | |\n|---|---:|---|", escape(found.what()))?;
         for arm in &found.arms {
@@ -142,8 +207,24 @@ fn finding(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
         }
     }
     page.bias_warnings.iter().try_for_each(|line| writeln!(out, "\n> {}", escape(line)))?;
-    if let Some(mitigation) = &found.mitigation {
-        writeln!(out, "\nWhat to do: {}", escape_prose(mitigation))?;
+    for need in &page.needs {
+        let [short, label, sentence, baseline] =
+            [need.short, need.label, &need.sentence, &need.baseline_text].map(escape);
+        let links: String =
+            need.design_runs.iter().map(|run| format!(" [{run}](../{run}/report.md)")).collect();
+        writeln!(
+            out,
+            "\nIf you need {short}: **{label}.** {sentence} PostgreSQL and NATS: {baseline}.{links}"
+        )?;
+    }
+    if let Some((name, meaning)) = found.class_words() {
+        writeln!(out, "\nClass: **{name}** ({meaning}).")?;
+    }
+    if let Some(source) = &found.documented {
+        writeln!(out, "\nDocumented: [{}]({}).", escape(&source.says), source.url)?;
+    }
+    if let Some(scenario) = &found.part_of {
+        writeln!(out, "\nSame cause as {}.", escape(scenario))?;
     }
     writeln!(out, "\nCertainty: {}", escape(&page.certainty.join(" ")))?;
     writeln!(
@@ -210,8 +291,7 @@ fn systems(out: &mut String, section: &SystemsSection) -> std::fmt::Result {
     }
     section.load_warnings.iter().try_for_each(|note| writeln!(out, "\n> {}", escape(note)))?;
     writeln!(out)?;
-    pairs(out, &section.limitations)?;
-    writeln!(out, "\n{}", escape(&section.method))
+    pairs(out, &section.limitations)
 }
 
 fn card(out: &mut String, card: &Card) -> std::fmt::Result {
@@ -228,14 +308,27 @@ fn card(out: &mut String, card: &Card) -> std::fmt::Result {
             status.words,
             escape_prose(&outcome.sentence)
         )?;
-        for reason in &outcome.reasons {
+        for reason in outcome.reasons.iter().filter(|_| outcome.is_undecided()) {
             writeln!(out, "  - {}", escape_prose(reason))?;
         }
     }
+    card.number.iter().try_for_each(|number| writeln!(out, "  - {}", escape(number)))?;
     card.extent.iter().try_for_each(|line| writeln!(out, "  - {}.", escape(line)))?;
     card.surprises
         .iter()
-        .try_for_each(|line| writeln!(out, "  **Not as expected.** {}", escape(line)))?;
+        .try_for_each(|line| writeln!(out, "  **Not as expected.** {}", escape(line)))
+}
+
+/// Writes the values that decided a claim, and the origin of its threshold.
+fn decision(out: &mut String, card: &Card) -> std::fmt::Result {
+    writeln!(out, "- {}", escape(&card.claim))?;
+    for outcome in card.outcomes.iter().filter(|outcome| !outcome.is_undecided()) {
+        let sign = outcome.status.sign;
+        outcome
+            .reasons
+            .iter()
+            .try_for_each(|reason| writeln!(out, "  - {sign} {}", escape_prose(reason)))?;
+    }
     if let Some(origin) = &card.threshold {
         writeln!(out, "  - Threshold: {}", escape_prose(origin))?;
     }

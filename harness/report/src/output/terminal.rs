@@ -3,10 +3,15 @@
 //! An arm is one compared setup: with the problem, with a remedy, or the baseline (PostgreSQL and
 //! NATS).
 
+use std::time::Duration;
+
 use kab_evidence::record::{RunRecord, RunState, Verdict, VerdictRecord};
+use kab_scenario::model::Claim;
+use kab_verdict::number::Number;
 use kab_verdict::tone::Tone;
 
 use crate::display::labels::Status;
+use crate::display::numbers::rough;
 use crate::display::prose::Fragment;
 use crate::display::table::Table;
 use crate::finding::Finding;
@@ -43,6 +48,60 @@ pub fn verdicts(page: &Page) -> String {
         lines.push(format!("\n{}\n  {}", HistorySection::REPEAT, sanitize(&page.command)));
     }
     lines.join("\n") + "\n"
+}
+
+/// The result of a run in a few lines, for a suite.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Brief {
+    status: Status,
+    title: String,
+    lines: Vec<String>,
+}
+
+impl Brief {
+    /// Returns `None` if the run has more to say than its finding, such as the bugs of an operator.
+    pub(crate) fn of(page: &Page, claims: &[Claim]) -> Option<Self> {
+        let found = page.finding.as_ref().filter(|_| page.operator.sections().is_empty())?;
+        let arms = found.arms.iter().filter(|arm| arm.status.sign != "–");
+        let mut rows: Vec<_> =
+            arms.map(|arm| (arm.status, arm.number.as_ref(), &arm.name)).collect();
+        if rows.is_empty() {
+            rows = found
+                .systems
+                .iter()
+                .map(|row| (row.status, row.number.as_ref(), &row.system))
+                .collect();
+        }
+        let value =
+            |status: Status, number: Option<&Number>| number.map_or(status.words.to_owned(), rough);
+        let width = rows.iter().map(|row| value(row.0, row.1).chars().count()).max().unwrap_or(0);
+        let mut lines = Vec::from_iter(found.number.as_ref().map(|number| sanitize(&number.what)));
+        lines.extend(rows.into_iter().map(|(status, number, name)| {
+            let value = coloured(status, &format!("{:width$}", sanitize(&value(status, number))));
+            format!("  {value}  {}", sanitize(name))
+        }));
+        // A remedy's tick must not hide what a claim about only that remedy found.
+        let is_about_remedy = |card: &&Card| {
+            let claim = claims.iter().find(|claim| claim.id == card.claim);
+            claim.is_some_and(|claim| {
+                !claim.arms.is_empty() && claim.arms.iter().all(|arm| arm != "problem")
+            })
+        };
+        let limits = page.claims.iter().filter(is_about_remedy).map(|card| &card.outcomes[0]);
+        let limits = limits.filter(|outcome| outcome.status.tone == Tone::Bad);
+        lines.extend(limits.map(|outcome| {
+            format!("  {}", coloured(outcome.status, &plain_text(&outcome.sentence)))
+        }));
+        Some(Self { status: found.status, title: plain_text(&found.title), lines })
+    }
+
+    /// `position` is that in the suite, such as `2/5`.
+    pub fn text(&self, position: &str, took: Duration) -> String {
+        let head =
+            format!("{}  {} ({} s)\n", coloured(self.status, position), self.title, took.as_secs());
+        let indent = position.len() + 4;
+        self.lines.iter().fold(head, |text, line| format!("{text}{:indent$}{line}\n", ""))
+    }
 }
 
 /// Lists the problems that a suite found, the worst first, with the bugs of an operator.

@@ -2,13 +2,14 @@
 
 use kab_evidence::record::{CellRecord, RunRecord, VerdictRecord};
 use kab_scenario::model::Claim;
-use kab_verdict::axes::{Axes, amount, axes, longest, plain, spaced};
+use kab_verdict::axes::{Axes, amount, axes, longest, plain, sentence, spaced};
 use kab_verdict::extent::extent;
 use kab_verdict::number::Number;
 use kab_verdict::tone::{Tone, truth};
 use kab_verdict::{CellMeasurements, Evaluation};
 
 use crate::display::labels::{self, Status, cell_name};
+use crate::display::numbers::rough;
 use crate::display::prose::{Prose, code, prose};
 use crate::ordered;
 
@@ -25,6 +26,8 @@ pub struct Card {
     pub extent: Vec<String>,
     /// The matrix cells, if there are several.
     pub grid: Option<Grid>,
+    /// The number that the claim shows, with its name, if it has one in a single cell.
+    pub number: Option<String>,
     /// Where its thresholds come from.
     pub threshold: Option<Prose>,
     /// Verdicts that the scenario does not expect.
@@ -44,6 +47,13 @@ pub struct Outcome {
     pub cells: String,
     /// The values that decided it: once if they are the same in all its cells, or else for each cell.
     pub reasons: Vec<Prose>,
+}
+
+impl Outcome {
+    /// Returns true if the reasons are the result, because there is no verdict.
+    pub fn is_undecided(&self) -> bool {
+        self.status.sign == "?"
+    }
 }
 
 /// Matrix cells as a table.
@@ -116,7 +126,16 @@ fn card(evaluation: &Evaluation, claim: &Claim) -> Option<Card> {
     };
     let mut rules: Vec<_> = claim.needs.iter().map(|need| ("needs", code(need))).collect();
     rules.extend([("confirmed if", code(&claim.confirmed)), ("refuted if", code(&claim.refuted))]);
+    let number = match (&claim.shows, &all[..]) {
+        (Some(shows), [CellVerdict { cell: Some((cell, measured)), .. }]) => {
+            Number::headline(shows, &cell.axes, measured).map(|number| {
+                format!("{}: {}", sentence(&shows.what.replace('`', "")), rough(&number))
+            })
+        }
+        _ => None,
+    };
     let card = Card {
+        number,
         claim: claim.id.clone(),
         control: claim.control,
         extent: if claim.control { Vec::new() } else { extents(&all) },

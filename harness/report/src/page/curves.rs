@@ -15,7 +15,7 @@ use crate::display::labels;
 use crate::display::numbers::or_no_data;
 use crate::display::table::Table;
 use crate::ordered;
-use crate::plot::{Curves, MAX_LINES, Point, line_class};
+use crate::plot::{self, CurveLine, MAX_LINES, Point};
 
 /// Returns a chart and a table for each listed measurement.
 pub(super) fn curves(evaluation: &Evaluation) -> Vec<(Figure, Table)> {
@@ -76,16 +76,19 @@ fn figure(curve: &Curve, path: &str, cells: &[MeasuredCell<'_>]) -> Option<(Figu
         0 => String::new(),
         more => format!(" {more} more are in the table only."),
     };
-    let point =
-        |value: &Option<Value>| Some(Point { value: value.as_ref()?.number()?, tone: None });
-    let points = lines.iter().map(|line| line.iter().map(point).collect());
-    let drawn = Curves {
+    let line = |(name, values): (&String, &Vec<Option<Value>>)| {
+        let points = (0..).map(f64::from).zip(values);
+        let points =
+            points.map(|(at, value)| Point::new(at, value.as_ref().and_then(Value::number)));
+        CurveLine { name: name.clone(), tone: None, result: None, points: points.collect() }
+    };
+    let drawn = plot::Curve {
         over: name.clone(),
-        values: labels,
+        names: labels,
         what: path.to_owned(),
         unit: first.unit(),
         limit: None,
-        lines: names.iter().cloned().zip(points).take(MAX_LINES).collect(),
+        lines: names.iter().zip(&lines).take(MAX_LINES).map(line).collect(),
     };
     let figure = Figure {
         title: table.caption.clone(),
@@ -94,7 +97,7 @@ fn figure(curve: &Curve, path: &str, cells: &[MeasuredCell<'_>]) -> Option<(Figu
             "Each dot is a matrix cell of its own, with a new control plane. The values of {name} stand at \
              equal distances.{undrawn}"
         ),
-        legend: (0..MAX_LINES).map(line_class).zip(names).collect(),
+        legend: Vec::new(),
         plot: drawn.plot(),
     };
     Some((figure, table))

@@ -11,8 +11,20 @@ use crate::plot::FaultWindow;
 /// The stored names of the fault events that revert an earlier fault.
 const REVERTS: [&str; 4] = ["continue", "restart", "normal", "well"];
 
-/// Returns the periods within `cell`, relative to `origin`.
+/// Returns the faults and the maintenance within `cell`, relative to `origin`.
 pub(super) fn windows(events: &[Event], cell: &CellRecord, origin: Mono) -> Vec<FaultWindow> {
+    let since = |at: Mono| Nanos(at.signed_since(origin));
+    let maintenance =
+        cell.steps.iter().filter(|step| step.verb == "etcd").map(|step| FaultWindow {
+            name: format!("etcd: {}", step.name),
+            from: since(step.started),
+            to: step.ended.map(since),
+        });
+    injected(events, cell, origin).into_iter().chain(maintenance).collect()
+}
+
+/// Like [`windows`], without the maintenance.
+pub(crate) fn injected(events: &[Event], cell: &CellRecord, origin: Mono) -> Vec<FaultWindow> {
     let since = |at: Mono| Nanos(at.signed_since(origin));
     let Some(first) = cell.steps.first() else { return Vec::new() };
     let last = cell.steps.last().and_then(|step| step.ended);
@@ -25,7 +37,7 @@ pub(super) fn windows(events: &[Event], cell: &CellRecord, origin: Mono) -> Vec<
         })
     };
     let injected = faults().filter(|(_, fault, _)| !REVERTS.contains(fault));
-    let mut windows: Vec<FaultWindow> = injected
+    injected
         .map(|(at, fault, target)| {
             let later = faults().find(|(then, _, other)| *then > at && *other == target);
             // A kill without a later event for the same target is an instant. Other faults last until the cell ends.
@@ -36,14 +48,7 @@ pub(super) fn windows(events: &[Event], cell: &CellRecord, origin: Mono) -> Vec<
                 to: end.map(since),
             }
         })
-        .collect();
-    let maintenance = cell.steps.iter().filter(|step| step.verb == "etcd");
-    windows.extend(maintenance.map(|step| FaultWindow {
-        name: format!("etcd: {}", step.name),
-        from: since(step.started),
-        to: step.ended.map(since),
-    }));
-    windows
+        .collect()
 }
 
 #[cfg(test)]

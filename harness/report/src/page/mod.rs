@@ -8,9 +8,9 @@ mod conditions;
 mod consistency;
 mod curves;
 mod events;
-mod faults;
-mod limitations;
+pub(crate) mod faults;
 mod load;
+pub(crate) mod method;
 mod operations;
 mod operator_bugs;
 mod reproduce;
@@ -43,7 +43,12 @@ use crate::display::prose::{Prose, prose};
 use crate::display::table::Table;
 use crate::display::{labels, thresholds};
 use crate::finding::{Finding, caveats};
+use crate::needs::NeedResult;
+use crate::picture::Picture;
 use crate::plot;
+
+/// The file of a timeline or a curve that leads the report.
+pub(crate) const PICTURE_FILE: &str = "finding.svg";
 
 /// All sections of a run's report.
 #[derive(Debug, Clone, PartialEq)]
@@ -55,10 +60,9 @@ pub struct Page {
     pub finding: Option<Finding>,
     /// A one-sentence summary of all verdicts, and whether it is good, bad or neither.
     pub answer: (Prose, Tone),
-    /// The chart of the headline number.
-    pub headline_chart: Option<Figure>,
-    /// The latencies of the largest load, if the scenario tests no risk and has no other chart to lead with.
-    pub latency_chart: Option<Figure>,
+    pub picture: Option<Picture>,
+    /// The rows of the table of needs that this run decides, with all their limits. Only published pages have them.
+    pub needs: Vec<NeedResult>,
     /// Sentences about the reliability of the finding.
     pub certainty: Vec<String>,
     /// Conditions that favour a system, or all of them over production.
@@ -120,9 +124,7 @@ pub struct Page {
     pub command: String,
     /// Scenario, seed and settings, as label and value.
     pub input: Vec<(String, String)>,
-    /// Explains how confidence intervals are computed.
-    pub method: String,
-    /// The limitations of the method.
+    /// The limitations of this run's setup.
     pub limitations: Vec<String>,
     /// Version of the kab that made the report.
     pub rendered_by: &'static str,
@@ -164,20 +166,17 @@ impl Page {
             finding.iter_mut().for_each(Finding::omit_system);
         }
         let known_cases = evaluation.risk.iter().flat_map(|risk| &risk.evidence);
-        let headline_chart = finding.as_ref().and_then(headline_chart);
-        let needs_chart = headline_chart.is_none()
-            && record.scenario.risk.is_none()
-            && evaluation.thresholds.is_empty();
         Self {
-            latency_chart: needs_chart.then(|| load::largest_histogram(cells())).flatten(),
             scenario: record.scenario.name.clone(),
             question: record.scenario.question.clone(),
             answer: answer(evaluation, &claims),
-            headline_chart,
+            picture: Picture::of(evaluation),
+            needs: Vec::new(),
             finding,
             certainty: evaluation.risk.as_ref().map(caveats::certainty).unwrap_or_default(),
             bias_warnings: caveats::durability_warnings(record)
                 .into_iter()
+                .chain(caveats::saturation_warning(record).map(str::to_owned))
                 .chain(caveats::shared_cores_warning(record).filter(|_| caveats::is_timed(record)))
                 .collect(),
             valid_for: conditions::valid_for(record),
@@ -217,34 +216,45 @@ impl Page {
             programs: conditions::programs(record),
             command: reproduce::command(record),
             input: reproduce::input(record),
-            method: format!(
-                "{} “Independent” is the effective sample size: this many independent samples \
-                 would give the mean with the same precision.",
-                kab_verdict::interval::METHOD
-            ),
-            limitations: limitations::limitations(evaluation),
+            limitations: method::limitations(evaluation),
             rendered_by: env!("CARGO_PKG_VERSION"),
         }
     }
 
     /// Returns the file name and the SVG of each chart that `report.md` embeds.
     pub fn chart_files(&self) -> Vec<(String, String)> {
-        let files = self.leading_figures().filter_map(|(name, figure)| {
-            Some((name, plot::file(&figure.title, &figure.legend, figure.plot.file.as_ref()?)))
+        let picture = self.picture.as_ref().and_then(|picture| {
+            let texts = [&*picture.shows, &*picture.note];
+            Some((
+                PICTURE_FILE.to_owned(),
+                plot::file(&self.title(), texts, &[], &picture.plot()?.file?),
+            ))
         });
-        files.collect()
+        let others = self.leading_figures().filter_map(|(name, figure)| {
+            Some((
+                name,
+                plot::file(&figure.title, ["", ""], &figure.legend, figure.plot.file.as_ref()?),
+            ))
+        });
+        picture.into_iter().chain(others).collect()
     }
 
-    /// The chart of the finding, the curves of a threshold search and the timelines of violations, with their file
-    /// names.
+    /// Returns the finding as one sentence, for a picture that is shown without its page.
+    pub fn title(&self) -> String {
+        let Some(found) = &self.finding else { return self.scenario.clone() };
+        let title: String = found.title.iter().map(|part| &*part.text).collect();
+        match found.status.sign {
+            "?" => format!("{}: {title}", found.verdict),
+            _ => title,
+        }
+    }
+
+    /// The curves of a threshold search and the timelines of violations, with their file names.
     pub(crate) fn leading_figures(&self) -> impl Iterator<Item = (String, &Figure)> {
         let curves = self.curves.iter().filter(|_| self.thresholds.is_some()).zip(1..);
         let curves = curves.map(|((figure, _), n)| (format!("curve-{n}.svg"), figure));
         let examples = self.histories.iter().flat_map(|history| &history.examples).zip(1..);
-        let timelines =
-            examples.map(|(example, n)| (format!("violation-{n}.svg"), &example.timeline));
-        let finding = self.headline_chart.iter().map(|figure| ("finding.svg".to_owned(), figure));
-        finding.chain(curves).chain(timelines)
+        curves.chain(examples.map(|(example, n)| (format!("violation-{n}.svg"), &example.timeline)))
     }
 
     /// Summarizes the control checks: `All 3 control checks passed`.
@@ -295,30 +305,6 @@ fn answer(evaluation: &Evaluation, claims: &[Card]) -> (Prose, Tone) {
         }
     };
     (prose(&text), tone)
-}
-
-/// Adds title, legend and alternative text to the finding's chart.
-fn headline_chart(finding: &Finding) -> Option<Figure> {
-    let number = finding.number.as_ref()?;
-    let chart = finding.chart.as_ref()?;
-    let all = [
-        (Tone::Bad, "bad", "✗ problem"),
-        (Tone::Good, "good", "✓ no problem"),
-        (Tone::Neutral, "muted", "• neither"),
-    ];
-    let used = all.into_iter().filter(|(tone, ..)| chart.shows(*tone));
-    let legend = used.map(|(_, class, words)| (class, words.to_owned())).collect();
-    let rows = finding
-        .systems
-        .iter()
-        .filter_map(|row| Some(format!("{} {}", row.system, row.number.as_ref()?.text)));
-    Some(Figure {
-        title: number.what.clone(),
-        description: rows.collect::<Vec<_>>().join("; "),
-        caption: String::new(),
-        legend,
-        plot: chart.plot(),
-    })
 }
 
 /// The record and the measurements of one matrix cell.

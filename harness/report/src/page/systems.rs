@@ -17,21 +17,10 @@ use crate::display::numbers::{NO_DATA, byte_size, nonzero_counts, or_no_data, pe
 use crate::display::table::Table;
 use crate::plot::{self, Dot};
 
-const METHOD: &str = "The cells ran one after the other on the same machine and by the same schedule, each with servers \
-    of its own. CPU time is that of every process of a system, servers and apps, over the time of the step; what it \
-    uses at rest, and kab's metric scrapes, are in it. Bytes are those of its servers: of each process the lesser \
-    of what it gave to write calls (sockets among it) and what the kernel counts as made dirty (whole pages, or far \
-    more); a disk writes whole pages, so it may see more. What the apps write is kab's own evidence and is left out. What a \
-    server postpones until after the step, such as a database's checkpoint, is in neither. How much \
-    the two vary, only several runs would show. Each difference is tested at \
-    the 5 % level: about 1 of 20 is shown by chance alone.";
-
 /// The comparison of all systems in one step.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SystemsSection {
     pub title: String,
-    /// Explains the method and its limits.
-    pub method: String,
     /// The measurements, with a column for each system.
     pub numbers: Table,
     /// The p99 latencies with their confidence intervals.
@@ -69,7 +58,6 @@ fn section(evaluation: &Evaluation, comparison: &SideBySide) -> SystemsSection {
     let axes = if axes.is_empty() { axes } else { format!(" ({axes})") };
     SystemsSection {
         title: format!("The systems side by side: step {}{axes}", comparison.step),
-        method: METHOD.to_owned(),
         numbers: numbers(&columns),
         figures: figure(&columns).into_iter().collect(),
         processes: processes(&columns),

@@ -49,7 +49,7 @@ pub fn lines(
 }
 
 /// Formats a value with its unit.
-pub(super) fn formatted(value: f64, unit: Unit) -> String {
+fn formatted(value: f64, unit: Unit) -> String {
     match unit {
         Unit::Number => Value::Number(value).to_string(),
         Unit::Seconds => Nanos::from_seconds(value).to_string(),

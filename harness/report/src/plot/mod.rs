@@ -4,25 +4,31 @@
 //! wide and narrow screens, to keep their text readable. Time series make up most of a page's size, so they are
 //! drawn once and scroll on narrow screens. Marks show their value as a tooltip.
 
+mod bars;
 mod capacity;
+mod curve;
 mod dots;
 mod file;
-mod finding;
 mod frame;
 mod histogram;
+mod limit;
 mod lines;
 mod operations;
 mod overtime;
 mod percentiles;
 mod scale;
 mod segments;
+mod sheet;
 mod svg;
+pub mod timeline;
 
+pub use bars::{Bar, bars};
 pub use capacity::{ProbeMark, capacity};
+pub use curve::{Curve, CurveLine, Point};
 pub use dots::{Dot, dots};
-pub(crate) use file::file;
-pub use finding::{Bar, Curves, Point, bar_file, bars, small_bars};
+pub use file::file;
 pub use histogram::histogram;
+pub use limit::Limit;
 pub use lines::{MAX_LINES, line_class, lines};
 pub use operations::{Period, operations};
 pub use overtime::{latency, outcomes};
@@ -105,6 +111,12 @@ const WIDE: u32 = 800;
 /// Draws a chart for both screen widths. `wide` and `narrow` are the heights in pixels.
 fn responsive(wide: u32, narrow: u32, draw: impl Fn(Size) -> Drawing) -> Plot {
     Plot { narrow: Some(draw(Size { width: 360, height: narrow })), ..wide_only(wide, &draw) }
+}
+
+/// Draws a chart that chooses its own height, for both screen widths and as a file. A file fills a column of text on a
+/// code host, and is still readable on a phone.
+fn all_widths(draw: impl Fn(u32) -> Drawing) -> Plot {
+    Plot { wide: draw(WIDE), narrow: Some(draw(340)), file: Some(draw(460)) }
 }
 
 /// Draws only the wide version of a chart.

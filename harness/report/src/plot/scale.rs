@@ -3,10 +3,12 @@
 use std::ops::Range;
 
 use kab_verdict::number::Unit;
-use kab_verdict::value::grouped;
+use kab_verdict::value::{Value, grouped};
 use plotters::coord::ranged1d::{KeyPointHint, NoDefaultFormatting, ValueFormatter};
 use plotters::coord::types::RangedCoordf64;
 use plotters::prelude::{IntoLogRange, LogCoord, Ranged};
+
+use crate::display::numbers::{amount, rough_time};
 
 /// The range of values that an axis covers, and how it places and labels its ticks.
 #[derive(Debug, Clone)]
@@ -54,6 +56,18 @@ impl Axis {
         Self(from * 0.999..to * 1.001, Scale::Log(unit))
     }
 
+    /// Returns the pixel of `value`, if the axis reaches over `pixels`.
+    pub fn position(&self, value: f64, pixels: &Range<f64>) -> f64 {
+        const PARTS: i32 = 1_000_000;
+        let share = f64::from(self.map(&value, (0, PARTS)));
+        pixels.start + share * (pixels.end - pixels.start) / f64::from(PARTS)
+    }
+
+    /// Returns up to `max` round values with their labels.
+    pub fn ticks(&self, max: usize) -> Vec<(f64, String)> {
+        self.key_points(max).into_iter().map(|at| (at, self.format_ext(&at))).collect()
+    }
+
     /// Chooses a y axis for `values`, and appends its unit to `title` if needed.
     pub fn of_values(values: &[f64], unit: Unit, title: &str) -> (Self, String) {
         let finite = || values.iter().copied().filter(|value| value.is_finite());
@@ -69,6 +83,20 @@ impl Axis {
         let range = finite().fold(0.0, f64::min)..if max > 0.0 { max * 1.25 } else { size };
         (Self(range, Scale::Linear(size, "")), format!("{title}{name}"))
     }
+}
+
+/// Formats a value for a label, with two significant digits and without trailing zeros: `7.7 ms`, `1 s`, `32 MiB`.
+pub(super) fn rough_value(value: f64, unit: Unit) -> String {
+    let rounded: f64 = format!("{value:.1e}").parse().unwrap_or(value);
+    let text = match unit {
+        _ if value == 0.0 => return "0".to_owned(),
+        Unit::Seconds => rough_time(value),
+        #[allow(clippy::cast_possible_truncation, reason = "whole bytes, far below 2^53")]
+        Unit::Bytes => Value::Bytes(value as i64).to_string(),
+        Unit::Number if value.abs() >= 10.0 => amount(value.round()),
+        Unit::Number => rounded.to_string(),
+    };
+    text.replace(".00 ", " ").replace(".0 ", " ")
 }
 
 /// 1, 2 and 5 times each power of ten in and around `range`.

@@ -86,8 +86,9 @@ impl RunData {
         Ok(fs::read(&path).and_then(read).map_err(io_error("reading", &path))?)
     }
 
-    /// Rounds the points of all charts, so that the file compresses better.
+    /// Rounds the points of all charts, so that the file compresses better, and drops the picture's copy of them.
     pub(super) fn round_charts(&mut self) {
+        self.report.picture = None;
         self.report.measurements.to_mut().iter_mut().for_each(round_charts);
     }
 
@@ -138,7 +139,7 @@ impl RunData {
     }
 
     /// Converts the evaluation of this run into the results of the suite entry `name`.
-    pub(super) fn results(&self, name: &str, evaluation: Evaluation) -> RunResults {
+    pub(crate) fn results(&self, name: &str, evaluation: Evaluation) -> RunResults {
         RunResults {
             claims: evaluation.claims,
             headline: self.plan().and_then(|plan| plan.scenario.spec.headline.clone()),
@@ -155,6 +156,7 @@ impl RunData {
             cells: report.measurements.into_owned(),
             claims: report.claims.into_owned(),
             curves: Vec::new(),
+            picture: None,
             events: report.events.into_owned(),
             notes: report.notes.into_owned(),
             risk: report.risk.map(|risk| risk.into_owned()),

@@ -1,7 +1,8 @@
 //! The output of `kab publish`: a small, shareable copy of a suite's pages, without evidence files or local paths.
 //!
 //! ```text
-//! README.md          the findings, as GitHub shows them
+//! README.md          the answer, as GitHub shows it
+//! method.md          conditions and method; with a table of needs, also findings.md and costs.md
 //! index.html         the front page
 //! matrix.json        the same for programs
 //! published.json     the runs of the suite, as in `suite.json`
@@ -146,7 +147,7 @@ impl Publication {
         folder::check_replaceable(to)?;
         let replaced = self.replaced_in(to);
         let mut files = folder::Files::new();
-        let (mut reports, mut results) = (BTreeMap::new(), Vec::new());
+        let (mut reports, mut results, mut pages) = (BTreeMap::new(), Vec::new(), Vec::new());
         for entry in &mut self.record.runs {
             // Both may contain local paths, and the run's data has a redacted copy.
             (entry.scenario, entry.set) = (entry.name.clone(), Vec::new());
@@ -154,11 +155,10 @@ impl Publication {
             entry.seed = data.report.record.scenario.seed;
             data.round_charts();
             let (mut evaluation, folder) = (data.evaluated_by(&evaluate), to.join(&entry.name));
-            files.extend(
-                pages(&evaluation)?
-                    .into_iter()
-                    .map(|(name, text)| (folder.join(name), text.into())),
-            );
+            let page = Page { in_suite: true, ..Page::of(&evaluation) };
+            let picture =
+                page.picture.as_ref().and_then(|picture| serde_json::to_value(picture).ok());
+            pages.push((entry.name.clone(), page));
             files.insert(
                 folder.join(data::FILE),
                 data.compressed().map_err(io_error("writing", &folder))?,
@@ -166,12 +166,20 @@ impl Publication {
             let (record, thresholds) = (evaluation.record.clone(), evaluation.thresholds.clone());
             reports.insert(
                 entry.name.clone(),
-                Report { record, risk: evaluation.risk.take(), thresholds },
+                Report { record, risk: evaluation.risk.take(), thresholds, picture },
             );
             results.push(data.results(&entry.name, evaluation));
         }
         let mut matrix = Matrix::of(&self.record, |name| reports.remove(name), &results);
         matrix.load_earlier_limits(to, &replaced);
+        for (run, mut page) in pages {
+            page.needs =
+                matrix.needs.iter().filter(|need| need.run == Some(&run)).cloned().collect();
+            let folder = to.join(run);
+            files.extend(
+                page_files(page)?.into_iter().map(|(name, text)| (folder.join(name), text.into())),
+            );
+        }
         for (name, text) in matrix.published_files(to)? {
             files.insert(to.join(name), text.into());
         }
@@ -196,8 +204,7 @@ impl Publication {
 }
 
 /// Renders the files of one run, as name and content.
-fn pages(evaluation: &Evaluation) -> Result<Vec<(String, String)>, ReportError> {
-    let mut page = Page { in_suite: true, ..Page::of(evaluation) };
+fn page_files(mut page: Page) -> Result<Vec<(String, String)>, ReportError> {
     let omitted = details::shorten(&mut page)?;
     let mut text = markdown::markdown(&page);
     text.extend(omitted.iter().map(|omitted| format!("\n## More details\n\n{omitted}\n")));

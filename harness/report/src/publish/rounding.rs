@@ -1,6 +1,7 @@
 //! Rounds chart points in published data. They are most of its size, their last digits do not compress, and no claim
 //! reads them.
 
+use kab_evidence::clock::Mono;
 use kab_verdict::server::{Line, OverTime};
 use kab_verdict::timeline::Timeline;
 use kab_verdict::{CellMeasurements, Nanos};
@@ -10,6 +11,11 @@ const MILLISECOND: i64 = 1_000_000;
 /// Rounds the points of all charts of `cell`. A second call changes nothing.
 pub(super) fn round_charts(cell: &mut CellMeasurements) {
     cell.steps.iter_mut().filter_map(|step| step.timeline.as_mut()).for_each(round_timeline);
+    for mark in cell.marks.iter_mut().flat_map(|step| &mut step.marks) {
+        // Downwards, a request could start before its step.
+        mark.at = Mono::from_nanos(mark.at.nanos().div_ceil(100_000).saturating_mul(100_000));
+        mark.took = round_latency(mark.took);
+    }
     if let Some(OverTime { cpu, memory, apf, disk, db, watch, .. }) = &mut cell.servers_over_time {
         [cpu, memory, apf, disk, db, watch].into_iter().flatten().for_each(round_line);
     }

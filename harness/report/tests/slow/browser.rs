@@ -109,7 +109,7 @@ fn pages_fit_a_phone_and_load_no_external_resources() {
         assert!(result.width <= 390 && result.wide.is_empty(), "{name}: {result:#?}");
         assert_eq!(result.lost, Vec::<String>::new(), "{name}");
         for link in &result.links {
-            let target = page.parent().unwrap().join(link);
+            let target = page.parent().unwrap().join(link.split('#').next().unwrap());
             assert!(target.is_file(), "{name} leads to {link}");
         }
     }

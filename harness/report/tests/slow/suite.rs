@@ -244,6 +244,7 @@ fn pages_are_published_without_evidence_and_never_over_other_files() {
             "lost/report.html",
             "lost/report.md",
             "matrix.json",
+            "method.md",
             "published.json",
             "report.css"
         ]
@@ -255,7 +256,7 @@ fn pages_are_published_without_evidence_and_never_over_other_files() {
         rows[0].starts_with("| [**Writes take longer as the write rate grows**](late/report.md)")
     );
 
-    let charts = |folder: &Path| read(&folder.join("late/report.html")).matches("<figure>").count();
+    let charts = |folder: &Path| read(&folder.join("late/report.html")).matches("<figure").count();
     assert!((1..charts(&from)).contains(&charts(&to)), "a large page keeps only its main charts");
 
     // An earlier publication is replaced, but a folder with other content is not.
@@ -362,8 +363,8 @@ fn the_starting_scale_refers_to_the_hardened_design() {
         });
         let page = crate::files::report(&systems::save(&runs, dir.path())).unwrap().html;
         let page = read(&page);
-        let (_, after) = page.split_once("<dt>Starts</dt><dd>").unwrap();
-        after.split_once("</dd>").unwrap().0.to_owned()
+        let (_, after) = page.split_once("<b>Starts:</b> ").unwrap();
+        after.split_once("</p>").unwrap().0.to_owned()
     };
     let avoided = "with the hardened design, beyond 20 deliveries/s, the most tested, if at all";
     assert_eq!(starts(25_000, 0), avoided);
@@ -425,11 +426,11 @@ fn published_limits_show_what_earlier_runs_found() {
         assert_eq!(first, again);
         first
     };
-    assert_eq!(published(20, 2, 40), "**40/s** (80/s fail)");
-    assert_eq!(published(21, 2, 50), "**40/s to 50/s** (latest run: 50/s; 100/s fail)");
-    assert_eq!(published(22, 2, 30), "**30/s to 50/s** (latest run: 30/s; 60/s fail)");
+    assert_eq!(published(20, 2, 40), "**40/s** (80/s failed)");
+    assert_eq!(published(21, 2, 50), "**40/s to 50/s** (latest run: 50/s; 100/s failed)");
+    assert_eq!(published(22, 2, 30), "**30/s to 50/s** (latest run: 30/s; 60/s failed)");
     assert!(read(&to.join("index.html")).contains("<small>all runs: 30/s to 50/s</small>"));
     // Limits from different hardware are not combined.
-    assert_eq!(published(23, 64, 100), "**100/s** (200/s fail)");
-    assert_eq!(published(24, 2, 45), "**30/s to 50/s** (latest run: 45/s; 90/s fail)");
+    assert_eq!(published(23, 64, 100), "**100/s** (200/s failed)");
+    assert_eq!(published(24, 2, 45), "**30/s to 50/s** (latest run: 45/s; 90/s failed)");
 }

@@ -30,6 +30,6 @@ fn report_one(death: Death, recorder: &Recorder, progress: &dyn Progress) {
         message.push_str("; the end of its log:");
         log_tail.iter().for_each(|line| message.push_str(&format!("\n           {line}")));
     }
-    progress.notice(&message);
+    progress.alert(&message);
     recorder.event(EventKind::ChildDied { name, pid, how, log_tail });
 }

@@ -72,8 +72,7 @@ pub async fn existing(
         })?;
     }
     if !controllers {
-        progress
-            .status(&format!("warning: {NO_CONTROLLERS}; kab deletes its own namespace itself"));
+        progress.alert(&format!("warning: {NO_CONTROLLERS}; kab deletes its own namespace itself"));
     }
     let cluster = attach(kubeconfig, "existing", None, planned).await?;
     dir.record_external_cluster(&cluster.kubeconfig)?;

@@ -78,7 +78,7 @@ pub(super) async fn await_blocked(
         let mut is_blocked = now.since(began) >= CLEANUP_TIMEOUT;
         for blocker in &blockers {
             let since = earlier.get(&blocker.what).copied().unwrap_or_else(|| {
-                progress.notice(&format!("still waiting: {}", blocker.what));
+                progress.alert(&format!("still waiting: {}", blocker.what));
                 now
             });
             is_blocked |= now.since(since) >= blocker.timeout;

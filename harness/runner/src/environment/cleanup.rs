@@ -67,7 +67,7 @@ pub async fn clean_up(kubeconfig: &Path, progress: &dyn Progress) -> Result<(), 
     };
     progress.status(&describe_deleted(&swept.deleted));
     if !swept.unlisted.is_empty() {
-        progress.notice(&format!(
+        progress.alert(&format!(
             "warning: kab cannot list {}; if a step applied such objects, delete those with the label {LAB_LABEL}",
             swept.unlisted.join(", ")
         ));

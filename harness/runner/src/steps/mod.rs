@@ -31,7 +31,7 @@ mod transfer;
 mod wait;
 mod webhook;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
 use futures::TryFutureExt;
@@ -69,6 +69,8 @@ pub struct Steps<'a> {
     recorder: &'a CellRecorder<'a>,
     stop: &'a Stop,
     injector: Injector<'a>,
+    /// How many steps of the current group have not ended.
+    unfinished: Cell<usize>,
 }
 
 impl<'a> Steps<'a> {
@@ -81,7 +83,16 @@ impl<'a> Steps<'a> {
         stop: &'a Stop,
     ) -> Self {
         let injector = Injector::new(cluster, system, recorder);
-        Self { planned, cluster, system, workload, recorder, stop, injector }
+        Self {
+            planned,
+            cluster,
+            system,
+            workload,
+            recorder,
+            stop,
+            injector,
+            unfinished: Cell::new(0),
+        }
     }
 
     /// Runs `steps` until one fails or a stop is requested. A failure cancels parallel steps.
@@ -91,10 +102,12 @@ impl<'a> Steps<'a> {
                 return RunState::Interrupted;
             }
             let names: Vec<_> = group.iter().map(|step| step.name.as_str()).collect();
+            self.unfinished.set(names.len());
             let running = &RefCell::new(names);
             let after_the_group = &RefCell::new(None);
             let parallel = group.iter().map(|step| async move {
                 let result = self.run_step(step, metrics).await;
+                self.unfinished.set(self.unfinished.get() - 1);
                 // The status is repeated during a silence, so it must not name a finished step.
                 let status = still_running(&mut running.borrow_mut(), &step.name);
                 if let Some(status) = status.filter(|_| result.is_ok() && !self.stop.requested()) {
@@ -195,7 +208,10 @@ impl<'a> Steps<'a> {
             }
             Verb::Etcd(spec) => self.abortable(etcd::run(name, *spec, cluster, recorder)),
             Verb::Request(spec) => {
-                self.abortable(request::run(name, spec, cluster, system, workload, recorder))
+                let is_alone = || self.unfinished.get() == 1;
+                self.abortable(request::run(
+                    name, spec, cluster, system, workload, recorder, is_alone,
+                ))
             }
             Verb::Servers(spec) => self.abortable(servers::run(spec, cluster)),
             Verb::Sql(spec) => self.abortable(sql::run(name, spec, system, recorder)),

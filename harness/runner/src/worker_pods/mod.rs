@@ -150,7 +150,7 @@ impl WorkerPods {
                     match self.connect(&name).await {
                         Ok(session) => {
                             if let Some(limit) = &cpu_limit {
-                                progress.status(&format!("warning: the cluster has given pod {name} a CPU limit of {limit}"));
+                                progress.alert(&format!("warning: the cluster has given pod {name} a CPU limit of {limit}"));
                             }
                             return Ok((
                                 session,

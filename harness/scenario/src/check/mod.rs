@@ -10,6 +10,7 @@ mod disruption;
 pub mod entity;
 mod installed_crd;
 mod operator;
+pub mod picture;
 mod provider;
 mod remedy;
 pub mod requests;
@@ -96,6 +97,7 @@ fn conditions(claim: &Node) -> impl Iterator<Item = &Node> {
 pub fn oversized_expressions(root: &Node) -> Vec<Problem> {
     let numbers = root.get("spec").into_iter().flat_map(risk::numbers);
     let all = spec_items(root, "claims").iter().flat_map(conditions).chain(numbers);
+    let all = all.chain(picture::values(root));
     let steps = spec_items(root, "steps").iter();
     let objectives = steps.filter_map(|step| step.get("search")?.get("hold"));
     all.chain(objectives).filter_map(claim::oversized).collect()
@@ -117,6 +119,7 @@ pub fn claims(root: &Node) -> Vec<Problem> {
     {
         problems.extend(claim::problems(&[number], scope, result_type));
     }
+    problems.extend(picture::values(root).filter_map(claim::oversized));
     let searches = steps.iter().take(MAX_ITEMS).filter_map(|step| step.get("search"));
     let objectives: Vec<_> = searches.filter_map(|search| search.get("hold")).collect();
     if !objectives.is_empty() {

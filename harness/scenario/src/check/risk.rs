@@ -100,7 +100,7 @@ fn misplaced_variant(claim: &Node) -> Option<Problem> {
 }
 
 /// Reports axes and values in `where` that the matrix does not have.
-fn unknown_cells(claim: &Node, matrix: Option<&Node>) -> Vec<Problem> {
+pub(super) fn unknown_cells(claim: &Node, matrix: Option<&Node>) -> Vec<Problem> {
     let wanted = claim.entries_of("where");
     let missing = |(axis, value): &(Key, Node)| {
         let found = matrix.and_then(|matrix| matrix.get(&axis.name));

@@ -172,6 +172,9 @@ fn load_with(
     renamed::normalize(&mut root);
     // `problems` keep kab from reading the file; `rejected` are its reasons not to run it.
     let mut rejected = optional::problems(&root);
+    if is_strict {
+        rejected.extend(check::picture::problems(&root));
+    }
     let current_sets = moved::translate(&root, sets);
     problems.extend(parameters::apply(&mut root, &current_sets));
     rejected.extend(files::names_from_set(&root));

@@ -13,6 +13,7 @@ mod defects;
 mod entity;
 mod operator;
 pub(crate) mod optional;
+pub mod picture;
 pub(crate) mod provider;
 mod random_fault;
 pub(crate) mod remedy;
@@ -177,6 +178,10 @@ pub struct Spec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Headline")]
     pub headline: Option<Headline>,
+    /// The picture at the top of the report [default: a timeline if the run has faults].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "picture::Picture")]
+    pub picture: Option<picture::Picture>,
     /// How long the scenario takes.
     #[serde(default)]
     pub tier: Tier,

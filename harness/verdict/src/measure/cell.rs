@@ -25,7 +25,7 @@ use crate::measure::server::{SeriesStore, over_time, servers};
 use crate::measure::step_setup::{
     Sending, awaited, condition_before, end_of, subscribers_before, subscribers_of,
 };
-use crate::measure::{history, requests, watch};
+use crate::measure::{history, marks, requests, watch};
 
 use crate::values::value::to_count;
 
@@ -42,12 +42,14 @@ impl CellMeasurements {
         let store = read_store(folder)?;
         let mut measured = Self::from_joined(cell, &joined, store.as_ref().map(|(ops, _)| ops));
         let (series, series_truncated) = SeriesStore::read(&folder.series_path())?;
-        let (attempts, attempts_truncated) = requests::read(&folder.attempts_path())?;
+        let (attempts, attempts_truncated) =
+            requests::read(&folder.attempts_path(), &mut measured.marks)?;
         measured.attempts = attempts;
         measured.add_servers(cell, &series);
         measured.watch = watch::read(folder, &joined, &cell.steps, cell.clock_error())?;
         measured.add_watched(cell);
-        measured.histories = history::read(folder, cell)?;
+        measured.histories = history::read(folder, cell, &mut measured.marks)?;
+        measured.marks.extend(marks::of_contend(folder)?);
         measured.add_deletes(folder, cell, &joined)?;
         measured.add_reviews(folder, &joined)?;
         measured.add_loss_details(folder, cell)?;

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::measure::history::CheckedHistory;
 use crate::measure::loss::Loss;
+use crate::measure::marks::StepMarks;
 use crate::measure::operations::apiserver_time::ApiServerTime;
 use crate::measure::operations::delivery::{Coverage, Delivery};
 use crate::measure::operations::kinds::KindMeasurements;
@@ -56,6 +57,9 @@ pub struct CellMeasurements {
     /// Results of the `request` steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attempts: Vec<RequestSummary>,
+    /// Single requests of the `request`, `history` and `contend` steps, for timelines.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub marks: Vec<StepMarks>,
     /// Results of the `history` steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub histories: Vec<CheckedHistory>,

@@ -6,6 +6,7 @@
 mod cell;
 pub mod history;
 pub mod loss;
+pub mod marks;
 pub mod measurements;
 pub mod operations;
 pub mod query;

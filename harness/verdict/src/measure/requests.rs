@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
 
 use kab_evidence::attempt::{AttemptRecord, Class, Selected};
-use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::{self, JsonlError};
 use kab_evidence::measure::Measure;
 use kab_evidence::record::CellRecord;
@@ -13,6 +12,7 @@ use kab_evidence::results::RequestResults;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::measure::marks::{Mark, StepMarks};
 use crate::values::distribution::{Summary, summarise};
 use crate::values::value::Nanos;
 
@@ -67,38 +67,37 @@ pub struct RequestSummary {
     pub outcomes: BTreeMap<String, u64>,
 }
 
-/// Summarises the requests in the file `path` by step. The flag is true if the last line is
-/// incomplete. A missing file counts as empty.
+/// Summarises the requests in the file `path` by step, and adds them to `marks`. The flag is true if
+/// the last line is incomplete. A missing file counts as empty.
 ///
 /// # Errors
 /// If the file cannot be read, or is malformed.
-pub(crate) fn read(path: &Path) -> Result<(Vec<RequestSummary>, bool), JsonlError> {
+pub(crate) fn read(
+    path: &Path,
+    marks: &mut Vec<StepMarks>,
+) -> Result<(Vec<RequestSummary>, bool), JsonlError> {
     if !path.is_file() {
         return Ok((Vec::new(), false));
     }
     let lines = jsonl::read::<AttemptRecord>(path)?;
     let mut summaries: Vec<RequestSummary> = Vec::new();
-    let mut times: HashMap<String, Vec<(Mono, i64)>> = HashMap::new();
+    let mut times: HashMap<String, Vec<Mark>> = HashMap::new();
     for line in lines.values {
         let due = line.intended.unwrap_or(line.sent);
-        let took = (due, line.done.signed_since(due));
-        times.entry(line.step.clone()).or_default().push(took);
+        let mark = Mark::new(due, line.done, line.class == Class::Applied);
+        times.entry(line.step.clone()).or_default().push(mark);
         let before = summaries.iter().rposition(|known| known.step == line.step);
         let before = before.map(|place| summaries.remove(place));
         summaries.push(accumulate(line, before));
     }
     for attempted in &mut summaries {
-        attempted.response = response(times.remove(&attempted.step).unwrap_or_default());
+        let mut all = times.remove(&attempted.step).unwrap_or_default();
+        // Concurrent requests are logged in the order in which they end.
+        all.sort_by_key(|mark| mark.at);
+        attempted.response = summarise(&all.iter().map(|mark| mark.took.0).collect::<Vec<_>>()).0;
+        marks.push(StepMarks::new(&attempted.step, all));
     }
     Ok((summaries, lines.truncated))
-}
-
-/// Summarises response times, each paired with its scheduled start.
-fn response(mut times: Vec<(Mono, i64)>) -> Summary {
-    // Concurrent requests are logged in the order in which they end.
-    times.sort_by_key(|(began, _)| *began);
-    let ordered: Vec<_> = times.into_iter().map(|(_, took)| took).collect();
-    summarise(&ordered).0
 }
 
 /// Adds the request `line` to the summary of the requests `before` it in the same step.
@@ -153,6 +152,7 @@ pub(crate) fn validity_problems(cell: &CellRecord, summaries: &[RequestSummary])
 
 #[cfg(test)]
 mod tests {
+    use kab_evidence::clock::Mono;
     use kab_evidence::jsonl::JsonlWriter;
     use kab_evidence::record::StepRecord;
 
@@ -183,7 +183,7 @@ mod tests {
         let file = JsonlWriter::append_to(&path).unwrap();
         lines.into_iter().for_each(|line| file.append(line));
         file.finish().unwrap();
-        read(&path).unwrap().0
+        read(&path, &mut Vec::new()).unwrap().0
     }
 
     #[test]

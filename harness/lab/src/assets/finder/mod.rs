@@ -105,7 +105,7 @@ impl Finder {
         let release = other.unwrap_or(self.release);
         let given = self.given.iter().find_map(|path| given_binary(path, component));
         if given.is_none() && !self.given.is_empty() {
-            progress.status(&format!("{component} is not in the given paths; searching elsewhere"));
+            progress.alert(&format!("{component} is not in the given paths; searching elsewhere"));
         }
         // The build without the controller manager is faster.
         let with_manager: &[bool] =

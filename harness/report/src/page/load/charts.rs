@@ -14,9 +14,13 @@ use crate::display::table::{Row, Table};
 use crate::page::Figure;
 use crate::plot::{self, FaultWindow, Whisker};
 
+/// Fewer samples have no shape, and no p99.
+const MIN_SAMPLES: u64 = 100;
+
 /// Returns the histogram and the percentile curves of response and service times.
 pub(super) fn distribution(step: &StepMeasurements) -> Vec<Figure> {
-    let Some(timeline) = step.timeline.as_ref().filter(|_| step.response.all.count > 0) else {
+    let Some(timeline) = step.timeline.as_ref().filter(|_| step.response.all.count >= MIN_SAMPLES)
+    else {
         return Vec::new();
     };
     let (response, service) = (&step.response.all, &step.service.all);
@@ -81,7 +85,9 @@ fn whiskers(curve: usize, latency: &Summary) -> Vec<Whisker> {
 
 /// Returns the charts of latency and outcomes over time, with the faults in `windows` marked.
 pub(super) fn overtime(step: &StepMeasurements, windows: &[FaultWindow]) -> Vec<Figure> {
-    let Some(timeline) = &step.timeline else { return Vec::new() };
+    let is_telling = step.response.all.count >= MIN_SAMPLES
+        || step.ops.as_ref().is_some_and(|ops| ops.ok < ops.sent + ops.missed);
+    let Some(timeline) = step.timeline.as_ref().filter(|_| is_telling) else { return Vec::new() };
     let mut figures = Vec::new();
     if !timeline.response.is_empty() {
         let one_dot_per_write = timeline.response.iter().all(|point| point.count == 1);

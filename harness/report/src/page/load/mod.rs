@@ -58,18 +58,3 @@ impl LoadSection {
         }
     }
 }
-
-/// Returns the histogram of the load with the most operations, titled with its step.
-pub(super) fn largest_histogram<'a>(
-    cells: impl Iterator<Item = super::CellPair<'a>>,
-) -> Option<Figure> {
-    let steps =
-        cells.flat_map(|(cell, measured)| measured.steps.iter().map(move |step| (cell, step)));
-    let loads = steps.filter(|(_, step)| step.verb == "load");
-    let (cell, step) = loads.min_by_key(|(_, step)| std::cmp::Reverse(step.response.all.count))?;
-    let figure = charts::distribution(step).into_iter().next()?;
-    Some(Figure {
-        title: format!("{}: {}, step {}", figure.title, cell_name(cell), step.name),
-        ..figure
-    })
-}

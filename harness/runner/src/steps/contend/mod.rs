@@ -5,7 +5,6 @@
 //! and `tally` computes a round's measurements from those records.
 
 mod objects;
-mod records;
 mod rows;
 mod tally;
 
@@ -14,6 +13,7 @@ use std::num::NonZeroU64;
 use futures::future::try_join_all;
 use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
+use kab_evidence::contend::{Attempt, Exchange, FinalValue};
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::round::{Balance, Round};
 use kab_evidence::results::{ContendResults, CurveFit, SimulationFit};
@@ -26,7 +26,6 @@ use kab_stats::contention::{Curve, Point};
 use serde_json::json;
 
 use self::objects::Objects;
-use self::records::{Attempt, Exchange, FinalValue};
 use self::rows::Rows;
 use self::tally::count;
 use super::StepError;

@@ -8,12 +8,12 @@ use kab_backend::entity::{API_VERSION, KIND, PLURAL};
 use kab_clients::http::parse_json;
 use kab_cluster::client::connect;
 use kab_evidence::attempt::Class;
+use kab_evidence::contend::Exchange;
 use kab_scenario::model::{Contend, Counter, Outline, Strategy};
 use kube::Client;
 use serde_json::{Value, json};
 
 use super::AttemptOutcome;
-use super::records::Exchange;
 use crate::api::{HttpRequest, HttpResponse, send};
 use crate::steps::StepError;
 use crate::system::System;

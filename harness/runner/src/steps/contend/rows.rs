@@ -7,13 +7,13 @@ use futures::future::try_join_all;
 use kab_clients::sql::Connection;
 use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
+use kab_evidence::contend::Exchange;
 use kab_evidence::error::with_causes;
 use kab_scenario::model::{Contend, Strategy};
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Config, Error};
 
 use super::AttemptOutcome;
-use super::records::Exchange;
 use crate::steps::StepError;
 use crate::system::System;
 

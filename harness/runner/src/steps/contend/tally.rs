@@ -4,10 +4,9 @@
 use std::collections::BTreeMap;
 
 use kab_evidence::attempt::Class;
+use kab_evidence::contend::{Attempt, Exchange, FinalValue, between};
 use kab_evidence::results::round::{Balance, Latency, Model, Round};
 use kab_stats::contention::{Contention, simulate};
-
-use super::records::{Attempt, Exchange, FinalValue, between};
 
 /// Enough simulated attempts to predict the conflict rate within one percent.
 const SIMULATED: u64 = 20_000;

@@ -40,6 +40,7 @@ pub async fn run(
     system: &System,
     workload: &Workload,
     recorder: &CellRecorder<'_>,
+    is_alone: impl Fn() -> bool,
 ) -> Result<StepResults, StepError> {
     let client = client(step, cluster, system).await?;
     let namespace = system.namespace().await;
@@ -110,7 +111,7 @@ pub async fn run(
                 Some(finished) = in_flight.next() => keep_last(&mut last, finished?),
             }
         }
-        if is_slower(step, last.as_ref()) {
+        if is_slower(step, last.as_ref()) || number > 0 && step.while_others_run && is_alone() {
             break;
         }
         in_flight.push(send_one((number, 0), due, Duration::ZERO));

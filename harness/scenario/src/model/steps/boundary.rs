@@ -168,6 +168,7 @@ impl Boundary {
             twice: None,
             within: None,
             until_slower: None,
+            while_others_run: false,
             copies: None,
             all_pages: false,
             paired: false,

@@ -103,6 +103,9 @@ pub struct SingleRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Span")]
     pub until_slower: Option<Span>,
+    /// Skips the rest of `repeat` when the steps that run in parallel have ended.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub while_others_run: bool,
     /// Repeats the request until the response has this status. `response` is then the time since
     /// the first request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -299,6 +302,7 @@ impl Action for SingleRequest {
             }
         };
         let within = self.within.map_or(Duration::MAX, |within| within.duration());
+        let expected = if self.while_others_run { REQUEST_TIME } else { expected };
         let times = if self.twice.is_some() { 2 } else { 1 };
         let filler = self.filler.map_or(0, Bytes::get);
         let size = self.body.as_ref().map_or(0, |body| body_size(body, filler));

@@ -8,6 +8,7 @@ mod availability;
 #[cfg(test)]
 mod tests;
 
+use kab_evidence::clock::Mono;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::jsonl::{self, JsonlError};
 use kab_evidence::measure::Measure;
@@ -18,6 +19,8 @@ use kab_history::{
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+use super::marks::{Mark, StepMarks};
 
 pub use availability::{Answered, Availability, FaultImpact, MAX_GAP};
 
@@ -111,18 +114,28 @@ impl Limitation {
     }
 }
 
-/// Evaluates the finished `history` steps of `cell`. An interrupted step has not logged all its writes.
+/// Evaluates the finished `history` steps of `cell`, and adds their requests to `marks`. An interrupted step has
+/// not logged all its writes.
 pub(super) fn read(
     folder: &CellFolder,
     cell: &CellRecord,
+    marks: &mut Vec<StepMarks>,
 ) -> Result<Vec<CheckedHistory>, JsonlError> {
     let mut histories = Vec::new();
     for step in cell.steps.iter().filter(|step| !step.results.is_empty()) {
         let Some(results) = step.results_of::<HistoryResults>() else { continue };
         let operations = jsonl::read(&folder.history_path(&step.name))?.values;
         histories.push(CheckedHistory::new(&step.name, &results, &operations));
+        marks.push(StepMarks::new(&step.name, operations.iter().filter_map(mark).collect()));
     }
     Ok(histories)
+}
+
+/// A response such as 404 or 409 counts as a success, because it is an answer about the data.
+fn mark(operation: &Operation) -> Option<Mark> {
+    let [start, end] = [operation.start, operation.end].map(Mono::from_nanos);
+    let is_watch = matches!(operation.request, Request::Watch { .. });
+    (!is_watch).then(|| Mark::new(start, end, operation.is_answered()))
 }
 
 impl CheckedHistory {

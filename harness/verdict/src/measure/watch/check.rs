@@ -171,6 +171,7 @@ impl<'a> Replay<'a> {
         let lost = self.states.iter().flat_map(WatcherState::missing).map(|(index, _)| index);
         let coalesced = self.states.iter().flat_map(|state| &state.first_coalesced);
         let group = &self.file.group;
+        let over_time = Some(self.outages.over_time());
         let outages = self.outages.finish();
         let (lag, away) = (summary(&self.lags), summary(&durations(&outages)));
         self.totals.lags.merge(&self.lags);
@@ -185,6 +186,7 @@ impl<'a> Replay<'a> {
             streams: self.streams,
             lag,
             away,
+            over_time,
         })
     }
 
@@ -214,7 +216,7 @@ impl<'a> Replay<'a> {
                 }
             }
             WatchLine::Bookmark { w, rv, .. } => self.bookmark(w, rv),
-            WatchLine::Listed { w, list, .. } => self.list(w, list),
+            WatchLine::Listed { w, at, list } => self.list(w, at, list),
             WatchLine::Unlisted { status, .. } => {
                 self.streams.failed_lists += 1;
                 self.streams.expired += u64::from(status == Some(EXPIRED));
@@ -276,7 +278,7 @@ impl<'a> Replay<'a> {
         }
     }
 
-    fn list(&mut self, w: Watcher, list: u32) {
+    fn list(&mut self, w: Watcher, at: Mono, list: u32) {
         let history = self.history;
         let Some((rv, listed)) = self.lists.remove(&list) else {
             self.totals.foreign += 1;
@@ -284,7 +286,7 @@ impl<'a> Replay<'a> {
         };
         let again = self.state(w).is_some_and(|l| !l.list(history, rv, |p| listed.contains(&p)));
         self.streams.relists += u64::from(again);
-        self.outages.listed(w);
+        self.outages.listed(w, at);
         self.lists.insert(list, (rv, listed));
     }
 

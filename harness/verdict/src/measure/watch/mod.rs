@@ -29,6 +29,7 @@ mod guarantee;
 mod history;
 mod location;
 mod outages;
+mod over_time;
 mod rollback;
 mod state;
 
@@ -36,6 +37,7 @@ pub use counts::{EventCounts, Streams};
 pub use cross_kind::CrossKindOrder;
 pub use guarantee::{Guarantee, GuaranteeResult, Standing, Violation};
 pub use outages::Outage;
+pub use over_time::WatchesOverTime;
 pub use rollback::Rollback;
 
 use crate::measure::loss::Loss;
@@ -132,6 +134,10 @@ pub struct WatchedGroup {
     #[schemars(transform = Measure::Without(NO_INTERVALS))]
     #[schemars(transform = Measure::Renamed("disconnected"))]
     pub away: Summary,
+    /// Their connections over time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = Measure::Hidden)]
+    pub over_time: Option<WatchesOverTime>,
 }
 
 /// Latencies and disconnections of watchers during one load step.

@@ -7,6 +7,8 @@ use kab_evidence::clock::Mono;
 use kab_evidence::histogram::Latencies;
 use kab_evidence::watch::{StreamEnd, Watcher};
 
+use super::WatchesOverTime;
+
 /// A period in which one watcher had no stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Outage {
@@ -33,6 +35,8 @@ enum Connection {
 pub(super) struct Outages {
     all: Vec<Outage>,
     connections: HashMap<Watcher, Connection>,
+    first_opened: Vec<Mono>,
+    relists: Vec<Mono>,
 }
 
 impl Outages {
@@ -47,7 +51,9 @@ impl Outages {
             }
             _ => None,
         };
-        self.connections.insert(watcher, Connection::Accepted(previous));
+        if self.connections.insert(watcher, Connection::Accepted(previous)).is_none() {
+            self.first_opened.push(at);
+        }
     }
 
     /// Records an event or a bookmark.
@@ -56,11 +62,12 @@ impl Outages {
     }
 
     /// Records a LIST.
-    pub fn listed(&mut self, watcher: Watcher) {
+    pub fn listed(&mut self, watcher: Watcher, at: Mono) {
         if let Some(Connection::Disconnected(index)) = self.connections.get(&watcher)
             && let Some(outage) = self.all.get_mut(*index)
         {
             outage.relisted = true;
+            self.relists.push(at);
         }
     }
 
@@ -81,6 +88,10 @@ impl Outages {
             outage.to = None;
         }
         self.connections.insert(watcher, Connection::Disconnected(index));
+    }
+
+    pub fn over_time(&self) -> WatchesOverTime {
+        WatchesOverTime::new(&self.first_opened, &self.all, self.relists.clone())
     }
 
     /// Returns all outages, including those that never ended.
@@ -117,7 +128,7 @@ mod tests {
         // Accepted, then rejected by its first event.
         outages.opened(0, at(20));
         outages.ended(0, at(21), StreamEnd::Failed);
-        outages.listed(0);
+        outages.listed(0, at(25));
         outages.opened(0, at(30));
         outages.received(0);
         outages.ended(0, at(40), StreamEnd::Lost);

@@ -1,10 +1,9 @@
 //! The evidence of a `contend` step: every attempt, and the final value of every counter.
 
-use kab_evidence::attempt::Class;
-use kab_evidence::clock::Mono;
 use serde::{Deserialize, Serialize};
 
-use crate::steps::nanoseconds;
+use crate::attempt::Class;
+use crate::clock::Mono;
 
 /// One line of `contend.jsonl`: one attempt at one increment.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -59,8 +58,8 @@ impl Exchange {
 }
 
 /// Returns the nanoseconds between two instants.
-pub fn between(from: Mono, to: Mono) -> u64 {
-    nanoseconds(to.since(from))
+pub const fn between(from: Mono, to: Mono) -> u64 {
+    to.nanos().saturating_sub(from.nanos())
 }
 
 /// One line of `counters.jsonl`: a counter at the end of its round. Each begins

@@ -1,0 +1,135 @@
+//! The picture that leads a report: a timeline, a curve or a table of steps. The scenario chooses it, and the stored
+//! measurements fill it, so a published run can be drawn again. What a run did not measure is left out.
+
+mod curve;
+mod readings;
+mod steps;
+mod timeline;
+
+use kab_evidence::record::CellRecord;
+use kab_scenario::model::picture::{Picture as Choice, Setup};
+use kab_scenario::model::{Claim, System, remedy_of};
+use kab_verdict::tone::Tone;
+use kab_verdict::{CellMeasurements, Evaluation};
+use serde::{Deserialize, Serialize};
+
+pub use steps::{StepCell, StepRow, StepTable};
+
+use crate::finding::lead_cell;
+use crate::plot::timeline::Timeline;
+use crate::plot::{Curve, Plot};
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Picture {
+    /// What it shows, in a sentence.
+    pub shows: String,
+    /// Its conditions.
+    pub note: String,
+    pub form: Form,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Form {
+    Timeline(Timeline),
+    Curve(Curve),
+    Steps(StepTable),
+}
+
+/// A matrix cell that a picture shows.
+struct Shown<'a> {
+    setup: Setup,
+    record: &'a CellRecord,
+    measured: &'a CellMeasurements,
+}
+
+impl Picture {
+    /// Returns the picture of the scenario. Without one, a headline over an axis gets a curve, and a run with faults a
+    /// timeline.
+    pub fn of(evaluation: &Evaluation) -> Option<Self> {
+        let Some(choice) = &evaluation.picture else {
+            return curve::automatic(evaluation).or_else(|| timeline::automatic(evaluation));
+        };
+        let shown = shown(evaluation, &choice.setups);
+        let form = match choice {
+            Choice { timeline: Some(form), .. } => {
+                Form::Timeline(timeline::of(evaluation, form, &shown)?)
+            }
+            Choice { curve: Some(form), .. } => Form::Curve(curve::of(evaluation, form, &shown)?),
+            Choice { steps, .. } => Form::Steps(steps::of(steps, &shown)?),
+        };
+        Some(Self { shows: choice.shows.clone(), note: choice.note.clone(), form })
+    }
+
+    /// Draws it, unless it is a table.
+    pub fn plot(&self) -> Option<Plot> {
+        match &self.form {
+            Form::Timeline(timeline) => Some(timeline.plot()),
+            Form::Curve(curve) => Some(curve.plot()),
+            Form::Steps(_) => None,
+        }
+    }
+
+    /// Returns the labels and numbers of the drawing, for screen readers.
+    pub fn description(&self) -> String {
+        match &self.form {
+            Form::Timeline(timeline) => timeline.description(),
+            Form::Curve(curve) => curve.description(),
+            Form::Steps(_) => String::new(),
+        }
+    }
+
+    pub const fn table(&self) -> Option<&StepTable> {
+        if let Form::Steps(table) = &self.form { Some(table) } else { None }
+    }
+}
+
+/// Finds the cell of each setup that ran. Without setups, or if none of them ran, it is the cell of the finding.
+fn shown<'a>(evaluation: &'a Evaluation, setups: &[Setup]) -> Vec<Shown<'a>> {
+    let find = |setup: &Setup| {
+        let (record, measured) = cells_of(evaluation, setup).next()?;
+        Some(Shown { setup: setup.clone(), record, measured })
+    };
+    let found: Vec<_> = setups.iter().filter_map(find).collect();
+    if found.is_empty() { Vec::from_iter(find(&Setup::default())) } else { found }
+}
+
+/// Returns the cells that match `setup`, first those with the axis values of the finding.
+fn cells_of<'a>(
+    evaluation: &'a Evaluation,
+    setup: &Setup,
+) -> impl Iterator<Item = (&'a CellRecord, &'a CellMeasurements)> + use<'a> {
+    let found = evaluation.risk.as_ref().and_then(lead_cell);
+    let first =
+        evaluation.record.cells.first().map(|cell| (cell.system.clone(), cell.axes.clone()));
+    let (system, axes) = found.or(first).unwrap_or_default();
+    let arm = setup.arm.as_deref().unwrap_or(&system);
+    let matches = |cell: &CellRecord| {
+        let is_arm = match System::from_name(arm) {
+            Some(_) => cell.system == arm && remedy_of(&cell.axes).is_none(),
+            None => remedy_of(&cell.axes) == Some(arm),
+        };
+        is_arm && setup.only.iter().all(|(axis, value)| cell.axes.get(axis) == Some(value))
+    };
+    let mut cells: Vec<_> = evaluation
+        .record
+        .cells
+        .iter()
+        .zip(&evaluation.cells)
+        .filter(|(cell, _)| matches(cell))
+        .collect();
+    cells.sort_by_key(|(cell, _)| {
+        axes.iter().any(|(axis, value)| cell.axes.get(axis) != Some(value))
+    });
+    cells.into_iter()
+}
+
+/// Returns whether the first claim about `cell` found the problem.
+fn tone_of(evaluation: &Evaluation, cell: &CellRecord) -> Tone {
+    let tone = |claim: &Claim| {
+        let mut verdicts = evaluation.record.verdicts.iter();
+        let verdict = verdicts.find(|found| found.cell == cell.id && found.claim == claim.id)?;
+        Some(Tone::of(claim, verdict.verdict))
+    };
+    evaluation.claims.iter().filter(|claim| !claim.control).find_map(tone).unwrap_or_default()
+}

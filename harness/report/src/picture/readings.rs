@@ -1,0 +1,287 @@
+//! Finds the readings of a timeline's row in the measurements of a cell.
+
+use std::collections::BTreeMap;
+
+use kab_evidence::clock::Mono;
+use kab_scenario::model::picture::{Level, RequestHarm, TimelineRow};
+use kab_scenario::unit::Span;
+use kab_verdict::number::Unit;
+use kab_verdict::server::Line;
+use kab_verdict::timeline::Timeline;
+use kab_verdict::watch::WatchesOverTime;
+use kab_verdict::{Evaluation, Nanos};
+
+use super::Shown;
+use crate::plot::Limit;
+use crate::plot::timeline::{Count, Readings, Request};
+
+/// The length of an interval in which LISTs are counted, as a share of the panel.
+const LIST_INTERVAL: f64 = 1.0 / 100.0;
+
+/// The time that a panel shows.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Window {
+    pub from: Mono,
+    pub to: Mono,
+}
+
+impl Window {
+    /// Reaches over those of `steps` that the cell has, or over all its steps if `steps` is empty.
+    pub fn of(shown: &Shown<'_>, steps: &[String]) -> Option<Self> {
+        let named =
+            shown.record.steps.iter().filter(|step| steps.is_empty() || steps.contains(&step.name));
+        let times = named.map(|step| {
+            let marks = shown.measured.marks.iter().find(|marks| marks.step == step.name);
+            let excerpt = marks.and_then(|marks| marks.excerpt).filter(|_| !steps.is_empty());
+            excerpt.unwrap_or((step.started, step.ended.unwrap_or(step.started)))
+        });
+        times.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))).map(|(from, to)| Self { from, to })
+    }
+
+    pub fn seconds(self, at: Mono) -> f64 {
+        Nanos(at.signed_since(self.from)).seconds()
+    }
+
+    pub fn length(self) -> f64 {
+        self.seconds(self.to)
+    }
+
+    fn contains(self, seconds: f64) -> bool {
+        (0.0..=self.length()).contains(&seconds)
+    }
+
+    /// Returns the part of a period that is inside.
+    pub fn clip(self, from: f64, to: f64) -> Option<(f64, f64)> {
+        (to >= 0.0 && from <= self.length()).then(|| (from.max(0.0), to.min(self.length())))
+    }
+}
+
+pub(super) fn objective(limit: Span) -> Limit {
+    let value = limit.duration().as_secs_f64();
+    Limit {
+        value,
+        text: format!("objective: {}", Nanos::from_seconds(value))
+            .replace(".00 ", " ")
+            .replace(".0 ", " "),
+    }
+}
+
+/// Returns `None` if the cell has no readings for `row` in `window`.
+pub(super) fn readings(
+    evaluation: &Evaluation,
+    row: &TimelineRow,
+    shown: &Shown<'_>,
+    window: Window,
+) -> Option<Readings> {
+    match row {
+        TimelineRow { level: Some(metric), .. } => level(evaluation, *metric, shown, window),
+        _ if !row.watches.is_empty() => watches(&groups(&row.watches, shown), window),
+        _ if !row.lists.is_empty() => lists(&groups(&row.lists, shown), window),
+        _ if !row.latency.is_empty() => latency(row, shown, window),
+        _ => requests(row, shown, window),
+    }
+}
+
+fn marks(steps: &[String], shown: &Shown<'_>, window: Window) -> Vec<Request> {
+    let of_steps = shown.measured.marks.iter().filter(|of| steps.contains(&of.step));
+    let marks =
+        of_steps.flat_map(|of| &of.marks).filter(|mark| window.contains(window.seconds(mark.at)));
+    // The end of the last request in each lane, for requests without a known client.
+    let mut lanes = Vec::<f64>::new();
+    let requests = marks.map(|mark| {
+        let (at, took) = (window.seconds(mark.at), mark.took.seconds());
+        let free = lanes.iter().position(|end| *end <= at).unwrap_or(lanes.len());
+        lanes.resize(lanes.len().max(free + 1), 0.0);
+        lanes[free] = at + took;
+        let lane = mark.client.unwrap_or_else(|| u32::try_from(free).unwrap_or(0));
+        Request {
+            at,
+            took,
+            longest: took,
+            count: mark.others.saturating_add(1),
+            is_harm: !mark.ok,
+            lane,
+        }
+    });
+    requests.collect()
+}
+
+/// Returns the timeline of each load in `steps`, with its start in `window`.
+fn loads<'a>(
+    steps: &'a [String],
+    shown: &'a Shown<'_>,
+    window: Window,
+) -> impl Iterator<Item = (f64, &'a Timeline)> {
+    let timelines = steps.iter().filter_map(|name| shown.measured.step(name)?.timeline.as_ref());
+    timelines.filter_map(move |timeline| Some((window.seconds(timeline.origin?), timeline)))
+}
+
+fn requests(row: &TimelineRow, shown: &Shown<'_>, window: Window) -> Option<Readings> {
+    let harm = row.harm.unwrap_or(RequestHarm::Fails);
+    let mut marks = marks(&row.requests, shown, window);
+    marks.iter_mut().for_each(|mark| mark.is_harm ^= harm == RequestHarm::Works);
+    let counts = loads(&row.requests, shown, window).flat_map(|(start, timeline)| {
+        timeline.outcomes.iter().map(move |of| {
+            let failed = of.failed + of.indeterminate + of.missed;
+            let (fine, harmed) = match harm {
+                RequestHarm::Fails => (of.ok, failed),
+                RequestHarm::Works => (failed, of.ok),
+                RequestHarm::Undelivered => (of.ok.saturating_sub(of.undelivered), of.undelivered),
+            };
+            let from = start + of.at.seconds();
+            Count { from, to: from + timeline.outcome_width.seconds(), fine, harmed }
+        })
+    });
+    let counts: Vec<_> = counts.filter(|count| window.contains(count.from)).collect();
+    let words = match (&row.words[..], harm) {
+        ([fine, harmed], _) => [fine.clone(), harmed.clone()],
+        (_, RequestHarm::Fails) => ["succeeded", "failed"].map(str::to_owned),
+        (_, RequestHarm::Works) => ["failed", "succeeded"].map(str::to_owned),
+        (_, RequestHarm::Undelivered) => ["delivered", "never delivered"].map(str::to_owned),
+    };
+    let has_lanes = row.lanes && counts.is_empty();
+    (marks.len() + counts.len() > 0).then_some(Readings::Requests {
+        marks,
+        counts,
+        has_lanes,
+        words,
+    })
+}
+
+fn latency(row: &TimelineRow, shown: &Shown<'_>, window: Window) -> Option<Readings> {
+    let mut marks = marks(&row.latency, shown, window);
+    let points = loads(&row.latency, shown, window).flat_map(|(start, timeline)| {
+        timeline.response.iter().map(move |point| Request {
+            at: start + point.at.seconds(),
+            took: point.p50.seconds(),
+            longest: point.max.seconds(),
+            count: point.count,
+            ..Request::default()
+        })
+    });
+    marks.extend(points.filter(|point| window.contains(point.at)));
+    (!marks.is_empty()).then(|| Readings::Latency { marks, limit: row.limit.map(objective) })
+}
+
+fn groups<'a>(steps: &[String], shown: &'a Shown<'_>) -> Vec<&'a WatchesOverTime> {
+    let groups = shown.measured.watch.iter().flat_map(|watch| &watch.groups);
+    groups
+        .filter(|group| steps.contains(&group.step))
+        .filter_map(|group| group.over_time.as_ref())
+        .collect()
+}
+
+fn watches(groups: &[&WatchesOverTime], window: Window) -> Option<Readings> {
+    let changes = groups
+        .iter()
+        .enumerate()
+        .flat_map(|(group, of)| of.working.iter().map(move |(at, count)| (*at, group, *count)));
+    let mut changes: Vec<_> = changes.filter(|(at, ..)| *at <= window.to).collect();
+    changes.sort_by_key(|(at, ..)| *at);
+    let (mut working, mut line) = (vec![0.0; groups.len()], Vec::new());
+    for (at, group, count) in changes {
+        working[group] = f64::from(count);
+        if at <= window.from {
+            line.clear();
+        }
+        line.push((window.seconds(at).max(0.0), working.iter().sum::<f64>()));
+    }
+    line.push((window.length(), line.last()?.1));
+    Some(Readings::Level { unit: Unit::Number, lines: vec![line], is_stepped: true, limit: None })
+}
+
+fn lists(groups: &[&WatchesOverTime], window: Window) -> Option<Readings> {
+    let width = window.length() * LIST_INTERVAL;
+    let mut counts = Vec::<Count>::new();
+    let mut all: Vec<_> = groups.iter().flat_map(|group| &group.lists).collect();
+    all.sort();
+    for (at, count) in all.into_iter().filter(|(at, _)| window.contains(window.seconds(*at))) {
+        let from = (window.seconds(*at) / width.max(1e-9)).floor() * width;
+        match counts.last_mut().filter(|last| last.from == from) {
+            Some(last) => last.harmed += u64::from(*count),
+            None => {
+                counts.push(Count { from, to: from + width, fine: 0, harmed: u64::from(*count) })
+            }
+        }
+    }
+    let words = [String::new(), "LISTs".to_owned()];
+    (!groups.is_empty()).then_some(Readings::Requests {
+        marks: Vec::new(),
+        counts,
+        has_lanes: false,
+        words,
+    })
+}
+
+fn level(
+    evaluation: &Evaluation,
+    level: Level,
+    shown: &Shown<'_>,
+    window: Window,
+) -> Option<Readings> {
+    let all = shown.measured.servers_over_time.as_ref()?;
+    let conditions =
+        evaluation.record.conditions_of(shown.record.part).unwrap_or(&evaluation.record.conditions);
+    let named = |lines: &[Line], name: &str| {
+        Some(lines.iter().find(|line| line.name == name)?.points.clone())
+    };
+    // Servers are scraped every 2 s, and processes are sampled twice a second.
+    let (unit, points, longest_interval) = match level {
+        Level::EtcdSize => (Unit::Bytes, named(&all.db, "on disk")?, 5.0),
+        Level::EventsSent => (Unit::Number, named(&all.watch, "sent to watchers")?, 5.0),
+        Level::ApiServerMemory => (Unit::Bytes, named(&all.memory, "kube-apiserver")?, 1.75),
+        Level::Cpu => (Unit::Number, sum(&all.cpu)?, 1.75),
+    };
+    let start = window.seconds(shown.record.steps.first()?.started);
+    let points = points.into_iter().map(|(at, value)| (start + at.seconds(), value));
+    let points: Vec<_> =
+        points.filter(|(at, value)| window.contains(*at) && value.is_finite()).collect();
+    // The readings of a long run are thinned.
+    let mut intervals: Vec<_> = points.windows(2).map(|pair| pair[1].0 - pair[0].0).collect();
+    intervals.sort_by(f64::total_cmp);
+    let longest_interval =
+        intervals.get(intervals.len() / 2).map_or(0.0, |median| median * 3.5).max(longest_interval);
+    let server = if level == Level::EtcdSize { "etcd" } else { "kube-apiserver" };
+    let is_scraped = matches!(level, Level::EtcdSize | Level::EventsSent);
+    let gaps: Vec<_> = all
+        .gaps
+        .iter()
+        .filter(|gap| is_scraped && gap.of == server)
+        .map(|gap| start + gap.from.seconds())
+        .collect();
+    let lines = points.chunk_by(|a, b| {
+        b.0 - a.0 <= longest_interval && !gaps.iter().any(|gap| (a.0..b.0).contains(gap))
+    });
+    let max = points.iter().map(|point| point.1).reduce(f64::max)?;
+    let limit = match level {
+        Level::EtcdSize => Some((conditions.etcd_quota_bytes as f64, "quota"))
+            .filter(|(quota, _)| *quota < max * 4.0),
+        Level::Cpu if conditions.provider == "local" => {
+            Some((f64::from(conditions.host.cores), "all cores"))
+        }
+        _ => None,
+    };
+    let limit = limit
+        .filter(|(value, _)| *value > 0.0)
+        .map(|(value, text)| Limit { value, text: text.to_owned() });
+    Some(Readings::Level {
+        unit,
+        lines: lines.map(<[_]>::to_vec).collect(),
+        is_stepped: false,
+        limit,
+    })
+}
+
+/// Adds up rates at the times of the longest line. Each point of a rate covers the time since the one before it.
+fn sum(lines: &[Line]) -> Option<Vec<(Nanos, f64)>> {
+    let longest = lines.iter().max_by_key(|line| line.points.len())?;
+    let by_time: Vec<BTreeMap<_, _>> =
+        lines.iter().map(|line| line.points.iter().copied().collect()).collect();
+    let at = |at: Nanos| {
+        let running = by_time
+            .iter()
+            .filter(|line| line.first_key_value().is_some_and(|(first, _)| *first <= at));
+        running.filter_map(|line| line.range(at..).next()).map(|(_, rate)| rate).sum()
+    };
+    Some(longest.points.iter().map(|(time, _)| (*time, at(*time))).collect())
+}

@@ -1,0 +1,249 @@
+//! The timeline of a picture: panels of rows on one time axis, with shaded faults. Times are in seconds since the
+//! start of a panel.
+//!
+//! Labels have their own lines between the rows, so that no mark can cross them, and so that one layout fits all widths.
+
+mod rows;
+
+use std::ops::Range;
+
+use kab_verdict::number::Unit;
+use plotters::style::Color;
+use plotters::style::text_anchor::HPos;
+use serde::{Deserialize, Serialize};
+
+use super::scale::{Axis, Scale};
+use super::sheet::{LINE_HEIGHT, Shape, Sheet, Span, wrapped};
+use super::{BAD, Drawing, GRID, INK, Limit, MUTED, Plot, all_widths};
+
+/// The room for the values of a row's vertical axis.
+const GUTTER: f64 = 60.0;
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Timeline {
+    pub panels: Vec<Panel>,
+}
+
+/// The rows of one matrix cell.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Panel {
+    pub label: String,
+    pub result: String,
+    pub length: f64,
+    pub periods: Vec<NamedPeriod>,
+    pub rows: Vec<Row>,
+}
+
+/// One or more periods with a common label.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct NamedPeriod {
+    pub label: String,
+    pub times: Vec<(f64, f64)>,
+    pub is_fault: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Row {
+    pub label: String,
+    pub readings: Readings,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
+pub enum Readings {
+    /// A metric, as a line for each time without a gap. A stepped one keeps each value until the next.
+    Level {
+        unit: Unit,
+        lines: Vec<Vec<(f64, f64)>>,
+        is_stepped: bool,
+        limit: Option<Limit>,
+    },
+    /// Requests by outcome. `words` name those without and with the harm.
+    Requests {
+        marks: Vec<Request>,
+        counts: Vec<Count>,
+        has_lanes: bool,
+        words: [String; 2],
+    },
+    Latency {
+        marks: Vec<Request>,
+        limit: Option<Limit>,
+    },
+}
+
+/// One request, which can stand for others of about the same time.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Request {
+    pub at: f64,
+    pub took: f64,
+    /// The longest time of the requests that it stands for.
+    pub longest: f64,
+    pub count: u64,
+    pub is_harm: bool,
+    pub lane: u32,
+}
+
+/// The requests of an interval.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+pub struct Count {
+    pub from: f64,
+    pub to: f64,
+    pub fine: u64,
+    pub harmed: u64,
+}
+
+/// The horizontal axis, and where it is on the sheet.
+struct TimeAxis {
+    axis: Axis,
+    pixels: Range<f64>,
+    ticks: Vec<(f64, String)>,
+}
+
+impl TimeAxis {
+    fn x(&self, seconds: f64) -> f64 {
+        self.axis.position(seconds, &self.pixels)
+    }
+}
+
+impl Timeline {
+    pub fn plot(&self) -> Plot {
+        all_widths(|width| self.draw(width))
+    }
+
+    pub fn description(&self) -> String {
+        let row = |row: &Row| {
+            rows::summary(&row.readings)
+                .iter()
+                .fold(row.label.clone(), |text, span| text + " " + &span.text)
+        };
+        let panels = self.panels.iter().flat_map(|panel| {
+            [format!("{} {}", panel.label, panel.result)]
+                .into_iter()
+                .chain(panel.rows.iter().map(row))
+        });
+        panels.filter(|text| !text.trim().is_empty()).collect::<Vec<_>>().join("; ")
+    }
+
+    fn draw(&self, width: u32) -> Drawing {
+        let (sheet, height) = self.layout(width);
+        sheet.draw(height)
+    }
+
+    fn layout(&self, width: u32) -> (Sheet, f64) {
+        let (mut sheet, edges) = (Sheet::new(width), 1.0..f64::from(width) - 1.0);
+        let rows = || self.panels.iter().flat_map(|panel| &panel.rows);
+        let has_values = rows().any(|row| !matches!(row.readings, Readings::Requests { .. }));
+        let time = self.time_axis(if has_values { GUTTER } else { 12.0 }..edges.end - 22.0);
+        let mut y = 2.0;
+        for panel in &self.panels {
+            let mut heading = vec![Span::bold(&panel.label, INK), Span::plain(&panel.result, INK)];
+            // A row without a label shares the heading's line.
+            if let Some(row) = panel.rows.first().filter(|row| row.label.is_empty()) {
+                heading.extend(rows::summary(&row.readings));
+            }
+            y = sheet.paragraph(edges.clone(), y, &heading);
+            y = period_labels(&mut sheet, &panel.periods, &time, &edges, y);
+            for (index, row) in panel.rows.iter().enumerate() {
+                if index > 0 || !row.label.is_empty() {
+                    let label =
+                        Span { is_bold: panel.label.is_empty(), ..Span::plain(&row.label, INK) };
+                    let header = [vec![label], rows::summary(&row.readings)].concat();
+                    y = sheet.paragraph(edges.clone(), y + 3.0, &header);
+                }
+                // Rows that readers compare have one scale.
+                let peers: Vec<_> = rows().filter(|other| other.label == row.label).collect();
+                let band =
+                    y + 4.0..y + 4.0 + rows::height(&row.readings, &peers, self.panels.len());
+                shade(&mut sheet, panel, &time, &band);
+                y = rows::draw(&mut sheet, &row.readings, &peers, &time, panel.length, &band) + 5.0;
+            }
+            y += 12.0;
+        }
+        y -= 12.0;
+        sheet.line(vec![(time.pixels.start, y), (time.pixels.end, y)], MUTED, 1.0);
+        for (at, label) in &time.ticks {
+            sheet.line(vec![(time.x(*at), y), (time.x(*at), y + 4.0)], MUTED, 1.0);
+            sheet.text((time.x(*at), y + 14.0), Span::plain(label, MUTED), HPos::Center);
+        }
+        (sheet, y + 24.0)
+    }
+
+    fn time_axis(&self, pixels: Range<f64>) -> TimeAxis {
+        let length = self.panels.iter().map(|panel| panel.length).fold(0.0, f64::max);
+        let unit =
+            if length > 240.0 { Scale::Linear(60.0, " min") } else { Scale::Linear(1.0, " s") };
+        let axis = Axis::up_to(length, unit);
+        let ticks = axis.ticks(if pixels.end - pixels.start > 400.0 { 10 } else { 6 });
+        TimeAxis { axis, pixels, ticks }
+    }
+}
+
+/// Draws the faults, the phases and the grid behind one row.
+fn shade(sheet: &mut Sheet, panel: &Panel, time: &TimeAxis, band: &Range<f64>) {
+    let vertical = |x, paint| Shape::Line(vec![(x, band.start), (x, band.end)], paint, 1.0);
+    for period in &panel.periods {
+        for (from, to) in &period.times {
+            let (from, to) = (time.x(*from), time.x(*to));
+            sheet.background.push(match period.is_fault {
+                true if to - from < 2.0 => vertical(from, BAD),
+                true => Shape::Area([(from, band.start), (to, band.end)], BAD.mix(0.14)),
+                false => vertical(from, GRID),
+            });
+        }
+    }
+}
+
+/// Writes each label above a bar over its periods, in the first line that has room for both. Returns the bottom.
+fn period_labels(
+    sheet: &mut Sheet,
+    periods: &[NamedPeriod],
+    time: &TimeAxis,
+    edges: &Range<f64>,
+    top: f64,
+) -> f64 {
+    let mut lines: Vec<Vec<Range<f64>>> = Vec::new();
+    let mut placed = Vec::new();
+    for period in periods {
+        let bars: Vec<_> =
+            period.times.iter().map(|(from, to)| (time.x(*from), time.x(*to))).collect();
+        let from = bars.iter().map(|bar| bar.0).fold(f64::INFINITY, f64::min);
+        let to = bars.iter().map(|bar| bar.1.max(bar.0 + 2.0)).fold(from, f64::max);
+        let label = Span {
+            is_bold: period.is_fault,
+            ..Span::plain(&period.label, if period.is_fault { BAD } else { MUTED })
+        };
+        let width = label.width().min(edges.end - edges.start);
+        let left = ((from + to - width) / 2.0).min(edges.end - width).max(edges.start);
+        let used = left.min(from) - 3.0..(left + width).max(to) + 3.0;
+        let has_room = |line: &Vec<Range<f64>>| {
+            line.iter().all(|other| other.end <= used.start || used.end <= other.start)
+        };
+        let line = lines.iter().position(has_room).unwrap_or_else(|| {
+            lines.push(Vec::new());
+            lines.len() - 1
+        });
+        lines[line].push(used);
+        placed.push((line, left..left + width + 0.1, label, bars));
+    }
+    let mut y = top;
+    for line in 0..lines.len() {
+        let in_line = || placed.iter().filter(|(of, ..)| *of == line);
+        let heights = in_line().map(|(_, room, label, _)| {
+            wrapped(std::slice::from_ref(label), room.end - room.start).len()
+        });
+        let bottom = y + heights.max().unwrap_or(1).max(1) as f64 * LINE_HEIGHT + 2.0;
+        for (_, room, label, bars) in in_line() {
+            sheet.paragraph(room.clone(), y, std::slice::from_ref(label));
+            for (from, to) in bars {
+                sheet.line(vec![(*from, bottom), (to.max(from + 2.0), bottom)], label.paint, 3.0);
+            }
+        }
+        y = bottom + 3.0;
+    }
+    y
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,178 @@
+//! Builds each form of picture from known evidence. The tests in `plot` check where its points are drawn.
+
+use std::fs;
+
+use kab_evidence::attempt::{AttemptRecord, Class};
+use kab_evidence::event::{Event, EventKind};
+use kab_evidence::oplog::Outcome;
+use kab_evidence::record::StepRecord;
+use kab_evidence::results::RequestResults;
+use kab_report::Rendered;
+use kab_report::picture::{Form, Picture};
+use kab_report::plot::timeline::{Count, Panel, Readings};
+use kab_verdict::tone::Tone;
+use sha2::{Digest, Sha256};
+
+use crate::support::{CELL, PLAIN, Synthetic, at, servers, write_lines};
+
+const SECOND: u64 = 1_000_000_000;
+
+/// 30 writes in the first 3 s, of which those in the second second fail, while the webhook is paused. The step
+/// `renew` sends requests at 4 s, 5 s and 6 s, and the second one fails.
+fn rendered(picture: &str, with_fault: bool) -> (Rendered, tempfile::TempDir) {
+    let mut run = Synthetic::new(0);
+    for n in 0..30 {
+        run.write_at(n * 100_000, PLAIN, if n / 10 == 1 { Outcome::Failed } else { Outcome::Ok });
+    }
+    run.schedule(30);
+    run.record.cells[0].steps.push(StepRecord {
+        name: "renew".into(),
+        verb: "attempt".into(),
+        started: at(4 * SECOND),
+        ended: Some(at(7 * SECOND)),
+        results: RequestResults { attempts: Some(3), ..Default::default() }.into(),
+    });
+    for (second, fault) in [(1, "stop"), (2, "continue")].into_iter().filter(|_| with_fault) {
+        let what = EventKind::Fault { fault: fault.into(), target: "webhook".into(), pid: None };
+        run.events.push(Event { at: at(second * SECOND), what });
+    }
+    let size = |second| servers::sample(second, "kube-apiserver", "resident_bytes", 1e8);
+    run.series = [1.0, 1.5, 2.0, 9.0, 9.5].map(size).into();
+    run.add_scenario();
+    run.scenario = run.scenario.replace("  steps:", &format!("{picture}\n  steps:"));
+    run.record.scenario.sha256 =
+        Sha256::digest(&run.scenario).iter().map(|byte| format!("{byte:02x}")).collect();
+    let dir = tempfile::tempdir().unwrap();
+    let folder = run.save(dir.path());
+    write_lines(
+        &folder.cell(CELL).attempts_path(),
+        &[attempt(4, 200), attempt(5, 500), attempt(6, 200)],
+    );
+    (kab_report::render(&folder, kab_verdict::evaluate(&folder).unwrap()).unwrap(), dir)
+}
+
+fn attempt(second: u64, status: u16) -> AttemptRecord {
+    AttemptRecord {
+        step: "renew".into(),
+        via: "apiserver".into(),
+        identity: "admin".into(),
+        method: "PUT".into(),
+        path: "/lease".into(),
+        intended: None,
+        sent: at(second * SECOND),
+        done: at(second * SECOND + SECOND / 4),
+        status: Some(status),
+        class: Class::of_status(status),
+        bytes_out: 0,
+        bytes_in: 0,
+        selected: None,
+        excerpt: String::new(),
+    }
+}
+
+fn form(picture: &str) -> Form {
+    Picture::of(&rendered(&format!("  picture: {{ shows: s, {picture} }}"), true).0.evaluation)
+        .unwrap()
+        .form
+}
+
+fn panel(timeline: &str) -> Panel {
+    let Form::Timeline(mut timeline) = form(&format!("timeline: {{ {timeline} }}")) else {
+        panic!()
+    };
+    timeline.panels.remove(0)
+}
+
+#[test]
+fn marks_and_shades_count_from_the_start_of_the_panel() {
+    let shade = "shade: [{ label: down, steps: [renew], whileFailing: true }]";
+    let panel = panel(&format!("during: [renew], {shade}, rows: [{{ requests: [renew] }}]"));
+    let Readings::Requests { marks, .. } = &panel.rows[0].readings else { panic!() };
+    let marks: Vec<_> = marks.iter().map(|mark| (mark.at, mark.is_harm)).collect();
+    assert_eq!(marks, [(0.0, false), (1.0, true), (2.0, false)]);
+    assert_eq!((panel.length, &panel.periods[0].times[..]), (3.0, &[(1.0, 1.25)][..]));
+}
+
+#[test]
+fn the_failures_of_a_load_are_counted_within_the_fault() {
+    let panel = panel("rows: [{ requests: [write] }]");
+    let Readings::Requests { counts, .. } = &panel.rows[0].readings else { panic!() };
+    let (during, outside): (Vec<_>, Vec<_>) =
+        counts.iter().copied().partition(|count: &Count| (0.99..1.99).contains(&count.from));
+    assert!(during.len() == 10 && during.iter().all(|count| (count.fine, count.harmed) == (0, 1)));
+    assert!(
+        outside.len() == 20 && outside.iter().all(|count| (count.fine, count.harmed) == (1, 0))
+    );
+    assert_eq!(
+        (&*panel.periods[0].label, &panel.periods[0].times[..]),
+        ("webhook: pause", &[(1.0, 2.0)][..])
+    );
+}
+
+#[test]
+fn missing_readings_are_a_gap_and_a_row_without_any_is_left_out() {
+    let panel = panel("rows: [{ level: etcdSize }, { level: apiServerMemory }]");
+    let [row] = &panel.rows[..] else { panic!("{panel:?}") };
+    let Readings::Level { lines, .. } = &row.readings else { panic!() };
+    assert_eq!(lines.iter().map(Vec::len).collect::<Vec<_>>(), [3, 2]);
+}
+
+#[test]
+fn only_a_run_with_faults_gets_a_timeline_without_asking() {
+    let form = |with_fault| {
+        Picture::of(&rendered("", with_fault).0.evaluation).map(|picture| picture.form)
+    };
+    assert!(matches!([form(true), form(false)], [Some(Form::Timeline(_)), None]));
+}
+
+#[test]
+fn a_curve_has_its_measurements_in_order_and_a_gap_for_a_missing_one() {
+    let points = "{ at: 3, value: write.ops.ok }, { at: 1, value: write.ops.failed * 2 }, { at: 2, value: gone.took }";
+    let Form::Curve(curve) = form(&format!("curve: {{ x: x, y: y, points: [{points}] }}")) else {
+        panic!()
+    };
+    let points: Vec<_> =
+        curve.lines[0].points.iter().map(|point| (point.at, point.value)).collect();
+    assert_eq!(points, [(1.0, Some(20.0)), (2.0, None), (3.0, Some(20.0))]);
+}
+
+#[test]
+fn a_table_says_what_each_step_did_and_whether_that_is_the_harm() {
+    let rows = "{ label: a, value: renew, harm: fails }, { label: band }, { label: gone, value: gone }, \
+        { label: b, value: write, harm: works }, { label: c, value: write.ops.failed, harm: above 10 }, \
+        { label: d, value: renew.status, for: { naive: renew.attempts }, words: { '3': three } }";
+    let setups = "setups: [{ label: ran }, { label: not, in: conventional }]";
+    let Form::Steps(table) = form(&format!("{setups}, steps: [{rows}]")) else { panic!() };
+    let cells = table
+        .rows
+        .iter()
+        .map(|row| row.cells.iter().flatten().map(|cell| (&*cell.text, cell.tone)).next());
+    let expected = [
+        Some(("1 of 3 fail", Tone::Bad)),
+        None,
+        Some(("20 of 30 work", Tone::Bad)),
+        Some(("10 of 30", Tone::Good)),
+        Some(("three", Tone::Neutral)),
+    ];
+    assert_eq!((cells.collect::<Vec<_>>(), table.columns.len()), (expected.to_vec(), 1));
+}
+
+#[test]
+fn labels_from_a_scenario_stay_text() {
+    let forms = [
+        "timeline: { rows: [{ label: L, requests: [renew], words: [L, L] }], shade: [{ label: L, steps: [renew] }] }",
+        "curve: { x: L, y: L, points: [{ at: 1, value: renew.took }, { at: 2, value: renew.took }] }",
+        "steps: [{ label: L }, { label: L, value: renew.status, words: { '200': L } }]",
+    ];
+    for form in forms {
+        let picture = format!(
+            "  picture: {{ shows: L, note: L, setups: [{{ label: L, says: L }}], {form} }}"
+        );
+        let (rendered, _dir) = rendered(&picture.replace('L', r#"'"><xss a="'"#), false);
+        let svg = rendered.html.with_file_name("finding.svg");
+        for file in [rendered.html, rendered.markdown, svg].iter().filter(|file| file.exists()) {
+            let text = fs::read_to_string(file).unwrap();
+            assert!(text.contains("xss") && !text.contains("<xss"), "{}", file.display());
+        }
+    }
+}

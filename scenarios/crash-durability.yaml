@@ -20,14 +20,27 @@ spec:
     - says: Members of etcd 3.5.0 to 3.5.2 could disagree about their data after a crash under load
       url: https://github.com/etcd-io/etcd/issues/13766
   mitigation: >-
-    Retry a create with an unknown outcome under the same name, and treat 409 AlreadyExists as
-    success. Not tested: keep fsync on, etcd's default, to survive a power failure.
+    Retry a create with an unknown outcome under the same name. Store a request ID in the object, and after
+    409 AlreadyExists read it back, because another client may have taken the name. Not tested: keep fsync on, etcd's default, to survive a power failure.
   impact: dataLoss
   affects: { when: the database process can crash while clients write }
   headline:
     what: acknowledged writes that are missing at the end
     value: before.stored.missing + write.stored.missing
     of: before.stored.expected + write.stored.expected
+  picture:
+    shows: Clients create objects while kab kills a server. Afterwards, kab looks for every create that was acknowledged.
+    note: A shade lasts from the kill until the server reports ready. Creates wait or fail meanwhile; a failure is no lost write, because its client knows. Power loss was not tested.
+    setups:
+      - { label: Kubernetes, says: "acknowledged, but lost: {write.stored.missing}" }
+      - { label: PostgreSQL, in: conventional, says: "acknowledged, but lost: {write.stored.missing}" }
+    timeline:
+      during: [write]
+      shade:
+        - { label: etcd is killed, steps: [etcdKilled, etcdBack] }
+        - { label: API server is killed, steps: [apiserverKilled, apiserverBack] }
+        - { label: PostgreSQL is killed, steps: [postgresKilled, postgresBack] }
+      rows: [{ label: Creates, requests: [write], words: [acknowledged, failed] }]
   tier: quick
   systems: [hardened, conventional]
 

@@ -29,6 +29,7 @@ spec:
   affects: { when: "a record can reach 1.5 MiB as JSON, where one character can need six bytes" }
   remedies:
     - name: base64-text
+      demonstration: true
       what: Store the text in base64, so that JSON escapes cannot enlarge it. The limit of 1.5 MiB stays.
       cost: >-
         The text grows by a third, so only 1.1 MiB of UTF-8 fit. kab tested this on a kind without
@@ -57,6 +58,17 @@ spec:
       managed: false
       expect: confirmed
       set: { cluster.etcd.flags.max-request-bytes: "10485760" }
+  picture:
+    shows: The application allows messages of 1,048,576 characters. kab searches the longest one that can be stored.
+    note: The message has only < characters, which JSON stores as six bytes each.
+    setups:
+      - { label: Kubernetes }
+      - { label: A higher limit in etcd, in: higher-etcd-limit }
+      - { label: Stored in base64, in: base64-text }
+      - { label: PostgreSQL, in: conventional }
+    steps:
+      - { label: Longest message that is stored, value: message.accepted.filler, harm: below 1048576 }
+      - { label: A longer one is rejected by, value: message.refused.by, words: { etcdClient: "etcd's client" } }
   tier: quick
   systems: [hardened, conventional]
   # Durability of etcd does not matter here.

@@ -12,11 +12,14 @@ use kab_verdict::results::RunResults;
 use serde::Serialize;
 
 pub use catalogue::{Answer, Concerns};
-use catalogue::{Background, CATALOGUE, Need};
+use catalogue::{Background, CATALOGUE, Limits, Need};
 use evidence::Evidence;
 
-/// The label of a need that failed a timed test while the run used all CPU cores.
-pub const SATURATED: &str = "Not shown: the CPU was saturated";
+/// The label of a need that failed a test of capacity on a saturated machine.
+pub const SATURATED: &str = "Inconclusive: the machine was too small";
+
+/// The label of a need whose verdict differs between runs.
+pub const OPEN: &str = "Open: runs disagree";
 
 /// Whether a system meets a need, the worst first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -28,13 +31,17 @@ pub enum Support {
     WithRemedy,
     /// The problem did not occur.
     Yes,
-    /// A claim did not run or was inconclusive, or the machine was too slow for the test.
+    /// A claim did not run or was inconclusive, the machine was too small for the test, or runs disagree.
     NotTested,
 }
 
 impl Support {
     pub(crate) const fn emoji(self) -> &'static str {
         ["❌", "⚠️", "✅", "–"][self as usize]
+    }
+
+    pub(crate) const fn words(self) -> &'static str {
+        ["no", "remedy", "yes", "no result"][self as usize]
     }
 
     /// Returns the symbol for HTML pages, which cannot rely on a font with emojis.
@@ -71,7 +78,9 @@ pub struct NeedResult {
     pub label: &'static str,
     /// False if the remedy is not available on a managed cluster.
     pub managed: bool,
-    /// The measured result of custom resources.
+    /// One result of custom resources, for the front page.
+    pub result: String,
+    /// The measured result of custom resources, with all its limits.
     pub sentence: String,
     /// The result of PostgreSQL and NATS.
     pub baseline: Support,
@@ -86,6 +95,34 @@ impl NeedResult {
     }
 }
 
+/// The needs with the same answer.
+pub(crate) struct NeedGroup<'a> {
+    pub heading: &'static str,
+    pub support: Support,
+    pub needs: Vec<&'a NeedResult>,
+}
+
+/// Groups `results`, which are sorted, by their answer.
+pub(crate) fn groups(results: &[NeedResult]) -> Vec<NeedGroup<'_>> {
+    let heading = |need: &NeedResult| match (need.support, need.baseline) {
+        (Support::No, Support::No) => "Fails in both systems",
+        (Support::No, _) => "Use a database for",
+        (Support::WithRemedy, _) => "Needs a remedy",
+        (Support::Yes, _) => "Works",
+        (Support::NotTested, _) => "Still open",
+    };
+    let groups =
+        crate::ordered::group(results.iter().map(|need| ((heading(need), need.support), need)));
+    groups
+        .into_iter()
+        .map(|((heading, support), needs)| NeedGroup { heading, support, needs })
+        .collect()
+}
+
+pub(crate) fn limits() -> &'static Limits {
+    &CATALOGUE.limits
+}
+
 /// Evaluates every need, the worst first; empty if `runs` decide none.
 pub(crate) fn evaluate(runs: &[&RunResults]) -> Vec<NeedResult> {
     let mut results: Vec<_> = CATALOGUE.needs.iter().map(|need| need.result(runs)).collect();
@@ -94,6 +131,16 @@ pub(crate) fn evaluate(runs: &[&RunResults]) -> Vec<NeedResult> {
     }
     results.sort_by_key(|result| (result.support, result.managed, result.harm));
     results
+}
+
+/// Says up to which size the recommended design is proven; empty if no run decided that.
+pub(crate) fn proven_size(runs: &[&RunResults]) -> String {
+    let evidence = Evidence { runs, default: "" };
+    let sentences = CATALOGUE.size.iter().filter_map(|size| {
+        let sentence = if evidence.is_met(&size.test)? { &size.yes } else { &size.no };
+        evidence.fill_from(&size.test, sentence)
+    });
+    sentences.collect::<Vec<_>>().join(" ")
 }
 
 /// Chooses the overall answer.
@@ -151,23 +198,36 @@ impl Need {
         let evidence = Evidence { runs, default: &self.run };
         let not_tested = (Support::NotTested, "Not tested", String::new());
         let (mut support, mut label, sentence) = self.on_kubernetes(evidence).unwrap_or(not_tested);
+        let brief = match support {
+            Support::Yes => self.brief.as_ref(),
+            Support::WithRemedy => self.remedy.as_ref().map(|remedy| &remedy.brief),
+            _ => None,
+        };
+        let mut result =
+            brief.and_then(|brief| self.fill(brief, evidence)).unwrap_or_else(|| sentence.clone());
+        if support == Support::NotTested {
+            result = format!("{label}.");
+        }
         let mut sentences = vec![sentence];
         let is_met = matches!(support, Support::Yes | Support::WithRemedy);
         let mut design_runs = Vec::new();
         for design in self.design.iter().filter(|_| is_met) {
-            let saturation = evidence.saturation(&design.test).filter(|_| design.timed);
-            let sentence = match (evidence.is_met(&design.test), saturation) {
-                (Some(true), _) => evidence.fill_from(&design.test, &design.yes),
-                (_, Some(cores)) => {
+            let sentence = match evidence.is_met(&design.test) {
+                Some(true) => evidence.fill_from(&design.test, &design.yes),
+                None if evidence.is_saturated(&design.test) => {
                     (support, label) = (Support::NotTested, SATURATED);
-                    let cause = CATALOGUE.saturated.replace("{cores}", &cores);
-                    evidence.fill_from(&design.test, &design.no).map(|no| format!("{no} {cause}"))
+                    result = design.saturated.clone().unwrap_or_else(|| format!("{label}."));
+                    evidence
+                        .fill_from(&design.test, &format!("{} {}", design.no, CATALOGUE.saturated))
                 }
-                (Some(false), None) => {
+                Some(false) => {
                     (support, label) = (Support::No, "Not in the recommended design");
+                    result = evidence
+                        .fill_from(&design.test, &design.no)
+                        .unwrap_or_else(|| format!("{label}."));
                     evidence.fill_from(&design.test, &design.no)
                 }
-                (None, None) => continue,
+                None => continue,
             };
             sentences.extend(sentence);
             design_runs.extend(design.test.run.as_deref());
@@ -186,13 +246,23 @@ impl Need {
                 && applies != Some(false)
             {
                 (support, label) = (Support::WithRemedy, with.as_str());
+                result = note
+                    .brief
+                    .as_ref()
+                    .and_then(|brief| self.fill(brief, evidence))
+                    .unwrap_or_else(|| format!("{label}."));
             }
         }
         let has_remedy = support == Support::WithRemedy && self.remedy.is_some();
         let no_baseline = self.no_baseline.as_deref().unwrap_or("not tested");
-        let (baseline, baseline_text) = self
+        let (mut baseline, baseline_text) = self
             .on_baseline(evidence, has_remedy)
             .unwrap_or((Support::NotTested, no_baseline.to_owned()));
+        if let Some([brief, why]) = self.open.as_ref().filter(|_| is_decided) {
+            (support, label, baseline) = (Support::NotTested, OPEN, Support::NotTested);
+            sentences.push(why.clone());
+            result.clone_from(brief);
+        }
         let remedy = self.remedy.as_ref().filter(|_| support == Support::WithRemedy);
         NeedResult {
             id: &self.id,
@@ -205,6 +275,7 @@ impl Need {
             support,
             label,
             managed: remedy.and_then(|remedy| remedy.managed).unwrap_or(true),
+            result,
             sentence: sentences.join(" "),
             baseline,
             baseline_text,

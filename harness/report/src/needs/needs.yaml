@@ -4,6 +4,7 @@
 # {plain} is the headline number of that cell, and {plain:PATH} any other measurement.
 # A test can name another `run`. `design` has the tests with the whole recommended design, which must pass, too.
 # A note adds what another claim found, and appears if its test passes. In both, {test:PATH} is from the test's cell.
+# The front page shows one result for each need: `brief`, or else `yes` or `no`. The need's report has all sentences.
 # `harm` is our judgement of what happens if the need is not met. Equal rows keep the order of this file.
 
 answers:
@@ -31,6 +32,38 @@ answers:
     Custom resources suit a bounded set of small objects that clients read by name or label, where only the latest
     state matters.
 
+# The size that the recommended design is proven for. `{cores}` names the machine, and how much of it was busy.
+size:
+  - test: { run: design-size, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
+    yes: >-
+      The recommended design is proven up to {test:open.ops.ok + cancelled.ops.ok} orders of 1 kB with
+      {test:write.rate.intended + cancel.rate.intended} writes/s and {test:watch.watchers} watchers at the same time, for 15
+      minutes on one etcd member and one API server, where it used {cores}.
+    no: >-
+      On one etcd member and one API server, the recommended design failed at
+      {test:write.rate.intended + cancel.rate.intended} writes/s with {test:watch.watchers} watchers, although it used only {cores}.
+  - test: { run: design-size-replicated, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
+    yes: >-
+      With three members and two API servers on that machine, it carried
+      {test:write.rate.intended + cancel.rate.intended} writes/s.
+    no: >-
+      With three members and two API servers on that machine, it failed at
+      {test:write.rate.intended + cancel.rate.intended} writes/s.
+  - test: { run: postgresql-size, cell: conventional, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
+    yes: PostgreSQL and NATS carried {test:write.rate.intended + cancel.rate.intended} writes/s with {cores}.
+    no: PostgreSQL and NATS failed at {test:write.rate.intended + cancel.rate.intended} writes/s.
+
+limits:
+  caption: >-
+    Each limit was searched alone, for seconds, with one etcd member, one API server and the clients on two cores.
+    Do not combine them.
+  tiles:
+    - { run: threshold-objects, label: Objects of 1 kB, conditions: "single reads and writes, p99 within 1 s" }
+    - { run: threshold-bytes, label: Objects of 50 kB, conditions: "the same, with a compaction" }
+    - { run: threshold-list-many-fields, label: Objects in one LIST, conditions: "10 kB in 300 records each, within 5 s, without fsync" }
+    - { run: threshold-writes, label: Writes, conditions: "creates of 1 kB for 20 s, p99 within 1 s" }
+    - { run: threshold-watchers, label: Watchers, conditions: "10 changes/s, p99 within 1 s, without fsync" }
+
 needs:
   - id: growth
     need: Data that grow without a limit
@@ -39,9 +72,7 @@ needs:
     run: etcd-quota-brownout
     plain: { cell: hardened, metIf: { business-data-stop-the-cluster: refuted } }
     yes: The cluster kept working when the application wrote more than etcd's quota.
-    no: >-
-      etcd's quota is 2 GiB by default, and providers set their own. Once full (32 MiB here), etcd rejected {plain} of
-      the cluster's own writes.
+    no: Once full (32 MiB here, 2 GiB by default), etcd rejected {plain} of the cluster's own writes.
     baseline:
       test: { run: postgresql-limits, cell: conventional, metIf: { it-keeps-growing: confirmed } }
       yes: "no quota; tested with {baseline}"
@@ -75,7 +106,7 @@ needs:
     notes:
       - test: { cell: hardened-with_remedy=informer-index, metIf: { finding-grows-with-the-others: refuted } }
         says: >-
-          An index in the client's informer took {test}, but after an API server restart its results were stale for
+          An index in the client's informer took {test}, but after one restart of the only API server its results were stale for
           {test:foundAfterRestart.response.max}.
 
   - id: large-records
@@ -120,6 +151,7 @@ needs:
     remedy:
       test: { cell: hardened-with_remedy=count-and-size-limits, metIf: { business-data-stop-the-cluster: refuted } }
       with: With a ResourceQuota and size limits, if clients limit their updates
+      brief: "Limits on number and size: {plain} Lease renewals failed without, {remedy} with them. Updates can still fill etcd."
       says: >-
         Too many objects blocked {plain} Lease renewals (node heartbeats); with limits, {remedy}. Updates still
         filled etcd, which keeps old versions for up to 600 s. So also keep (objects + 600 × writes/s) × size in etcd below half of its quota.
@@ -146,9 +178,10 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=protect-the-crd, metIf: { all-objects-are-deleted: refuted } }
       with: With admission policies
+      brief: "A policy against deleting the CRD: {plain} objects lost without, {remedy} with it. Deletes by name still pass."
       says: >-
-        Deleting the CRD deleted {plain} of {plain:before.count} objects; with a policy, {remedy}. No policy stops
-        deletes by name, or an administrator who removes the policy or the namespace's label.
+        Deleting the CRD deleted {plain} of {plain:before.count} objects; with a policy, {remedy}. The design's policies allow
+        deletes by name, and an administrator can remove them or the namespace's label.
     baseline:
       test: { cell: conventional, metIf: { all-rows-are-deleted: refuted } }
       yes: "{baseline} rows lost"
@@ -158,11 +191,14 @@ needs:
         says: DROP TABLE deleted {baseline}; with an event trigger, {baseline:rowsBefore.rows - rowsKept.rows}
     notes:
       - test: { run: namespace-deletion, cell: bare, metIf: { all-orders-are-deleted: confirmed } }
-        says: Without a policy, the last two deleted {test} objects.
+        says: Without a policy, deleting a namespace and a collection deleted {test} objects.
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { deletions-are-rejected: confirmed } }
         yes: The recommended design rejected deleting the CRD, the namespace and the collection.
         no: The recommended design did not reject deleting the CRD, the namespace or the collection.
+      - test: { run: design-operations, cell: bare, metIf: { no-order-is-lost: confirmed } }
+        yes: Uninstalling it twice lost {test} orders.
+        no: Its operations lost {test} orders.
 
   - id: every-event
     need: Every change as an event, also after an outage
@@ -191,6 +227,7 @@ needs:
     remedy:
       test: { cell: hardened-with_remedy=name-as-key, metIf: { duplicates-get-in: refuted } }
       with: With a hash of the value as the name, if all writers derive it
+      brief: "A name derived from the value: {plain} racing creates stored a duplicate without, {remedy} with it. One field only."
       says: With a webhook, {plain} racing creates stored a duplicate; with the name, {remedy}. This covers one fixed field, within a namespace.
     baseline:
       test: { cell: conventional, metIf: { duplicates-get-in: refuted } }
@@ -214,6 +251,7 @@ needs:
     remedy:
       test: { cell: hardened, metIf: { who-looks-loses-nothing: confirmed } }
       with: With resourceVersion and retries
+      brief: "resourceVersion and retries: {plain:mergePatch.lost} updates lost without, none with them. With 16 writers, {remedy} conflict."
       says: >-
         Plain patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} increments. With the version,
         none was lost, but 16 writers without backoff had {remedy} conflicts.
@@ -226,7 +264,7 @@ needs:
         says: "{baseline:increment.with.w16.conflictRate} conflicts with an atomic increment, {baseline} with a version column"
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { no-update-is-lost: confirmed } }
-        yes: The recommended design lost none of {test:counter.acknowledged}, and its role allows no patch.
+        yes: The recommended design lost none of {test:counter.acknowledged}, and its optional role allows no patch.
         no: The recommended design lost updates, or allowed a patch.
 
   - id: tenant-data
@@ -242,9 +280,10 @@ needs:
         cell: hardened
         metIf: { more-than-was-meant: refuted, nothing-is-reported-where-nothing-is-wrong: confirmed }
       with: With a namespace and a narrow role each
+      brief: "A namespace and a narrow role each: {remedy:clean.leaks} leaks in {remedy:clean.requests} requests. No rules by an object's content."
       says: >-
         Two tenants had {remedy:clean.leaks} leaks in {remedy:clean.requests} requests. The namespace is the boundary:
-        RBAC has no rules per row, such as “only the owner may read”.
+        RBAC has no rules by an object's content, such as “only the owner may read”.
     baseline:
       test: { cell: conventional, metIf: { the-owner-reads-everything: refuted } }
       yes: even with the owner's role
@@ -269,6 +308,7 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=forbid-field-removal, metIf: { an-unrelated-write-deletes-the-field: refuted } }
       with: With an admission policy against removing fields
+      brief: "A policy against removing fields: {plain} of 40 objects lost data without, {remedy} with it. It does not check lists."
       says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}. It does not check lists, fields below the third level, or a new version.
     baseline:
       test: { cell: conventional, metIf: { dropping-the-column-deletes-it: refuted } }
@@ -293,15 +333,16 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=rewrite-owner-references, metIf: { data-are-missing: refuted } }
       with: With rewritten owner references
+      brief: "Rewritten owner references: {plain} of 20 dependents lost without, {remedy} with them. UIDs change."
       says: Restoring an unchanged export lost {plain} of 20 dependent objects; with the remedy, {remedy}. UIDs change.
     baseline:
       test: { cell: conventional, metIf: { rows-are-missing: refuted } }
       yes: "{baseline} of 20"
       no: "{baseline} of 20"
     design:
-      - test: { run: design-remedies, cell: bare-guards=applied, metIf: { a-restore-works: confirmed } }
-        yes: The recommended design restored {test:partsAfter.count} of 20.
-        no: In the recommended design, data were missing after the restore.
+      - test: { run: design-operations, cell: bare, metIf: { a-restore-works: confirmed } }
+        yes: The recommended design accepted an exported order with Velero's labels.
+        no: The recommended design rejected an exported order.
 
   - id: validation
     need: Validation that is always available
@@ -314,6 +355,7 @@ needs:
     remedy:
       test: { cell: hardenedPolicy, metIf: { writes-fail-or-skip-validation: refuted } }
       with: With CEL rules instead of a webhook
+      brief: "CEL rules: {plain} writes failed with a crashed webhook, {remedy} with rules. They cannot call other services."
       says: With its only webhook replica down, {plain} valid writes failed. CEL needs no such process, but cannot read the clock or call other services.
     baseline:
       test: { run: postgresql-limits, cell: conventional, metIf: { it-validates-by-itself: confirmed } }
@@ -330,12 +372,18 @@ needs:
     short: protection from a busy tenant
     harm: minor
     run: tenant-against-tenant
+    open:
+      - Two test clusters gave opposite results, from too few requests for a p99.
+      - >-
+        But the two slowest of 160 requests decide the first p99. On kind, Kubernetes met the objective without the remedy,
+        and PostgreSQL missed it.
     plain: { cell: hardened, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
     yes: Beside a flood of LISTs, another tenant's requests took {plain:crowded.response.p99} (p99).
     no: Even with a priority level, another tenant's requests failed or took {remedy:crowded.response.p99} (p99).
     remedy:
       test: { cell: hardened-with_remedy=small-priority-level, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
       with: With a small API priority level for LISTs
+      brief: "A priority level for LISTs: the other tenant's p99 was {plain:crowded.response.p99} without, {remedy:crowded.response.p99} with it."
       says: >-
         The objective is a p99 of 1 s. A tenant's 32 parallel LISTs delayed another to {plain:crowded.response.p99};
         with the remedy, to {remedy:crowded.response.p99}. Even then, the median rose from {remedy:alone.response.p50} to {remedy}.
@@ -346,8 +394,7 @@ needs:
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { the-quiet-tenant-meets-the-objective: confirmed } }
         yes: >-
-          In the recommended design, the p99 was {test:crowded.response.p99}, but the other tenant's own LIST took
-          {test:ownList.took}.
+          In the recommended design, the p99 of {test:crowded.ops.scheduled} requests was {test:crowded.response.p99}.
         no: In the recommended design, requests failed or took {test:crowded.response.p99} (p99).
 
   - id: durability
@@ -358,6 +405,7 @@ needs:
     run: crash-durability
     plain: { cell: hardened, metIf: { acknowledged-writes-are-lost: refuted } }
     yes: "With one etcd member, {plain} acknowledged writes were lost in a run with two crashes. Power loss was not tested."
+    brief: "{plain} acknowledged writes were lost in two crashes. Power loss was not tested."
     no: "{plain} acknowledged writes were lost."
     baseline:
       test: { cell: conventional, metIf: { acknowledged-writes-are-lost: refuted } }
@@ -390,8 +438,9 @@ needs:
     notes:
       # The history has one writer for each object with finalizers, so it cannot find this race.
       - test: { run: finalizer-race, cell: bare, metIf: { the-finalizer-is-ignored: confirmed } }
-        with: On etcd, with finalizers set at creation, and one writer of an object that is being deleted
-        says: Without that policy, a DELETE can ignore a finalizer that is added later.
+        with: Yes on etcd, except for races between finalizers and deletes
+        brief: "On etcd, {plain} violations under {plain:record.faults.effective} faults. But set finalizers at creation: a DELETE can ignore a later one."
+        says: By default, a DELETE can ignore a finalizer that is added at the same moment.
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { removing-finalizers-races: confirmed } }
         says: >-
           The write that removes the last finalizer of a deleted object can still ignore concurrent writes:
@@ -403,8 +452,8 @@ needs:
           faults.
         no: The recommended design had {test} violations under faults.
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { finalizers-hold: confirmed } }
-        yes: With its policy and several writers, no DELETE ignored a finalizer.
-        no: Despite its policy, a DELETE ignored a finalizer.
+        yes: With its optional policy and several writers, no DELETE ignored a finalizer.
+        no: Despite its optional policy, a DELETE ignored a finalizer.
 
   - id: write-rate
     need: 100 writes per second
@@ -417,22 +466,23 @@ needs:
     no: At 100 creates/s, writes failed or p99 was above 1 s.
     baseline:
       test: { cell: conventional, metIf: { no-hundred-writes-a-second: refuted } }
-      yes: "{baseline} or more for 6 s; 15 minutes not tested"
+      yes: "{baseline} or more for 6 s"
       no: less than 100/s
     notes:
-      - test: { run: design-writes, cell: bare, metIf: { every-write-succeeds: refuted } }
-        says: >-
-          In that run, {test:write.ops.scheduled + cancel.ops.scheduled - write.ops.ok - cancel.ops.ok} of
-          {test:write.ops.scheduled + cancel.ops.scheduled} writes failed, timed out or were dropped.
+      - test: { run: design-size, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
+        says: On single servers, the design carried {test:write.rate.intended + cancel.rate.intended} writes/s for 15 minutes.
+      - test: { run: design-writes, cell: bare, metIf: { no-change-is-missed: refuted } }
+        says: Under that overload, watchers missed {test:watch.coalesced} changes.
     design:
       - test: { run: design-writes, cell: bare, metIf: { the-load-is-handled: confirmed } }
-        timed: true
         yes: >-
           The recommended design handled 100 creates, updates and deletes per second for 15 minutes, across two
           compactions, with a p99 of {test}.
         no: >-
-          The recommended design did not handle 100 writes/s for 15 minutes: the p99 was at least {test}, and
-          watchers received {test:watch.delivered} events.
+          The recommended design did not handle 100 writes/s for 15 minutes: the p99 was {test}, and
+          {test:write.ops.scheduled + cancel.ops.scheduled - write.ops.ok - cancel.ops.ok} of
+          {test:write.ops.scheduled + cancel.ops.scheduled} writes did not succeed.
+        saturated: For single servers, see the proven size above. For five servers, this machine was too small.
 
   - id: subscribers
     need: 500 subscribers at 50 changes per second
@@ -452,25 +502,25 @@ needs:
         says: With 3,000 subscribers, the API server fell behind.
       - test: { cell: conventional-rate=50_s-watchers=3000, metIf: { subscribers-hear-late: refuted } }
         says: NATS kept up with 3,000.
+      - test: { run: design-subscribers, cell: bare, metIf: { every-event-arrives: refuted } }
+        says: Under overload, the watchers of the recommended design missed {test:watch.coalesced} changes.
     design:
       - test: { run: design-subscribers, cell: bare, metIf: { events-in-time: confirmed } }
-        timed: true
         yes: >-
           The recommended design served them for 15 minutes, across two compactions, with a median of
           {test:watch.lag.p50} and a p99 of {test}.
         no: >-
-          The recommended design did not serve them for 15 minutes: {test:watch.delivered} events arrived, with a
-          p99 of {test}.
+          The recommended design did not serve them for 15 minutes: the p99 was {test}.
+        saturated: One API server served them for 10 s; NATS was tested no longer. For 15 minutes on five servers, this machine was too small.
 
 withoutDesign: A test with the whole recommended design is missing.
 saturated: >-
-  Its five servers and the clients used {cores}, so the machine was saturated. Whether a larger one suffices is not
-  tested.
+  Its five servers and the clients used {cores}, so this failure does not count. Whether a larger machine suffices is
+  not tested.
 
 caption: >-
-  kab provoked the faults and races, so the counts show what can happen, not how often. The recommended design
-  combines the remedies of this table, and kab tests it with three etcd members and two API servers on one machine.
-  Its files and its rules for clients are in kab's manual, in docs/design.md.
+  kab provoked the faults and races, so the counts show what can happen, not how often. The recommended design combines
+  the remedies; its files are in kab's manual, in docs/design.md.
 
 background:
   - title: What you get for free
@@ -488,7 +538,8 @@ background:
   - title: How large etcd can be
     text: >-
       etcd advises 8 GiB at most, but it can be slow long before. In kab's published `suite:thresholds`, one compaction
-      stalled requests for seconds with 0.8 GB of objects. That depends on the disk, and varies between runs.
+      stalled requests for seconds with 0.8 GB of 50 kB objects, while 1 GB of 1 kB objects passed. So stay below 0.5 GB if
+      your objects are large. That depends on the disk, and varies between runs.
   - title: The data die with the cluster (not tested)
     text: >-
       All objects are in the cluster's etcd, so deleting or replacing the cluster deletes them. A snapshot restores the

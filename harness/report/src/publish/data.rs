@@ -86,8 +86,9 @@ impl RunData {
         Ok(fs::read(&path).and_then(read).map_err(io_error("reading", &path))?)
     }
 
-    /// Rounds the points of all charts, so that the file compresses better.
+    /// Rounds the points of all charts, so that the file compresses better, and drops the picture's copy of them.
     pub(super) fn round_charts(&mut self) {
+        self.report.picture = None;
         self.report.measurements.to_mut().iter_mut().for_each(round_charts);
     }
 
@@ -138,7 +139,7 @@ impl RunData {
     }
 
     /// Converts the evaluation of this run into the results of the suite entry `name`.
-    pub(super) fn results(&self, name: &str, evaluation: Evaluation) -> RunResults {
+    pub(crate) fn results(&self, name: &str, evaluation: Evaluation) -> RunResults {
         RunResults {
             claims: evaluation.claims,
             headline: self.plan().and_then(|plan| plan.scenario.spec.headline.clone()),
@@ -155,6 +156,7 @@ impl RunData {
             cells: report.measurements.into_owned(),
             claims: report.claims.into_owned(),
             curves: Vec::new(),
+            picture: None,
             events: report.events.into_owned(),
             notes: report.notes.into_owned(),
             risk: report.risk.map(|risk| risk.into_owned()),
@@ -175,8 +177,8 @@ impl RunData {
 fn revision_note(then: &[Claim], now: &[Claim]) -> String {
     let same_rules = |a: &Claim, b: &Claim| {
         (&a.id, &a.needs, &a.confirmed, &a.refuted) == (&b.id, &b.needs, &b.confirmed, &b.refuted)
-            && (a.control, a.problem, &a.systems, &a.arms, &a.only)
-                == (b.control, b.problem, &b.systems, &b.arms, &b.only)
+            && (a.control, a.capacity, a.problem, &a.systems, &a.arms, &a.only)
+                == (b.control, b.capacity, b.problem, &b.systems, &b.arms, &b.only)
     };
     let in_both = |claim: &Claim| {
         [then, now].iter().all(|claims| claims.iter().any(|other| same_rules(claim, other)))

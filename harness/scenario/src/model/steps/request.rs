@@ -48,6 +48,10 @@ pub struct SingleRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "serde_json::Value")]
     pub body: Option<serde_json::Value>,
+    /// Path of an object to read first. The body is then that object, with `body` as a merge patch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String", regex(pattern = r"^/"))]
+    pub body_from: Option<String>,
     /// Additional headers. Without `content-type`, a body is JSON (RFC 8259), or for PATCH a merge
     /// patch (RFC 7386).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -99,6 +103,9 @@ pub struct SingleRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Span")]
     pub until_slower: Option<Span>,
+    /// Skips the rest of `repeat` when the steps that run in parallel have ended.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub while_others_run: bool,
     /// Repeats the request until the response has this status. `response` is then the time since
     /// the first request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -295,6 +302,7 @@ impl Action for SingleRequest {
             }
         };
         let within = self.within.map_or(Duration::MAX, |within| within.duration());
+        let expected = if self.while_others_run { REQUEST_TIME } else { expected };
         let times = if self.twice.is_some() { 2 } else { 1 };
         let filler = self.filler.map_or(0, Bytes::get);
         let size = self.body.as_ref().map_or(0, |body| body_size(body, filler));
@@ -320,6 +328,7 @@ impl Action for SingleRequest {
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
         let mut problems = context.unknown_placeholders(step.get("path"));
+        problems.extend(context.unknown_placeholders(step.get("bodyFrom")));
         let earlier = step.get("until").and_then(|until| until.get("otherThan"));
         problems.extend(context.unknown_placeholders(earlier));
         problems.extend(identity_at_gateway(step));

@@ -89,10 +89,10 @@ fn write(out: &mut String, page: &Page) -> std::fmt::Result {
     page.limitations.iter().try_for_each(|limit| writeln!(out, "- {}", escape(limit)))?;
     match page.in_suite {
         true => {
-            writeln!(out, "\n[The method](../method.md) is the same for all runs of the suite.")?
+            writeln!(out, "\n[The method](../method.md) is the same for all runs of the suite.")?;
         }
         false => {
-            METHOD.iter().try_for_each(|paragraph| writeln!(out, "\n{}", escape(paragraph)))?
+            METHOD.iter().try_for_each(|paragraph| writeln!(out, "\n{}", escape(paragraph)))?;
         }
     }
     writeln!(out, "\n## Reproduce this run\n\n```sh\n{}\n```\n", page.command.replace('`', "'"))?;

@@ -200,7 +200,7 @@ fn lists(groups: &[&WatchesOverTime], window: Window) -> Option<Readings> {
         match counts.last_mut().filter(|last| last.from == from) {
             Some(last) => last.harmed += u64::from(*count),
             None => {
-                counts.push(Count { from, to: from + width, fine: 0, harmed: u64::from(*count) })
+                counts.push(Count { from, to: from + width, fine: 0, harmed: u64::from(*count) });
             }
         }
     }

@@ -18,6 +18,7 @@ use k8s_openapi::api::flowcontrol::v1::{FlowSchema, PriorityLevelConfiguration};
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kab_cluster::discovery::discover;
+use kab_evidence::error::with_causes;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Client, CustomResourceExt, Resource, ResourceExt};
 use serde::de::DeserializeOwned;
@@ -206,7 +207,12 @@ where
         Ok::<_, DeployError>(names)
     };
     for name in list().await? {
-        delete(&api, &name).await?;
+        while let Err(error) = delete(&api, &name).await {
+            if !is_from_deleted_policy(client, &error).await {
+                return Err(error);
+            }
+            tokio::time::sleep(POLL_INTERVAL * 10).await;
+        }
         deleted.push(format!("{} {name}", K::kind(&())));
     }
     while let Some(name) = list().await?.first() {
@@ -218,4 +224,17 @@ where
         tokio::time::sleep(POLL_INTERVAL * 10).await;
     }
     Ok(())
+}
+
+/// Returns true if a policy rejected the request although its binding is deleted, because API servers reload their
+/// policies only once a second.
+async fn is_from_deleted_policy(client: &Client, error: &DeployError) -> bool {
+    let message = with_causes(error);
+    let Some(binding) =
+        message.split("' with binding '").nth(1).and_then(|rest| rest.split('\'').next())
+    else {
+        return false;
+    };
+    let bindings: Api<ValidatingAdmissionPolicyBinding> = Api::all(client.clone());
+    matches!(bindings.get_metadata_opt(binding).await, Ok(None))
 }

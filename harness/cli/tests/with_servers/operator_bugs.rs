@@ -11,7 +11,7 @@ const SUITE: &str = concat!("suite:", env!("CARGO_MANIFEST_DIR"), "/tests/operat
 #[test]
 fn planted_bugs_are_named_and_correct_operators_pass() {
     let sandbox = Sandbox::new();
-    let ended = sandbox.run(&[SUITE], &[]).wait();
+    let ended = sandbox.run(&[SUITE, "-v"], &[]).wait();
     let record =
         RunFolder::open(&sandbox.out().join("operator-bugs")).unwrap().read_record().unwrap();
     let found = record.cells[0].steps.iter().flat_map(|step| {

@@ -144,7 +144,7 @@ fn invalid_owner_references() {
 fn a_filling_etcd() {
     assert_found_and_repaired("etcd-size/etcd", "problem", &["blobs.test.example.com"]);
     assert_found_and_repaired("growth/logins.test.example.com", "warning", &["1,000 objects"]);
-    assert!(story().broken.files["report.html"].contains("<title>logins.test.example.com"));
+    assert!(story().broken.files["report.html"].contains(">logins.test.example.com</text>"));
 }
 
 #[test]

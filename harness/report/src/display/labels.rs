@@ -66,6 +66,11 @@ impl Status {
         Self { tone, sign, words }
     }
 
+    /// Returns false for a plain verdict that is neither good nor bad.
+    pub fn is_undecided(self) -> bool {
+        self.sign == Self::of(Tone::Neutral).sign
+    }
+
     /// Like [`Self::of`], but shows the plain verdict if the claim does not call it good or bad.
     pub const fn of_verdict(tone: Tone, verdict: Verdict) -> Self {
         match (tone, verdict) {

@@ -33,6 +33,23 @@ pub fn code(text: &str) -> Prose {
     vec![Fragment { text: text.to_owned(), code: true }]
 }
 
+/// Joins the fragments, without marking the code.
+pub fn unmarked(prose: &[Fragment]) -> String {
+    prose.iter().map(|part| part.text.as_str()).collect()
+}
+
+/// Replaces each `{name}` in `sentence` with its `value`. Returns `None` if one is missing.
+pub fn filled(sentence: &str, value: impl Fn(&str) -> Option<String>) -> Option<String> {
+    let mut pieces = sentence.split('{');
+    let mut filled = pieces.next()?.to_owned();
+    for piece in pieces {
+        let (name, rest) = piece.split_once('}')?;
+        filled += &value(name)?;
+        filled += rest;
+    }
+    Some(filled)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

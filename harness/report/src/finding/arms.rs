@@ -10,7 +10,7 @@ use kab_verdict::value::percent;
 use crate::display::labels::{self, Status};
 use crate::display::prose::{Prose, prose};
 
-const NOT_RUN: Status = Status { tone: Tone::Neutral, sign: "–", words: "not run" };
+pub(crate) const NOT_RUN: Status = Status { tone: Tone::Neutral, sign: "–", words: "not run" };
 
 const TRADE_OFF: Status = Status { tone: Tone::Neutral, sign: "⇄", words: "trade-off" };
 

@@ -4,7 +4,6 @@
 use kab_verdict::tone::Tone;
 
 use super::{ComparedAxis, Matrix, Row};
-use crate::display::labels::Status;
 use crate::needs::{self, Answer};
 
 const KINE_KEEPS_SEMANTICS: &str = "kine replaces only the store below the API server. It does not change the \
@@ -47,8 +46,7 @@ impl Matrix {
 
 /// Returns true if the run did not end, or reached no verdict.
 fn is_undecided(row: &Row) -> bool {
-    row.gap().is_some()
-        || row.finding.as_ref().is_none_or(|found| found.status == Status::of(Tone::Neutral))
+    row.gap().is_some() || row.finding.as_ref().is_none_or(|found| found.status.is_undecided())
 }
 
 fn count_problems(rows: &[&Row]) -> Answer {

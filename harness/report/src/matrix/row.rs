@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::RiskGroup;
 use crate::display::labels::{self, Status};
 use crate::display::numbers::byte_size;
-use crate::display::prose::Prose;
+use crate::display::prose::unmarked;
 use crate::finding::{Finding, caveats};
 use crate::page::OperatorBugs;
 use crate::picture::Picture;
@@ -216,7 +216,7 @@ impl Row {
             row.finding.iter_mut().for_each(Finding::omit_system);
         }
         row.tone = row.finding.as_ref().map_or(Tone::Neutral, |found| found.status.tone);
-        row.title = row.finding.as_ref().map(|found| text(&found.title));
+        row.title = row.finding.as_ref().map(|found| unmarked(&found.title));
         row.saturation_warning = caveats::saturation_warning(record);
         row.bias_warnings = caveats::durability_warnings(record);
         row
@@ -274,10 +274,6 @@ impl Row {
             State::Complete => None,
         }
     }
-}
-
-fn text(prose: &Prose) -> String {
-    prose.iter().map(|part| part.text.as_str()).collect()
 }
 
 /// Describes versions and hardware.

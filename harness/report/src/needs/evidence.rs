@@ -6,6 +6,7 @@ use kab_verdict::results::RunResults;
 
 use super::catalogue::Test;
 use crate::display::numbers::rough;
+use crate::display::prose::filled;
 
 #[derive(Clone, Copy)]
 pub(super) struct Evidence<'a> {
@@ -67,16 +68,11 @@ impl<'a> Evidence<'a> {
         sentence: &str,
         test_of: impl Fn(&str) -> Option<&'t Test>,
     ) -> Option<String> {
-        let mut pieces = sentence.split('{');
-        let mut filled = pieces.next()?.to_owned();
-        for piece in pieces {
-            let (name, rest) = piece.split_once('}')?;
+        filled(sentence, |name| {
             let (arm, path) =
                 name.split_once(':').map_or((name, None), |(arm, path)| (arm, Some(path)));
-            filled += &rough(&self.number(test_of(arm)?, path)?);
-            filled += rest;
-        }
-        Some(filled)
+            Some(rough(&self.number(test_of(arm)?, path)?))
+        })
     }
 
     /// Like [`Self::fill`], for a sentence whose only arm is `test`. It also knows `{cores}`.

@@ -222,10 +222,9 @@ impl Need {
                 }
                 Some(false) => {
                     (support, label) = (Support::No, "Not in the recommended design");
-                    result = evidence
-                        .fill_from(&design.test, &design.no)
-                        .unwrap_or_else(|| format!("{label}."));
-                    evidence.fill_from(&design.test, &design.no)
+                    let failure = evidence.fill_from(&design.test, &design.no);
+                    result = failure.clone().unwrap_or_else(|| format!("{label}."));
+                    failure
                 }
                 None => continue,
             };

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use kab_evidence::record::{RunRecord, RunState, Verdict, VerdictRecord};
-use kab_scenario::model::Claim;
+use kab_scenario::model::{Claim, PROBLEM_ARM};
 use kab_verdict::number::Number;
 use kab_verdict::tone::Tone;
 
@@ -15,6 +15,7 @@ use crate::display::numbers::rough;
 use crate::display::prose::Fragment;
 use crate::display::table::Table;
 use crate::finding::Finding;
+use crate::finding::arms::NOT_RUN;
 use crate::matrix::{self, Matrix};
 use crate::page::{Card, HistorySection, Page};
 
@@ -62,7 +63,7 @@ impl Brief {
     /// Returns `None` if the run has more to say than its finding, such as the bugs of an operator.
     pub(crate) fn of(page: &Page, claims: &[Claim]) -> Option<Self> {
         let found = page.finding.as_ref().filter(|_| page.operator.sections().is_empty())?;
-        let arms = found.arms.iter().filter(|arm| arm.status.sign != "–");
+        let arms = found.arms.iter().filter(|arm| arm.status != NOT_RUN);
         let mut rows: Vec<_> =
             arms.map(|arm| (arm.status, arm.number.as_ref(), &arm.name)).collect();
         if rows.is_empty() {
@@ -84,7 +85,7 @@ impl Brief {
         let is_about_remedy = |card: &&Card| {
             let claim = claims.iter().find(|claim| claim.id == card.claim);
             claim.is_some_and(|claim| {
-                !claim.arms.is_empty() && claim.arms.iter().all(|arm| arm != "problem")
+                !claim.arms.is_empty() && claim.arms.iter().all(|arm| arm != PROBLEM_ARM)
             })
         };
         let limits = page.claims.iter().filter(is_about_remedy).map(|card| &card.outcomes[0]);

@@ -52,7 +52,7 @@ pub struct Outcome {
 impl Outcome {
     /// Returns true if the reasons are the result, because there is no verdict.
     pub fn is_undecided(&self) -> bool {
-        self.status.sign == "?"
+        self.status.is_undecided()
     }
 }
 

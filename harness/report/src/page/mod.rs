@@ -39,7 +39,7 @@ pub use widgets::{Figure, Tile};
 
 use crate::display::labels::cell_name;
 use crate::display::numbers::counted;
-use crate::display::prose::{Prose, prose};
+use crate::display::prose::{Prose, prose, unmarked};
 use crate::display::table::Table;
 use crate::display::{labels, thresholds};
 use crate::finding::{Finding, caveats};
@@ -242,11 +242,8 @@ impl Page {
     /// Returns the finding as one sentence, for a picture that is shown without its page.
     pub fn title(&self) -> String {
         let Some(found) = &self.finding else { return self.scenario.clone() };
-        let title: String = found.title.iter().map(|part| &*part.text).collect();
-        match found.status.sign {
-            "?" => format!("{}: {title}", found.verdict),
-            _ => title,
-        }
+        let title = unmarked(&found.title);
+        if found.status.is_undecided() { format!("{}: {title}", found.verdict) } else { title }
     }
 
     /// The curves of a threshold search and the timelines of violations, with their file names.

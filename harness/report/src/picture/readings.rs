@@ -8,6 +8,7 @@ use kab_scenario::unit::Span;
 use kab_verdict::number::Unit;
 use kab_verdict::server::Line;
 use kab_verdict::timeline::Timeline;
+use kab_verdict::value::without_zeros;
 use kab_verdict::watch::WatchesOverTime;
 use kab_verdict::{Evaluation, Nanos};
 
@@ -58,12 +59,7 @@ impl Window {
 
 pub(super) fn objective(limit: Span) -> Limit {
     let value = limit.duration().as_secs_f64();
-    Limit {
-        value,
-        text: format!("objective: {}", Nanos::from_seconds(value))
-            .replace(".00 ", " ")
-            .replace(".0 ", " "),
-    }
+    Limit { value, text: without_zeros(&format!("objective: {}", Nanos::from_seconds(value))) }
 }
 
 /// Returns `None` if the cell has no readings for `row` in `window`.

@@ -1,6 +1,7 @@
 //! Builds the panels of a timeline: their time, their faults and phases, and their rows.
 
 use kab_evidence::clock::Mono;
+use kab_scenario::measure::is_arithmetic;
 use kab_scenario::model::picture::{Period, TimelineForm, TimelineRow};
 use kab_verdict::Evaluation;
 use kab_verdict::axes::spaced;
@@ -10,6 +11,7 @@ use super::readings::{Window, readings};
 use super::{Form, Picture, Shown, shown};
 use crate::display::labels::cell_name;
 use crate::display::numbers::rough;
+use crate::display::prose::filled;
 use crate::ordered;
 use crate::page::faults::injected;
 use crate::plot::timeline::{NamedPeriod, Panel, Readings, Row, Timeline};
@@ -100,7 +102,10 @@ fn panel(evaluation: &Evaluation, form: &TimelineForm, shown: &Shown<'_>) -> Opt
         false => named(&form.shade, true).collect(),
     };
     periods.extend(named(&form.phases, false));
-    let result = filled(&shown.setup.says, shown).unwrap_or_default();
+    let measured = |path: &str| {
+        Number::at(path, shown.measured).filter(|_| !is_arithmetic(path)).as_ref().map(rough)
+    };
+    let result = filled(&shown.setup.says, measured).unwrap_or_default();
     (!rows.is_empty()).then(|| Panel {
         label: shown.setup.label.clone(),
         result,
@@ -149,6 +154,7 @@ fn faults(evaluation: &Evaluation, shown: &Shown<'_>, window: Window) -> Vec<Nam
     let injected =
         injected.map(|of| (of.name, of.from.seconds(), of.to.unwrap_or(of.from).seconds()));
     all.extend(injected.filter(|(_, from, _)| !in_history(*from)));
+    let count = all.iter().filter(|(_, from, to)| window.clip(*from, *to).is_some()).count();
     // A restart is no period in the events, but its step lasts until the server is ready.
     let steps = shown.record.steps.iter().filter(|step| step.verb == "fault");
     let steps = steps.filter_map(|step| {
@@ -166,25 +172,7 @@ fn faults(evaluation: &Evaluation, shown: &Shown<'_>, window: Window) -> Vec<Nam
     let groups = ordered::group(inside.iter().cloned());
     if groups.len() > MAX_FAULT_LABELS {
         let times = inside.iter().map(|(_, times)| *times).collect();
-        return vec![NamedPeriod {
-            label: format!("{} faults", inside.len()),
-            times,
-            is_fault: true,
-        }];
+        return vec![NamedPeriod { label: format!("{count} faults"), times, is_fault: true }];
     }
     groups.into_iter().map(|(label, times)| NamedPeriod { label, times, is_fault: true }).collect()
-}
-
-/// Replaces each `{measurement}` in `sentence`. Returns `None` if one is missing.
-fn filled(sentence: &str, shown: &Shown<'_>) -> Option<String> {
-    let mut pieces = sentence.split('{');
-    let mut filled = pieces.next()?.to_owned();
-    for piece in pieces {
-        let (path, rest) = piece
-            .split_once('}')
-            .filter(|(path, _)| !kab_scenario::measure::is_arithmetic(path))?;
-        filled += &rough(&Number::at(path, shown.measured)?);
-        filled += rest;
-    }
-    Some(filled)
 }

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use kab_verdict::number::Unit;
-use kab_verdict::value::{Value, grouped};
+use kab_verdict::value::{Value, grouped, without_zeros};
 use plotters::coord::ranged1d::{KeyPointHint, NoDefaultFormatting, ValueFormatter};
 use plotters::coord::types::RangedCoordf64;
 use plotters::prelude::{IntoLogRange, LogCoord, Ranged};
@@ -96,7 +96,7 @@ pub(super) fn rough_value(value: f64, unit: Unit) -> String {
         Unit::Number if value.abs() >= 10.0 => amount(value.round()),
         Unit::Number => rounded.to_string(),
     };
-    text.replace(".00 ", " ").replace(".0 ", " ")
+    without_zeros(&text)
 }
 
 /// 1, 2 and 5 times each power of ten in and around `range`.

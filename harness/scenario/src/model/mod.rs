@@ -45,7 +45,7 @@ pub use operator::Operator;
 pub use optional::Optional;
 pub use provider::{KindConfig, Provider};
 pub use random_fault::RandomFault;
-pub use remedy::{Managed, Remedy, remedy_of};
+pub use remedy::{Managed, PROBLEM_ARM, Remedy, remedy_of};
 pub use risk::{Affects, Field, Headline, HeadlineUnit, Impact, Scale, Severity, Source};
 pub use servers::{RunIn, Servers};
 pub use steps::access::{Access, AccessRequest, Permission, Subject, includes_resource};
@@ -271,7 +271,7 @@ impl DeployedBy {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub enum Tier {
-    /// Less than two minutes.
+    /// A few minutes at most.
     #[default]
     Quick,
     /// Up to some hours.

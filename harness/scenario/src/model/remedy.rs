@@ -16,7 +16,7 @@ use crate::model::{Expectation, Headline, Minor, Spec, System};
 use crate::parse::tree::Node;
 
 /// The name in `arms` for the cells without a remedy.
-pub(crate) const PROBLEM_ARM: &str = "problem";
+pub const PROBLEM_ARM: &str = "problem";
 
 /// A change that should remove the problem. kab runs the steps again with it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]

@@ -10,6 +10,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::values::interval::{BOUNDED, Bound, Bounds, Intervals, Range, STATISTICS, nanos};
+use crate::values::value::without_zeros;
 use crate::values::value::{Nanos, to_count};
 
 /// Seed of the bootstrap. It is fixed, so that evaluating a run again gives the same intervals.
@@ -92,7 +93,7 @@ impl Summary {
     /// Returns a text such as `more than 10 s`, if the client stopped waiting at `value`.
     pub fn beyond_deadline(&self, value: Nanos) -> Option<String> {
         let text = self.deadline.filter(|deadline| value >= *deadline)?.to_string();
-        Some(format!("more than {}", text.replace(".00 ", " ").replace(".0 ", " ")))
+        Some(format!("more than {}", without_zeros(&text)))
     }
 }
 

@@ -40,6 +40,11 @@ impl Nanos {
     }
 }
 
+/// Shortens the text of an exact quantity, such as a limit: `1 s`, and not `1.00 s`.
+pub fn without_zeros(text: &str) -> String {
+    text.replace(".00 ", " ").replace(".0 ", " ")
+}
+
 impl fmt::Display for Nanos {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let nanos = self.0 as f64;

@@ -15,7 +15,7 @@ use crate::measure::query::path::Paths;
 use crate::values::axes::Axes;
 
 pub use crate::values::value::Unit;
-use crate::values::value::{Nanos, Value, bytes, grouped, percent};
+use crate::values::value::{Nanos, Value, bytes, grouped, percent, without_zeros};
 
 /// A measurement, ready for tables and charts.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -213,10 +213,7 @@ pub(crate) fn limit(expression: &str, path: &str) -> Option<Number> {
     let (value, unit) =
         compared_constant(program.expression(), path).filter(|(value, _)| *value != 0.0)?;
     let text = match unit {
-        // A limit is exact: `1 s`, and not `1.00 s`.
-        Unit::Seconds => {
-            Nanos::from_seconds(value).to_string().replace(".00 ", " ").replace(".0 ", " ")
-        }
+        Unit::Seconds => without_zeros(&Nanos::from_seconds(value).to_string()),
         Unit::Bytes | Unit::Number => match format!("{value}").parse() {
             Ok(whole) => grouped(whole),
             Err(_) => Value::Number(value).to_string(),

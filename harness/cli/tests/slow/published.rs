@@ -31,17 +31,12 @@ const SUITES: [(&str, &str); 6] = [
 
 /// The scenarios whose steps have changed since their published run. Until they run again, their pages show
 /// the scenario as it ran.
-const AWAITING_A_RUN: [&str; 10] = [
+const AWAITING_A_RUN: [&str; 5] = [
     "conversion-outage",
-    "data-exposure",
-    "design-subscribers",
-    "design-writes",
     "namespace-teardown",
     "nodes-under-load",
     "rolling-upgrade",
     "stale-reads",
-    "watch-is-not-a-log",
-    "watch-resume",
 ];
 
 fn read(path: &str) -> String {
@@ -66,7 +61,7 @@ fn folder(name: &str) -> PathBuf {
     Path::new(ROOT).join("reports").join(name)
 }
 
-/// Lists the needs that custom resources do not meet, and counts those that need a remedy.
+/// Lists the needs that custom resources do not meet, and sums up the others.
 fn needs_text(needs: &[Value]) -> String {
     let text = |need: &Value, name: &str| need[name].as_str().unwrap().to_owned();
     let with = |support: &'static str| needs.iter().filter(move |need| need["support"] == support);
@@ -76,32 +71,44 @@ fn needs_text(needs: &[Value]) -> String {
         format!("| [{name}](reports/published/{run}/report.md) | {sentence} | {baseline} |\n")
     };
     let rows: String = with("no").filter(|need| need["baseline"] != "no").map(row).collect();
-    let remedied: Vec<_> = with("withRemedy").map(|need| text(need, "short")).collect();
+    let need = |id: &str| needs.iter().find(|need| need["id"] == id).unwrap();
+    for id in ["mass-delete", "unique", "consistency"] {
+        assert_eq!(need(id)["support"], "withRemedy", "rewrite the README's sentence about {id}");
+    }
+    assert!(text(need("consistency"), "result").starts_with("On etcd, 0 violations"));
+    assert_eq!(need("durability")["support"], "yes");
     format!(
-        "| Use a database if you need | Because | PostgreSQL and NATS |\n|---|---|---|\n{rows}\n\
-         Custom resources met {} more needs only with a remedy: {}. [The recommended design](docs/design.md) \
-         combines these remedies in files that you can apply.\n",
-        remedied.len(),
-        remedied.join(", ")
+        "| Use a database if you need | Custom resources | PostgreSQL and NATS |\n|---|---|---|\n{rows}\n\
+         Custom resources met {} more needs only with a remedy, such as unique values and protection from mass \
+         deletion. [The recommended design](docs/design.md) combines the remedies in files that you can apply. \
+         With etcd, crashes of servers lost no acknowledged write and caused no wrong response, but even without a crash, a \
+         DELETE can [ignore a new finalizer](reports/finalizer-races.md).\n",
+        with("withRemedy").count(),
     )
 }
 
-/// Predicts the costs of one application with the published model.
+/// Relates the size in etcd to that of the JSON, and predicts the costs of one application with the published model.
 fn example_text() -> String {
     let model = CostModel::published();
-    let sample = model.objects.samples.iter().find(|of| of.name == "order with 20 lines").unwrap();
+    let samples = &model.objects.samples;
+    let overheads = || samples.iter().map(|of| (of.many.etcd - of.shape.bytes) / 1000.0);
+    let sample = samples.iter().find(|of| of.name == "order with 20 lines").unwrap();
     let Shape { bytes, fields, structure } = sample.shape;
     let (objects, writes, subscribers) = (100_000.0, 20.0, 100.0);
     let structure = Some(structure);
     let cost = model.predict(&Workload { objects, bytes, fields, writes, subscribers, structure });
     format!(
-        "Take 100,000 orders of {:.0} kB with {fields} fields each, {writes} updates/s and {subscribers} subscribers. \
-         They need about **{:.0} MiB in etcd, {:.1} GiB of memory (RSS) in each API server, and {:.1} CPU cores** with single servers and \
-         no policies. This is extrapolated from 10,000 objects, and leaves out etcd's memory and all controllers.\n",
+        "An object's *size in etcd* is its JSON plus {:.1} to {:.1} kB for metadata and unused parts of pages \
+         ([measured](reports/published/costs.md) with objects of up to {:.0} kB). So an order with {:.0} kB of JSON in \
+         {fields} fields uses {:.1} kB. With {writes} updates/s and {subscribers} watchers, 100,000 of them need about \
+         **{:.2} GB in etcd, and {:.1} GB of memory in each API server**. This is extrapolated from 10,000 objects.\n",
+        overheads().fold(f64::INFINITY, f64::min),
+        overheads().fold(0.0, f64::max),
+        samples.iter().map(|of| of.shape.bytes).fold(0.0, f64::max) / 1000.0,
         bytes / 1000.0,
-        (cost.etcd / f64::from(1 << 20) / 10.0).round() * 10.0,
-        cost.resident / f64::from(1 << 30),
-        cost.cores
+        sample.many.etcd / 1000.0,
+        cost.etcd / 1e9,
+        cost.resident / 1e9,
     )
 }
 
@@ -110,10 +117,10 @@ fn the_readme_shows_what_is_published() {
     let published = read("reports/published/README.md");
     let answer = published.lines().find(|line| line.starts_with("**")).unwrap();
     // The table of the README has the list that follows.
-    shows("answer", &format!("{}\n", answer.split(" Use a database if").next().unwrap()));
+    let answer = answer.split(" Use a database if").next().unwrap();
     let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
+    shows("answer", &format!("{answer}\n\n{}\n", matrix["provenSize"].as_str().unwrap()));
     shows("needs", &needs_text(matrix["needs"].as_array().unwrap()));
-    shows("size", &format!("{}\n", matrix["provenSize"].as_str().unwrap()));
     shows("example", &example_text());
     let readme = read("README.md");
     assert!(readme.lines().count() <= 120 && readme.len() <= 7000, "{} bytes", readme.len());

@@ -26,7 +26,8 @@ const MEMORY_CHART: &str = "memory.svg";
 const TABLE_HEAD: &str = "| Finding | Class | Kubernetes | With the best remedy tested | PostgreSQL and NATS |\n|---|---|---|---|---|\n";
 
 const LEGEND: &str = "✗ is a problem and ✓ is none. ↓ marks a remedy that reduces the problem, and ⇄ one that works \
-    only as a trade-off. In this table, each remedy was tested alone, and some exclude each other.";
+    only as a trade-off. In this table, each remedy was tested alone, and some exclude each other. A finding \
+    is about one claim, and a need on the front page can ask for more or for less; the report has both.";
 
 /// Returns names and contents. The README has the answer; if that is a table of needs, the rest gets pages of its own.
 pub(super) fn files(matrix: &Matrix) -> Vec<(&'static str, String)> {

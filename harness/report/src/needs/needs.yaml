@@ -29,14 +29,14 @@ answers:
   managed: "On a managed cluster (EKS, GKE, AKS), use a database if you need {needs}."
   # Only if each need that concerns all applications is met.
   suited: >-
-    Custom resources suit a bounded set of small objects that clients read by name or label, where only the latest
-    state matters.
+    Custom resources suit objects of a few kB that clients read by name or label, if only the latest state matters
+    and etcd stays below 0.5 GB.
 
 # The size that the recommended design is proven for. `{cores}` names the machine, and how much of it was busy.
 size:
   - test: { run: design-size, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
     yes: >-
-      The recommended design is proven up to {test:open.ops.ok + cancelled.ops.ok} orders of 1 kB with
+      The recommended design is proven up to {test:open.ops.ok + cancelled.ops.ok} objects of 1 kB with
       {test:write.rate.intended + cancel.rate.intended} writes/s and {test:watch.watchers} watchers at the same time, for 15
       minutes on one etcd member and one API server, where it used {cores}.
     no: >-
@@ -56,7 +56,7 @@ size:
 limits:
   caption: >-
     Each limit was searched alone, for seconds, with one etcd member, one API server and the clients on two cores.
-    Do not combine them.
+    Do not combine them. These are from the latest run, and another run can end a step lower or higher.
   tiles:
     - { run: threshold-objects, label: Objects of 1 kB, conditions: "single reads and writes, p99 within 1 s" }
     - { run: threshold-bytes, label: Objects of 50 kB, conditions: "the same, with a compaction" }
@@ -88,8 +88,8 @@ needs:
     no: Client crashes left {plain} transfers half done.
     baseline:
       test: { cell: conventional, metIf: { readers-see-half-a-transfer: refuted } }
-      yes: "{baseline}"
-      no: "{baseline}"
+      yes: "{baseline} transfers half done"
+      no: "{baseline} transfers half done"
 
   - id: queries
     need: Queries with ranges, sorting or joins
@@ -98,12 +98,14 @@ needs:
     run: no-index-no-join
     plain: { cell: hardened, metIf: { no-ranges: refuted } }
     yes: A selector accepted a range of dates. Sorting and joins were not tested.
-    no: The API rejected a date range. Filtering by an exact value works, as a scan ({plain} for 50,000 objects).
+    no: The API server rejected a query for a range of dates.
     baseline:
       test: { cell: conventional, metIf: { ranges-in-sql: confirmed, finding-grows-with-the-others: refuted } }
-      yes: "{baseline} with an index"
-      no: "{baseline}"
+      yes: returned the rows in that range
+      no: did not return the range, or scanned all rows for an exact value
     notes:
+      - test: { cell: hardened, metIf: { finding-grows-with-the-others: confirmed } }
+        says: "Filtering by an exact value works, but as a scan: it took {test} with 50,000 objects."
       - test: { cell: hardened-with_remedy=informer-index, metIf: { finding-grows-with-the-others: refuted } }
         says: >-
           An index in the client's informer took {test}, but after one restart of the only API server its results were stale for
@@ -154,7 +156,7 @@ needs:
       brief: "Limits on number and size: {plain} Lease renewals failed without, {remedy} with them. Updates can still fill etcd."
       says: >-
         Too many objects blocked {plain} Lease renewals (node heartbeats); with limits, {remedy}. Updates still
-        filled etcd, which keeps old versions for up to 600 s. So also keep (objects + 600 × writes/s) × size in etcd below half of its quota.
+        filled etcd, which keeps old versions for up to 600 s. So also keep (objects + 600 × writes/s) × size in etcd below 0.5 GB.
     noBaseline: does not use the cluster's etcd
     notes:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { the-quota-fails-creates: confirmed } }
@@ -185,10 +187,10 @@ needs:
     baseline:
       test: { cell: conventional, metIf: { all-rows-are-deleted: refuted } }
       yes: "{baseline} rows lost"
-      no: DROP TABLE deleted {baseline}
+      no: DROP TABLE deleted {baseline} rows
       remedy:
         test: { cell: conventional, metIf: { rows-are-deleted-despite-an-event-trigger: refuted } }
-        says: DROP TABLE deleted {baseline}; with an event trigger, {baseline:rowsBefore.rows - rowsKept.rows}
+        says: DROP TABLE deleted {baseline} rows; with an event trigger, {baseline:rowsBefore.rows - rowsKept.rows}
     notes:
       - test: { run: namespace-deletion, cell: bare, metIf: { all-orders-are-deleted: confirmed } }
         says: Without a policy, deleting a namespace and a collection deleted {test} objects.
@@ -213,8 +215,8 @@ needs:
         says: A CRD change, or as little as 75 s offline, can also lose changes.
     baseline:
       test: { cell: conventional, metIf: { changes-are-never-heard-of: refuted } }
-      yes: "{baseline}"
-      no: "{baseline}"
+      yes: "{baseline} changes missed"
+      no: "{baseline} changes missed"
 
   - id: unique
     need: A unique value, such as an email address
@@ -231,8 +233,8 @@ needs:
       says: With a webhook, {plain} racing creates stored a duplicate; with the name, {remedy}. This covers one fixed field, within a namespace.
     baseline:
       test: { cell: conventional, metIf: { duplicates-get-in: refuted } }
-      yes: "{baseline}"
-      no: "{baseline}"
+      yes: "{baseline} creates stored a duplicate"
+      no: "{baseline} creates stored a duplicate"
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { values-are-unique: confirmed } }
         yes: >-
@@ -312,11 +314,11 @@ needs:
       says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}. It does not check lists, fields below the third level, or a new version.
     baseline:
       test: { cell: conventional, metIf: { dropping-the-column-deletes-it: refuted } }
-      yes: "{baseline} of 40"
-      no: DROP COLUMN lost {baseline} of 40
+      yes: "{baseline} of 40 rows lost data"
+      no: DROP COLUMN lost the data of {baseline} of 40 rows
       remedy:
         test: { cell: conventional, metIf: { the-column-is-dropped-despite-an-event-trigger: refuted } }
-        says: DROP COLUMN lost {baseline} of 40; with an event trigger, {baseline:rowsBefore.rows - rowsKept.rows}
+        says: DROP COLUMN lost the data of {baseline} of 40 rows; with an event trigger, {baseline:rowsBefore.rows - rowsKept.rows}
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { fields-stay: confirmed } }
         yes: The policy also held in the recommended design.
@@ -337,8 +339,8 @@ needs:
       says: Restoring an unchanged export lost {plain} of 20 dependent objects; with the remedy, {remedy}. UIDs change.
     baseline:
       test: { cell: conventional, metIf: { rows-are-missing: refuted } }
-      yes: "{baseline} of 20"
-      no: "{baseline} of 20"
+      yes: "{baseline} of 20 dependent rows lost"
+      no: "{baseline} of 20 dependent rows lost"
     design:
       - test: { run: design-operations, cell: bare, metIf: { a-restore-works: confirmed } }
         yes: The recommended design accepted an exported order with Velero's labels.
@@ -373,10 +375,11 @@ needs:
     harm: minor
     run: tenant-against-tenant
     open:
-      - Two test clusters gave opposite results, from too few requests for a p99.
+      - The median rose in every run. Runs disagree on whether the p99 stays within 1 s.
       - >-
-        But the two slowest of 160 requests decide the first p99. On kind, Kubernetes met the objective without the remedy,
-        and PostgreSQL missed it.
+        But outside the design, the two slowest of 160 requests decide the p99. Without the remedy, Kubernetes missed the
+        objective in one run and met it in another, on kind, where PostgreSQL missed it. The finding and its class are
+        about the median, which rose in every run.
     plain: { cell: hardened, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
     yes: Beside a flood of LISTs, another tenant's requests took {plain:crowded.response.p99} (p99).
     no: Even with a priority level, another tenant's requests failed or took {remedy:crowded.response.p99} (p99).
@@ -390,7 +393,7 @@ needs:
     baseline:
       test: { cell: conventional, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
       yes: "p99 {baseline:crowded.response.p99} without a remedy; the median rose from {baseline:alone.response.p50} to {baseline}"
-      no: "{baseline:crowded.response.p99}"
+      no: "p99 {baseline:crowded.response.p99}"
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { the-quiet-tenant-meets-the-objective: confirmed } }
         yes: >-
@@ -405,12 +408,12 @@ needs:
     run: crash-durability
     plain: { cell: hardened, metIf: { acknowledged-writes-are-lost: refuted } }
     yes: "With one etcd member, {plain} acknowledged writes were lost in a run with two crashes. Power loss was not tested."
-    brief: "{plain} acknowledged writes were lost in two crashes. Power loss was not tested."
+    brief: "On etcd, {plain} acknowledged writes were lost in two crashes. Power loss was not tested."
     no: "{plain} acknowledged writes were lost."
     baseline:
       test: { cell: conventional, metIf: { acknowledged-writes-are-lost: refuted } }
-      yes: "{baseline} in a run with one crash"
-      no: "{baseline}"
+      yes: "{baseline} writes lost in a run with one crash"
+      no: "{baseline} writes lost"
     design:
       - test: { run: design-faults, cell: bare, metIf: { no-write-is-lost: confirmed } }
         yes: >-
@@ -433,8 +436,8 @@ needs:
     no: "Violations in {plain:record.ops.checked} responses under {plain:record.faults.effective} faults: {plain}."
     baseline:
       test: { cell: conventional, metIf: { history-is-violated: refuted } }
-      yes: "{baseline} on one server"
-      no: "{baseline} on one server"
+      yes: "{baseline} violations on one server"
+      no: "{baseline} violations on one server"
     notes:
       # The history has one writer for each object with finalizers, so it cannot find this race.
       - test: { run: finalizer-race, cell: bare, metIf: { the-finalizer-is-ignored: confirmed } }
@@ -482,7 +485,7 @@ needs:
           The recommended design did not handle 100 writes/s for 15 minutes: the p99 was {test}, and
           {test:write.ops.scheduled + cancel.ops.scheduled - write.ops.ok - cancel.ops.ok} of
           {test:write.ops.scheduled + cancel.ops.scheduled} writes did not succeed.
-        saturated: For single servers, see the proven size above. For five servers, this machine was too small.
+        saturated: For single servers, see the proven size above. For replicated servers, this machine was too small.
 
   - id: subscribers
     need: 500 subscribers at 50 changes per second
@@ -511,11 +514,11 @@ needs:
           {test:watch.lag.p50} and a p99 of {test}.
         no: >-
           The recommended design did not serve them for 15 minutes: the p99 was {test}.
-        saturated: One API server served them for 10 s; NATS was tested no longer. For 15 minutes on five servers, this machine was too small.
+        saturated: One API server served them for 10 s; NATS was tested no longer. For 15 minutes on replicated servers, this machine was too small.
 
 withoutDesign: A test with the whole recommended design is missing.
 saturated: >-
-  Its five servers and the clients used {cores}, so this failure does not count. Whether a larger machine suffices is
+  Its three etcd members, two API servers and the clients used {cores}, so this failure does not count. Whether a larger machine suffices is
   not tested.
 
 caption: >-
@@ -538,8 +541,8 @@ background:
   - title: How large etcd can be
     text: >-
       etcd advises 8 GiB at most, but it can be slow long before. In kab's published `suite:thresholds`, one compaction
-      stalled requests for seconds with 0.8 GB of 50 kB objects, while 1 GB of 1 kB objects passed. So stay below 0.5 GB if
-      your objects are large. That depends on the disk, and varies between runs.
+      stalled requests for seconds with 0.8 GB of 50 kB objects, while 1 GB of 1 kB objects passed. So plan for 0.5 GB,
+      the most that passed with both sizes, and test before you exceed it. That depends on the disk, and varies between runs.
   - title: The data die with the cluster (not tested)
     text: >-
       All objects are in the cluster's etcd, so deleting or replacing the cluster deletes them. A snapshot restores the

@@ -161,7 +161,7 @@ fn the_proven_size_follows_the_verdicts() {
         proven_size(&runs.iter().collect::<Vec<_>>())
     });
     assert!(
-        proven.contains("proven up to 10,000 orders") && !proven.contains("failed"),
+        proven.contains("proven up to 10,000 objects") && !proven.contains("failed"),
         "{proven}"
     );
     assert_eq!((failed.matches("failed").count(), undecided.as_str()), (3, ""));

@@ -76,10 +76,10 @@ spec:
       needs: [counted.found, quota50.ops.ok > 0]
       confirmed: quota25.retried + quota50.retried > 0
       refuted: quota25.retried + quota50.retried == 0
-      shows: { what: "creates that needed a retry at 25/s", value: quota25.retried, of: quota25.ops.scheduled }
+      shows: { what: "creates that needed a retry, at both rates together", value: quota25.retried + quota50.retried, of: quota25.ops.scheduled + quota50.ops.scheduled }
 
     - id: creates-use-more-cpu
-      statement: With the quota, the servers use at least a quarter more CPU time for each create.
+      statement: With the quota, the servers use at least a quarter more CPU time for each create, at both rates.
       otherwise: With the quota, the servers use less than a quarter more CPU time for each create, at one of the rates.
       problem: never
       needs: [counted.found, host.backgroundCores < 0.3, host.steal < 0.1]

@@ -31,13 +31,7 @@ const SUITES: [(&str, &str); 6] = [
 
 /// The scenarios whose steps have changed since their published run. Until they run again, their pages show
 /// the scenario as it ran.
-const AWAITING_A_RUN: [&str; 5] = [
-    "conversion-outage",
-    "namespace-teardown",
-    "nodes-under-load",
-    "rolling-upgrade",
-    "stale-reads",
-];
+const AWAITING_A_RUN: [&str; 0] = [];
 
 fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
@@ -77,13 +71,16 @@ fn needs_text(needs: &[Value]) -> String {
     }
     assert!(text(need("consistency"), "result").starts_with("On etcd, 0 violations"));
     assert_eq!(need("durability")["support"], "yes");
+    assert_eq!([&need("erasure")["support"], &need("erasure")["baseline"]], ["no", "no"]);
     format!(
         "| Use a database if you need | Custom resources | PostgreSQL and NATS |\n|---|---|---|\n{rows}\n\
          Custom resources met {} more needs only with a remedy, such as unique values and protection from mass \
-         deletion. [The recommended design](docs/design.md) combines the remedies in files that you can apply. \
-         With etcd, crashes of servers lost no acknowledged write and caused no wrong response, but even without a crash, a \
-         DELETE can [ignore a new finalizer](reports/finalizer-races.md).\n",
+         deletion. [The recommended design](docs/design.md) has the files to apply, and the rules that your clients must \
+         follow. With etcd, process crashes lost no acknowledged write and caused no wrong response, but finalizers have \
+         [two races](reports/finalizer-races.md), and only one has a remedy. Neither system erased deleted data from disk at \
+         once, and {} needs are still open.\n",
         with("withRemedy").count(),
+        with("notTested").count(),
     )
 }
 
@@ -101,7 +98,8 @@ fn example_text() -> String {
         "An object's *size in etcd* is its JSON plus {:.1} to {:.1} kB for metadata and unused parts of pages \
          ([measured](reports/published/costs.md) with objects of up to {:.0} kB). So an order with {:.0} kB of JSON in \
          {fields} fields uses {:.1} kB. With {writes} updates/s and {subscribers} watchers, 100,000 of them need about \
-         **{:.2} GB in etcd, and {:.1} GB of memory in each API server**. This is extrapolated from 10,000 objects.\n",
+         **{:.2} GB in etcd, and {:.1} GB of memory in each API server**. This is extrapolated from 10,000 objects. Under load, the \
+         memory [was higher than predicted](reports/published/workload/report.md), and large LISTs need still more.\n",
         overheads().fold(f64::INFINITY, f64::min),
         overheads().fold(0.0, f64::max),
         samples.iter().map(|of| of.shape.bytes).fold(0.0, f64::max) / 1000.0,
@@ -130,9 +128,7 @@ fn the_readme_shows_what_is_published() {
 fn each_page_says_that_the_machine_was_too_small_only_where_it_was() {
     let says =
         |page: &str| read(&format!("reports/published/{page}")).contains("machine was too small");
-    assert!(
-        ["README.md", "findings.md", "index.html", "design-writes/report.md"].into_iter().all(says)
-    );
+    assert!(["README.md", "index.html", "design-writes/report.md"].into_iter().all(says));
     assert!(!says("design-size/report.md"));
 }
 
@@ -189,6 +185,8 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
             matrix.rows().count() > 0 && matrix.rows().all(|row| row.gap().is_none()),
             "{suite}"
         );
+        let headings: BTreeSet<_> = matrix.rows().map(|row| row.heading()).collect();
+        assert_eq!(headings.len(), matrix.rows().count(), "two rows of {suite} read the same");
         // Comparisons repeat scenarios without their remedies, and one of the compared may fail a control check.
         if matrix.versions.is_some() || matrix.datastores.is_some() {
             continue;

@@ -139,7 +139,17 @@ impl Matrix {
         mut report: impl FnMut(&str) -> Option<Report>,
         runs: &[RunResults],
     ) -> Self {
-        let rows = record.runs.iter().map(|run| (&run.part, Row::read(run, &report(&run.name))));
+        let mut titles = std::collections::BTreeSet::new();
+        let rows = record.runs.iter().map(|run| {
+            let mut row = Row::read(run, &report(&run.name));
+            // A suite can run one scenario with several settings.
+            if let Some(title) = &mut row.title
+                && !titles.insert(title.clone())
+            {
+                *title = format!("{} ({})", title.trim_end_matches('.'), run.name);
+            }
+            (&run.part, row)
+        });
         let parts = ordered::group(rows).into_iter();
         let parts: Vec<_> =
             parts.map(|(title, rows)| Part { title: title.clone(), rows }).collect();

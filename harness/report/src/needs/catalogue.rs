@@ -122,6 +122,8 @@ pub(super) struct DesignTest {
     pub test: Test,
     pub yes: String,
     pub no: String,
+    /// The result on the front page if it passes [default: that of the need].
+    pub brief: Option<String>,
     /// The result on the front page if the machine was too small.
     pub saturated: Option<String>,
 }

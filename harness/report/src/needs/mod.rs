@@ -212,11 +212,16 @@ impl Need {
         let is_met = matches!(support, Support::Yes | Support::WithRemedy);
         let mut design_runs = Vec::new();
         for design in self.design.iter().filter(|_| is_met) {
+            let optional = |text: Option<&str>| evidence.fill_from(&design.test, text?);
             let sentence = match evidence.is_met(&design.test) {
-                Some(true) => evidence.fill_from(&design.test, &design.yes),
+                Some(true) => {
+                    result = optional(design.brief.as_deref()).unwrap_or(result);
+                    evidence.fill_from(&design.test, &design.yes)
+                }
                 None if evidence.is_saturated(&design.test) => {
                     (support, label) = (Support::NotTested, SATURATED);
-                    result = design.saturated.clone().unwrap_or_else(|| format!("{label}."));
+                    result = optional(design.saturated.as_deref())
+                        .unwrap_or_else(|| format!("{label}."));
                     evidence
                         .fill_from(&design.test, &format!("{} {}", design.no, CATALOGUE.saturated))
                 }

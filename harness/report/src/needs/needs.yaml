@@ -29,38 +29,40 @@ answers:
   managed: "On a managed cluster (EKS, GKE, AKS), use a database if you need {needs}."
   # Only if each need that concerns all applications is met.
   suited: >-
-    Custom resources suit objects of a few kB that clients read by name or label, if only the latest state matters
-    and etcd stays below 0.5 GB.
+    Custom resources suit objects of a few kB that clients read by name or watch, if only the latest state matters
+    and they use less than about 0.5 GB in etcd.
 
 # The size that the recommended design is proven for. `{cores}` names the machine, and how much of it was busy.
 size:
   - test: { run: design-size, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
     yes: >-
-      The recommended design is proven up to {test:open.ops.ok + cancelled.ops.ok} objects of 1 kB with
-      {test:write.rate.intended + cancel.rate.intended} writes/s and {test:watch.watchers} watchers at the same time, for 15
-      minutes on one etcd member and one API server, where it used {cores}.
+      In one run of 15 minutes, the recommended design (a CRD with quotas and admission policies) carried
+      {test:open.ops.ok + cancelled.ops.ok} objects of 1 kB, {test:write.rate.intended + cancel.rate.intended} writes/s and
+      {test:watch.watchers} watchers together. One etcd member, one API server and the clients used {cores}.
     no: >-
       On one etcd member and one API server, the recommended design failed at
       {test:write.rate.intended + cancel.rate.intended} writes/s with {test:watch.watchers} watchers, although it used only {cores}.
   - test: { run: design-size-replicated, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
     yes: >-
-      With three members and two API servers on that machine, it carried
+      With three members and two API servers, it passed a test at
       {test:write.rate.intended + cancel.rate.intended} writes/s.
     no: >-
-      With three members and two API servers on that machine, it failed at
+      With three members and two API servers, it failed at
       {test:write.rate.intended + cancel.rate.intended} writes/s.
   - test: { run: postgresql-size, cell: conventional, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
-    yes: PostgreSQL and NATS carried {test:write.rate.intended + cancel.rate.intended} writes/s with {cores}.
+    yes: >-
+      PostgreSQL and NATS carried {test:write.rate.intended + cancel.rate.intended} writes/s with {cores}, but without
+      TLS and with smaller events.
     no: PostgreSQL and NATS failed at {test:write.rate.intended + cancel.rate.intended} writes/s.
 
 limits:
   caption: >-
     Each limit was searched alone, for seconds, with one etcd member, one API server and the clients on two cores.
-    Do not combine them. These are from the latest run, and another run can end a step lower or higher.
+    Do not combine them. These are from the latest run; our other runs differed by up to a factor of 2.5.
   tiles:
-    - { run: threshold-objects, label: Objects of 1 kB, conditions: "single reads and writes, p99 within 1 s" }
-    - { run: threshold-bytes, label: Objects of 50 kB, conditions: "the same, with a compaction" }
-    - { run: threshold-list-many-fields, label: Objects in one LIST, conditions: "10 kB in 300 records each, within 5 s, without fsync" }
+    - { run: threshold-objects, label: Objects of 1 kB, conditions: "one text field each; reads, writes and a compaction, p99 within 1 s" }
+    - { run: threshold-bytes, label: Objects of 50 kB, conditions: "the same test; the advice of 0.5 GB comes from here" }
+    - { run: threshold-list-many-fields, label: Objects in one LIST, conditions: "10 kB with 300 array items each; response within 5 s, without fsync" }
     - { run: threshold-writes, label: Writes, conditions: "creates of 1 kB for 20 s, p99 within 1 s" }
     - { run: threshold-watchers, label: Watchers, conditions: "10 changes/s, p99 within 1 s, without fsync" }
 
@@ -72,7 +74,7 @@ needs:
     run: etcd-quota-brownout
     plain: { cell: hardened, metIf: { business-data-stop-the-cluster: refuted } }
     yes: The cluster kept working when the application wrote more than etcd's quota.
-    no: Once full (32 MiB here, 2 GiB by default), etcd rejected {plain} of the cluster's own writes.
+    no: Once full (32 MiB here, 2 GiB by default), etcd rejected {plain} Lease renewals, which nodes send as heartbeats.
     baseline:
       test: { run: postgresql-limits, cell: conventional, metIf: { it-keeps-growing: confirmed } }
       yes: "no quota; tested with {baseline}"
@@ -133,7 +135,7 @@ needs:
       cell: hardened-encryption=false
       metIf: { not-even-after-the-upkeep: refuted, rewriting-leaves-it: refuted }
     yes: After compaction and defragmentation, etcd's files no longer contained the deleted value.
-    no: Without encryption at rest, after compaction and defragmentation, etcd's write-ahead log still contained the deleted value.
+    no: After compaction and defragmentation, etcd's write-ahead log still contained the deleted value. Encryption at rest only hides it.
     baseline:
       test:
         cell: conventional-encryption=false
@@ -153,7 +155,7 @@ needs:
     remedy:
       test: { cell: hardened-with_remedy=count-and-size-limits, metIf: { business-data-stop-the-cluster: refuted } }
       with: With a ResourceQuota and size limits, if clients limit their updates
-      brief: "Limits on number and size: {plain} Lease renewals failed without, {remedy} with them. Updates can still fill etcd."
+      brief: "After the application filled etcd, {plain} node heartbeats failed. With limits on number and size, {remedy} did. Updates can still fill etcd."
       says: >-
         Too many objects blocked {plain} Lease renewals (node heartbeats); with limits, {remedy}. Updates still
         filled etcd, which keeps old versions for up to 600 s. So also keep (objects + 600 × writes/s) × size in etcd below 0.5 GB.
@@ -180,7 +182,7 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=protect-the-crd, metIf: { all-objects-are-deleted: refuted } }
       with: With admission policies
-      brief: "A policy against deleting the CRD: {plain} objects lost without, {remedy} with it. Deletes by name still pass."
+      brief: "Deleting the CRD deleted {plain} objects. With an admission policy, {remedy} were lost. Deletes by name still pass."
       says: >-
         Deleting the CRD deleted {plain} of {plain:before.count} objects; with a policy, {remedy}. The design's policies allow
         deletes by name, and an administrator can remove them or the namespace's label.
@@ -208,8 +210,8 @@ needs:
     harm: major
     run: watch-is-not-a-log
     plain: { cell: hardened, metIf: { changes-are-never-heard-of: refuted } }
-    yes: After an API server restart, a subscriber that was offline had missed {plain} changes.
-    no: After an API server restart, a subscriber that was offline for seconds had missed {plain} changes.
+    yes: After an API server restart, an offline subscriber without a cache had missed {plain} changes.
+    no: After an API server restart, an offline subscriber without a cache had missed {plain} changes, which were deletes and intermediate updates.
     notes:
       - test: { run: watch-resume, cell: hardened, metIf: { an-edit-ends-it: confirmed, other-writes-end-it: confirmed } }
         says: A CRD change, or as little as 75 s offline, can also lose changes.
@@ -229,7 +231,7 @@ needs:
     remedy:
       test: { cell: hardened-with_remedy=name-as-key, metIf: { duplicates-get-in: refuted } }
       with: With a hash of the value as the name, if all writers derive it
-      brief: "A name derived from the value: {plain} racing creates stored a duplicate without, {remedy} with it. One field only."
+      brief: "Despite a webhook's check, {plain} concurrent creates stored a duplicate. With the value's hash as the name, {remedy} did. This covers only one field."
       says: With a webhook, {plain} racing creates stored a duplicate; with the name, {remedy}. This covers one fixed field, within a namespace.
     baseline:
       test: { cell: conventional, metIf: { duplicates-get-in: refuted } }
@@ -253,7 +255,7 @@ needs:
     remedy:
       test: { cell: hardened, metIf: { who-looks-loses-nothing: confirmed } }
       with: With resourceVersion and retries
-      brief: "resourceVersion and retries: {plain:mergePatch.lost} updates lost without, none with them. With 16 writers, {remedy} conflict."
+      brief: "Patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} updates. With resourceVersion and retries, none was lost, but {remedy} of the attempts of 16 writers conflicted."
       says: >-
         Plain patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} increments. With the version,
         none was lost, but 16 writers without backoff had {remedy} conflicts.
@@ -282,7 +284,7 @@ needs:
         cell: hardened
         metIf: { more-than-was-meant: refuted, nothing-is-reported-where-nothing-is-wrong: confirmed }
       with: With a namespace and a narrow role each
-      brief: "A namespace and a narrow role each: {remedy:clean.leaks} leaks in {remedy:clean.requests} requests. No rules by an object's content."
+      brief: "With a namespace and a narrow role for each tenant, {remedy:clean.requests} requests found {remedy:clean.leaks} leaks. RBAC cannot decide by an object's content."
       says: >-
         Two tenants had {remedy:clean.leaks} leaks in {remedy:clean.requests} requests. The namespace is the boundary:
         RBAC has no rules by an object's content, such as “only the owner may read”.
@@ -310,8 +312,8 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=forbid-field-removal, metIf: { an-unrelated-write-deletes-the-field: refuted } }
       with: With an admission policy against removing fields
-      brief: "A policy against removing fields: {plain} of 40 objects lost data without, {remedy} with it. It does not check lists."
-      says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}. It does not check lists, fields below the third level, or a new version.
+      brief: "Removing a field from the CRD lost data in {plain} of 40 objects. With an admission policy, {remedy} lost any. It does not check fields in arrays."
+      says: While the CRD lacked a field, {plain} of 40 objects lost its data; with the policy, {remedy}. It does not check fields in arrays, fields below the third level, or a new version.
     baseline:
       test: { cell: conventional, metIf: { dropping-the-column-deletes-it: refuted } }
       yes: "{baseline} of 40 rows lost data"
@@ -335,7 +337,7 @@ needs:
     remedy:
       test: { cell: bare-with_remedy=rewrite-owner-references, metIf: { data-are-missing: refuted } }
       with: With rewritten owner references
-      brief: "Rewritten owner references: {plain} of 20 dependents lost without, {remedy} with them. UIDs change."
+      brief: "Restoring an export lost {plain} of 20 dependent objects. With rewritten owner references, it lost {remedy}. UIDs change."
       says: Restoring an unchanged export lost {plain} of 20 dependent objects; with the remedy, {remedy}. UIDs change.
     baseline:
       test: { cell: conventional, metIf: { rows-are-missing: refuted } }
@@ -357,7 +359,7 @@ needs:
     remedy:
       test: { cell: hardenedPolicy, metIf: { writes-fail-or-skip-validation: refuted } }
       with: With CEL rules instead of a webhook
-      brief: "CEL rules: {plain} writes failed with a crashed webhook, {remedy} with rules. They cannot call other services."
+      brief: "While the webhook was down, {plain} writes failed. With CEL rules instead, {remedy} did. CEL cannot call other services."
       says: With its only webhook replica down, {plain} valid writes failed. CEL needs no such process, but cannot read the clock or call other services.
     baseline:
       test: { run: postgresql-limits, cell: conventional, metIf: { it-validates-by-itself: confirmed } }
@@ -375,7 +377,7 @@ needs:
     harm: minor
     run: tenant-against-tenant
     open:
-      - The median rose in every run. Runs disagree on whether the p99 stays within 1 s.
+      - One tenant's LISTs slowed down another in every run. With a priority level, its p99 stayed within 1 s; without one, and on PostgreSQL, runs disagree.
       - >-
         But outside the design, the two slowest of 160 requests decide the p99. Without the remedy, Kubernetes missed the
         objective in one run and met it in another, on kind, where PostgreSQL missed it. The finding and its class are
@@ -442,7 +444,7 @@ needs:
       # The history has one writer for each object with finalizers, so it cannot find this race.
       - test: { run: finalizer-race, cell: bare, metIf: { the-finalizer-is-ignored: confirmed } }
         with: Yes on etcd, except for races between finalizers and deletes
-        brief: "On etcd, {plain} violations under {plain:record.faults.effective} faults. But set finalizers at creation: a DELETE can ignore a later one."
+        brief: "On etcd, {plain} violations under {plain:record.faults.effective} faults. But finalizers have two races with deletes: setting them at creation avoids one, and the other has no remedy."
         says: By default, a DELETE can ignore a finalizer that is added at the same moment.
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { removing-finalizers-races: confirmed } }
         says: >-
@@ -485,7 +487,9 @@ needs:
           The recommended design did not handle 100 writes/s for 15 minutes: the p99 was {test}, and
           {test:write.ops.scheduled + cancel.ops.scheduled - write.ops.ok - cancel.ops.ok} of
           {test:write.ops.scheduled + cancel.ops.scheduled} writes did not succeed.
-        saturated: For single servers, see the proven size above. For replicated servers, this machine was too small.
+        saturated: >-
+          Single servers passed, and PostgreSQL was tested only that way. Replicated servers missed the objective, with a
+          p99 of {test}, but this machine was too small for them.
 
   - id: subscribers
     need: 500 subscribers at 50 changes per second
@@ -512,6 +516,7 @@ needs:
         yes: >-
           The recommended design served them for 15 minutes, across two compactions, with a median of
           {test:watch.lag.p50} and a p99 of {test}.
+        brief: For 15 minutes, the p99 of delivery was {test}, and the objective is 1 s. Servers and clients used {cores}.
         no: >-
           The recommended design did not serve them for 15 minutes: the p99 was {test}.
         saturated: One API server served them for 10 s; NATS was tested no longer. For 15 minutes on replicated servers, this machine was too small.
@@ -523,7 +528,8 @@ saturated: >-
 
 caption: >-
   kab provoked the faults and races, so the counts show what can happen, not how often. The recommended design combines
-  the remedies; its files are in kab's manual, in docs/design.md.
+  the remedies; its files and its rules for clients are in kab's manual, in docs/design.md. PostgreSQL's results for growth,
+  large records and validation are from the scenario postgresql-limits.
 
 background:
   - title: What you get for free

@@ -128,7 +128,8 @@ fn the_recommended_design_decides_each_need_that_is_met() {
             let admits = |row: &NeedResult| row.sentence.contains(&CATALOGUE.without_design);
             assert!(admits(&undecided) && !admits(&passed), "{id}");
             let evidence = Evidence { runs: &runs.iter().collect::<Vec<_>>(), default: &need.run };
-            for sentence in [&design.yes, &design.no] {
+            let optional = design.brief.iter().chain(&design.saturated);
+            for sentence in [&design.yes, &design.no].into_iter().chain(optional) {
                 assert!(evidence.fill_from(&design.test, sentence).is_some(), "{sentence}");
             }
         }
@@ -160,10 +161,7 @@ fn the_proven_size_follows_the_verdicts() {
         CATALOGUE.size.iter().for_each(|size| set_verdicts(&mut runs, "", &size.test, met));
         proven_size(&runs.iter().collect::<Vec<_>>())
     });
-    assert!(
-        proven.contains("proven up to 10,000 objects") && !proven.contains("failed"),
-        "{proven}"
-    );
+    assert!(proven.contains("carried 10,000 objects") && !proven.contains("failed"), "{proven}");
     assert_eq!((failed.matches("failed").count(), undecided.as_str()), (3, ""));
 }
 

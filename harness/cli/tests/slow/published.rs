@@ -161,8 +161,11 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
             fs::copy(folder(name).join(file), again.path().join(name).join(file)).unwrap();
         }
     }
-    for page in ["finalizer-races.md", "kine-lost-creates.md", "local-and-kind.md"] {
-        fs::copy(folder(page), again.path().join(page)).unwrap();
+    // The suites link to the hand-written pages beside them.
+    for entry in fs::read_dir(folder("")).unwrap().map(Result::unwrap) {
+        if entry.path().extension() == Some("md".as_ref()) {
+            fs::copy(entry.path(), again.path().join(entry.file_name())).unwrap();
+        }
     }
     let mut outdated = BTreeSet::new();
     for (suite, name) in SUITES {

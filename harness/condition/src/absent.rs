@@ -3,11 +3,14 @@
 //! Each `has()` is replaced by false if the field is absent, and otherwise by both values in turn. `self` stays
 //! unbound, so any other use of it is an error. CEL ignores an error only where the value cannot matter, as in
 //! `true || error`, so a rule that is still true is true for all objects.
+//!
+//! A rule such as "exactly one of" can have too many fields for that. It holds if only an earlier rule is left of it.
 
 use cel::Program;
 use cel::common::ast::{Expr, IdedExpr, LiteralValue};
 
 use crate::context;
+use crate::simplify::{is_same, parts, simplify};
 
 const VARIABLES: [&str; 2] = ["self", "oldSelf"];
 
@@ -17,28 +20,42 @@ const MAX_OPEN_TESTS: usize = 10;
 /// A variable, and the fields below it.
 type Path = Vec<String>;
 
-/// Returns true if `rule` is sure to hold while the fields that `is_absent` selects are absent. It receives their
-/// paths below `self`.
-pub fn holds_without(rule: &str, is_absent: impl Fn(&[String]) -> bool) -> bool {
-    let Ok(program) = Program::compile(rule) else { return false };
-    let mut open = Vec::new();
-    replace_tests(&mut program.expression().clone(), &mut |path| {
+/// Returns true if `rule` is sure to hold for each object that meets the `earlier` rules, and lacks the fields that
+/// `is_absent` selects. It receives their paths below `self`.
+pub fn holds_without(rule: &str, earlier: &[&str], is_absent: impl Fn(&[String]) -> bool) -> bool {
+    let parse = |rule: &str| Some(Program::compile(rule).ok()?.expression().clone());
+    let Some(rule) = parse(rule) else { return false };
+    // A create need not meet a rule with `oldSelf`.
+    let earlier = earlier.iter().filter(|rule| !rule.contains("oldSelf"));
+    let earlier: Vec<_> = earlier.filter_map(|rule| parse(rule)).collect();
+    let (mut open, mut rest) = (Vec::new(), rule.clone());
+    replace_tests(&mut rest, &mut |path| {
         if !is_absent(&path[1..]) && !open.iter().any(|known: &Path| known == path) {
             open.push(path.to_vec());
         }
-        None
+        (path.len() == 2 && is_absent(&path[1..])).then_some(false)
     });
+    simplify(&mut rest);
+    if earlier.iter().any(|earlier| is_same(earlier, &rest)) {
+        return true;
+    }
     open.len() <= MAX_OPEN_TESTS
         && (0..1u32 << open.len()).all(|present| {
-            let has = |path: &[String]| {
-                open.iter().position(|known| known == path).is_some_and(|at| present >> at & 1 == 1)
+            let has = |path: &[String]| match open.iter().position(|known| known == path) {
+                Some(at) => Some(present >> at & 1 == 1),
+                None => is_absent(&path[1..]).then_some(false),
             };
-            let mut expression = program.expression().clone();
-            // Below an absent field, `has()` is an error.
-            replace_tests(&mut expression, &mut |path| {
-                (path.len() == 2 || has(&path[..path.len() - 1])).then(|| has(path))
-            });
-            matches!(context().resolve(&expression), Ok(cel::Value::Bool(true)))
+            let result = |rule: &IdedExpr| {
+                let mut rule = rule.clone();
+                // Below an absent field, `has()` is an error.
+                replace_tests(&mut rule, &mut |path| {
+                    has(path)
+                        .filter(|_| path.len() == 2 || has(&path[..path.len() - 1]) == Some(true))
+                });
+                context().resolve(&rule).ok()
+            };
+            result(&rule) == Some(true.into())
+                || earlier.iter().any(|earlier| result(earlier) == Some(false.into()))
         })
 }
 
@@ -49,14 +66,7 @@ fn replace_tests(node: &mut IdedExpr, value: &mut dyn FnMut(&[String]) -> Option
     if let Some(result) = tested.and_then(|path| value(&path)) {
         node.expr = Expr::Literal(LiteralValue::Boolean(result.into()));
     }
-    let parts: Vec<&mut IdedExpr> = match &mut node.expr {
-        Expr::Call(call) => call.target.as_deref_mut().into_iter().chain(&mut call.args).collect(),
-        Expr::List(list) => list.elements.iter_mut().collect(),
-        // Its body can give `self` another meaning.
-        Expr::Comprehension(over) => vec![&mut over.iter_range],
-        _ => Vec::new(),
-    };
-    parts.into_iter().for_each(|part| replace_tests(part, value));
+    parts(node).into_iter().for_each(|part| replace_tests(part, value));
 }
 
 fn path(expression: &Expr) -> Option<Path> {
@@ -76,7 +86,7 @@ mod tests {
     #[test]
     fn a_rule_holds_only_if_no_other_field_can_break_it() {
         let holds =
-            |rule| holds_without(rule, |path| path.last().is_some_and(|name| name == "new"));
+            |rule| holds_without(rule, &[], |path| path.last().is_some_and(|name| name == "new"));
         for rule in [
             "!(has(self.new) && has(self.old))",
             "!has(self.new) || self.new > self.old",
@@ -99,5 +109,36 @@ mod tests {
         ] {
             assert!(!holds(rule), "{rule}");
         }
+    }
+
+    #[test]
+    fn a_rule_holds_if_only_an_earlier_one_is_left_of_it() {
+        let holds =
+            |rule: &str, earlier: &str| holds_without(rule, &[earlier], |path| path == ["new"]);
+        let tests =
+            |count: usize| (0..count).map(|n| format!("has(self.f{n})")).collect::<Vec<_>>();
+        let forms: [fn(&[String]) -> String; 5] = [
+            |all| format!("[{}].filter(x, x == true).size() == 1", all.join(", ")),
+            |all| format!("[{}].exists_one(x, x)", all.join(", ")),
+            |all| format!("({} ? 1 : 0) == 1", all.join(" ? 1 : 0) + (")),
+            |all| all.join(" || "),
+            |all| format!("({}) && self.size > 0", all.join(" || ")),
+        ];
+        for (form, count) in forms.into_iter().flat_map(|form| [(form, 2), (form, 30)]) {
+            let mut all = tests(count);
+            let earlier = form(&all);
+            all.insert(1, "has(self.new)".to_owned());
+            assert!(holds(&form(&all), &earlier), "{earlier}");
+            all.remove(0);
+            assert!(!holds(&form(&all), &earlier), "{earlier}");
+        }
+        let (either, list) =
+            ("has(self.a) != has(self.b)", "[has(self.a), has(self.b), has(self.new)]");
+        assert!(holds(&format!("{list}.exists_one(x, x)"), either));
+        assert!(!holds(
+            &format!("{list}.exists_one(x, !x)"),
+            "[has(self.a), has(self.b)].exists_one(x, !x)"
+        ));
+        assert!(!holds("has(self.a) || has(self.new)", "has(self.a) && oldSelf == self"));
     }
 }

@@ -69,6 +69,18 @@ impl Fields {
         }
     }
 
+    /// Returns true if they can include the field at `path`, in which `[]` is any item, and `*` any key.
+    pub fn include(&self, path: &[&str]) -> bool {
+        let Some((step, below)) = path.split_first().filter(|_| !self.all) else { return true };
+        if *step == "[]" {
+            return self.items.as_ref().is_some_and(|items| items.include(below));
+        }
+        // A name with two underscores is the escaped form of another one.
+        let is_it = |name: &str| name == *step || *step == "*" || name.contains("__");
+        self.items.is_some()
+            || self.children.iter().any(|(name, child)| is_it(name) && child.include(below))
+    }
+
     /// Returns the subtree for a field, or `None` to skip it.
     fn child(&self, name: &str) -> Option<&Self> {
         // Iterating over a map needs all its keys.

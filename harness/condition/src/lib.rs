@@ -6,6 +6,7 @@
 pub mod absent;
 mod fields;
 pub mod rules;
+mod simplify;
 
 use std::fmt;
 use std::sync::{Arc, LazyLock};

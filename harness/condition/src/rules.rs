@@ -76,6 +76,40 @@ impl Rules {
     }
 }
 
+/// Returns false only if the result of `rule` cannot depend on the field at `path` below `self`. In the path, `[]` is
+/// any item of a list, and `*` any key of a map.
+pub fn can_read(rule: &str, path: &[&str]) -> bool {
+    let Ok(program) = Program::compile(rule) else { return true };
+    ["self", "oldSelf"].iter().any(|name| Fields::of(name, program.expression()).include(path))
+}
+
+/// Returns `rule` with one space in place of each run of white space, except in its strings. A rule with a comment or a
+/// special form of string stays as it is.
+pub fn one_line(rule: &str) -> String {
+    let (mut line, mut quote, mut is_escaped) = (String::new(), None, false);
+    for (at, c) in rule.char_indices() {
+        let is_quote = ['"', '\''].contains(&c);
+        match quote {
+            Some(open) => {
+                quote = quote.filter(|_| c != open || is_escaped);
+                is_escaped = c == '\\' && !is_escaped;
+            }
+            None if ["//", "'''", "\"\"\""].iter().any(|start| rule[at..].starts_with(start))
+                || (is_quote && line.ends_with(['r', 'R'])) =>
+            {
+                return rule.trim().to_owned();
+            }
+            None if c.is_whitespace() => {
+                line.extend((!line.ends_with(' ')).then_some(' '));
+                continue;
+            }
+            None => quote = is_quote.then_some(c),
+        }
+        line.push(c);
+    }
+    line.trim().to_owned()
+}
+
 /// Returns each rule directly in `schema`, with its message.
 pub fn rules_of(schema: &Value) -> impl Iterator<Item = (&str, &str)> {
     schema["x-kubernetes-validations"].as_array().into_iter().flatten().filter_map(|entry| {
@@ -103,6 +137,34 @@ mod tests {
         }
         for rule in ["self.n == 1", "self != oldSelf", "isURL(self.n)", "has(self.__in__)", "("] {
             assert!(broken(rule).is_empty(), "{rule}");
+        }
+    }
+
+    #[test]
+    fn only_white_space_without_a_meaning_is_removed() {
+        assert_eq!(
+            one_line(" self ==\n  'a  b' ||  self == \"\\\"  \"\n"),
+            "self == 'a  b' || self == \"\\\"  \""
+        );
+        for rule in ["self > 1 // or\n || true", "self == r'\\' || self == '  '"] {
+            assert_eq!(one_line(rule), rule);
+        }
+    }
+
+    #[test]
+    fn a_rule_reads_the_fields_that_it_names_and_all_below_them() {
+        for (rule, path, expected) in [
+            ("has(self.a)", &["a"][..], true),
+            ("has(self.a)", &["b"], false),
+            ("self.a == oldSelf.b", &["b", "c"], true),
+            ("self.a.b > 1", &["a", "c"], false),
+            ("self.all(x, x.a > 1)", &["[]", "a"], true),
+            ("self.all(x, x.a > 1)", &["[]", "b"], false),
+            ("self.all(key, key != '')", &["*", "b"], true),
+            ("self.a__dash__b > 1", &["a-b"], true),
+            ("self.?a.orValue(1) > 0", &["a"], true),
+        ] {
+            assert_eq!(can_read(rule, path), expected, "{rule}, {path:?}");
         }
     }
 }

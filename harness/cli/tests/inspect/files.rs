@@ -162,11 +162,8 @@ fn a_field_that_is_declared_where_any_was_allowed_is_not_safe() {
         let new = format!("a: {{ type: object, {keeps}, properties: {{ b: {schema} }} }}");
         compare(shop(&format!("a: {{ type: object, {keeps} }}")), shop(&new), "")
     };
-    declared("{ type: string }").assert_finding(
-        &format!("{ID}/spec.a.b"),
-        "warning",
-        &["must match"],
-    );
+    declared("{ type: string }").assert_exit(3);
+    declared(&format!("{{ {keeps}, nullable: true }}")).assert_exit(0);
     let pruning = declared("{ type: array, items: { type: object } }");
     pruning.assert_exit(3);
     assert!(pruning.text.contains("drops the fields"), "{}", pruning.text);
@@ -346,5 +343,8 @@ fn bad_input_is_an_error_and_no_result() {
 #[test]
 fn the_json_of_a_change_keeps_its_fields() {
     let [old, next] = ["old", "next"].map(|name| format!("{SAMPLES}/{name}.yaml"));
-    inspect(&Sandbox::new(), &[&next, "--against", &old, SKIP]).assert_has_fields_of("change.json");
+    let inspected = inspect(&Sandbox::new(), &[&next, "--against", &old, SKIP]);
+    ["change.json", "../bd88970/change.json"]
+        .into_iter()
+        .for_each(|sample| inspected.assert_has_fields_of(sample));
 }

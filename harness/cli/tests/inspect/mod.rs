@@ -88,7 +88,7 @@ impl Inspected {
         assert_eq!(self.code, Some(code), "{}", self.text);
     }
 
-    /// Asserts that `inspection.json` has each field of the sample `name`, which commit 2e1251f wrote.
+    /// Asserts that `inspection.json` has each field of the sample `name`, which an earlier commit wrote.
     #[track_caller]
     fn assert_has_fields_of(&self, name: &str) {
         fn fields(value: &Value, at: &str) -> BTreeSet<String> {

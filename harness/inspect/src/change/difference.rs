@@ -8,10 +8,10 @@ use serde_json::Value;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Harm {
     None,
-    /// Declares a field that objects could already have, with any value.
-    Declares,
     /// Changes how objects or clients behave, but loses and rejects nothing.
     Meaning,
+    /// Declares a field that objects could already have, with any value. Only objects decide it.
+    Declares,
     /// The schemas alone do not decide it.
     Unknown,
     Rejects,
@@ -32,6 +32,16 @@ pub enum Difference {
     DefaultRemoved,
     DefaultChanged,
     Merging,
+    /// These two are listed only as the `cause` of [`Self::Constrained`].
+    KeepsNull,
+    OtherTypeInRules,
+    /// `cause` can break a `constraint` of the parent at the path `of`, or else of the field itself.
+    Constrained {
+        cause: Box<Self>,
+        constraint: String,
+        of: Option<String>,
+    },
+    NeededDefaultRemoved,
     DeclaredAndPruned,
     PatternChanged,
     Format(String),
@@ -66,12 +76,19 @@ impl Difference {
     pub const fn harm(&self) -> Harm {
         use Difference::*;
         match self {
-            NewOptional | HarmlessRule(_) | HarmlessJunctor(_) => Harm::None,
+            NewOptional | HarmlessRule(_) | HarmlessJunctor(_) | KeepsNull | OtherTypeInRules => {
+                Harm::None
+            }
             Declared => Harm::Declares,
             NewWithDefault | DefaultAdded | DefaultRemoved | DefaultChanged | Merging => {
                 Harm::Meaning
             }
-            DeclaredAndPruned | PatternChanged | Format(_) | Rule(_) | Junctor(_) => Harm::Unknown,
+            DeclaredAndPruned
+            | PatternChanged
+            | Format(_)
+            | Rule(_)
+            | Junctor(_)
+            | Constrained { .. } => Harm::Unknown,
             Type { .. }
             | Enum
             | EnumValuesRemoved(_)
@@ -83,6 +100,7 @@ impl Difference {
             | UniqueKeys
             | OtherKeys
             | Required
+            | NeededDefaultRemoved
             | NoOtherFields => Harm::Rejects,
             NotNullable | NotEmbedded | Removed | Prunes => Harm::Loses,
         }
@@ -90,7 +108,7 @@ impl Difference {
 
     /// Returns true for a rule that compares a value with the previous one.
     pub fn is_transition_rule(&self) -> bool {
-        matches!(self, Self::Rule(cel) if cel.contains("oldSelf"))
+        matches!(self, Self::Rule(cel) | Self::Constrained { constraint: cel, .. } if cel.contains("oldSelf"))
     }
 }
 
@@ -100,7 +118,7 @@ impl fmt::Display for Difference {
         match self {
             NewOptional => write!(f, "is new and optional"),
             HarmlessRule(cel) => {
-                write!(f, "has the new rule `{cel}`, which only new fields can break")
+                write!(f, "has the new rule `{cel}`, which accepts all that was valid")
             }
             HarmlessJunctor(key) => {
                 write!(f, "has another `{key}`, which allows all that was valid")
@@ -111,6 +129,14 @@ impl fmt::Display for Difference {
             DefaultRemoved => write!(f, "loses its default"),
             DefaultChanged => write!(f, "has another default"),
             Merging => write!(f, "is merged differently by server-side apply"),
+            KeepsNull => write!(f, "now keeps a null that the API server used to replace or drop"),
+            OtherTypeInRules => write!(f, "gets another type or format"),
+            Constrained { cause, constraint, of } => match of.as_deref() {
+                None => write!(f, "{cause}, which can break {constraint}"),
+                Some("") => write!(f, "{cause}, which can break {constraint} of the object"),
+                Some(path) => write!(f, "{cause}, which can break {constraint} of `{path}`"),
+            },
+            NeededDefaultRemoved => write!(f, "loses its default, but must have a value"),
             DeclaredAndPruned => write!(f, "is new, and drops the fields that it does not name"),
             PatternChanged => write!(f, "has another `pattern`"),
             Format(format) => write!(f, "must now have the format `{format}`"),

@@ -185,7 +185,7 @@ impl<'a> Report<'a, '_> {
         };
         let mut harm = changes.first().map_or(Harm::None, |change| change.difference.harm());
         if !effects.is_empty() {
-            harm = harm.max(Harm::Meaning);
+            harm = if harm == Harm::Declares { Harm::Meaning } else { harm.max(Harm::Meaning) };
         }
         let harmful = effects.iter().filter(|(_, effect, _)| effect.is_harmful());
         let affected = harmful.map(|(_, _, objects)| *objects).max_by_key(|objects| objects.count);
@@ -195,10 +195,9 @@ impl<'a> Report<'a, '_> {
             _ if affected.is_some() => (Severity::Problem, None),
             Harm::None => return self.safe(title),
             Harm::Declares if is_cleared => return self.safe(title),
-            Harm::Declares => (Severity::Warning, Some("Objects that already have it must match.")),
             Harm::Meaning => (Severity::Warning, None),
             _ if is_cleared => (Severity::Warning, Some(unaffected)),
-            Harm::Unknown => {
+            Harm::Declares | Harm::Unknown => {
                 let why = format!("{title}. Only objects can show whether that harms any");
                 return self.out.undecided(&subject, why);
             }

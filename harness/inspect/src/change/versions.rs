@@ -79,7 +79,8 @@ pub(super) fn compare(old: &Crd, new: &Crd) -> (Vec<CrdChange>, Vec<FieldChange>
             Some(_) => add("storage", Harm::Unknown, sentence + ", through the conversion webhook"),
             None => {
                 let differences = schema::compare(&before.schema(), &after.schema());
-                match differences.iter().all(|change| change.difference.harm() <= Harm::Declares) {
+                let mut harms = differences.iter().map(|change| change.difference.harm());
+                match harms.all(|harm| matches!(harm, Harm::None | Harm::Declares)) {
                     true => add("storage", Harm::None, sentence),
                     false => add("storage", Harm::Meaning, sentence + ", which has another schema"),
                 }

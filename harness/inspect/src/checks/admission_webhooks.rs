@@ -26,7 +26,9 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
             all_calls.iter().find_map(|all| all.get(&(webhook.phase, webhook.name.clone())));
         let calls = calls.copied().unwrap_or_default();
         let cause = match (out.seen(snapshot.webhooks.backend(client)), &client.service) {
-            (Some(Backend::Dead(why)), Some(service)) => format!("The Service {service} {why}."),
+            (Some(Backend::Dead { why, .. }), Some(service)) => {
+                format!("The Service {service} {why}.")
+            }
             _ if calls.responded > 0 => continue,
             _ if calls.failed >= MIN_FAILED_CALLS => {
                 "Each call failed while kab watched, according to the API server's metrics.".into()

@@ -15,9 +15,14 @@ pub const ABOUT: About = About {
 pub fn check(name: &str, validation: Option<&Seen<Validation>>, out: &mut Findings<'_>) {
     out.examined(1);
     let Some(validation) = validation else { return out.leave_incomplete() };
-    if let Some(Validation::Rejected(message)) = out.seen(validation) {
-        out.problem(name, format!("The API server rejects the new CRD {name}"))
-            .detail(format!("It responds: {message}"))
-            .remedy("Correct the CRD. If the response names `storedVersions`, migrate the objects first.");
+    if let Some(Validation::Rejected(causes)) = out.seen(validation) {
+        let finding = out.problem(name, format!("The API server rejects the new CRD {name}"));
+        finding.details.extend(
+            causes.iter().map(|cause| format!("It responds: {}.", cause.trim_end_matches('.'))),
+        );
+        finding.remedy(match causes.iter().any(|cause| cause.contains("storedVersions")) {
+            true => "Keep the stored versions in the CRD until you have migrated their objects.",
+            false => "Correct these fields of the CRD.",
+        });
     }
 }

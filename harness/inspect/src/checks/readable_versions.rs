@@ -104,7 +104,7 @@ fn check_reads(snapshot: &Snapshot, crd: &Crd, custom: &Custom, out: &mut Findin
 
 fn dead_service(snapshot: &Snapshot, crd: &Crd) -> Option<String> {
     let client = crd.conversion_webhook()?;
-    let Ok(Backend::Dead(why)) = snapshot.webhooks.backend(client) else { return None };
+    let Ok(Backend::Dead { why, .. }) = snapshot.webhooks.backend(client) else { return None };
     Some(format!("The Service {} of its conversion webhook {why}.", client.service.as_ref()?))
 }
 

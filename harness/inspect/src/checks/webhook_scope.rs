@@ -12,6 +12,7 @@ use crate::inspection::{About, Findings};
 use crate::read::Snapshot;
 use crate::read::labels::{KUBE_SYSTEM, Labels, NamespaceLabels};
 use crate::read::webhooks::{Backend, Webhook};
+use crate::seen::Unseen;
 
 pub const ABOUT: About = About {
     id: "webhook-scope",
@@ -36,17 +37,21 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
             continue;
         };
         let all_pods = Labels::new();
-        let own_pods = match out.seen(snapshot.webhooks.backend(client)) {
-            Some(Backend::Ready { selector, .. }) => selector,
-            Some(Backend::Dead(_)) => &all_pods,
+        let (own_pods, is_dead) = match out.seen(snapshot.webhooks.backend(client)) {
+            Some(Backend::Ready { selector, .. }) => (selector, false),
+            Some(Backend::Dead { selector, .. }) => (selector, true),
             _ => continue,
         };
-        let mut guards_in = |namespace: &str, pods| {
-            let labels = snapshot.labels.get(namespace).and_then(|labels| out.seen(labels));
-            labels.is_some_and(|labels| guards(webhook, labels, pods))
-        };
-        let (is_own, is_system) =
-            (guards_in(&service.namespace, own_pods), guards_in(KUBE_SYSTEM, &all_pods));
+        let mut labels_of =
+            |namespace: &str| snapshot.labels.get(namespace).and_then(|labels| out.seen(labels));
+        let (own, system) = (labels_of(&service.namespace), labels_of(KUBE_SYSTEM));
+        let is_system = system.is_some_and(|labels| guards(webhook, labels, &all_pods));
+        let mut is_own = own.is_some_and(|labels| guards(webhook, labels, own_pods));
+        if is_own && is_dead && own.is_some_and(|labels| lacks_labels(webhook, labels, own_pods)) {
+            let why = "it has no pod whose labels kab could compare with its `objectSelector`";
+            out.not_seen(&Unseen::new(&format!("webhooks/{owner}"), why));
+            is_own = false;
+        }
         if is_own || is_system {
             let guarded = found.entry(owner).or_default();
             guarded.own = guarded.own.or(is_own.then_some(&service.namespace));
@@ -64,13 +69,24 @@ fn guards(webhook: &Webhook, namespace: &NamespaceLabels, wanted: &Labels) -> bo
     let matches = |selector: &LabelSelector, labels: &Labels| {
         Selector::try_from(selector.clone()).is_ok_and(|selector| selector.matches(labels))
     };
-    let is_wanted = |pod: &&Labels| wanted.iter().all(|(key, value)| pod.get(key) == Some(value));
-    let mut pods: Vec<_> = namespace.pods.iter().filter(is_wanted).collect();
+    let mut pods = pods_with(wanted, namespace);
     if pods.is_empty() {
         pods.push(wanted);
     }
     matches(&webhook.namespace_selector, &namespace.own)
         && pods.into_iter().any(|pod| matches(&webhook.object_selector, pod))
+}
+
+fn pods_with<'a>(wanted: &Labels, namespace: &'a NamespaceLabels) -> Vec<&'a Labels> {
+    let is_wanted = |pod: &&Labels| wanted.iter().all(|(key, value)| pod.get(key) == Some(value));
+    namespace.pods.iter().filter(is_wanted).collect()
+}
+
+/// Returns true if the `objectSelector` tests a label that neither a pod of the webhook nor its Service's `selector` shows.
+fn lacks_labels(webhook: &Webhook, namespace: &NamespaceLabels, selector: &Labels) -> bool {
+    let mut tests = webhook.object_selector.match_expressions.iter().flatten();
+    (selector.is_empty() || pods_with(selector, namespace).is_empty())
+        && tests.any(|test| !selector.contains_key(&test.key))
 }
 
 fn report(owner: &str, guarded: &Guarded<'_>, out: &mut Findings<'_>) {

@@ -81,8 +81,12 @@ pub enum Backend {
     External,
     /// The Service `default/kubernetes`: the API server calls itself, with its own certificates.
     ApiServer,
-    /// Contains the reason, which continues "Service NAME ...".
-    Dead(&'static str),
+    Dead {
+        /// Continues "Service NAME ...".
+        why: &'static str,
+        /// The labels by which the Service selects its pods, if it exists.
+        selector: BTreeMap<String, String>,
+    },
     Ready {
         replicas: usize,
         /// Empty if the endpoints name no nodes.
@@ -149,15 +153,17 @@ async fn read_backend(cluster: &Cluster, service: &ServiceRef) -> Seen<Backend> 
     let path = format!("/api/v1/namespaces/{namespace}/services/{name}");
     let spec = match cluster.api.get::<Service>(&path, JSON).await {
         Ok(found) => found.spec.unwrap_or_default(),
-        Err(Failure::NotFound) => return Ok(Backend::Dead("does not exist")),
+        Err(Failure::NotFound) => {
+            return Ok(Backend::Dead { why: "does not exist", selector: BTreeMap::new() });
+        }
         Err(why) => return Err(Unseen::new("services", why)),
     };
     if spec.type_.as_deref() == Some("ExternalName") {
         return Ok(Backend::External);
     }
-    let port = service.port();
+    let (port, selector) = (service.port(), spec.selector.unwrap_or_default());
     if spec.ports.iter().flatten().all(|offered| offered.port != port) {
-        return Ok(Backend::Dead("does not have the webhook's port"));
+        return Ok(Backend::Dead { why: "does not have the webhook's port", selector });
     }
     let slices = format!(
         "/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices\
@@ -174,9 +180,7 @@ async fn read_backend(cluster: &Cluster, service: &ServiceRef) -> Seen<Backend> 
         }
     }
     Ok(match by_family.values().map(BTreeSet::len).max() {
-        Some(replicas) => {
-            Backend::Ready { replicas, nodes, selector: spec.selector.unwrap_or_default() }
-        }
-        None => Backend::Dead("has no ready endpoint"),
+        Some(replicas) => Backend::Ready { replicas, nodes, selector },
+        None => Backend::Dead { why: "has no ready endpoint", selector },
     })
 }

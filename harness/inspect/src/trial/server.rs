@@ -117,6 +117,21 @@ impl Running {
     }
 }
 
+/// A message can quote a whole schema. The reason follows it, so the middle is left out.
+fn shortened(message: &str) -> String {
+    let chars = Vec::from_iter(message.trim_end_matches(", ").chars());
+    match chars.len() > MAX_MESSAGE_CHARS {
+        true => {
+            let (start, end) = (
+                &chars[..MAX_MESSAGE_CHARS / 4],
+                &chars[chars.len() - MAX_MESSAGE_CHARS * 3 / 4..],
+            );
+            format!("{} … {}", String::from_iter(start), String::from_iter(end))
+        }
+        false => String::from_iter(chars),
+    }
+}
+
 pub struct Api {
     client: Client,
     /// Its version.
@@ -135,12 +150,21 @@ impl Response {
 
     /// Only for responses about CRDs.
     pub fn message(&self) -> String {
-        let message = self.body["message"].as_str().unwrap_or_default();
-        let Some((end, _)) = message.char_indices().nth(MAX_MESSAGE_CHARS) else {
-            return message.to_owned();
-        };
-        let start = &message[..end];
-        format!("{} …", start.rsplit_once(' ').map_or(start, |(words, _)| words))
+        self.causes().join("; ")
+    }
+
+    /// Returns each reason for a rejection, with its field. Only for responses about CRDs.
+    pub fn causes(&self) -> Vec<String> {
+        let text = |of: &Value, key: &str| of[key].as_str().unwrap_or_default().to_owned();
+        let causes = self.body["details"]["causes"].as_array().into_iter().flatten();
+        let mut all = Vec::from_iter(causes.map(|cause| {
+            format!("{}: {}", text(cause, "field"), shortened(&text(cause, "message")))
+        }));
+        if all.is_empty() {
+            // Strict decoding lists all unknown fields in one message.
+            all.extend(text(&self.body, "message").split_inclusive("\", ").map(shortened));
+        }
+        all
     }
 
     /// Leaves out the message, because it can quote an object.

@@ -13,8 +13,8 @@ const STRICT: &str = "fieldValidation=Strict";
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Validation {
     Accepted,
-    /// Contains the API server's message. It has seen no object at that time.
-    Rejected(String),
+    /// Contains each cause that the API server gives. It has seen no object at that time.
+    Rejected(Vec<String>),
 }
 
 /// Installs `old`, and tries the update to `new`. If there is no `old`, or if the server rejects it, installs `new`.
@@ -56,7 +56,7 @@ async fn create(api: &Api, crd: &Value, query: &str) -> Result<Validation, Strin
         conditions.find_map(|one| match (one["type"].as_str()?, one["status"].as_str()?) {
             ("Established", "True") => Some(Validation::Accepted),
             ("NamesAccepted", "False") => {
-                Some(Validation::Rejected(one["message"].as_str()?.to_owned()))
+                Some(Validation::Rejected(vec![one["message"].as_str()?.to_owned()]))
             }
             _ => None,
         })
@@ -79,9 +79,8 @@ async fn update(api: &Api, old: &Crd, new: &Value) -> Result<Validation, String>
 
 /// Other errors, such as a timeout, say nothing about the CRD.
 fn rejection(response: &Response) -> Result<Validation, String> {
-    let message = response.message();
     match response.status {
-        400 | 413 | 422 => Ok(Validation::Rejected(message)),
-        status => Err(format!("the local API server returned {status}: {message}")),
+        400 | 413 | 422 => Ok(Validation::Rejected(response.causes())),
+        status => Err(format!("the local API server returned {status}: {}", response.message())),
     }
 }

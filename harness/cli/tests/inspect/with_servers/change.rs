@@ -235,3 +235,23 @@ fn only_a_change_that_the_api_server_accepts_has_a_tick() {
     assert_eq!(inspected.list("safeChanges").len(), 2, "{}", inspected.text);
     assert!(inspected.text.contains("✓ goods.test.example.com: `spec.more`"), "{}", inspected.text);
 }
+
+#[test]
+fn each_cause_of_a_rejection_is_listed() {
+    let sandbox = Sandbox::new();
+    let list = "{ type: array, items: { type: string }, x-kubernetes-validations: [{ rule: 'self.all(a, a in self)' }] }";
+    let names = ["aisles", "bins", "crates", "drawers"];
+    let fields = names.map(|name| format!("{name}: {list}")).join(", ");
+    write(
+        &sandbox,
+        "crd.yaml",
+        &[crd("Shop", &format!("{{ type: object, properties: {{ {fields} }} }}"))],
+    );
+    let inspected = inspect(&sandbox, &["crd.yaml", "--api-server=require"]);
+    inspected.assert_exit(1);
+    let finding = inspected.json["findings"][0].to_string();
+    assert!(
+        names.iter().all(|name| finding.contains(name)) && !finding.contains("storedVersions"),
+        "{finding}"
+    );
+}

@@ -1,11 +1,15 @@
 //! Compares two OpenAPI schemas of a CRD, at any depth. A change that only allows more is not listed,
 //! except for new fields.
 
+mod dependents;
+
 use std::sync::LazyLock;
 
 use kab_condition::absent::holds_without;
+use kab_condition::rules::one_line;
 use serde_json::{Value, json};
 
+use self::dependents::Parent;
 use super::{Difference, FieldChange, junctors};
 
 /// The fields that the API server keeps in each object, whatever the schema says.
@@ -14,6 +18,9 @@ pub const OBJECT_HEADER: [&str; 3] = ["apiVersion", "kind", "metadata"];
 const PRESERVE: &str = "x-kubernetes-preserve-unknown-fields";
 const INT_OR_STRING: &str = "x-kubernetes-int-or-string";
 const EMBEDDED: &str = "x-kubernetes-embedded-resource";
+
+/// The step from a list to its items.
+const ITEM: &str = "[]";
 
 const ANY_TYPE: &str = "any type";
 
@@ -48,7 +55,7 @@ pub fn other_fields(schema: &Value) -> Option<&Value> {
 
 pub fn compare(old: &Value, new: &Value) -> Vec<FieldChange> {
     let mut changes = Vec::new();
-    Node { old, new, path: String::new(), changes: &mut changes }.compare();
+    Node { old, new, path: String::new(), parent: None, changes: &mut changes }.compare();
     changes
 }
 
@@ -57,6 +64,7 @@ struct Node<'a> {
     old: &'a Value,
     new: &'a Value,
     path: String,
+    parent: Option<&'a Parent<'a>>,
     changes: &'a mut Vec<FieldChange>,
 }
 
@@ -69,8 +77,22 @@ impl Node<'_> {
         self.changes.push(FieldChange { path, difference, versions: Vec::new() });
     }
 
-    fn descend(&mut self, old: &Value, new: &Value, path: String) {
-        Node { old, new, path, changes: self.changes }.compare();
+    /// Adds a `difference` that gives the field another value for the same manifest. That is harmless unless a
+    /// constraint on the field's parents depends on the value.
+    fn add_indirect(&mut self, difference: Difference) {
+        self.add(dependents::checked(difference, self.new, self.parent));
+    }
+
+    /// Calls `visit` for the field or item `step`.
+    fn below(&mut self, old: &Value, new: &Value, step: &str, visit: impl FnOnce(&mut Node<'_>)) {
+        let parent = Parent { schema: self.new, path: &self.path, step, parent: self.parent };
+        let path =
+            if step == ITEM { format!("{}{ITEM}", self.path) } else { child(&self.path, step) };
+        visit(&mut Node { old, new, path, parent: Some(&parent), changes: self.changes });
+    }
+
+    fn descend(&mut self, old: &Value, new: &Value, step: &str) {
+        self.below(old, new, step, |node| node.compare());
     }
 
     fn compare(&mut self) {
@@ -82,6 +104,7 @@ impl Node<'_> {
             return self.add(Difference::Type { from: type_name(old), to: type_name(new) });
         }
         self.values();
+        self.defaults();
         self.bounds();
         self.lists();
         self.rules();
@@ -92,7 +115,7 @@ impl Node<'_> {
         }
         if old.get("items").is_some() || (new.get("items").is_some() && type_name(old) == ANY_TYPE)
         {
-            self.descend(&items(old), &items(new), format!("{}[]", self.path));
+            self.descend(&items(old), &items(new), ITEM);
         }
     }
 
@@ -123,16 +146,42 @@ impl Node<'_> {
         {
             self.add(Difference::Format(format.to_owned()));
         }
-        match (old.get("default"), new.get("default")) {
-            (None, Some(_)) => self.add(Difference::DefaultAdded),
-            (Some(_), None) => self.add(Difference::DefaultRemoved),
-            (before, after) if before != after => self.add(Difference::DefaultChanged),
-            _ => {}
+        // CEL reads a string with a format such as `date` as another type.
+        if type_name(old) != type_name(new)
+            || (new["type"] == "string" && old["format"] != new["format"])
+        {
+            self.add_if_constrained(Difference::OtherTypeInRules);
         }
         match [old, new].map(|schema| schema[EMBEDDED] == true) {
             [false, true] => self.add(Difference::Embedded),
             [true, false] if !keeps_header(new) => self.add(Difference::NotEmbedded),
             _ => {}
+        }
+    }
+
+    /// Like [`Self::add_indirect`], for a `difference` that is not worth listing by itself.
+    fn add_if_constrained(&mut self, difference: Difference) {
+        if let found @ Difference::Constrained { .. } =
+            dependents::checked(difference, self.new, self.parent)
+        {
+            self.add(found);
+        }
+    }
+
+    fn defaults(&mut self) {
+        let (old, new) = (self.old, self.new);
+        match (old.get("default"), new.get("default")) {
+            (None, Some(_)) => self.add_indirect(Difference::DefaultAdded),
+            (Some(_), None) if self.parent.is_some_and(|parent| parent.needs_value(new)) => {
+                self.add(Difference::NeededDefaultRemoved);
+            }
+            (Some(_), None) => self.add_indirect(Difference::DefaultRemoved),
+            (before, after) if before != after => self.add_indirect(Difference::DefaultChanged),
+            _ => {}
+        }
+        // The API server removed a null from a manifest, or replaced it with the default.
+        if old["nullable"] != true && new["nullable"] == true {
+            self.add_if_constrained(Difference::KeepsNull);
         }
     }
 
@@ -183,7 +232,7 @@ impl Node<'_> {
                 || keys(old).len() != keys(new).len()
                 || is_atomic_map(old) != is_atomic_map(new) =>
             {
-                self.add(Difference::Merging);
+                self.add_indirect(Difference::Merging);
             }
             _ => {}
         }
@@ -199,12 +248,13 @@ impl Node<'_> {
         };
         let known: Vec<_> =
             rules(old).iter().map(|(cel, optional)| (one_line(cel), *optional)).collect();
+        let earlier = Vec::from_iter(known.iter().map(|(cel, _)| cel.as_str()));
         for (cel, optional) in rules(new) {
             let line = one_line(&cel);
             if known.contains(&(line.clone(), optional)) {
                 continue;
             }
-            self.add(match holds_without(&cel, |path| is_absent(old, new, path)) {
+            self.add(match holds_without(&cel, &earlier, |path| is_absent(old, new, path)) {
                 true => Difference::HarmlessRule(line),
                 false => Difference::Rule(line),
             });
@@ -242,15 +292,14 @@ impl Node<'_> {
             }
         }
         for (name, before) in properties(old) {
-            let path = child(&self.path, name);
             match new["properties"].get(name) {
                 None if self.is_header(name) => {}
                 Some(after) if self.is_header(name) => {
-                    self.descend(&preserving(before), &preserving(after), path);
+                    self.descend(&preserving(before), &preserving(after), name);
                 }
                 after => match after.or_else(|| other_fields(new)) {
-                    Some(after) => self.descend(before, after, path),
-                    None => self.add_at(path, Difference::Removed),
+                    Some(after) => self.descend(before, after, name),
+                    None => self.add_at(child(&self.path, name), Difference::Removed),
                 },
             }
         }
@@ -264,31 +313,35 @@ impl Node<'_> {
             let path = child(&self.path, name);
             if self.is_header(name) {
                 let before = json!({ "type": after["type"], PRESERVE: true });
-                self.descend(&before, &preserving(after), path);
+                self.descend(&before, &preserving(after), name);
                 continue;
             }
             if let Some(before @ Value::Object(_)) = old.get("additionalProperties") {
-                self.descend(before, after, path);
+                self.descend(before, after, name);
                 continue;
             }
             if after.get("default").is_some() {
-                self.add_at(path.clone(), Difference::NewWithDefault);
+                self.below(&Value::Null, after, name, |node| {
+                    node.add_indirect(Difference::NewWithDefault);
+                });
             }
             match other_fields(old) {
                 _ if self.becomes_required(name) => {}
                 Some(before) if *before == *ANYTHING && prunes(after) => {
                     self.add_at(path, Difference::DeclaredAndPruned);
                 }
-                Some(_) => self.add_at(path, Difference::Declared),
-                None if after.get("default").is_some() => {}
-                None => self.add_at(path, Difference::NewOptional),
+                Some(before) if !compare(before, after).is_empty() => {
+                    self.add_at(path, Difference::Declared);
+                }
+                _ if after.get("default").is_some() => {}
+                _ => self.add_at(path, Difference::NewOptional),
             }
         }
     }
 
     fn unnamed_fields(&mut self) {
         match (other_fields(self.old), other_fields(self.new)) {
-            (Some(before), Some(after)) => self.descend(before, after, child(&self.path, "*")),
+            (Some(before), Some(after)) => self.descend(before, after, "*"),
             (Some(_), None) if self.new["additionalProperties"] == false => {
                 self.add(Difference::NoOtherFields);
             }
@@ -328,10 +381,6 @@ fn items(list: &Value) -> Value {
 
 fn properties(schema: &Value) -> impl Iterator<Item = (&String, &Value)> {
     schema["properties"].as_object().into_iter().flatten()
-}
-
-fn one_line(text: &str) -> String {
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Returns true if `schema` has an object, at any depth, from which the API server drops unknown fields.

@@ -124,3 +124,62 @@ fn a_restriction_is_safe_if_only_new_fields_can_break_it() {
     }
     assert_eq!(worst("", rule, "default: x"), Some(Harm::Unknown));
 }
+
+#[test]
+fn a_default_is_undecided_if_a_constraint_depends_on_it() {
+    let worst = |constraint: &str, [old, new]: [&str; 2]| {
+        let [old, new] = [old, new].map(|b| {
+            format!("type: object, properties: {{ b: {{ type: string, {b} }}, c: {{ type: string }} }}, {constraint}")
+        });
+        changes(&old, &new).into_iter().map(|(_, harm)| harm).max().unwrap_or(Harm::None)
+    };
+    let rule = |rule: &str| format!("x-kubernetes-validations: [{{ rule: '{rule}' }}]");
+    let (warns, unknown) = (Harm::Meaning, Harm::Unknown);
+    // Added, changed, removed, and a null that is kept.
+    let all = [
+        ["", "default: x"],
+        ["default: x", "default: z"],
+        ["default: x", ""],
+        ["", "nullable: true"],
+    ];
+    for (constraint, expected) in [
+        ("oneOf: [{ required: [b] }, { required: [c] }]", [unknown; 4]),
+        (&rule("has(self.b) != has(self.c)"), [unknown; 4]),
+        ("enum: [{ c: x }]", [unknown; 4]),
+        ("maxProperties: 1", [unknown, warns, warns, unknown]),
+        ("minProperties: 1", [warns, warns, unknown, Harm::None]),
+        ("required: [b]", [warns, warns, Harm::Rejects, Harm::None]),
+        ("not: { required: [c] }", [warns, warns, warns, Harm::None]),
+        (&rule("has(self.c)"), [warns, warns, warns, Harm::None]),
+    ] {
+        assert_eq!(all.map(|change| worst(constraint, change)), expected, "{constraint}");
+    }
+}
+
+#[test]
+fn a_default_that_the_api_server_does_not_check_is_undecided() {
+    let embedded = "type: object, KEEP, x-kubernetes-embedded-resource: true";
+    let set = "type: array, items: { type: string }, x-kubernetes-list-type: set";
+    for (field, default, harm) in [
+        (embedded, "{}", Harm::Unknown),
+        (embedded, "{ apiVersion: v1, kind: A }", Harm::Meaning),
+        (set, "[a, a]", Harm::Unknown),
+        (set, "[a, b]", Harm::Meaning),
+    ] {
+        assert_eq!(changes(field, &format!("{field}, default: {default}"))[0].1, harm, "{default}");
+    }
+    let map = |values: &str| {
+        format!("type: object, additionalProperties: {{ type: integer, maximum: 2, {values} }}")
+    };
+    let harms =
+        ["default: 2", "default: 3", "default: a"].map(|new| changes(&map(""), &map(new))[0].1);
+    assert_eq!(harms, [Harm::Meaning, Harm::Unknown, Harm::Unknown]);
+}
+
+#[test]
+fn only_the_spaces_in_the_strings_of_a_rule_matter() {
+    let rule =
+        |rule: &str| format!(r#"type: string, x-kubernetes-validations: [{{ rule: "{rule}" }}]"#);
+    assert_eq!(changes(&rule("self != 'a  b'"), &rule(r"self\n  != 'a  b'")), []);
+    assert_eq!(changes(&rule("self != 'a  b'"), &rule("self != 'a b'"))[0].1, Harm::Unknown);
+}

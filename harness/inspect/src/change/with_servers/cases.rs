@@ -34,9 +34,12 @@ const LEAVES: &str = "
 
 /// The keywords that a change can set, by the type of the field. A change that names `c` or `d` also declares them.
 const KEYWORDS: &str = "
+defaults:
+  { any: [a, 1], string: [a, bb], integer: [0, 2], number: [1.5], boolean: [true, false], array: [[], [{}], [a, a], [{ a: a }, { a: a }]], object: [{}] }
 any: [{ nullable: true }, { description: text }, { KEEP }]
 string: [{ maxLength: 1 }, { maxLength: 9 }, { minLength: 1 }, { enum: [a] }, { enum: [a, bb] }, { pattern: ^a },
-  { format: date }, { format: password }, { default: a }, { RULE: self != 'bb' }, { RULE: self == oldSelf }]
+  { format: date }, { format: password }, { default: a }, { default: bb }, { RULE: self != 'bb' },
+  { RULE: self != 'a  b' }, { RULE: self != 'a b' }, { RULE: self == oldSelf }]
 integer: [{ type: number }, { minimum: 0 }, { maximum: 2 }, { maximum: 2, exclusiveMaximum: true }, { multipleOf: 2 },
   { multipleOf: 4 }, { format: int32 }, { format: int64 }, { default: 2 }, { enum: [0, 2] }, { RULE: self >= 0 }]
 number: [{ minimum: 0.5 }, { multipleOf: 0.5 }, { format: float }, { format: double }, { format: int64 }, { default: 1.5 }]
@@ -64,6 +67,11 @@ object:
   - { RULE: \"!has(self.c) || self.c == 'a'\" }
   - { RULE: '!has(oldSelf.c) || has(self.c)' }
   - { RULE: '[has(self.a), has(self.c)].filter(x, x).size() <= 1' }
+  - { RULE: '[has(self.a), has(self.b)].exists_one(x, x)' }
+  - { RULE: '[has(self.a), has(self.b), has(self.c)].exists_one(x, x)' }
+  - { RULE: '!has(self.a) || !has(self.b) || self.a != self.b' }
+  - { enum: [{}, { a: a }, { b: a }] }
+  - { oneOf: [{ required: [a] }, { required: [b] }] }
   - { oneOf: [{ required: [a] }] }
   - { oneOf: [{ required: [a] }, { required: [c] }] }
   - { oneOf: [{ required: [a] }, { properties: { c: {} } }] }
@@ -77,7 +85,7 @@ object:
 ";
 
 const VALUES: &str = "
-string: [a, bb, '', '2026-01-02']
+string: [a, bb, 'a b', '', '2026-01-02']
 integer: [0, 2, -1, 4, 5000000000]
 number: [0, 1.5, -0.25, 1.0e+40]
 boolean: [true, false]
@@ -97,6 +105,8 @@ fn items(list: &Value) -> Vec<Value> {
 enum Edit {
     Set(Index),
     Unset(Index),
+    /// Sets the default to a value of the field's type.
+    Default(Index),
     Replace(Value),
     AddField(&'static str, Value),
     RemoveField(Index),
@@ -108,6 +118,7 @@ pub fn cases() -> impl Strategy<Value = Case> {
         let edit = prop_oneof![
             5 => any::<Index>().prop_map(Edit::Set),
             3 => any::<Index>().prop_map(Edit::Unset),
+            3 => any::<Index>().prop_map(Edit::Default),
             2 => schema().prop_map(Edit::Replace),
             1 => (select(&["b", "c"][..]), schema()).prop_map(|(name, field)| Edit::AddField(name, field)),
             1 => any::<Index>().prop_map(Edit::RemoveField),
@@ -115,7 +126,7 @@ pub fn cases() -> impl Strategy<Value = Case> {
         vec((any::<Index>(), edit), count)
     };
     let known = std::sync::Arc::new(table(VALUES));
-    (schema(), edits(0..4), edits(1..3)).prop_flat_map(move |(mut old, earlier, change)| {
+    (schema(), edits(0..6), edits(1..3)).prop_flat_map(move |(mut old, earlier, change)| {
         earlier.iter().for_each(|(place, edit)| apply(&mut old, place, edit, &keywords));
         let mut new = old.clone();
         change.iter().for_each(|(place, edit)| apply(&mut new, place, edit, &keywords));
@@ -149,10 +160,64 @@ fn places(schema: &Value, at: String) -> Vec<String> {
     all
 }
 
+fn can_have_fields(node: &Value) -> bool {
+    node["type"] == "object" && !node["additionalProperties"].is_object()
+}
+
+fn set(node: &mut Value, keywords: &Value) {
+    let text = keywords.to_string();
+    for name in ["c", "d"] {
+        let is_named = text.contains(&format!(".{name}")) || text.contains(&format!("\"{name}\""));
+        if is_named && can_have_fields(node) && node["properties"].get(name).is_none() {
+            node["properties"][name] = json!({ "type": "string" });
+        }
+    }
+    for (key, value) in keywords.as_object().unwrap() {
+        match key.as_str() {
+            "RULE" => node["x-kubernetes-validations"] = json!([{ "rule": value }]),
+            _ => node[key] = value.clone(),
+        }
+    }
+}
+
+/// Returns each change of the default of a field `a`, under each constraint of an object and of a list.
+pub fn defaults_under_constraints() -> Vec<Case> {
+    let keywords = table(KEYWORDS);
+    let changes = table(
+        "[[{}, { default: a }], [{ default: a }, {}], [{ default: a }, { default: bb }], [{}, { nullable: true }]]",
+    );
+    let objects = items(&table(
+        "[{}, { a: a }, { a: bb }, { a: null }, { b: a }, { b: bb }, { a: null, b: a }, { c: a }]",
+    ));
+    let pairs = objects.iter().map(|one| json!([one, { "a": "bb" }]));
+    let lists = Vec::from_iter(pairs.chain([json!([{}, { "a": "a" }])]));
+    let constraints =
+        [("object", &objects), ("array", &lists)].into_iter().flat_map(|(kind, specs)| {
+            items(&keywords[kind]).into_iter().map(move |one| (kind, one, specs))
+        });
+    let cases = constraints.flat_map(|(kind, constraint, specs)| {
+        items(&changes).into_iter().map(move |change| {
+            let [old, new] = [0, 1].map(|side| {
+                let mut node = table(
+                    "{ type: object, properties: { a: { type: string }, b: { type: string } } }",
+                );
+                set(&mut node["properties"]["a"], &change[side]);
+                if kind == "array" {
+                    node["x-kubernetes-map-type"] = "atomic".into();
+                    node = json!({ "type": "array", "items": node });
+                }
+                set(&mut node, &constraint);
+                node
+            });
+            Case { old, new, specs: specs.clone() }
+        })
+    });
+    cases.collect()
+}
+
 fn apply(schema: &mut Value, place: &Index, edit: &Edit, keywords: &Value) {
     let pointer = place.get(&places(schema, String::new())).clone();
     let node = schema.pointer_mut(&pointer).unwrap();
-    let can_have_fields = node["type"] == "object" && !node["additionalProperties"].is_object();
     let remove = |from: Option<&mut Value>, which: &Index| {
         let Some(Value::Object(all)) = from else { return };
         let keys: Vec<_> =
@@ -168,25 +233,17 @@ fn apply(schema: &mut Value, place: &Index, edit: &Edit, keywords: &Value) {
                 items(&keywords[node["type"].as_str().unwrap_or_default()]),
             ]
             .concat();
-            let chosen = which.get(&fitting);
-            for name in ["c", "d"] {
-                let text = chosen.to_string();
-                let is_named =
-                    text.contains(&format!(".{name}")) || text.contains(&format!("\"{name}\""));
-                if is_named && can_have_fields && node["properties"].get(name).is_none() {
-                    node["properties"][name] = json!({ "type": "string" });
-                }
-            }
-            for (key, value) in chosen.as_object().unwrap() {
-                match key.as_str() {
-                    "RULE" => node["x-kubernetes-validations"] = json!([{ "rule": value }]),
-                    _ => node[key] = value.clone(),
-                }
-            }
+            set(node, which.get(&fitting));
+        }
+        Edit::Default(which) => {
+            let all = items(&keywords["defaults"][node["type"].as_str().unwrap_or("any")]);
+            node["default"] = which.get(&all).clone();
         }
         Edit::Unset(which) => remove(Some(node), which),
         Edit::Replace(other) => *node = other.clone(),
-        Edit::AddField(name, field) if can_have_fields => node["properties"][name] = field.clone(),
+        Edit::AddField(name, field) if can_have_fields(node) => {
+            node["properties"][name] = field.clone();
+        }
         Edit::AddField(..) => {}
         Edit::RemoveField(which) => remove(node.get_mut("properties"), which),
     }
@@ -206,6 +263,8 @@ fn values(schema: &Value, known: &Value) -> BoxedStrategy<Value> {
     };
     match schema["nullable"] == true {
         true => prop_oneof![2 => typed, 1 => Just(Value::Null)].boxed(),
+        // The API server drops it, or replaces it with the default.
+        false if !schema.is_null() => prop_oneof![9 => typed, 1 => Just(Value::Null)].boxed(),
         false => typed,
     }
 }

@@ -58,3 +58,18 @@ fn an_unavailable_api_names_its_service() {
         (None, vec!["a/v1".to_owned()])
     );
 }
+
+#[test]
+fn a_version_that_keeps_all_fields_loses_only_the_undeclared_ones() {
+    let mut crd = orders(&[("v1", "storage: true")], "");
+    let schema = "openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true }";
+    crd.spec
+        .versions
+        .push(parse(&format!("{{ name: v1beta1, served: true, schema: {{ {schema} }} }}")));
+    let found = finding(&cluster_with(crd), "version-schemas").unwrap();
+    assert!(found.details[0].ends_with("only the fields that v1 does not declare."), "{found:?}");
+    assert!(
+        json!(found.objects).to_string().contains("undeclared fields at the top level"),
+        "{found:?}"
+    );
+}

@@ -11,6 +11,10 @@ fn ready(replicas: usize) -> Backend {
     Backend::Ready { replicas, nodes: [].into(), selector: parse("app: guard") }
 }
 
+fn dead_backend() -> Backend {
+    Backend::Dead { why: "has no ready endpoint", selector: parse("app: guard") }
+}
+
 /// A webhook for the creation of pods, with the further `keys`.
 fn with_webhook(keys: &str, backend: Backend) -> Snapshot {
     let mut snapshot = cluster();
@@ -33,9 +37,7 @@ fn with_webhook(keys: &str, backend: Backend) -> Snapshot {
 
 #[test]
 fn a_webhook_is_dead_without_endpoints_or_after_three_failed_calls() {
-    let dead = |keys: &str| {
-        severity(&with_webhook(keys, Backend::Dead("is missing")), "admission-webhooks")
-    };
+    let dead = |keys: &str| severity(&with_webhook(keys, dead_backend()), "admission-webhooks");
     assert_eq!(dead(SERVICE), Some(Severity::Problem));
     assert_eq!(dead(&format!("{SERVICE}, failurePolicy: Ignore")), Some(Severity::Warning));
     for (responded, failed, is_dead, is_seen) in
@@ -101,4 +103,23 @@ fn a_required_webhook_must_not_guard_its_own_pods_or_kube_system() {
         );
     }
     assert!(finding(&with_webhook(URL, ready(2)), "webhook-scope").is_none());
+}
+
+#[test]
+fn a_webhook_without_pods_keeps_the_labels_of_its_service() {
+    for (test, guards_itself, is_seen) in [
+        ("key: app, operator: NotIn, values: [guard]", false, true),
+        ("key: app, operator: NotIn, values: [other]", true, true),
+        ("key: skip, operator: DoesNotExist", false, false),
+    ] {
+        let keys = format!("{SERVICE}, objectSelector: {{ matchExpressions: [{{ {test} }}] }}");
+        let mut snapshot = with_webhook(&keys, dead_backend());
+        snapshot.labels.insert("guard".into(), Ok(NamespaceLabels::default()));
+        let title = finding(&snapshot, "webhook-scope").unwrap().title;
+        assert_eq!(
+            (title.contains("its own pods"), gaps(&snapshot).is_empty()),
+            (guards_itself, is_seen),
+            "{test}"
+        );
+    }
 }

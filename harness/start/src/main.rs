@@ -7,9 +7,10 @@
 // The clock of kab-evidence would have to be compiled first.
 #![allow(clippy::disallowed_methods, reason = "no measurement is taken here")]
 
+mod container;
+
 use std::env;
 use std::io::{self, IsTerminal, Read, Write};
-use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Command, ExitCode, ExitStatus, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -25,9 +26,14 @@ const LOG_INTERVAL: Duration = Duration::from_secs(8);
 const TIME_WIDTH: usize = 8;
 
 fn main() -> ExitCode {
+    if let Some(advice) = container::advice(env::consts::OS, env::consts::ARCH, env::args().skip(1))
+    {
+        eprintln!("{advice}");
+        return ExitCode::from(4);
+    }
     match build() {
         Ok(status) if status.success() => {
-            let error = Command::new(kab_binary()).args(env::args_os().skip(1)).exec();
+            let error = exec(Command::new(kab_binary()).args(env::args_os().skip(1)));
             eprintln!("kab: cannot start {}: {error}", kab_binary().display());
             ExitCode::from(4)
         }
@@ -38,6 +44,17 @@ fn main() -> ExitCode {
             ExitCode::from(4)
         }
     }
+}
+
+#[cfg(unix)]
+fn exec(command: &mut Command) -> io::Error {
+    std::os::unix::process::CommandExt::exec(command)
+}
+
+/// This program must compile on Windows, to print its advice there.
+#[cfg(not(unix))]
+fn exec(_: &mut Command) -> io::Error {
+    io::ErrorKind::Unsupported.into()
 }
 
 /// Returns the path of the built kab. It shares the target folder with this binary, under another profile.

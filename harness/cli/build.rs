@@ -1,5 +1,5 @@
 //! Embeds `scenarios/` in the binary, so that kab works in any directory. This is the last crate to
-//! be compiled, so an edit of a scenario compiles no other one.
+//! be compiled, so an edit of a scenario compiles no other one. Also tells kab the profile of its build.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
@@ -15,5 +15,8 @@ const SCENARIOS: &str = "../../scenarios";
 fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed={SCENARIOS}");
     let out = PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default());
+    // OUT_DIR is PROFILE/build/PACKAGE/out. The variable PROFILE names only the profile that it inherits from.
+    let profile = out.ancestors().nth(3).and_then(Path::file_name).unwrap_or_default();
+    println!("cargo::rustc-env=BUILD_PROFILE={}", profile.display());
     fs::write(out.join("built_in.rs"), format!("&{:?}", files::read_all(Path::new(SCENARIOS))?))
 }

@@ -110,6 +110,13 @@ impl Progress for StderrProgress {
         }
     }
 
+    fn milestone(&self, message: &str) {
+        self.status(message);
+        if let Some(prefix) = self.prefix.as_ref().filter(|_| self.bar.is_hidden()) {
+            self.alert(&format!("{prefix}{message}"));
+        }
+    }
+
     fn notice(&self, message: &str) {
         if self.prefix.is_none() {
             self.alert(message);

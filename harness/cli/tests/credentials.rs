@@ -1,9 +1,12 @@
 //! Plants a credential in each place where users have one, and searches everything that kab prints and writes.
 
+use std::collections::BTreeSet;
 use std::fs;
+use std::io::Read;
 use std::net::TcpListener;
 use std::process::Command;
 
+use flate2::read::GzDecoder;
 use serde_json::json;
 
 use crate::common::{Sandbox, files_below};
@@ -14,16 +17,33 @@ const PLANTED: &str = "hunter2";
 #[track_caller]
 fn assert_reveals_none(sandbox: &Sandbox, kab: &mut Command, credentials: &[&str]) -> String {
     let _ = fs::remove_dir_all(sandbox.out());
+    assert_adds_none(sandbox, kab, credentials)
+}
+
+/// The same, but keeps the folder of an earlier command.
+#[track_caller]
+fn assert_adds_none(sandbox: &Sandbox, kab: &mut Command, credentials: &[&str]) -> String {
     let output = kab.output().unwrap();
     let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     let files = if sandbox.out().exists() { files_below(&sandbox.out()) } else { Vec::new() };
     let written = files.iter().map(|file| {
-        (file.display().to_string(), String::from_utf8_lossy(&fs::read(file).unwrap()).into_owned())
+        let mut bytes = fs::read(file).unwrap();
+        if file.extension().is_some_and(|extension| extension == "gz") {
+            GzDecoder::new(&std::mem::take(&mut bytes)[..]).read_to_end(&mut bytes).unwrap();
+        }
+        let name = file.display().to_string();
+        let text = format!("{name}\n{}", String::from_utf8_lossy(&bytes));
+        (name, text)
     });
+    let mut found = Vec::new();
     for (place, text) in written.chain([("the output".to_owned(), printed.clone())]) {
-        let found = text.lines().find(|line| credentials.iter().any(|one| line.contains(one)));
-        assert_eq!(found, None, "in {place}");
+        let places = credentials.iter().flat_map(|one| text.match_indices(one));
+        let words = BTreeSet::from_iter(
+            places.map(|(at, _)| String::from_iter(text[at..].chars().take(16))),
+        );
+        found.extend((!words.is_empty()).then(|| format!("{place}: {words:?}")));
     }
+    assert!(found.is_empty(), "{}", found.join("\n"));
     printed
 }
 
@@ -77,7 +97,12 @@ fn a_mirror_is_named_without_its_password() {
 #[test]
 fn a_plan_and_a_mistake_beside_a_credential_do_not_show_it() {
     let sandbox = Sandbox::new();
-    for (more, message) in [("", "DB_PASSWORD"), (", atMost: soon", "soon")] {
+    for (more, message) in [
+        (", command: [sh, --token=hunter2-flag]", "DB_PASSWORD"),
+        (", atMost: soon", "soon"),
+        (", manifests: [{ env: [{ name: API_KEY, value: hunter2-item }] }]", "apiVersion"),
+        (", manifests: [{ kind: Secret, data: { a: hunter2-data } ]", "--set"),
+    ] {
         let set = format!("operator={{env: {{DB_PASSWORD: {PLANTED}}}{more}}}");
         let mut kab = sandbox.kab(&["run", "operator-idle", "--dry-run", "--set", &set]);
         let printed = assert_reveals_none(&sandbox, &mut kab, &[PLANTED]);
@@ -86,24 +111,74 @@ fn a_plan_and_a_mistake_beside_a_credential_do_not_show_it() {
 }
 
 mod with_servers {
+    use kab_evidence::folder::RunFolder;
     use kab_evidence::record::Verdict;
 
     use super::*;
 
     const SCENARIO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/credentials.yaml");
 
+    /// The second is the start of `hunter2` in base64, and the third that of each token of a service account.
+    const MARKERS: [&str; 3] = [PLANTED, "aHVudGVyM", "eyJhbGci"];
+
     #[test]
-    fn an_operator_and_later_steps_get_credentials_that_the_run_does_not_store() {
+    fn an_operator_and_later_steps_get_credentials_that_no_output_has() {
         let sandbox = Sandbox::new();
+        let (out, suite) = (sandbox.out(), sandbox.path().join("suite.yaml"));
+        let run = json!([{ "scenario": SCENARIO, "set": ["cloud=hunter2-suite"] }]);
+        let text = json!({
+            "apiVersion": "kab.dev/v1alpha1", "kind": "Suite", "metadata": { "name": "suite", "summary": "One run." },
+            "spec": { "parts": [{ "title": "All", "run": run }] },
+        });
+        fs::write(&suite, text.to_string()).unwrap();
+        let suite = format!("suite:{}", suite.display());
         let mut kab =
-            sandbox.kab(&["run", SCENARIO, "--set=operator.env.API_KEY=hunter2-set", "--out"]);
-        kab.arg(sandbox.out()).env("CLOUD_TOKEN", "hunter2-inherited");
-        // The last two are `hunter2` in base64, and the start of each token of a service account.
-        let printed = assert_reveals_none(&sandbox, &mut kab, &[PLANTED, "aHVudGVyMg", "eyJhbGci"]);
-        let verdicts = sandbox.record().verdicts;
-        assert_eq!(verdicts[0].verdict, Verdict::Confirmed, "{verdicts:#?}\n{printed}");
-        let log = sandbox.read("cells/bare/logs/operator.log");
+            sandbox.kab(&["run", &suite, "-vv", "--set=operator.env.API_KEY=hunter2-set", "--out"]);
+        kab.arg(&out).env("CLOUD_TOKEN", "hunter2-inherited");
+        let printed = assert_reveals_none(&sandbox, &mut kab, &MARKERS);
+        assert_adds_none(&sandbox, sandbox.kab(&["export"]).arg(&out), &MARKERS);
+        assert_adds_none(
+            &sandbox,
+            sandbox.kab(&["publish"]).arg(&out).arg(out.join("pages")),
+            &MARKERS,
+        );
+        assert!(out.join("pages/credentials/data.json.gz").exists());
+
+        let verdicts =
+            RunFolder::open(&out.join("credentials")).unwrap().read_record().unwrap().verdicts;
+        let expected = [Verdict::Confirmed, Verdict::Refuted, Verdict::Inconclusive];
+        assert_eq!(
+            Vec::from_iter(verdicts.iter().map(|one| one.verdict)),
+            expected,
+            "{verdicts:#?}\n{printed}"
+        );
+        assert!(verdicts[2].reason.contains("only a fingerprint"), "{verdicts:#?}");
+        let report = sandbox.read("credentials/report.md");
+        assert!(
+            report.lines().any(|row| row.starts_with("| Value") && row.contains('✗')),
+            "{report}"
+        );
+        let log = sandbox.read("credentials/cells/bare/logs/operator.log");
         // The lengths show that it got the values themselves.
         assert!(log.contains("[redacted] [redacted] [redacted] 12 11 17"), "{log}");
+        assert!(log.contains(r#"{"ssl":true,"sent":"[redacted]"}"#), "{log}");
+        let audit = sandbox.read("credentials/cells/bare/logs/audit.log");
+        assert!(audit.contains(r#""immutable":true"#) && audit.contains(r#""ssl":"true""#));
+        assert!(audit.lines().all(|line| serde_json::from_str::<serde_json::Value>(line).is_ok()));
+    }
+
+    #[test]
+    fn a_resumed_run_gets_its_credentials_from_the_original_file() {
+        let sandbox = Sandbox::new();
+        // Without its servers, the first part ends before its first step.
+        let mut kab = sandbox.kab(&["run", SCENARIO, "--assets=/dev/null", "--out"]);
+        assert_reveals_none(&sandbox, kab.arg(sandbox.out()), &MARKERS);
+        let stored = sandbox.out().join("scenario.yaml");
+        let mut repeat = sandbox.kab(&["run"]);
+        let printed = assert_adds_none(&sandbox, repeat.arg(stored), &MARKERS);
+        assert!(printed.contains("start a new run from your own files"), "{printed}");
+        let printed =
+            assert_adds_none(&sandbox, sandbox.kab(&["resume"]).arg(sandbox.out()), &MARKERS);
+        assert_eq!(sandbox.record().verdicts[0].verdict, Verdict::Confirmed, "{printed}");
     }
 }

@@ -98,3 +98,17 @@ fn the_operator_of_a_project_is_the_binary_that_it_builds() {
     assert!(code == Some(0) && !scenario.contains("operator:"), "{stderr}{scenario}");
     assert!(stderr.contains("tests only the CRD") && stderr.contains("--operator COMMAND"));
 }
+
+#[test]
+fn a_project_has_its_samples_in_any_subfolder_or_kab_says_that_it_has_none() {
+    let sample = format!("{COUPON}spec: {{ uses: 42 }}");
+    let with =
+        |path| init(&[("PROJECT", ""), ("config/crd/bases/a.yaml", CRD), (path, &sample)], &["."]);
+    let Outcome { stderr, scenario, .. } = with("config/samples/shop/v1/a.yaml");
+    assert!(scenario.contains("uses: 42") && !stderr.contains("no sample"), "{stderr}{scenario}");
+    let Outcome { stderr, scenario, .. } = with("examples/a.yaml");
+    assert!(
+        !scenario.contains("uses: 42") && stderr.contains("no sample in ./config/samples"),
+        "{stderr}"
+    );
+}

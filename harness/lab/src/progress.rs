@@ -7,6 +7,11 @@ pub trait Progress: Send + Sync {
     /// Reports the current activity to the user.
     fn status(&self, message: &str);
 
+    /// Like [`Self::status`], for a part of a long step. A log gets each of them, also that of a suite.
+    fn milestone(&self, message: &str) {
+        self.status(message);
+    }
+
     /// Reports an event that does not replace the current activity.
     fn notice(&self, message: &str) {
         self.status(message);

@@ -7,6 +7,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use kab_evidence::clock::Mono;
+use kab_evidence::credentials::{redact, registered};
 use kab_evidence::event::{Event, EventKind};
 use kab_evidence::folder::{CellFolder, FolderError, RunFolder};
 use kab_evidence::jsonl::{self, JsonlError, JsonlWriter};
@@ -55,7 +56,13 @@ impl Recorder {
     }
 
     /// Merges the current cell's conditions into the run's: other cells may use other servers.
-    pub fn conditions(&self, conditions: Conditions) -> Result<(), RecorderError> {
+    pub fn conditions(&self, mut conditions: Conditions) -> Result<(), RecorderError> {
+        let credentials = registered();
+        for word in
+            conditions.command_lines.values_mut().flatten().filter(|_| !credentials.is_empty())
+        {
+            *word = credentials.redact_assignments(word);
+        }
         self.update(|record| {
             if let Some(cell) = record.cells.last_mut() {
                 cell.settings.extend(conditions.settings.clone());
@@ -120,7 +127,8 @@ impl Recorder {
         steps.iter().find(|step| step.name == name).map(|step| step.started)
     }
 
-    pub fn step_ended(&self, name: &str, results: StepResults) -> Result<(), RecorderError> {
+    pub fn step_ended(&self, name: &str, mut results: StepResults) -> Result<(), RecorderError> {
+        results.redact();
         self.event(EventKind::StepEnded { step: name.to_owned() });
         self.update_cell(|cell| {
             if let Some(step) = cell.steps.iter_mut().find(|step| step.name == name) {
@@ -173,7 +181,7 @@ impl CellRecorder<'_> {
     /// Prints a warning, and records it for the report.
     pub fn warn(&self, text: String) {
         self.progress.alert(&format!("warning: {text}"));
-        self.event(EventKind::Warning { text });
+        self.event(EventKind::Warning { text: redact(&text) });
     }
 
     pub fn event(&self, event: EventKind) {

@@ -26,6 +26,8 @@ pub struct Request {
     pub out: PathBuf,
     /// The kab binary, which also runs the applications (`app NAME`) and load workers (`worker`).
     pub program: PathBuf,
+    /// The cargo profile with which that binary was built, such as `release`.
+    pub profile: &'static str,
     /// Locates the control plane binaries.
     pub finder: Finder,
     /// The folder with the state of all test clusters.

@@ -145,7 +145,14 @@ async fn delete_deployments(
     let deployments: Api<Deployment> = Api::namespaced(client.clone(), namespace);
     let pods: Api<Pod> = Api::namespaced(client.clone(), namespace);
     let (all, params) = (ListParams::default(), DeleteParams::foreground());
-    let deleted = deployments.delete_collection(&params, &all).await;
+    let deleted = match deployments.delete_collection(&params, &all).await {
+        // A foreground deletion first writes a finalizer, which a full etcd rejects. Its controllers could not
+        // stop the pods either, so they stop with the cluster.
+        Err(kube::Error::Api(status)) if status.message.contains("database space exceeded") => {
+            return Ok(());
+        }
+        deleted => deleted,
+    };
     deleted.map_err(DeployError::api(format!("stopping the pods in {namespace}")))?;
     let all_deleted = async {
         while pods.list(&all).await.is_ok_and(|pods| !pods.items.is_empty()) {

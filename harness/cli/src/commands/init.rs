@@ -19,7 +19,7 @@ use crate::exit::{Exit, Failure, OrExit};
 const STDIN: &str = "-";
 
 pub fn run(args: &Init) -> Result<Exit, Failure> {
-    let samples = samples(args).or_exit(Exit::Usage)?;
+    let (samples, given) = (samples(args).or_exit(Exit::Usage)?, &args.file);
     let args = &resolve_folder(args).or_exit(Exit::Usage)?;
     let (text, manifest) = match args.file.to_str() == Some(STDIN) {
         true => save_stdin(args)?,
@@ -53,6 +53,7 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
     if let Some(sample) = &draft.sample {
         describe_sample(sample);
     }
+    report_missing_sample(given, &draft, &samples);
     if !draft.keeps_content {
         anstream::eprintln!(
             "the CRD's schema defines no fields for data, so an API server drops whatever you write \
@@ -77,6 +78,18 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
     Ok(Exit::AsExpected)
 }
 
+fn report_missing_sample(project: &Path, draft: &Draft, samples: &[ObjectInFile]) {
+    if project.join(PROJECT).exists() && draft.sample.is_none() {
+        let found = if samples.is_empty() { "no sample" } else { "no usable sample of this CRD" };
+        anstream::eprintln!(
+            "kab found {found} in {}, and made the template from the schema; if the operator needs real values, use \
+             `kab init {} --sample FILE`",
+            project.join(SAMPLES).display(),
+            project.display()
+        );
+    }
+}
+
 fn describe_sample(sample: &Sample) {
     let Sample { file, name, credentials, finalizers, .. } = sample;
     match name {
@@ -85,8 +98,8 @@ fn describe_sample(sample: &Sample) {
     }
     for field in credentials {
         anstream::eprintln!(
-            "`{field}` looks like a credential, and each run stores the scenario; if the value is \
-             real, replace it"
+            "`{field}` looks like a credential, and the scenario has a copy of it; if the value is \
+             real, replace it before you share the file"
         );
     }
     if !finalizers.is_empty() {
@@ -114,7 +127,9 @@ pub fn scenario_for_project(folder: &Path) -> anyhow::Result<(String, PathBuf)> 
     let args = Init { file: folder.to_owned(), ..Init::default() };
     let (samples, args) = (samples(&args)?, resolve_folder(&args)?);
     let (text, file) = (read(&args.file)?, folder.join("operator.yaml"));
-    Ok((draft_scenario(&args, text, &args.file, &file, &samples)?.text, file))
+    let draft = draft_scenario(&args, text, &args.file, &file, &samples)?;
+    report_missing_sample(folder, &draft, &samples);
+    Ok((draft.text, file))
 }
 
 /// Reads the file with the CRD, or builds it with kustomize.
@@ -128,19 +143,27 @@ fn read(file: &Path) -> anyhow::Result<String> {
 /// invalid files, the invalid ones are skipped.
 fn samples(args: &Init) -> anyhow::Result<Vec<ObjectInFile>> {
     let Some(path) = &args.sample else { return Ok(valid_files(&args.file.join(SAMPLES))) };
-    read_objects(path).or_else(|problems| {
-        let found = valid_files(path);
-        if found.is_empty() { Err(rendered(&problems)) } else { Ok(found) }
-    })
+    match read_objects(path) {
+        Ok(found) if path.is_dir() => Ok(found.into_iter().chain(valid_files(path)).collect()),
+        read => read.or_else(|problems| {
+            let found = valid_files(path);
+            if found.is_empty() { Err(rendered(&problems)) } else { Ok(found) }
+        }),
+    }
 }
 
-/// Returns the objects in the valid files of `folder`, without running kustomize.
+/// Returns the objects in the valid files of `folder`, and then those of its subfolders, without running kustomize.
 fn valid_files(folder: &Path) -> Vec<ObjectInFile> {
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
-    let mut files: Vec<_> = entries.map(|entry| entry.path()).collect();
-    files.retain(|file| file.is_file() && !is_kustomization(file));
-    files.sort();
-    files.iter().flat_map(|file| read_objects(file).unwrap_or_default()).collect()
+    let mut paths: Vec<_> = entries.map(|entry| entry.path()).collect();
+    paths.sort_by_key(|path| (path.is_dir(), path.clone()));
+    let objects = |path: &PathBuf| match path.is_dir() {
+        // A link can lead back to a parent.
+        true if !path.is_symlink() => valid_files(path),
+        false if !is_kustomization(path) => read_objects(path).unwrap_or_default(),
+        _ => Vec::new(),
+    };
+    paths.iter().flat_map(objects).collect()
 }
 
 /// Generates the scenario that will be written to `file`. `text` is the content of the CRD file `manifest`.

@@ -11,11 +11,13 @@ use kab_evidence::record::RunState;
 use kab_lab::state::Labs;
 use kab_report::Rendered;
 use kab_runner::{PendingCleanup, Reopened, Request, RunError, SharedCluster};
+use kab_scenario::load::credentials::lacks_credentials;
 use kab_scenario::{Loaded, Plan};
 use kab_verdict::RunOutcome;
 
 use super::assets::finder;
 use super::clean::{clean_after_run, clean_before_run};
+use super::run::with_operator_credentials;
 use super::{block_on, print};
 use crate::args::{AssetArgs, Resume};
 use crate::exit::{Exit, Failure, OrExit};
@@ -88,7 +90,14 @@ fn request(
     reuse: &Reuse,
     assets: &AssetArgs,
 ) -> Result<Request, Failure> {
+    if plan.cells.iter().any(|cell| lacks_credentials(&cell.spec)) {
+        return Err(Failure::usage(
+            "this is the scenario of a stored run, from which kab has removed the credentials; start a new run \
+             from your own files and arguments",
+        ));
+    }
     Ok(Request {
+        profile: env!("BUILD_PROFILE"),
         lab: reuse.lab.clone(),
         shared: reuse.shared.clone(),
         cleanup: PendingCleanup::default(),
@@ -110,7 +119,8 @@ pub fn resume_run(
     in_suite: Option<InSuite<'_>>,
 ) -> Result<Exit, Failure> {
     let asked = ClockAnchor::now();
-    let reopened = Reopened::open(&args.run, args.force).or_exit(Exit::Usage)?;
+    let reopened =
+        Reopened::open(&args.run, args.force, with_operator_credentials).or_exit(Exit::Usage)?;
     let out = reopened.folder.path().to_owned();
     let request =
         request(reopened.loaded.clone(), reopened.plan.clone(), out, reuse, &args.assets)?;

@@ -4,11 +4,12 @@ use std::env;
 use std::path::Path;
 
 use kab_evidence::clock::ClockAnchor;
+use kab_evidence::credentials::REDACTED;
 use kab_lab::assets::{is_executable, on_path};
 use kab_scenario::problem::Problem;
 use kab_scenario::suite::PREFIX;
 use kab_scenario::{Loaded, Plan};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::one_run::{Reuse, default_out, start_run, suggest_resume};
 use super::requirements::Requirements;
@@ -40,7 +41,8 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     let name = &loaded.scenario.metadata.name;
     let requirements = Requirements::of([(name, &plan)], &args.assets)?;
     if args.dry_run {
-        print(&plan.describe())?;
+        let (text, credentials) = (plan.describe(), &loaded.credentials);
+        print(&if credentials.is_empty() { text } else { credentials.redact_assignments(&text) })?;
         print(&requirements.describe())?;
         return Ok(Exit::AsExpected);
     }
@@ -83,6 +85,18 @@ fn operator_overrides(file: &str, runs_its_command: bool) -> anyhow::Result<[Str
     let operator =
         kab_scenario::model::Operator { source: Some(file.to_owned()), ..operator.clone() };
     Ok([format!("entity={}", json!(entity)), format!("operator={}", json!(operator))])
+}
+
+/// Returns the stored `sets` of a run with `--operator`, with the credentials from the operator's own file.
+pub(super) fn with_operator_credentials(sets: &[String]) -> Vec<String> {
+    let original = || {
+        let [entity, operator, rest @ ..] = sets else { return None };
+        let stored: Value = serde_json::from_str(operator.strip_prefix("operator=")?).ok()?;
+        let lacks_any = [entity, operator].iter().any(|set| set.contains(REDACTED));
+        let file = stored["source"].as_str().filter(|_| lacks_any)?;
+        Some([&operator_overrides(file, false).ok()?[..], rest].concat())
+    };
+    original().unwrap_or_else(|| sets.to_vec())
 }
 
 /// Checks that the first word of `operator.command` can be executed.

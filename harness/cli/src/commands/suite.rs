@@ -22,6 +22,7 @@ use super::one_run::{
     InSuite, Reuse, default_out, report_run, resume_run, start_run, suggest_resume,
 };
 use super::requirements::Requirements;
+use super::run::with_operator_credentials;
 use super::scenario_args::{seed, source, with_workers};
 use super::{print, print_problems};
 use crate::args::{AssetArgs, Resume, Run};
@@ -65,9 +66,9 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     anstream::eprintln!("suite:{}: {}", metadata.name, metadata.summary);
     requirements.announce();
     let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &started));
-    let record = planned.record(started, &requirements);
+    let mut record = planned.record(started, &requirements);
     let folder = SuiteFolder::create(&out, &record).or_exit(Exit::Usage)?;
-    let exits = run_all(planned, &folder, &record, args)?;
+    let exits = run_all(planned, &folder, &mut record, args)?;
     finish(&folder, &record, &exits)
 }
 
@@ -105,12 +106,25 @@ impl PlannedSuite {
 fn run_all(
     planned: PlannedSuite,
     folder: &SuiteFolder,
-    record: &SuiteRecord,
+    record: &mut SuiteRecord,
     args: &Run,
 ) -> Result<Vec<Exit>, Failure> {
     let mut exits = Vec::new();
     let reuse = Reuse::for_suite(args.cluster.lab()?);
+    let operators = Vec::from_iter(planned.suite.runs.iter().map(|run| {
+        let spec = &run.loaded.scenario.spec;
+        spec.operator.clone().map(|operator| (operator, spec.entity.clone()))
+    }));
+    let mut broken = Vec::new();
     for (index, (run, plan)) in planned.suite.runs.into_iter().zip(planned.plans).enumerate() {
+        if let Some((_, first)) = broken.iter().find(|(operator, _)| *operator == &operators[index])
+        {
+            record.runs[index].not_run =
+                Some(format!("The operator already failed before the first step of {first}."));
+            folder.write_record(record).or_exit(Exit::Environment)?;
+            exits.push(Exit::Inconclusive);
+            continue;
+        }
         let place = announce(index, record.runs.len(), &run.name);
         let outcome = match &record.runs[index].not_run {
             Some(reason) => Ok(skip(place, reason)),
@@ -123,12 +137,25 @@ fn run_all(
                 Some(place),
             ),
         };
+        if outcome.is_ok()
+            && operators[index].is_some()
+            && failed_before_steps(&folder.run(&run.name))
+        {
+            broken.push((&operators[index], run.name.clone()));
+        }
         if !record_exit(&run.name, outcome, &mut exits) {
             break;
         }
         render_matrix(folder, record).or_exit(Exit::Environment)?;
     }
     Ok(exits)
+}
+
+fn failed_before_steps(run: &Path) -> bool {
+    RunFolder::open(run).and_then(|run| run.read_record()).is_ok_and(|record| {
+        matches!(record.state, RunState::Failed { .. })
+            && record.cells.iter().all(|cell| cell.steps.is_empty())
+    })
 }
 
 fn load(name: &str, args: &Run) -> Result<LoadedSuite, Problems> {
@@ -191,9 +218,9 @@ fn entry(run: &SuiteRun, seed: u64) -> SuiteEntry {
     SuiteEntry {
         part: run.part.clone(),
         name: run.name.clone(),
-        question: loaded.scenario.spec.question.clone(),
+        question: loaded.credentials.redact(&loaded.scenario.spec.question),
         scenario: source(loaded),
-        set: loaded.stored_sets(),
+        set: loaded.stored().1,
         seed,
         not_run: None,
     }
@@ -355,7 +382,8 @@ fn start_entry(
     reuse: &Reuse,
     assets: &AssetArgs,
 ) -> Result<Exit, Failure> {
-    let loaded = kab_scenario::load(&entry.scenario, &entry.set).or_exit(Exit::Usage)?;
+    let loaded = kab_scenario::load(&entry.scenario, &with_operator_credentials(&entry.set))
+        .or_exit(Exit::Usage)?;
     let plan = Plan::new(&loaded, entry.seed).or_exit(Exit::Usage)?;
     entry.not_run = Requirements::of([(&entry.name, &plan)], assets)?.unmet(&entry.name);
     match &entry.not_run {

@@ -21,7 +21,8 @@ fn unknown(line: &str) -> Vec<&str> {
 
 #[test]
 fn old_commands_keep_their_options() {
-    for line in include_str!("kept-cfd0910.txt").lines().filter(|line| !line.starts_with('#')) {
+    let all = [include_str!("kept-cfd0910.txt"), include_str!("kept-bd88970.txt")].concat();
+    for line in all.lines().filter(|line| !line.starts_with('#')) {
         assert_eq!(unknown(line), [""; 0], "{line}");
     }
     assert_eq!((unknown("run --seed --sead"), unknown("walk")), (vec!["--sead"], vec!["walk"]));

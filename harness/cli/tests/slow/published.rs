@@ -6,7 +6,6 @@ use std::io::read_to_string;
 use std::path::{Path, PathBuf};
 
 use flate2::read::GzDecoder;
-use kab_evidence::credentials::redact;
 use kab_report::needs::{OPEN, SATURATED, Support};
 use kab_report::publish::{Publication, PublishError};
 use kab_scenario::load_suite;
@@ -237,10 +236,14 @@ fn pages_have_no_credential_and_no_folder_of_the_machine_and_stay_small() {
             false => fs::read_to_string(&file).unwrap(),
         };
         size += file.metadata().unwrap().len();
-        assert!(redact(&text) == text, "a credential in {}", file.display());
-        for folder in ["/root/", "/home/", "/tmp/"] {
-            assert!(!text.contains(folder), "{folder} in {}", file.display());
+        // The starts of a service account's token and of a key, and folders.
+        for start in ["eyJhbGci", "PRIVATE KEY", "/root/", "/home/", "/tmp/"] {
+            assert!(!text.contains(start), "{start} in {}", file.display());
         }
+        let hosts = text.split("://").skip(1).filter_map(|url| url.split(['/', '"', ' ']).next());
+        let user =
+            hosts.filter_map(|host| host.split_once('@')).find(|(user, _)| *user != "[redacted]");
+        assert_eq!(user, None, "{}", file.display());
     }
     assert!(size < 12_000_000, "{size} bytes");
 }

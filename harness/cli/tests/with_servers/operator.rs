@@ -1,6 +1,8 @@
 //! Tests scenarios with a user-supplied operator: reconciliation, webhooks, permissions and project discovery.
 
+use kab_evidence::folder::RunFolder;
 use kab_evidence::record::{Verdict, VerdictRecord};
+use kab_scenario::parse_yaml;
 use kab_test_needs::needs;
 
 use crate::common::{KabProcess, Sandbox, assert_exit};
@@ -20,17 +22,41 @@ fn webhooks_status_and_conditions_of_own_objects_work() {
 }
 
 #[test]
-fn an_operator_that_does_not_work_ends_the_run_with_its_log() {
+fn an_operator_that_does_not_work_ends_a_suite_with_its_log_and_advice() {
     let sandbox = Sandbox::new();
-    let out = sandbox.out();
-    let run = ["run", "operator-idle", "--out", out.to_str().unwrap()];
-    let never = ["--set", "operator.reconciled=object.status.phase == \"Lost\""];
-    let sets = ["--set", "operator.atMost=5s", "--set", "operator.env.FAULT=secrets"];
-    let ended = KabProcess::start(sandbox.kab(&[&run[..], &never, &sets].concat())).wait();
+    let namespace = "{ name: OWN, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }";
+    let missing = "{ name: LICENCE, valueFrom: { configMapKeyRef: { name: none, key: a } } }";
+    let container = format!("{{ env: [{{ name: MODE, value: fast }}, {namespace}, {missing}] }}");
+    let deployment = format!(
+        "{{ apiVersion: apps/v1, kind: Deployment, metadata: {{ name: a, namespace: shop }}, \
+         spec: {{ template: {{ spec: {{ containers: [{container}] }} }} }} }}"
+    );
+    let sets = [
+        "operator.command=[sh, -c, 'echo it has $MODE, $OWN and $WATCHED; exec sleep 600']",
+        &format!("operator.manifests=[{deployment}]"),
+        "operator.env.WATCHED={namespace}",
+        "operator.atMost=2s",
+        &format!(
+            "entity={{ manifest: {}, template: {{ spec: {{ text: '{{text}}' }} }} }}",
+            parse_yaml("crd", CRD.to_owned()).unwrap()
+        ),
+    ];
+    let ended = sandbox.run(&["suite:operator"], &sets).wait();
+    let record =
+        RunFolder::open(&sandbox.out().join("operator-bugs")).unwrap().read_record().unwrap();
     let decided = |one: &&VerdictRecord| one.verdict != Verdict::Inconclusive;
-    assert_eq!(sandbox.record().verdicts.iter().find(decided), None, "{}", ended.stderr);
-    assert!(ended.stderr.contains("did not reconcile a first object"), "{}", ended.stderr);
-    assert!(ended.stderr.contains("cannot list secrets"), "{}", ended.stderr);
+    assert_eq!(record.verdicts.iter().find(decided), None, "{}", ended.stderr);
+    for text in [
+        "did not reconcile a first object",
+        "operator-bugs/cells/bare/logs/operator.log",
+        "it has fast, shop and kab01",
+        "warning: the operator's manifests have no value for LICENCE",
+        "--set 'operator.env.OWN={namespace}'",
+        "Not run: operator-scale. The operator already failed",
+    ] {
+        assert!(ended.stderr.contains(text), "{text} is not in {}", ended.stderr);
+    }
+    assert!(!sandbox.out().join("operator-restart").exists());
 }
 
 #[needs(kubectl)]

@@ -7,6 +7,7 @@ use kab_evidence::results::{DisturbResults, OperatorBug};
 use crate::common::Sandbox;
 
 const SUITE: &str = concat!("suite:", env!("CARGO_MANIFEST_DIR"), "/tests/operator-suite.yaml");
+const CHILDREN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/operator-children.yaml");
 
 #[test]
 fn planted_bugs_are_named_and_correct_operators_pass() {
@@ -60,6 +61,57 @@ fn planted_bugs_are_named_and_correct_operators_pass() {
             "steps.leakCrash.disturb.only=[kill-1]",
             "It changed Coupon kab-test-looper-",
             "steps.careless.disturb.repairsChildren=true",
+        ] {
+            assert!(output.contains(text), "{text} is not in {output}");
+        }
+    }
+}
+
+#[test]
+fn neither_the_first_object_nor_a_missing_controller_changes_a_result() {
+    let sandbox = Sandbox::new();
+    let ended = sandbox.run(&[CHILDREN], &[]).wait();
+    let record = sandbox.completed_record(&ended);
+    let results = record.cells[0].steps.iter().flat_map(|step| {
+        let DisturbResults { bugs, undecided, gaps, .. } = step.results_of().unwrap();
+        let bugs = bugs.into_iter().map(|bug| bug.title);
+        let stood_in =
+            gaps.iter().any(|gap| gap.contains("as ready")).then(|| "marked ready".to_owned());
+        let all = bugs.chain(stood_in).chain((undecided > 0).then(|| "undecided".to_owned()));
+        all.map(|text| format!("{}: {text}", step.name))
+    });
+    let expected = [
+        "fixed: Without a fault: the delete leaves 1 ConfigMap behind",
+        "claimWaits: marked ready",
+        "serviceWaits: marked ready",
+        "jobWaits: marked ready",
+        "setWaits: marked ready",
+        "setPods: marked ready",
+        "setPods: undecided",
+    ];
+    assert_eq!(results.collect::<Vec<_>>(), expected, "{}", ended.stderr);
+    assert_eq!(record.verdicts[0].verdict, Verdict::Confirmed, "{}", ended.stderr);
+}
+
+#[test]
+fn after_the_time_limit_each_wrong_state_is_repeated_once() {
+    let sandbox = Sandbox::new();
+    // The first repetition alone waits for longer than the limit, so the second is late on any machine.
+    let step = "{ quiet: 200ms, startWithin: 25s, retriesWithin: 25s, only: [kill-1, lost-1] }";
+    let steps = format!("steps=[{{ name: once, disturb: {step} }}]");
+    let claim =
+        "claims=[{ id: a, statement: s, confirmed: once.failed == 0, refuted: once.failed > 0 }]";
+    let sets = ["operator={ env: { FAULT: children }, manifests: [] }", &steps, claim];
+    let ended = sandbox.run(&[CHILDREN], &sets).wait();
+    let results: DisturbResults = sandbox.record().cells[0].steps[0].results_of().unwrap();
+    let cases = [&results.bugs, &results.suspects]
+        .map(|all| Vec::from_iter(all.iter().map(|one| &*one.case)));
+    assert_eq!(cases, [["kill-1"], ["lost-1"]], "{}", ended.stderr);
+    for output in [ended.stderr, sandbox.read("report.md"), sandbox.read("report.html")] {
+        for text in [
+            "Lost the response to write 1 (patch Coupon",
+            "only=[lost-1]",
+            "write 2, after kab created the object: create",
         ] {
             assert!(output.contains(text), "{text} is not in {output}");
         }

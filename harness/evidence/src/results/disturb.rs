@@ -10,6 +10,9 @@ use serde::{Deserialize, Serialize};
 pub struct DisturbResults {
     /// Writes of the operator in an undisturbed life.
     pub writes: usize,
+    /// What each of them did, with its number.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub write_list: Vec<String>,
     /// Whether the life included a change of the spec.
     pub updated: bool,
     /// Bugs that show without a fault.
@@ -29,6 +32,9 @@ pub struct DisturbResults {
     pub bugs: Vec<OperatorBug>,
     /// One for each case in `unrepaired`.
     pub notes: Vec<OperatorBug>,
+    /// Cases that ended in the same wrong state as another one, and were not repeated for lack of time.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub suspects: Vec<OperatorBug>,
     /// Sentences about what was not tested or not compared.
     pub gaps: Vec<String>,
 }

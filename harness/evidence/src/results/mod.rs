@@ -22,6 +22,8 @@ use serde::de::value::MapDeserializer;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::credentials::{Credentials, registered};
+
 pub use concurrency::*;
 pub use disturb::*;
 pub use history::*;
@@ -105,6 +107,12 @@ impl StepResults {
     /// Returns all results, for claims and exports, which address them by name.
     pub const fn as_json(&self) -> &BTreeMap<String, Value> {
         &self.0
+    }
+
+    /// Removes the credentials of the run from each text.
+    pub fn redact(&mut self) {
+        let credentials = registered();
+        self.0.values_mut().for_each(|value| credentials.redact_json(value, Credentials::redact));
     }
 
     /// Reads the results as a `T`. Missing or malformed fields get their defaults, so that one bad

@@ -3,6 +3,7 @@
 //! ```text
 //! record.json        the run record, replaced atomically
 //! scenario.yaml      a copy of the scenario
+//! original.txt       the path of the user's scenario, if the copy lacks its credentials
 //! events.jsonl       steps, process starts and exits, faults, warnings
 //! report.{html,md,json}
 //! .lock              held by the kab that writes to the folder
@@ -101,6 +102,10 @@ impl RunFolder {
 
     pub fn scenario_path(&self) -> PathBuf {
         self.0.join("scenario.yaml")
+    }
+
+    pub fn original_path(&self) -> PathBuf {
+        self.0.join("original.txt")
     }
 
     pub fn events_path(&self) -> PathBuf {

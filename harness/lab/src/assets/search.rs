@@ -216,10 +216,12 @@ impl<P: Program> Search<'_, P> {
         self.program.check(&binary.file, &version)?;
         let Binary { file: program, leading_args } = binary;
         let sha256 = file_info.sha256(&program)?;
-        let tested = self.program.tested_instead_of(&version);
-        let notice =
-            tested.map(|tested| format!("; kab is tested with {tested}")).unwrap_or_default();
-        self.progress.status(&format!("{name} {version}: {origin}, {}{notice}", program.display()));
+        self.progress.status(&format!("{name} {version}: {origin}, {}", program.display()));
+        if let Some(tested) = self.program.tested_instead_of(&version) {
+            self.progress.alert(&format!(
+                "warning: this is {name} {version}, but kab is tested with {tested}"
+            ));
+        }
         Ok(Asset { name: name.into(), program, leading_args, version, origin, sha256 })
     }
 }

@@ -21,11 +21,11 @@ pub(super) const SERVICE_IP: &str = "10.0.0.1";
 /// for the address of a socket.
 pub(super) const SEEN_FOLDER: &str = "/proc/self/cwd/apiserver";
 
-/// Controllers that clean up after applications, and that fill ClusterRoles with an
-/// `aggregationRule`. The others look after pods, nodes and volumes, which a local lab does
-/// not have.
+/// Controllers that clean up after applications or release their deleted volumes, and that fill ClusterRoles with an
+/// `aggregationRule`. The others look after pods, nodes and storage, which a local lab does not have.
 const CONTROLLERS: &str = "namespace-controller,garbage-collector-controller,\
-    serviceaccount-controller,clusterrole-aggregation-controller";
+    serviceaccount-controller,clusterrole-aggregation-controller,\
+    persistentvolumeclaim-protection-controller,persistentvolume-protection-controller";
 
 /// The inputs for one attempt to start a control plane.
 #[derive(Debug)]

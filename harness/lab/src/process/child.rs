@@ -10,7 +10,7 @@ use std::time::Duration;
 use std::{fmt, io, thread};
 
 use async_recursion::async_recursion as boxed;
-use kab_evidence::credentials::redact_values;
+use kab_evidence::credentials::{LogFilter, registered};
 use rustix::process::{
     Pid, Signal, WaitId, WaitIdOptions, WaitIdStatus, kill_process_group, waitid,
 };
@@ -118,9 +118,9 @@ impl State {
         let (drained, draining) = std_mpsc::channel();
         let monitor = || {
             if let Some((pipe, log)) = output {
-                let credentials = spec.credentials;
+                let filter = spec.is_redacted.then(|| LogFilter::new(registered()));
                 thread::Builder::new().name("kab-lines".into()).spawn(move || {
-                    copy_lines(pipe, log, credentials.as_deref(), &sender, drained);
+                    copy_lines(pipe, log, filter, &sender, drained);
                 })?;
             }
             let (child, shared) = (child.clone(), Arc::clone(shared));
@@ -380,7 +380,7 @@ fn cpu_of(pid: Pid) -> Option<Duration> {
 fn copy_lines(
     output: PipeReader,
     mut log: File,
-    credentials: Option<&[String]>,
+    mut filter: Option<LogFilter>,
     lines: &mpsc::UnboundedSender<String>,
     drained: std_mpsc::Sender<()>,
 ) {
@@ -394,8 +394,8 @@ fn copy_lines(
             Err(e) if e.kind() == io::ErrorKind::Interrupted => continue,
             Err(_) => break,
         }
-        if let Some(credentials) = credentials {
-            line = redact_values(&String::from_utf8_lossy(&line), credentials).into_bytes();
+        if let Some(filter) = &mut filter {
+            line = filter.line(&String::from_utf8_lossy(&line)).into_bytes();
         }
         // A full disk must not block the child or its readers.
         let _ = log.write_all(&line);

@@ -32,8 +32,8 @@ pub struct ChildSpec {
     pub(super) announced: bool,
     /// Whether stdin is a pipe from kab.
     pub(super) input: bool,
-    /// If set, both streams pass through kab, which removes these texts and other credentials.
-    pub(super) credentials: Option<Vec<String>>,
+    /// If set, both streams pass through kab, which removes credentials.
+    pub(super) is_redacted: bool,
 }
 
 impl ChildSpec {
@@ -55,7 +55,7 @@ impl ChildSpec {
             account: None,
             announced: true,
             input: false,
-            credentials: None,
+            is_redacted: false,
         }
     }
 
@@ -101,10 +101,10 @@ impl ChildSpec {
         self
     }
 
-    /// Keeps `credentials`, and all that [`kab_evidence::credentials::redact`] finds, out of the log.
+    /// Keeps the credentials of the run out of the log.
     #[must_use]
-    pub fn redacting(mut self, credentials: Vec<String>) -> Self {
-        self.credentials = Some(credentials);
+    pub const fn redacted(mut self) -> Self {
+        self.is_redacted = true;
         self
     }
 
@@ -170,11 +170,11 @@ impl ChildSpec {
 
     fn connect_output(&self, command: &mut Command, log: &File) -> io::Result<Option<PipeReader>> {
         command.stdout(log.try_clone()?).stderr(log.try_clone()?);
-        if self.lines.is_none() && self.credentials.is_none() {
+        if self.lines.is_none() && !self.is_redacted {
             return Ok(None);
         }
         let (reader, writer) = io::pipe()?;
-        match self.lines.filter(|_| self.credentials.is_none()) {
+        match self.lines.filter(|_| !self.is_redacted) {
             Some(Stream::Stdout) => command.stdout(writer),
             Some(Stream::Stderr) => command.stderr(writer),
             None => command.stdout(writer.try_clone()?).stderr(writer),

@@ -110,7 +110,11 @@ fn operator_bugs(out: &mut String, page: &Page) -> std::fmt::Result {
             writeln!(out, "\nRepeat only this case:\n\n```sh\n{command}\n```")?;
         }
     }
-    page.operator.gaps.iter().try_for_each(|gap| writeln!(out, "\n> {}", escape(gap)))
+    page.operator.gaps.iter().try_for_each(|gap| writeln!(out, "\n> {}", escape(gap)))?;
+    if !page.operator.writes.is_empty() {
+        writeln!(out, "\n## Writes of the operator\n")?;
+    }
+    page.operator.writes.iter().try_for_each(|write| writeln!(out, "- {}", escape(write)))
 }
 
 /// Writes the title, the verdict and the headline number.

@@ -163,7 +163,9 @@ fn operator_bugs(page: &Page, lines: &mut Vec<String>) {
     let note = Status { sign: "•", ..Status::of(Tone::Neutral) };
     let bugs = page.operator.bugs.iter().map(|bug| (Status::of(Tone::Bad), "", bug));
     let notes = page.operator.notes.iter().map(|bug| (note, "note: ", bug));
-    for (status, label, bug) in bugs.chain(notes) {
+    let suspects =
+        page.operator.suspects.iter().map(|bug| (Status::of(Tone::Neutral), "suspect: ", bug));
+    for (status, label, bug) in bugs.chain(suspects).chain(notes) {
         lines.push(format!("\n{}", coloured(status, &format!("{label}{}", sanitize(&bug.title)))));
         lines.extend(bug.details.iter().map(|line| format!("  {}", sanitize(line))));
         lines.push(format!("  Repeat: {}", sanitize(&bug.command)));

@@ -13,6 +13,10 @@ pub struct OperatorBugs {
     pub bugs: Vec<Bug>,
     /// Children that the operator did not repair, and did not have to.
     pub notes: Vec<Bug>,
+    /// Wrong states that the steps saw only once.
+    pub suspects: Vec<Bug>,
+    /// The numbered writes of the operator, to which the cases refer.
+    pub writes: Vec<String>,
     /// Sentences about what the steps did not test.
     pub gaps: Vec<String>,
 }
@@ -52,14 +56,20 @@ impl OperatorBugs {
                 }
             };
             all.bugs.extend(results.bugs.iter().map(with_command));
+            all.suspects.extend(results.suspects.iter().map(with_command));
+            all.writes.extend(results.write_list.iter().map(|write| format!("{write}{place}")));
             all.notes.extend(results.notes.iter().map(with_command));
         }
         all
     }
 
-    /// Returns the bugs and the notes with their headings, unless there are none.
+    /// Returns the bugs, suspects and notes with their headings, unless there are none.
     pub fn sections(&self) -> Vec<(&'static str, &[Bug])> {
-        let all = [("Bugs in the operator", &self.bugs[..]), ("Notes", &self.notes[..])];
+        let all = [
+            ("Bugs in the operator", &self.bugs[..]),
+            ("Suspects that were not repeated", &self.suspects[..]),
+            ("Notes", &self.notes[..]),
+        ];
         all.into_iter().filter(|(_, found)| !found.is_empty()).collect()
     }
 }

@@ -9,8 +9,9 @@ use std::sync::OnceLock;
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
-use kab_evidence::credentials::redact;
+use kab_evidence::credentials::Credentials;
 use kab_scenario::axis::{DATASTORE, ETCD, KUBERNETES};
+use kab_scenario::load::sha256;
 use kab_scenario::model::Claim;
 use kab_scenario::{Loaded, Plan, Problems, load_stored, load_text};
 use kab_verdict::results::RunResults;
@@ -59,12 +60,37 @@ impl RunData {
         let parent = folder.join("..").canonicalize().map_err(io_error("reading", folder))?;
         let report = serde_json::to_string(&report)
             .and_then(|json| {
-                serde_json::from_str(&redact(&redact_paths(&json, &parent.display().to_string())))
+                serde_json::from_str(&redact_paths(&json, &parent.display().to_string()))
             })
             .map_err(crate::ReportError::from)?;
         // Without its scenario, a run keeps the verdicts of its report.
         let scenario = fs::read_to_string(folder.join("scenario.yaml")).unwrap_or_default();
-        Ok(Some(Self { scenario, report, plan: OnceLock::new(), file: None }))
+        let mut data = Self { scenario, report, plan: OnceLock::new(), file: None };
+        data.remove_credentials().map_err(crate::ReportError::from)?;
+        Ok(Some(data))
+    }
+
+    /// Earlier versions of kab stored some credentials of the scenario, and the tokens that a step obtained.
+    fn remove_credentials(&mut self) -> serde_json::Result<()> {
+        let loaded = self.load().ok();
+        let credentials =
+            loaded.as_ref().map(|loaded| loaded.credentials.clone()).unwrap_or_default();
+        if credentials.occur_in(&serde_json::to_string(&self.report)?) {
+            let mut report = serde_json::to_value(&self.report)?;
+            credentials.redact_json(&mut report, Credentials::redact);
+            self.report = serde_json::from_value(report)?;
+        }
+        let recorded = &mut self.report.record.to_mut().scenario;
+        match loaded {
+            Some(loaded) if !credentials.is_empty() => {
+                (self.scenario, recorded.set) = loaded.stored();
+                recorded.sha256 = sha256(&self.scenario);
+            }
+            loaded => {
+                self.plan = loaded.and_then(|loaded| Plan::new(&loaded, recorded.seed).ok()).into();
+            }
+        }
+        Ok(())
     }
 
     /// Reads a published run. Returns `None` if `folder` has no data file.
@@ -77,10 +103,7 @@ impl RunData {
             let mut json = String::new();
             GzDecoder::new(compressed.as_slice()).read_to_string(&mut json)?;
             let mut data: Self = serde_json::from_str(&json)?;
-            // Earlier versions of kab stored the tokens that a step obtained.
-            if redact(&json) != json {
-                data.report = serde_json::from_str(&redact(&serde_json::to_string(&data.report)?))?;
-            }
+            data.remove_credentials()?;
             Ok(Some(Self { file: Some(StoredFile { json, compressed }), ..data }))
         };
         Ok(fs::read(&path).and_then(read).map_err(io_error("reading", &path))?)
@@ -103,15 +126,27 @@ impl RunData {
         file.finish()
     }
 
-    fn plan(&self) -> Option<&Plan> {
+    fn load(&self) -> Result<Loaded, Problems> {
         let recorded = &self.report.record.scenario;
-        let load = || load_stored(self.scenario.clone(), &recorded.set, &recorded.sha256);
-        self.plan.get_or_init(|| plan(load(), recorded.seed)).as_ref()
+        load_stored(self.scenario.clone(), &recorded.set, &recorded.sha256)
+    }
+
+    fn plan(&self) -> Option<&Plan> {
+        self.plan.get_or_init(|| plan(self.load(), self.report.record.scenario.seed)).as_ref()
     }
 
     /// Adopts the texts and claims of `current`. Returns false, and changes nothing, if its steps or settings differ
     /// from those of the run.
     pub(super) fn revise(&mut self, current: &Loaded) -> bool {
+        let stored;
+        let current = if current.credentials.is_empty() {
+            current
+        } else {
+            let (text, sets) = current.stored();
+            let Ok(loaded) = load_stored(text.clone(), &sets, &sha256(&text)) else { return false };
+            stored = loaded;
+            &stored
+        };
         let recorded = &self.report.record.scenario;
         let added = recorded.set.iter().filter(|set| may_add(set, &current.sets));
         let sets: Vec<_> = current.sets.iter().chain(added).cloned().collect();

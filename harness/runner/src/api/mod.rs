@@ -4,8 +4,6 @@
 //! measure them.
 
 use std::error::Error;
-use std::hash::{BuildHasher, RandomState};
-use std::sync::LazyLock;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -13,9 +11,10 @@ use http::{HeaderName, HeaderValue, Request, Uri};
 use kab_clients::http::exchange;
 use kab_evidence::attempt::{Class, Selected};
 use kab_evidence::clock::Mono;
-use kab_evidence::credentials::{REDACTED, redact};
+use kab_evidence::credentials::{REDACTED, redact, registered};
 use kab_evidence::error::with_causes;
 use kab_evidence::exposition::{self, Line};
+use kab_scenario::load::credentials::{is_about_secrets, selects_secret_data};
 use kube::Client;
 use kube::client::Body;
 use sha2::{Digest, Sha256};
@@ -158,25 +157,26 @@ fn excerpt(path: &str, status: u16, body: &[u8]) -> String {
         return REDACTED.to_owned();
     }
     let start = String::from_utf8_lossy(&body[..body.len().min(TRUNCATED_BYTES)]);
-    redact(&start).chars().take(EXCERPT).collect()
-}
-
-fn is_about_secrets(path: &str) -> bool {
-    let path = path.split('?').next().unwrap_or_default();
-    path.starts_with("/api/v1/") && path.split('/').any(|segment| segment == "secrets")
+    registered().redact_words(&start).chars().take(EXCERPT).collect()
 }
 
 /// Returns the form in which a run stores the value at `pointer` in the response to `path`. A credential
-/// becomes a fingerprint, so that claims can still compare two of them. Its key ends with this process.
+/// becomes a fingerprint, which claims can still compare.
 pub fn without_credentials(selected: Selected, path: &str, pointer: &str) -> Selected {
-    static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
-    // This annotation of kubectl repeats the data.
-    let is_data = pointer.contains("/data/") || pointer.ends_with("last-applied-configuration");
     match selected {
-        Selected::Text(text) if (is_data && is_about_secrets(path)) || redact(&text) != text => {
-            Selected::Text(format!("{REDACTED} {:016x}", KEY.hash_one(text)))
+        Selected::Text(text) => {
+            Selected::Text(stored_text(text, selects_secret_data(path, pointer)))
         }
         other => other,
+    }
+}
+
+/// Returns a fingerprint of `text` if it contains a credential, or `is_secret`.
+pub fn stored_text(text: String, is_secret: bool) -> String {
+    let credentials = registered();
+    match !text.is_empty() && (is_secret || credentials.occur_in(&text)) {
+        true => credentials.fingerprint(&text),
+        false => text,
     }
 }
 
@@ -251,7 +251,7 @@ fn bounded(text: &str) -> String {
     if text.len() <= MAX_TEXT_BYTES {
         return text.to_owned();
     }
-    let start: String = text.chars().take(EXCERPT).collect();
+    let start: String = redact(text).chars().take(EXCERPT).collect();
     let digest = Sha256::digest(text.as_bytes());
     let hex: String = digest.iter().map(|byte| format!("{byte:02x}")).collect();
     format!("{start}… (sha256:{hex})")

@@ -55,7 +55,7 @@ pub async fn kind(
             let kind = attach(name)?;
             let lacks = lacks(&kind, planned, &spec).await?.join(", ");
             if !lacks.is_empty() {
-                progress.notice(&format!(
+                progress.alert(&format!(
                     "test cluster {name:?} lacks {lacks}, so this cell gets a new one"
                 ));
             }

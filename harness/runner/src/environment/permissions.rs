@@ -68,7 +68,7 @@ pub async fn check<'a>(
         return Err(ExistingClusterError::Forbidden { context, rules }.into());
     }
     if lacks_metrics {
-        progress.status(&format!(
+        progress.alert(&format!(
             "warning: your account may not read /metrics, so the report will have no metrics of the \
              API server. Add this rule to a ClusterRole of the account:\n  {METRICS_RULE}"
         ));

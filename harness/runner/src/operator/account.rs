@@ -38,10 +38,15 @@ pub fn account(
         });
     }
     let of_workload = objects.iter().find_map(|object| {
-        let name = object.pointer("/spec/template/spec/serviceAccountName")?.as_str()?;
-        Some(Account { namespace: namespace(object), name: name.to_owned() })
+        Some(Account { namespace: namespace(object), name: account_name(object)?.to_owned() })
     });
-    match (of_workload, &accounts[..]) {
+    // A pod that names no account runs as `default`.
+    let pods = objects.iter().filter(|object| object.pointer("/spec/template/spec").is_some());
+    let mut defaults =
+        pods.map(|object| Account { namespace: namespace(object), name: "default".to_owned() });
+    let bound =
+        defaults.find(|account| objects.iter().any(|one| binds(one, account, default_namespace)));
+    match (of_workload.or(bound), &accounts[..]) {
         (Some(account), _) => Ok(account),
         (None, []) => Ok(Account { namespace: NAMESPACE.to_owned(), name: NAME.to_owned() }),
         (None, [only]) => Ok(only.clone()),
@@ -50,6 +55,12 @@ pub fn account(
             Err(OperatorError::Accounts(names.join(", ")))
         }
     }
+}
+
+/// Returns the account that the pods of `workload` name, also with the deprecated field.
+pub fn account_name(workload: &Value) -> Option<&str> {
+    let pod = &workload["spec"]["template"]["spec"];
+    pod["serviceAccountName"].as_str().or(pod["serviceAccount"].as_str())
 }
 
 /// Returns true if `object` binds a role to `account`.
@@ -84,11 +95,11 @@ pub fn bound_roles<'a>(
 }
 
 /// Copies to `namespace`, where kab writes its objects, the RoleBindings and Roles that give
-/// `account` access to the resource `plural` in another namespace.
+/// `account` access to the resource `plural` in another namespace. Without `plural`, copies all.
 pub fn namespaced_access(
     objects: &[Value],
     account: &Account,
-    plural: &str,
+    plural: Option<&str>,
     namespace: &str,
 ) -> Vec<Value> {
     let mut copies = Vec::new();
@@ -97,7 +108,10 @@ pub fn namespaced_access(
         let mut resources = rules.filter_map(|rule| rule["resources"].as_array()).flatten();
         let is_elsewhere =
             binding["metadata"]["namespace"].as_str().is_some_and(|own| own != namespace);
-        if binding["kind"] == "RoleBinding" && is_elsewhere && resources.any(|one| one == plural) {
+        if binding["kind"] == "RoleBinding"
+            && is_elsewhere
+            && plural.is_none_or(|plural| resources.any(|one| one == plural))
+        {
             let mut binding = binding.clone();
             binding["subjects"] = json!([{ "kind": "ServiceAccount", "name": account.name, "namespace": account.namespace }]);
             copies.extend((role["kind"] == "Role").then(|| role.clone()));
@@ -172,8 +186,9 @@ pub mod tests {
         objects.extend([role("editor", "shop"), role("manager", "other"), role("manager", "shop")]);
         let manager = account(&objects, None, "kab01").unwrap();
         assert_eq!(bound_roles(&objects, &manager, "kab01"), [(&objects[3], &objects[6])]);
-        let copies = namespaced_access(&objects, &manager, "orders", "kab01");
+        let copies = namespaced_access(&objects, &manager, Some("orders"), "kab01");
         assert_eq!(bound_roles(&copies, &manager, "kab01")[0].1, &role("manager", "kab01"));
-        assert!(namespaced_access(&objects, &manager, "carts", "kab01").is_empty());
+        assert!(namespaced_access(&objects, &manager, Some("carts"), "kab01").is_empty());
+        assert_eq!(namespaced_access(&objects, &manager, None, "kab01"), copies);
     }
 }

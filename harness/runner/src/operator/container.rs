@@ -13,6 +13,7 @@ use base64::prelude::BASE64_STANDARD;
 use serde_json::Value;
 
 use super::NAME;
+use super::account::account_name;
 use super::manifests::list;
 use crate::system::operator_process::Account;
 
@@ -29,6 +30,10 @@ pub struct Container {
     pub env: BTreeMap<String, String>,
     /// Variables whose values are not in the manifests.
     pub unresolved: Vec<String>,
+    /// Variables that contain the namespace of the pod.
+    pub own_namespace: Vec<String>,
+    /// Whether the manifests have workloads, but none is the operator's.
+    pub is_missing: bool,
     /// Whether the Deployment uses leader election.
     pub elects_leader: bool,
     config_maps: Vec<ConfigMount>,
@@ -46,7 +51,13 @@ impl Container {
     /// objects.
     pub fn of(objects: &[Value], account: &Account, watched: &str) -> Self {
         let mut found = Self::default();
-        let Some((pod, container)) = main_container(objects, account) else { return found };
+        let Some(workload) = workload(objects, account) else {
+            return Self { is_missing: workloads(objects).next().is_some(), ..found };
+        };
+        let template = &workload["spec"]["template"];
+        let (pod, container) = (&template["spec"], main_container(template));
+        let namespace = workload["metadata"]["namespace"].as_str().unwrap_or(&account.namespace);
+        let account = &Account { namespace: namespace.to_owned(), ..account.clone() };
         found.read_variables(container, objects, account, watched);
         let words = list(&container["command"]).skip(1).chain(list(&container["args"]));
         for word in words.filter_map(Value::as_str) {
@@ -85,6 +96,11 @@ impl Container {
                 Some(source) => referenced(source, objects, account),
                 None => Some(self.expanded(variable["value"].as_str().unwrap_or_default())),
             };
+            if variable["valueFrom"]["fieldRef"]["fieldPath"] == "metadata.namespace"
+                && name != WATCH_NAMESPACE
+            {
+                self.own_namespace.push(name.clone());
+            }
             match value {
                 Some(value) => drop(self.env.insert(name, value)),
                 None => self.unresolved.push(name),
@@ -149,15 +165,24 @@ impl Container {
     }
 }
 
-/// Returns the pod's `spec`, and its default container, its `manager`, or else its first one.
-fn main_container<'a>(objects: &'a [Value], account: &Account) -> Option<(&'a Value, &'a Value)> {
-    let workloads =
-        objects.iter().filter(|one| one["kind"] == "Deployment" || one["kind"] == "StatefulSet");
-    let mut pods = workloads.map(|workload| &workload["spec"]["template"]);
-    let pod = pods.find(|pod| pod["spec"]["serviceAccountName"] == account.name.as_str())?;
+fn workloads(objects: &[Value]) -> impl Iterator<Item = &Value> {
+    objects.iter().filter(|one| one["kind"] == "Deployment" || one["kind"] == "StatefulSet")
+}
+
+/// Returns the workload that runs as `account`, or else the only one that names no account.
+fn workload<'a>(objects: &'a [Value], account: &Account) -> Option<&'a Value> {
+    let with = |name: Option<&str>| {
+        Vec::from_iter(workloads(objects).filter(|one| account_name(one) == name))
+    };
+    let only_other = <[_; 1]>::try_from(with(None)).ok().map(|[only]| only);
+    with(Some(&account.name)).first().copied().or(only_other)
+}
+
+/// Returns the default container of a pod, its `manager`, or else its first one.
+fn main_container(pod: &Value) -> &Value {
     let name = pod["metadata"]["annotations"]["kubectl.kubernetes.io/default-container"].as_str();
     let containers = list(&pod["spec"]["containers"]);
-    Some((&pod["spec"], containers.min_by_key(|one| one["name"] != name.unwrap_or("manager"))?))
+    containers.min_by_key(|one| one["name"] != name.unwrap_or("manager")).unwrap_or(&Value::Null)
 }
 
 /// Resolves a `valueFrom`.
@@ -254,5 +279,26 @@ mod tests {
         let file = found.args[0].strip_prefix("--config=").unwrap();
         assert_eq!(fs::read_to_string(file).unwrap(), "leaderElect: false");
         assert_eq!(found.args[1], "/configure");
+    }
+
+    #[test]
+    fn the_only_workload_without_an_account_is_the_operator() {
+        let namespace = json!({ "fieldRef": { "fieldPath": "metadata.namespace" } });
+        let pod = json!({ "containers": [{ "env": [{ "name": "OWN", "valueFrom": namespace }] }] });
+        let workload = json!({
+            "kind": "Deployment", "metadata": { "namespace": "shop" }, "spec": { "template": { "spec": pod } },
+        });
+        let of = |count| {
+            Container::of(
+                &vec![workload.clone(); count],
+                &Account { namespace: "a".into(), name: "b".into() },
+                "",
+            )
+        };
+        assert_eq!(
+            (json!(of(1).env), of(1).own_namespace),
+            (json!({ "OWN": "shop" }), vec!["OWN".to_owned()])
+        );
+        assert_eq!([0, 1, 2].map(|count| of(count).is_missing), [false, false, true]);
     }
 }

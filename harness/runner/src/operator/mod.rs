@@ -33,7 +33,6 @@ use crate::workload::Workload;
 use account::{account, binds, bound_roles, cluster_admin_binding, namespaced_access};
 use certificates::{Certificates, Mount, certify, default_folder};
 use container::Container;
-pub use credentials::credentials;
 use manifests::{Manifests, kinds, with_namespaces};
 use webhooks::Webhooks;
 
@@ -47,6 +46,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The item of `operator.command` that stands for the arguments in the Deployment.
 const ARGS: &str = "{args}";
+
+/// Stands for the namespace of kab's objects.
+const NAMESPACE: &str = "{namespace}";
 
 /// kube-rs and fabric8 apply these to each server, even on loopback. They exist in lower case, too.
 const PROXY_VARIABLES: [&str; 3] = ["HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY"];
@@ -130,7 +132,10 @@ pub async fn start(
     }
     let roles = bound_roles(&objects, &account, &default_namespace);
     let roles = roles.into_iter().map(|(_, role)| role.clone()).collect();
-    objects.extend(namespaced_access(&objects, &account, &plural, &default_namespace));
+    let is_moved =
+        operator.command.iter().chain(operator.env.values()).any(|text| text.contains(NAMESPACE));
+    let only = (!is_moved).then_some(plural.as_str());
+    objects.extend(namespaced_access(&objects, &account, only, &default_namespace));
     certify(&mounts, &webhooks, &mut objects)?;
     webhooks.redirect(&mut objects, cluster.host().map_err(StepError::from)?);
     apply(with_namespaces(objects, &account, &default_namespace), cluster, system, recorder)
@@ -145,7 +150,13 @@ pub async fn start(
     }
     let folder = mounts.first().map_or_else(default_folder, |mount| mount.folder.clone());
     report_differences(operator, &container, recorder);
-    let mut process = process(operator, &container, cluster, recorder, &kubeconfig, &folder);
+    let placeholders = [
+        ("{kubeconfig}", kubeconfig.display().to_string()),
+        ("{certificates}", folder.display().to_string()),
+        ("{kab}", cluster.program.display().to_string()),
+        (NAMESPACE, default_namespace),
+    ];
+    let mut process = process(operator, &container, &placeholders, recorder);
     if spec.cluster.provider != Provider::Existing {
         process = without_proxy(process, operator, recorder);
     }
@@ -162,6 +173,11 @@ pub async fn start(
         roles,
         is_unrestricted,
         other_kinds,
+        own_namespace: container
+            .own_namespace
+            .into_iter()
+            .filter(|name| !operator.env.contains_key(name))
+            .collect(),
         process,
         restarts: spec.tolerated_exits.contains(&ProcessKind::Operator),
     });
@@ -184,9 +200,16 @@ fn report_differences(operator: &Operator, container: &Container, recorder: &Cel
             .notice("operator: leader election is off, so a restart does not wait for the Lease");
     }
     for name in container.unresolved.iter().filter(|name| !operator.env.contains_key(*name)) {
-        recorder.notice(&format!(
-            "operator: the manifests have no value for {name}; you can set it in `operator.env`"
+        recorder.warn(format!(
+            "the operator's manifests have no value for {name}; you can set it in `operator.env`"
         ));
+    }
+    if container.is_missing {
+        recorder.warn(
+            "kab found no Deployment that runs as the operator's account, so the process lacks its arguments and \
+             variables; select the account with `operator.account`, or set them in `operator.command` and `operator.env`"
+                .to_owned(),
+        );
     }
 }
 
@@ -194,27 +217,19 @@ fn report_differences(operator: &Operator, container: &Container, recorder: &Cel
 fn process(
     operator: &Operator,
     container: &Container,
-    cluster: &Cluster<'_>,
+    placeholders: &[(&str, String)],
     recorder: &CellRecorder<'_>,
-    kubeconfig: &Path,
-    certificates: &Path,
 ) -> ChildSpec {
-    let values = [
-        ("{kubeconfig}", kubeconfig.display().to_string()),
-        ("{certificates}", certificates.display().to_string()),
-        ("{kab}", cluster.program.display().to_string()),
-    ];
-    let filled = |text: &String| {
-        values.iter().fold(text.clone(), |text, (name, value)| text.replace(name, value))
+    let filled = |text: &str| {
+        placeholders.iter().fold(text.to_owned(), |text, (name, value)| text.replace(name, value))
     };
     let mut words = operator.command.iter().flat_map(|word| match word.as_str() {
         ARGS => container.args.clone(),
         _ => vec![filled(word)],
     });
     let program = PathBuf::from(words.next().unwrap_or_default());
-    let spec = ChildSpec::new(NAME, program, recorder.folder.log_path(NAME));
-    let spec = spec.redacting(credentials(operator));
-    let spec = spec.args(words).env("KUBECONFIG", kubeconfig.display().to_string());
+    let spec = ChildSpec::new(NAME, program, recorder.folder.log_path(NAME)).redacted();
+    let spec = spec.args(words).env("KUBECONFIG", filled("{kubeconfig}"));
     let spec = container.env.iter().fold(spec, |spec, (name, value)| spec.env(name, value));
     operator.env.iter().fold(spec, |spec, (name, value)| spec.env(name, filled(value)))
 }
@@ -227,8 +242,8 @@ fn without_proxy(spec: ChildSpec, operator: &Operator, recorder: &CellRecorder<'
         |name: &String| std::env::var_os(name).is_some() && !operator.env.contains_key(name);
     let names: Vec<_> = names.filter(is_inherited).collect();
     if !names.is_empty() {
-        recorder.notice(&format!(
-            "operator: it starts without {}; if it needs a proxy, set one in `operator.env`",
+        recorder.warn(format!(
+            "the operator starts without {}; if it needs a proxy, set one in `operator.env`",
             names.join(", ")
         ));
     }

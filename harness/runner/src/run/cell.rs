@@ -14,16 +14,18 @@ use futures::FutureExt;
 use kab_backend::defect::Defects;
 use kab_backend::system::differences;
 use kab_cluster::client::connect;
+use kab_evidence::credentials::registered;
 use kab_evidence::error::with_causes;
 use kab_evidence::event::EventKind;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::record::{CellRecord, RunState, TracingRecord};
 use kab_lab::process::Supervisor;
+use kab_lab::progress::Progress;
 use kab_lab::state::LabDir;
 use kab_scenario::plan;
 use serde::Serialize;
 
-use super::{audit_bodies, preflight};
+use super::{credentials, preflight};
 use crate::cluster::Cluster;
 use crate::cluster::{connection, exits, restart};
 use crate::environment::{self, CellContext};
@@ -83,21 +85,18 @@ pub async fn run(cx: &CellContext<'_>, planned: &plan::Cell) -> Result<RunState,
     exits::report_pending(&mut deaths, recorder, progress);
     // From here on, every exit is expected.
     supervisor.stop_all(Duration::ZERO).await;
-    redact_audit_logs(planned, recorder);
+    remove_credentials(planned, recorder, progress);
     state
 }
 
-fn redact_audit_logs(planned: &plan::Cell, recorder: &Recorder) {
-    let logs = recorder.folder().cell(&planned.id).logs_dir();
-    if planned.spec.cluster.apiserver.audit.is_none() || !logs.exists() {
-        return;
-    }
-    let credentials = planned.spec.operator.as_ref().map(operator::credentials);
-    if let Err(error) = audit_bodies::redact(&logs, &credentials.unwrap_or_default()) {
+fn remove_credentials(planned: &plan::Cell, recorder: &Recorder, progress: &dyn Progress) {
+    let folder = recorder.folder().cell(&planned.id);
+    if let Err(error) = credentials::remove_from(&folder, &registered()) {
         let text = format!(
-            "cannot remove the credentials from the audit log in {}: {error}; do not share that log",
-            logs.display()
+            "cannot remove the credentials from the files in {}: {error}; do not share them",
+            folder.path().display()
         );
+        progress.alert(&format!("warning: {text}"));
         recorder.event(EventKind::Warning { text });
     }
 }

@@ -3,8 +3,9 @@
 //! Each cell has its own control plane, so that none inherits a full or compacted etcd. Only a
 //! suite on kind shares one, between the cells to which that does not matter.
 
-mod audit_bodies;
 mod cell;
+mod credentials;
+mod first_object;
 mod preflight;
 pub mod resume;
 mod threshold;
@@ -44,9 +45,14 @@ pub async fn run(
     // Check again: another kab may have used the folder before we got the lock.
     RunFolder::create(&request.out)?;
     // The record is written last, so that a folder with a record has all that a report needs.
-    replace(&folder.scenario_path(), request.loaded.stored_text().as_bytes())?;
+    let (text, sets) = request.loaded.stored();
+    replace(&folder.scenario_path(), text.as_bytes())?;
+    let original = request.loaded.path.as_ref().filter(|_| text != request.loaded.text);
+    if let Some(Ok(path)) = original.map(std::path::absolute) {
+        replace(&folder.original_path(), path.as_os_str().as_encoded_bytes())?;
+    }
     let part = Part { number: 0, nonce: draw_nonce(), done: Vec::new() };
-    let recorder = Recorder::begin(folder, new_record(request, part.nonce))?;
+    let recorder = Recorder::begin(folder, new_record(request, part.nonce, &text, sets))?;
     run_part(request, &part, &recorder, stop, progress).await
 }
 
@@ -72,6 +78,7 @@ async fn run_part(
     stop: &Stop,
     progress: &dyn Progress,
 ) -> Result<RunState, RunError> {
+    credentials::register(request);
     let ended = cells(request, part, recorder, stop, progress).await;
     let state = match &ended {
         Ok(state) => state.clone(),
@@ -130,7 +137,8 @@ async fn cells(
     Ok(RunState::Complete)
 }
 
-fn new_record(request: &Request, nonce: u64) -> RunRecord {
+/// `text` and `set` are the scenario as the run stores it.
+fn new_record(request: &Request, nonce: u64, text: &str, set: Vec<String>) -> RunRecord {
     let Request { loaded, plan, asked, .. } = request;
     let scenario = &loaded.scenario;
     RunRecord {
@@ -143,10 +151,10 @@ fn new_record(request: &Request, nonce: u64) -> RunRecord {
         ),
         scenario: ScenarioRef {
             name: scenario.metadata.name.clone(),
-            question: scenario.spec.question.clone(),
+            question: loaded.credentials.redact(&scenario.spec.question),
             risk: scenario.spec.risk.clone(),
-            sha256: sha256(&loaded.stored_text()),
-            set: loaded.stored_sets(),
+            sha256: sha256(text),
+            set,
             seed: plan.seed,
         },
         state: RunState::Running,
@@ -155,7 +163,7 @@ fn new_record(request: &Request, nonce: u64) -> RunRecord {
         events: None,
         conditions: Conditions {
             calibration: request.calibration.clone(),
-            settings: [("build of kab and the apps".to_owned(), build())].into(),
+            settings: [("build of kab and the apps".to_owned(), build(request.profile))].into(),
             ..Conditions::default()
         },
         resumed: Vec::new(),
@@ -166,10 +174,10 @@ fn new_record(request: &Request, nonce: u64) -> RunRecord {
 }
 
 /// Describes the build of kab, which includes the applications. Servers are always optimised.
-fn build() -> String {
-    match cfg!(debug_assertions) {
-        true => "debug: the applications are slower than in a release build",
-        false => "release",
+fn build(profile: &str) -> String {
+    match profile {
+        "debug" => "debug: the applications are slower than in a release build",
+        other => other,
     }
     .to_owned()
 }

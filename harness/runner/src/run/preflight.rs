@@ -2,6 +2,8 @@
 //! objects, and the operator under test must reconcile one. Otherwise the steps would measure only
 //! a mistake in the setup.
 
+use std::time::Duration;
+
 use futures::future::join_all;
 use kab_backend::pods::describe_unready;
 use kab_cluster::client::connect;
@@ -9,12 +11,18 @@ use kab_evidence::oplog::OpKind;
 use kab_lab::process::{Child, TAIL_LINES, log_tail};
 use kab_scenario::model::{Operator, Payload, Resource, Spec, Verb};
 
+use super::first_object::Objects;
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
+use crate::steps::StepError;
+use crate::steps::disturb::{DisturbError, needs_controller};
 use crate::steps::test_object::{TestObject, TestObjectError};
 use crate::sync::locked;
 use crate::system::System;
 use crate::workload::Workload;
+
+/// Before a `disturb` step, kab deletes the first object by force after this time.
+const DELETE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs the checks. Does nothing unless the scenario has its own entity.
 pub async fn check(
@@ -27,12 +35,19 @@ pub async fn check(
     if system.entity.is_none() {
         return Ok(());
     }
-    let checked = check_objects(spec, system, workload, recorder).await;
+    let checked = check_objects(spec, cluster, system, workload, recorder).await;
     let Some(operator) = &spec.operator else { return checked };
     let process = locked(&system.operator).as_ref().map(|operator| operator.child.clone());
     match (&checked, process.as_ref()) {
         (Err(TestObjectError::NotReconciled { .. }), process) => {
-            recorder.status(&diagnose(operator, process, cluster).await);
+            recorder.progress.alert(&diagnose(operator, process, cluster).await);
+            let names = locked(&system.operator).as_ref().map(|own| own.own_namespace.clone());
+            if let Some(name) = names.iter().flatten().next() {
+                recorder.warn(format!(
+                    "kab's objects are not in the namespace of the operator's Deployment; if the operator serves \
+                     only that one, add `--set 'operator.env.{name}={{namespace}}'`"
+                ));
+            }
         }
         // The report of the exit has the end of the log.
         (Err(TestObjectError::Exited), Some(process))
@@ -57,6 +72,7 @@ pub async fn check(
 
 async fn check_objects(
     spec: &Spec,
+    cluster: &Cluster<'_>,
     system: &System,
     workload: &Workload,
     recorder: &CellRecorder<'_>,
@@ -69,14 +85,51 @@ async fn check_objects(
         first.get_or_insert(object);
     }
     let (Some(object), Some(operator)) = (first, &spec.operator) else { return Ok(()) };
+    let is_disturbed = spec.steps.iter().any(|step| matches!(step.verb, Verb::Disturb(_)));
+    let admin =
+        connect(cluster.admin().map_err(StepError::from)?).await.map_err(StepError::from)?;
+    // On a user's cluster, kab lists no other objects.
+    let before = match is_disturbed || cluster.local().is_some() {
+        true => Some(Objects::list(&admin).await?),
+        false => None,
+    };
     let created = object.create(operator.condition(), operator.timeout()).await;
+    if let (Err(TestObjectError::NotReconciled { .. }), Some(before), Some(_)) =
+        (&created, &before, cluster.local())
+    {
+        let children = Objects::list(&admin).await?.since(before);
+        if let Some(child) = children.iter().find(|child| needs_controller(&child.kind)) {
+            recorder.warn(format!(
+                "the {} {} cannot become ready, because `local` has no nodes; if the operator waits for that, use \
+                 `--provider kind`, or set `operator.reconciled` to a condition that is true without it",
+                child.kind, child.name
+            ));
+        }
+    }
     object.delete().await?;
     created?;
-    // A finalizer that stays is a finding for the steps. `disturb` waits for it anyway, and is not
-    // affected by this object.
-    let is_disturbed = spec.steps.first().is_some_and(|step| matches!(step.verb, Verb::Disturb(_)));
-    if !is_disturbed && !object.await_deleted(operator.timeout()).await? {
-        recorder.warn(TestObjectError::NotDeleted.to_string());
+    // A finalizer that stays is a finding for the steps.
+    let Some(before) = before.filter(|_| is_disturbed) else {
+        if !object.await_deleted(operator.timeout()).await? {
+            recorder.warn(TestObjectError::NotDeleted.to_string());
+        }
+        return Ok(());
+    };
+    object.await_deleted(operator.timeout().min(DELETE_TIMEOUT)).await?;
+    let left = Objects::list(&admin).await?.since(&before);
+    left.delete(&admin).await?;
+    let names =
+        left.iter().filter(|one| !one.has_owner).map(|one| format!("{} {}", one.kind, one.name));
+    let names = Vec::from_iter(names).join(", ");
+    if !names.is_empty() {
+        recorder.notice(&format!("kab deleted what was left of the first object: {names}"));
+        // The operator creates again what it needs for itself. A `disturb` step restarts it anyway.
+        let starts_disturbed = matches!(spec.steps[0].verb, Verb::Disturb(_));
+        if let Some(operator) = locked(&system.operator).as_mut().filter(|_| !starts_disturbed) {
+            operator
+                .restart(cluster)
+                .map_err(|error| StepError::from(DisturbError::from(error)))?;
+        }
     }
     Ok(())
 }

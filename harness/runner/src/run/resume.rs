@@ -57,8 +57,14 @@ pub enum ResumeError {
 impl Reopened {
     /// Opens the run in `path`. With `force`, another version of kab may have started it.
     ///
+    /// `original_sets` gets the stored `--set` arguments, and returns them with the credentials that it can restore.
+    ///
     /// Fails if the run is complete or locked, or if its scenario has changed.
-    pub fn open(path: &Path, force: bool) -> Result<Self, ResumeError> {
+    pub fn open(
+        path: &Path,
+        force: bool,
+        original_sets: fn(&[String]) -> Vec<String>,
+    ) -> Result<Self, ResumeError> {
         let folder = RunFolder::open(path)?;
         let lock = RunLock::take(&folder)?;
         let record = folder.read_record()?;
@@ -80,9 +86,21 @@ impl Reopened {
         if loaded.sha256 != record.scenario.sha256 {
             return Err(ResumeError::OtherScenario(path));
         }
+        let loaded =
+            with_credentials(&folder, &loaded, &original_sets(&loaded.sets)).unwrap_or(loaded);
         let plan = Plan::new(&loaded, record.scenario.seed)?;
         Ok(Self { folder, record, loaded, plan, _lock: lock })
     }
+}
+
+/// Loads the user's own file again. Returns `None` unless it differs from the `stored` scenario only in its credentials.
+fn with_credentials(folder: &RunFolder, stored: &Loaded, sets: &[String]) -> Option<Loaded> {
+    let original = match std::fs::read_to_string(folder.original_path()) {
+        Ok(path) => kab_scenario::load(&path, sets),
+        Err(_) if sets == stored.sets => return None,
+        Err(_) => kab_scenario::load_text("scenario.yaml", stored.text.clone(), None, sets),
+    };
+    original.ok().filter(|original| original.stored() == stored.stored())
 }
 
 /// Runs the unfinished cells of `reopened`; otherwise like [`run`](crate::run()).

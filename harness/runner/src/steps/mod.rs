@@ -13,7 +13,7 @@ mod changed_fields;
 mod check;
 mod contend;
 mod copy;
-mod disturb;
+pub(crate) mod disturb;
 mod etcd;
 mod fault;
 mod history;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use kab_clients::sql::Connection;
 use kab_evidence::clock::Mono;
+use kab_evidence::credentials::registered;
 use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::SqlResults;
@@ -15,6 +16,7 @@ use serde::Serialize;
 use tokio_postgres::{Config, SimpleQueryMessage};
 
 use super::{StepError, nanoseconds};
+use crate::api::stored_text;
 use crate::recorder::CellRecorder;
 use crate::system::System;
 
@@ -77,7 +79,7 @@ pub async fn run(
         state: line.state.clone(),
         rows: line.rows,
         took: nanoseconds(took),
-        value: line.value.clone(),
+        value: line.value.clone().map(|value| stored_text(value, false)),
         number: number.filter(|number| number.is_finite()),
         repeated: None,
     };
@@ -87,6 +89,10 @@ pub async fn run(
         found.repeated = Some(counts.iter().sum());
     }
     let file = JsonlWriter::append_to(&recorder.folder.sql_path())?;
+    let credentials = registered();
+    for text in [&mut line.statement, &mut line.message].into_iter().chain(&mut line.value) {
+        *text = credentials.redact_assignments(text);
+    }
     file.append(line);
     file.finish()?;
     Ok(found)

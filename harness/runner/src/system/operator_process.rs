@@ -54,6 +54,8 @@ pub struct OperatorProcess {
     pub is_unrestricted: bool,
     /// The kinds of its CRDs, except the entity's.
     pub other_kinds: Vec<String>,
+    /// The variables that have the namespace of its Deployment.
+    pub own_namespace: Vec<String>,
     /// The command for restarts.
     pub process: ChildSpec,
     /// Whether kab restarts it after an unexpected exit.

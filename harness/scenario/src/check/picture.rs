@@ -7,6 +7,7 @@ use super::{facts, spec_items, views};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
 use crate::measure::is_arithmetic;
+use crate::model::picture::HEADLINE;
 use crate::model::step_view::StepView;
 use crate::model::system::System;
 use crate::parse::tree::{Data, Node};
@@ -108,6 +109,8 @@ fn unknown_steps<'a>(
 fn unknown_in_braces(sentence: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
     let pieces = sentence.text().unwrap_or_default().split('{').skip(1);
     let paths = pieces.map(|piece| piece.split('}').next().unwrap_or_default());
-    let nodes = paths.map(|path| Node::from_json(&path.into(), &sentence.place));
+    let nodes = paths
+        .filter(|path| *path != HEADLINE)
+        .map(|path| Node::from_json(&path.into(), &sentence.place));
     nodes.filter_map(|path| unknown_measurement(&path, steps)).collect()
 }

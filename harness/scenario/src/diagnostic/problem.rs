@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use kab_terms::credentials::Credentials;
 use miette::{
     Diagnostic, GraphicalReportHandler, GraphicalTheme, LabeledSpan, Severity, SourceCode,
 };
@@ -87,6 +88,18 @@ impl Problem {
     /// Points to a second place of the same source.
     pub fn also(mut self, place: Place, label: impl Into<String>) -> Self {
         self.also = Some((place, label.into()));
+        self
+    }
+
+    /// Removes `credentials` from its texts, and from the excerpt of its source.
+    pub(crate) fn without(mut self, credentials: &Credentials) -> Self {
+        if !credentials.is_empty() {
+            self.place.source().masked(credentials);
+            for text in [&mut self.message].into_iter().chain(&mut self.help).chain(&mut self.label)
+            {
+                *text = credentials.redact_words(text);
+            }
+        }
         self
     }
 

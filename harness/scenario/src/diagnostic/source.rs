@@ -5,7 +5,7 @@ use std::fmt;
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
-use kab_terms::credentials::mask;
+use kab_terms::credentials::{Credentials, mask};
 use miette::{MietteError, MietteSpanContents, SourceCode, SourceSpan, SpanContents};
 
 /// A text, and the name under which messages show it.
@@ -27,6 +27,11 @@ impl Source {
 
     pub fn text(&self) -> &str {
         &self.text
+    }
+
+    /// Returns the text that excerpts show. Only the `known` credentials of the first call count.
+    pub(crate) fn masked(&self, known: &Credentials) -> &str {
+        self.masked.get_or_init(|| mask(&self.text, known))
     }
 
     /// Start of the line that `offset` is in.
@@ -105,7 +110,7 @@ impl SourceCode for Source {
         let (line, column) = self.position(shown);
         Ok(Box::new(MietteSpanContents::new_named(
             self.name.clone(),
-            &self.masked.get_or_init(|| mask(&self.text)).as_bytes()[shown..end.max(shown)],
+            &self.masked(&Credentials::default()).as_bytes()[shown..end.max(shown)],
             (shown, end.max(shown) - shown).into(),
             line,
             column,

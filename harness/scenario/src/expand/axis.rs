@@ -1,6 +1,7 @@
 //! Reads and checks the axes of `spec.matrix`. An axis varies one field: it either lists the
 //! values, or lets kab search for the highest value that works.
 
+use kab_terms::credentials::REDACTED;
 use serde_json::{Value, json};
 
 use crate::diagnostic::problem::Problem;
@@ -200,7 +201,8 @@ fn read_values(key: &Key, axis: &Node, values: &Node, problems: &mut Vec<Problem
     let mut seen: Vec<Value> = Vec::new();
     for value in values.items() {
         let json = value.to_json();
-        if seen.contains(&json) {
+        // A stored run has the same text in place of each credential.
+        if seen.contains(&json) && !json.to_string().contains(REDACTED) {
             let message = format!("axis `{}` contains this value twice", key.name);
             problems.push(value.problem(message));
         }

@@ -1,5 +1,5 @@
-//! Lets users omit the quotes around versions and flag values, such as `1.36` or `false`, which
-//! YAML would not read as strings.
+//! Lets users omit the quotes around versions and flag values, such as `1.36` or `false`, and around
+//! a placeholder in a variable of the operator. YAML would not read these as strings.
 
 use crate::model::version;
 use crate::parse::tree::{Data, Node};
@@ -8,6 +8,13 @@ use crate::parse::tree::{Data, Node};
 pub fn normalize(root: &mut Node) {
     for place in version::VERSION_POINTERS {
         root.at_mut(place).into_iter().for_each(as_text);
+    }
+    if let Some(Node { data: Data::Map(variables), .. }) = root.at_mut("/spec/operator/env") {
+        for (_, value) in variables {
+            if let [(name, Node { data: Data::Null, .. })] = value.entries() {
+                value.data = Data::String(format!("{{{}}}", name.name));
+            }
+        }
     }
     let Some(Node { data: Data::Map(parts), .. }) = root.at_mut("/spec/cluster") else { return };
     for (_, part) in parts {

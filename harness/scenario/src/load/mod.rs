@@ -8,6 +8,7 @@ pub(crate) mod remedy;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use kab_terms::credentials::Credentials;
 use sha2::{Digest, Sha256};
 
 use crate::check::{self, schema};
@@ -36,6 +37,8 @@ pub struct Loaded {
     /// The `--set` arguments, in the order given.
     pub sets: Vec<String>,
     pub warnings: Vec<Problem>,
+    /// The credentials in the text and in `sets`, which no output may contain.
+    pub credentials: Credentials,
     /// The syntax tree of `scenario`, with source locations.
     pub(crate) root: Node,
     /// The fields that the scenario varies, with their values.
@@ -45,14 +48,11 @@ pub struct Loaded {
 }
 
 impl Loaded {
-    /// The text that a run stores, which lacks the operator's credentials.
-    pub fn stored_text(&self) -> String {
-        credentials::text_without_credentials(&self.text)
-    }
-
-    /// The `--set` arguments that a run stores, which lack them, too.
-    pub fn stored_sets(&self) -> Vec<String> {
-        self.sets.iter().map(|set| credentials::set_without_credentials(set)).collect()
+    /// Returns the text and the `--set` arguments that a run stores, which lack the credentials.
+    pub fn stored(&self) -> (String, Vec<String>) {
+        let has_credentials = !self.credentials.is_empty();
+        let stored = has_credentials.then(|| credentials::stored(&self.text, &self.sets)).flatten();
+        stored.unwrap_or_else(|| (self.text.clone(), self.sets.clone()))
     }
 
     /// The axis that kab searches, if there is one.
@@ -163,20 +163,25 @@ fn load_with(
     let mut text = text;
     let file_problems = files::embed(&mut root, &mut text, path.as_deref(), sets).into_iter();
     let (unread, mut warnings): (Vec<_>, Vec<_>) = file_problems.partition(Problem::is_error);
+    // `--set` looks for the current names; its values may have old ones, too.
+    renamed::normalize(&mut root);
+    let current_sets = moved::translate(&root, sets);
+    let found = credentials::Found::of(&root, &current_sets);
+    let hidden = |problems: Vec<Problem>| -> Vec<_> {
+        problems.into_iter().map(|problem| problem.without(&found.credentials)).collect()
+    };
     if is_strict && !unread.is_empty() {
         // The checks below need the content of these files.
         problems.extend(unread);
-        return Err(into_problems(problems, &source));
+        return Err(into_problems(hidden(problems), &source));
     }
-    // `--set` looks for the current names; its values may have old ones, too.
-    renamed::normalize(&mut root);
     // `problems` keep kab from reading the file; `rejected` are its reasons not to run it.
     let mut rejected = optional::problems(&root);
     if is_strict {
         rejected.extend(check::picture::problems(&root));
     }
-    let current_sets = moved::translate(&root, sets);
     problems.extend(parameters::apply(&mut root, &current_sets));
+    found.name_axis_values(&mut root, !is_strict);
     rejected.extend(files::names_from_set(&root));
     normalize(&mut root);
     if is_strict {
@@ -199,7 +204,7 @@ fn load_with(
         warnings.extend(left_out);
     }
     problems.extend(rejected.into_iter().filter(|_| is_strict));
-    Problems::check(problems)?;
+    Problems::check(hidden(problems))?;
     let scenario: Scenario = serde_json::from_value(root.to_json()).map_err(|why| {
         // A fallback: schema validation should have caught this.
         root.problem(format!("this is not a scenario: {why}"))
@@ -213,11 +218,12 @@ fn load_with(
         remaining.clear();
     }
     let (errors, remaining): (Vec<_>, Vec<_>) = remaining.into_iter().partition(Problem::is_error);
-    Problems::check(errors)?;
+    Problems::check(hidden(errors))?;
     warnings.extend(remaining);
     warnings.extend(misnamed(&root, path.as_deref()));
     let sha256 = sha256(&text);
-    Ok(Loaded { scenario, text, sha256, path, sets: sets.to_vec(), warnings, root, axes, remedies })
+    let (warnings, sets, credentials) = (hidden(warnings), sets.to_vec(), found.credentials);
+    Ok(Loaded { scenario, text, sha256, path, sets, warnings, credentials, root, axes, remedies })
 }
 
 /// Converts a non-empty list of problems.

@@ -17,7 +17,7 @@ use crate::model::unit::Span;
 pub struct Operator {
     /// The program and its arguments. The variable `KUBECONFIG` and the placeholder `{kubeconfig}`
     /// contain the path of its kubeconfig, `{certificates}` is the folder with the certificates of its
-    /// webhooks, and `{kab}` is kab. The item `{args}` stands for the arguments in its Deployment.
+    /// webhooks, `{namespace}` is the namespace of kab's objects, and `{kab}` is kab. The item `{args}` stands for the arguments in its Deployment.
     #[serde(default)]
     #[schemars(length(min = 1))]
     pub command: Vec<String>,

@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use super::unit::Span;
 
+/// In `says`, the name of the cell's headline number.
+pub const HEADLINE: &str = "headline";
+
 /// The picture at the top of the report. It has one of `timeline`, `curve` and `steps`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -51,7 +54,8 @@ pub struct Setup {
     /// In a timeline, replaces its `during`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub during: Vec<String>,
-    /// In a timeline, a result beside the label, with measurements in braces: `{watch.relists} listed again`.
+    /// In a timeline or a curve, a result beside the label, with measurements or `headline` in braces:
+    /// `{watch.relists} listed again` [default in a timeline: the headline].
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub says: String,
 }

@@ -132,7 +132,7 @@ impl Plan {
                 cells.push(Cell { id, system, axes: combination.axes.clone(), spec });
             }
         }
-        let (scenario, sets) = (loaded.scenario.clone(), loaded.stored_sets());
+        let (scenario, sets) = (loaded.scenario.clone(), loaded.stored().1);
         let plan = Self { scenario, sha256: loaded.sha256.clone(), sets, seed, cells };
         if let Some((amount, limit)) = plan.cost().excess() {
             let scenario = plan.scenario.metadata.name;

@@ -206,7 +206,7 @@ fn decide(
                 ),
             }
         }
-        (other @ (Truth::NoData(_) | Truth::Error(_)), _) => {
+        (other @ (Truth::NoData(_) | Truth::Fingerprint(_) | Truth::Error(_)), _) => {
             not_evaluated("The `confirmed` condition", confirmed, other, cell, paths)
         }
         (_, other) => not_evaluated("The `refuted` condition", refuted, other, cell, paths),
@@ -348,6 +348,10 @@ fn not_evaluated(
                 format!("The run has {}", absent.join(", "))
             })
         }
+        Truth::Fingerprint(path) => format!(
+            "{path} is a credential, so the run stores only a fingerprint of it. A claim can compare that with `==` \
+             or `!=`, either with another credential, or with the whole value of a Secret's key"
+        ),
         Truth::Error(problem) => format!("The claim has an error: {problem}"),
         Truth::True | Truth::False => String::new(),
     };

@@ -189,12 +189,12 @@ fn uses_untested_version_with_notice() {
     fixture.script("path/etcd", "echo 'etcd Version: 3.5.1'");
     let progress = Collected::default();
     assert_eq!(fixture.find(&progress).unwrap().version, "v3.5.1");
-    assert!(progress.messages()[0].contains("tested with v3.6.8"), "{progress:?}");
+    assert!(progress.messages()[1].contains("tested with v3.6.8"), "{progress:?}");
     fixture.script("path/etcd", "echo 'etcd Version: 3.6.1'");
     let progress = Collected::default();
     fixture.find(&progress).unwrap();
     assert!(
-        !progress.messages()[0].contains("tested with"),
+        !progress.messages().concat().contains("tested with"),
         "a patch is no other version: {progress:?}"
     );
 }

@@ -10,9 +10,10 @@ use kab_scenario::model::Disturb;
 use super::bug::{bug, seen_twice};
 use super::case::{Phase, Write};
 use super::compare::{Ignored, count, differences};
+use super::controllers::needs_controller;
 use super::error::DisturbError;
 use super::life::Lives;
-use super::state::{CURRENT, OBSERVED_GENERATION, State};
+use super::state::{CURRENT, NAME, OBSERVED_GENERATION, State};
 
 const MAX_LIVES: usize = 5;
 
@@ -26,6 +27,8 @@ pub struct Baseline {
     pub ignored: Ignored,
     /// The bugs that occurred without a fault.
     pub bugs: Vec<OperatorBug>,
+    /// Describes a wrong state whose cause may be the cluster's lack of nodes.
+    pub undecided: Option<String>,
     /// The API server's message, if it rejected the update.
     pub rejected_update: Option<String>,
 }
@@ -51,6 +54,12 @@ pub async fn record(lives: &mut Lives<'_>) -> Result<Baseline, DisturbError> {
     let by_user = &lives.ignored.clone();
     let mut earlier = live(lives, None, by_user, false).await?;
     let rejected_update = earlier.rejected_update.take();
+    let awaits_controller = earlier.states.values().any(|state| state.awaits_controller);
+    let lacks_nodes = lives.operator.cluster.local().is_some();
+    if lacks_nodes && awaits_controller && !earlier.flaws(by_user, by_user).is_empty() {
+        lives.acts_as_controllers = true;
+        earlier = live(lives, None, by_user, false).await?;
+    }
     let mut suspects_update = false;
     for _ in 1..MAX_LIVES {
         let later = live(lives, Some(&earlier), by_user, suspects_update).await?;
@@ -69,10 +78,33 @@ pub async fn record(lives: &mut Lives<'_>) -> Result<Baseline, DisturbError> {
         }
         let Life { mut states, waited, mut writes, .. } = later;
         let name = lives.name();
-        let bugs = flaws.iter().map(|(phase, texts)| {
+        let may_wait_for_pods = lacks_nodes && lives.proxy().traffic().reads_missing;
+        let is_doubtful = |phase: &Phase| {
+            let state = &states[phase];
+            let is_unfinished = state.parent.is_some() && state.endless.is_none();
+            may_wait_for_pods
+                && is_unfinished
+                && state.children.iter().any(|child| needs_controller(&child.kind))
+        };
+        let undecided = flaws.iter().find(|(phase, _)| is_doubtful(phase)).map(|(_, texts)| {
+            format!(
+                "Without a fault, {}. The operator may be waiting for pods, which `local` cannot run. To find out, \
+                 use `--provider kind`.",
+                texts[0]
+            )
+        });
+        let bugs = flaws.iter().filter(|(phase, _)| !is_doubtful(phase)).map(|(phase, texts)| {
             let case = (Disturb::UNDISTURBED, "Without a fault");
             let seen = seen_twice(phase.action(), waited[phase], &states[phase]);
-            bug(case, texts, seen, &states[phase], &name)
+            let mut bug = bug(case, texts, seen, &states[phase], &name);
+            let mut left = states[phase].children.iter().filter(|_| states[phase].parent.is_none());
+            bug.details.extend(left.find(|child| !child.name.contains(NAME)).map(|child| {
+                format!(
+                    "If all objects are meant to share the {kind} {}, add `--set 'steps.{}.disturb.ignore=[{kind}]'`.",
+                    child.name, lives.step, kind = child.kind
+                )
+            }));
+            bug
         });
         let bugs = bugs.collect();
         // One round of a loop is enough.
@@ -80,7 +112,7 @@ pub async fn record(lives: &mut Lives<'_>) -> Result<Baseline, DisturbError> {
         writes.retain(|write| write.id.repeats == 0 || !is_endless(write.id.phase));
         states.retain(|phase, _| flaws.keys().all(|flawed| phase < flawed));
         writes.retain(|write| earlier.writes.iter().any(|other| other.id == write.id));
-        return Ok(Baseline { states, writes, ignored, bugs, rejected_update });
+        return Ok(Baseline { states, writes, ignored, bugs, undecided, rejected_update });
     }
     Err(DisturbError::Erratic)
 }

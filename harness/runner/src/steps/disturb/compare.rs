@@ -4,6 +4,8 @@
 
 use std::collections::BTreeSet;
 
+use kab_evidence::credentials::registered;
+
 use super::state::{Object, State};
 
 /// Longer values are shortened in messages.
@@ -85,10 +87,12 @@ pub fn fields(found: &Object, expected: &Object, ignored: &Ignored) -> Vec<Diffe
     different.filter(|one| !ignored.covers(&one.place)).collect()
 }
 
+/// Removes credentials first, because the rest of one could no longer be recognised.
 fn shorten(value: &str) -> String {
+    let value = registered().redact_words(value);
     match value.char_indices().nth(MAX_VALUE_CHARS) {
         Some((end, _)) => format!("{}…", &value[..end]),
-        None => value.to_owned(),
+        None => value,
     }
 }
 

@@ -6,7 +6,7 @@ use super::attempt::{Attempt, Stop, compare};
 use super::baseline::Baseline;
 use super::case::Phase;
 use super::compare::differences;
-use super::state::{NAME, Object, State, is_kept_by_kubernetes};
+use super::state::{NAME, Object, State};
 
 /// `kab` in Base64, which is a valid value in a Secret, too.
 const OTHER_TEXT: &str = "a2Fi";
@@ -58,10 +58,7 @@ pub async fn live(
         lives.request("PUT", &path, Some(&child)).await.map_err(Stop::forbidden)?;
     } else {
         let options = json!({ "propagationPolicy": "Background" });
-        let left = lives.request("DELETE", &path, Some(&options)).await.map_err(Stop::forbidden)?;
-        if left.as_ref().is_some_and(is_kept_by_kubernetes) {
-            lives.delete_by_force(&path).await?;
-        }
+        lives.request("DELETE", &path, Some(&options)).await.map_err(Stop::forbidden)?;
     }
     attempt.mark_injected();
 

@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 use super::bodies::{Bodies, PLACEHOLDER};
 use super::case::Phase;
 use super::compare::{Ignored, differences};
+use super::controllers::{Work, work};
 use super::endless::{LOOP_EXITS, Streak};
 use super::error::DisturbError;
 use super::process::{ProxiedOperator, REQUEST_TIMEOUT};
@@ -82,6 +83,8 @@ pub struct Lives<'a> {
     pub second: Option<String>,
     /// Whether garbage stays, because kab has paused its collector.
     pub keeps_garbage: bool,
+    /// Whether kab does the [`work`] of the controllers that the cluster lacks.
+    pub acts_as_controllers: bool,
 }
 
 impl Lives<'_> {
@@ -238,7 +241,14 @@ impl Lives<'_> {
             if streak.add(changes, now, &self.ignored) {
                 silence = Duration::ZERO;
             }
-            let is_idle = idle >= wait(&state) && silence >= wait(&state).min(waits.quiet);
+            // Only once the operator has seen the child as it was, so that its writes are the same in each life.
+            let has_work = self.acts_as_controllers && state.awaits_controller;
+            if has_work && idle >= waits.expected {
+                self.act_as_controllers().await?;
+                idle = Duration::ZERO;
+            }
+            let is_idle =
+                !has_work && idle >= wait(&state) && silence >= wait(&state).min(waits.quiet);
             if is_idle || (repeats >= Some(MAX_REPEATS) && is_enough(&state)) {
                 return Ok(state);
             }
@@ -254,6 +264,26 @@ impl Lives<'_> {
             }
             last = state;
         }
+    }
+
+    async fn act_as_controllers(&mut self) -> Result<(), DisturbError> {
+        for (path, child) in self.children().await? {
+            match work(&child) {
+                Some(Work::Status(patch)) => {
+                    self.request("PATCH", &format!("{path}/status"), Some(&patch)).await?
+                }
+                Some(Work::Delete) => {
+                    self.request(
+                        "DELETE",
+                        &path,
+                        Some(&json!({ "propagationPolicy": "Background" })),
+                    )
+                    .await?
+                }
+                None => None,
+            };
+        }
+        Ok(())
     }
 
     /// Returns the children that exist, and the second object, with their paths.

@@ -21,6 +21,7 @@ mod call;
 mod case;
 mod cases;
 mod compare;
+mod controllers;
 mod drift;
 mod endless;
 mod error;
@@ -50,6 +51,7 @@ use self::baseline::Baseline;
 use self::bodies::Bodies;
 use self::case::{Case, Write};
 use self::compare::{Ignored, count};
+pub use self::controllers::needs_controller;
 pub use self::error::DisturbError;
 use self::life::{Lives, Waits};
 use self::listener::Listener;
@@ -109,6 +111,7 @@ pub async fn run(
         collection: String::new(),
         second: None,
         keeps_garbage: false,
+        acts_as_controllers: false,
     };
     lives.collection = lives.bodies.collection.clone();
     let results = test(step, entity, &mut lives, recorder).boxed_local().await?;
@@ -129,16 +132,24 @@ async fn test(
     recorder: &CellRecorder<'_>,
 ) -> Result<DisturbResults, DisturbError> {
     let started = Mono::now();
+    recorder.status("recording the life of an object without a fault");
     let baseline = baseline::record(lives).await?;
-    print_writes(&baseline.writes, recorder);
+    let write_list = numbered(&baseline.writes);
+    write_list.iter().for_each(|line| recorder.notice(line));
     baseline.bugs.iter().for_each(|bug| recorder.notice(&format!("bug: {}", bug.title)));
     let mut results = DisturbResults {
         writes: baseline.writes.len(),
+        write_list,
+        undecided: usize::from(baseline.undecided.is_some()),
+        gaps: Vec::from_iter(baseline.undecided.clone()),
         updated: lives.bodies.patch.is_some(),
         undisturbed_bugs: baseline.bugs.len(),
         bugs: baseline.bugs.clone(),
         ..DisturbResults::default()
     };
+    if lives.acts_as_controllers {
+        results.gaps.push("This cluster has no nodes, so kab marked the operator's workloads, claims and load balancers as ready.".to_owned());
+    }
     note_gaps(lives.step, step, &baseline, &mut results);
     let bounds = bounds::objects(lives, entity).await?;
     let cases = selected(
@@ -160,11 +171,11 @@ async fn test(
     Ok(results)
 }
 
-fn print_writes(writes: &[Write], recorder: &CellRecorder<'_>) {
-    for (write, number) in writes.iter().zip(1..) {
-        let (label, action) = (write.label(), write.id.phase.action());
-        recorder.notice(&format!("write {number}, after kab {action}: {label}"));
-    }
+fn numbered(writes: &[Write]) -> Vec<String> {
+    let line = |(write, number): (&Write, u32)| {
+        format!("write {number}, after kab {}: {}", write.id.phase.action(), write.label())
+    };
+    writes.iter().zip(1..).map(line).collect()
 }
 
 fn selected(step: &Disturb, mut cases: Vec<Case>) -> Result<Vec<Case>, DisturbError> {

@@ -25,6 +25,7 @@ use tokio::time::timeout;
 
 use super::call::Call;
 use super::case::WriteFault;
+use super::controllers::MISSING_RESOURCES;
 use super::state::CONFLICT_ANNOTATION;
 use super::traffic::{Injection, Traffic};
 use crate::sync::locked;
@@ -122,6 +123,8 @@ impl Proxy {
             self.traffic().declined.insert(call.resource.clone());
             return Ok(Response::new(whole(Bytes::new())));
         }
+        self.traffic().reads_missing |=
+            call.as_ref().is_some_and(|call| MISSING_RESOURCES.contains(&&*call.resource));
         if call.as_ref().is_some_and(|call| call.changes_state() || call.verb == "watch") {
             accept_only_json(&mut head.headers)?;
         }

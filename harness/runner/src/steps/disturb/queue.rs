@@ -30,27 +30,31 @@ pub async fn run(
     let mut queue: VecDeque<_> = trials.zip(1..).collect();
     let mut not_applicable: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     let mut left_out: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    let (mut started, mut has_repeated) = (0, false);
+    let mut started = 0;
+    // The first case that was repeated, by its wrong state.
+    let mut repeated = BTreeMap::<Vec<String>, &str>::new();
     while let Some((mut trial, number)) = queue.pop_front() {
         let Case { name, title, fault } = trial.case;
         let is_late = Mono::now() > until;
-        if let Some(seen) = trial.suspicion() {
-            // A run that saw a wrong state should not end without checking one.
-            if is_late && (has_repeated || results.failed > 0) {
+        if trial.suspicion().is_some() {
+            // Each wrong state gets one repetition, however late it is.
+            let first = *repeated.entry(trial.wrong_state()).or_insert(name);
+            if is_late && first != name {
                 results.left_out += 1;
-                results.gaps.push(format!(
-                    "Case {name} ended in a wrong state once: {seen}. The time limit \
-                     `startWithin` left no time to repeat it, so it is not a finding."
-                ));
+                results.suspects.extend(trial.suspect(first));
                 continue;
             }
-            has_repeated = true;
             let seconds = lives.waits.retry.as_secs();
-            recorder.notice(&format!("case {name} again, with {seconds} s for retries: {title}"));
+            recorder
+                .progress
+                .milestone(&format!("case {name} again, with {seconds} s for retries: {title}"));
         } else {
             let watched = lives.proxy().traffic().watched.clone();
             let obstacles = [
-                (!is_comparable(fault, baseline), "until the bug without a fault is fixed"),
+                (
+                    !is_comparable(fault, baseline),
+                    "because the life without a fault ended in a wrong state",
+                ),
                 (
                     lacks_watch(fault, &lives.operator.resource, &watched),
                     "because kab saw no watch of the operator whose events it could hold back",
@@ -63,7 +67,9 @@ pub async fn run(
                 continue;
             }
             started += 1;
-            recorder.notice(&format!("case {number} of {}, {name}: {title}", cases.len()));
+            recorder
+                .progress
+                .milestone(&format!("case {number} of {}, {name}: {title}", cases.len()));
         }
         match trial.run(lives, baseline).await? {
             Outcome::Passed => results.cases += 1,

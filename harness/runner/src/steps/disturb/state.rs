@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::controllers::work;
 use crate::steps::changed_fields::item_key;
 
 /// The proxy sets and removes it to cause a conflict.
@@ -35,8 +36,10 @@ pub struct State {
     pub children: Vec<Object>,
     /// Whether the parent meets the scenario's condition.
     pub is_reconciled: bool,
-    /// Whether the garbage collector or the namespace controller has yet to delete a child.
+    /// Whether a controller of Kubernetes has yet to delete a child.
     pub has_garbage: bool,
+    /// Whether a child would change in a cluster with nodes.
+    pub awaits_controller: bool,
     /// What the operator still did when the wait for this state ended.
     pub endless: Option<Endless>,
 }
@@ -60,7 +63,7 @@ impl State {
         uids: &BTreeSet<String>,
         renamed: &[(&str, &str)],
     ) -> Self {
-        let children = || children.iter().filter(|child| !is_kept_by_kubernetes(child));
+        let children = || children.iter();
         let exists = |uid: &str| children().chain(parent).any(|one| one["metadata"]["uid"] == uid);
         let alias = |uid: &str| if exists(uid) { "UID" } else { "UID of a deleted object" };
         let aliases = uids.iter().map(|uid| (uid.as_str(), alias(uid)));
@@ -69,7 +72,7 @@ impl State {
         let is_garbage = |child: &Value| {
             let metadata = &child["metadata"];
             if metadata["deletionTimestamp"].is_string() {
-                return child["kind"] == "Namespace";
+                return is_kept_by_kubernetes(child);
             }
             let is_deleted = |owner: &Value| {
                 owner["uid"].as_str().is_some_and(|uid| uids.contains(uid) && !exists(uid))
@@ -81,6 +84,7 @@ impl State {
             children: children().map(|child| Object::of(child, name, &aliases)).collect(),
             is_reconciled: false,
             has_garbage: children().any(is_garbage),
+            awaits_controller: children().any(|child| work(child).is_some()),
             endless: None,
         }
     }
@@ -95,14 +99,13 @@ impl State {
     }
 }
 
-/// Whether a deleted object waits only for a controller that a test cluster may lack, as with
-/// `kubernetes.io/pvc-protection`.
-pub fn is_kept_by_kubernetes(object: &Value) -> bool {
-    let metadata = &object["metadata"];
-    let is_built_in =
-        |name: &Value| name.as_str().is_some_and(|name| name.starts_with("kubernetes.io/"));
-    metadata["deletionTimestamp"].is_string()
-        && metadata["finalizers"].as_array().is_some_and(|all| all.iter().all(is_built_in))
+/// Whether a deleted object waits only for controllers of Kubernetes, as with `kubernetes.io/pvc-protection`.
+fn is_kept_by_kubernetes(object: &Value) -> bool {
+    let is_built_in = |name: &str| {
+        name.starts_with("kubernetes.io/") || ["orphan", "foregroundDeletion"].contains(&name)
+    };
+    let finalizers = object["metadata"]["finalizers"].as_array().into_iter().flatten();
+    finalizers.filter_map(Value::as_str).all(is_built_in)
 }
 
 impl Object {

@@ -25,6 +25,8 @@ pub struct Traffic {
     pub listed: BTreeSet<String>,
     /// The resources that it has watched at any time.
     pub watched: BTreeSet<String>,
+    /// Whether it has read objects that only a cluster with nodes has, such as the pods of its StatefulSet.
+    pub reads_missing: bool,
     /// The resources that it has tried to watch with a WebSocket.
     pub declined: BTreeSet<String>,
     /// The paths of the Leases that it renews.

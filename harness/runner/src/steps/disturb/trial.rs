@@ -48,17 +48,43 @@ pub struct Trial<'a> {
     /// The number of lives so far.
     lives: usize,
     suspicion: Option<Box<WrongState>>,
+    /// The name of the object in that state.
+    object: String,
 }
 
 impl<'a> Trial<'a> {
     pub const fn new(case: &'a Case, repairs_children: bool) -> Self {
         let is_optional = !repairs_children && matches!(case.fault, Fault::Drift { .. });
-        Self { case, is_optional, lives: 0, suspicion: None }
+        Self { case, is_optional, lives: 0, suspicion: None, object: String::new() }
     }
 
     /// Returns the first difference of the wrong state that is yet to be repeated.
     pub fn suspicion(&self) -> Option<&str> {
         Some(&self.suspicion.as_ref()?.differences.first()?.text)
+    }
+
+    /// Returns the differences of that state, which cases with the same cause share.
+    pub fn wrong_state(&self) -> Vec<String> {
+        self.suspicion
+            .iter()
+            .flat_map(|wrong| &wrong.differences)
+            .map(|one| one.text.clone())
+            .collect()
+    }
+
+    /// Describes that state, if there is no time to repeat the case. `like` is a repeated case that had it, too.
+    pub fn suspect(&self, like: &str) -> Option<OperatorBug> {
+        let WrongState { action, state, .. } = &**self.suspicion.as_ref()?;
+        let seen = format!(
+            "Seen once after kab {action}, as in case {like}. The time limit `startWithin` left no time to repeat it."
+        );
+        Some(bug(
+            (&self.case.name, &self.case.title),
+            &self.wrong_state(),
+            seen,
+            state,
+            &self.object,
+        ))
     }
 
     pub async fn run(
@@ -141,7 +167,7 @@ impl<'a> Trial<'a> {
                 return Ok(Outcome::Failed(bug((name, title), &texts, seen, state, &lives.name())));
             }
             let is_slow = !is_repetition && *is_unfinished;
-            self.suspicion = Some(wrong);
+            (self.suspicion, self.object) = (Some(wrong), lives.name());
             if is_slow {
                 return Ok(Outcome::Postponed);
             }

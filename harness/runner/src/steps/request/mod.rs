@@ -11,7 +11,7 @@ use futures::stream::{FuturesUnordered, StreamExt};
 use kab_cluster::client::{connect, connect_anonymously, connect_at};
 use kab_evidence::attempt::{AttemptRecord, Selected};
 use kab_evidence::clock::Mono;
-use kab_evidence::credentials::redact;
+use kab_evidence::credentials::{redact, registered};
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::{RequestResults, StepResults};
 use kab_scenario::model::{CopyChoice, Identity, Method, SingleRequest, Via, fill_placeholders};
@@ -329,7 +329,7 @@ pub(super) fn record(
         via: via.to_owned(),
         identity: identity.to_owned(),
         method: request.method.clone(),
-        path: redact(&request.path),
+        path: registered().redact_assignments(&request.path),
         intended,
         sent: response.sent,
         done: response.done,

@@ -8,9 +8,11 @@ use std::collections::BTreeSet;
 
 use cel::common::ast::{EntryExpr, Expr, IdedExpr, LiteralValue, operators};
 use cel::{Context, Program, Value};
+use kab_evidence::credentials::{FINGERPRINT, is_fingerprint};
 use kab_scenario::condition::context;
 
 use crate::measure::query::path::Paths;
+use crate::values::value::Value as Measured;
 
 /// A compiled CEL expression over measurements.
 #[derive(Debug)]
@@ -35,6 +37,8 @@ pub enum Truth {
     False,
     /// It depends on these measurements, which are absent.
     NoData(Vec<String>),
+    /// It needs the value of this measurement, of which the run has only a fingerprint.
+    Fingerprint(String),
     /// Evaluation failed with this message.
     Error(String),
 }
@@ -95,12 +99,25 @@ impl Expression {
 
     /// Evaluates the expression with the measurements in `paths`.
     pub fn evaluate(&self, paths: &Paths) -> Truth {
+        if let Some(path) = self.unreadable(paths) {
+            return Truth::Fingerprint(path);
+        }
         match self.program.execute(&self.context(paths)) {
             Ok(Value::Bool(true)) => Truth::True,
             Ok(Value::Bool(false)) => Truth::False,
             Ok(other) => Truth::Error(format!("it is neither true nor false, but {other:?}")),
             Err(error) => self.diagnose(paths, error.to_string()),
         }
+    }
+
+    /// Returns a measurement that is a fingerprint, unless the expression only compares it with another one.
+    fn unreadable(&self, paths: &Paths) -> Option<String> {
+        let is_hidden = |path: &String| fingerprint(path, paths).is_some();
+        self.reads.iter().find(|path| is_hidden(path))?;
+        let mut reads = BTreeSet::new();
+        let scope = Scope { fingerprints: Some(paths), ..Scope::default() };
+        collect(self.program.expression(), &scope, &mut reads);
+        reads.into_iter().find(is_hidden)
     }
 
     /// Finds the cause of a CEL error: an unknown name, an absent measurement, or else `problem`
@@ -122,10 +139,43 @@ struct Scope<'a> {
     names: BTreeSet<String>,
     /// The measurements, if they are known.
     values: Option<&'a Context<'static, 'static>>,
+    /// With these, the tests that work on fingerprints read nothing.
+    fingerprints: Option<&'a Paths>,
+}
+
+fn fingerprint(path: &str, paths: &Paths) -> Option<String> {
+    let Measured::Text(text) = paths.get(path)? else { return None };
+    is_fingerprint(&text).then_some(text)
+}
+
+/// Returns true if `expr` has the same result for a fingerprint as for its value: `has`, or a comparison with an empty
+/// text or another fingerprint.
+fn works_on_fingerprints(expr: &IdedExpr, paths: &Paths) -> bool {
+    let sides = match &expr.expr {
+        Expr::Select(select) => return select.test,
+        Expr::Call(call)
+            if [operators::EQUALS, operators::NOT_EQUALS].contains(&&*call.func_name) =>
+        {
+            &call.args
+        }
+        _ => return false,
+    };
+    let text = |side: &IdedExpr| match &side.expr {
+        Expr::Literal(LiteralValue::String(text)) => Some(text.inner().to_owned()),
+        _ => fingerprint(&path_of(side)?, paths),
+    };
+    let Some(texts) = sides.iter().map(text).collect::<Option<Vec<_>>>() else { return false };
+    let are_alike =
+        |a: &String, b: &String| a.starts_with(FINGERPRINT) == b.starts_with(FINGERPRINT);
+    texts.iter().any(String::is_empty)
+        || texts.iter().all(|text| is_fingerprint(text) && are_alike(text, &texts[0]))
 }
 
 /// Collects the longest paths that `expr` reads.
 fn collect(expr: &IdedExpr, scope: &Scope<'_>, reads: &mut BTreeSet<String>) {
+    if scope.fingerprints.is_some_and(|paths| works_on_fingerprints(expr, paths)) {
+        return;
+    }
     if let Some(path) = path_of(expr) {
         let root = path.split('.').next().unwrap_or_default();
         if !scope.names.contains(root) && !root.starts_with('@') {
@@ -150,7 +200,7 @@ fn collect(expr: &IdedExpr, scope: &Scope<'_>, reads: &mut BTreeSet<String>) {
             collect(&all.iter_range, scope, reads);
             let names = [Some(&all.iter_var), all.iter_var2.as_ref(), Some(&all.accu_var)];
             let new: Vec<_> = names.into_iter().flatten().cloned().collect();
-            let mut inner = Scope { names: scope.names.clone(), values: None };
+            let mut inner = Scope { names: scope.names.clone(), values: None, ..*scope };
             inner.names.extend(new);
             for part in [&all.accu_init, &all.loop_cond, &all.loop_step, &all.result] {
                 collect(part, &inner, reads);

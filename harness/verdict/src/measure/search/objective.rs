@@ -85,6 +85,7 @@ impl Objective {
             Truth::NoData(missing) => {
                 ProbeOutcome::Invalid(format!("no data for {}", missing.join(", ")))
             }
+            Truth::Fingerprint(path) => ProbeOutcome::Invalid(format!("{path} is a credential")),
             Truth::Error(problem) => ProbeOutcome::Invalid(problem),
         }
     }

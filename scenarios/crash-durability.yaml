@@ -30,17 +30,17 @@ spec:
     of: before.stored.expected + write.stored.expected
   picture:
     shows: Clients create objects while kab kills a server. Afterwards, kab looks for every create that was acknowledged.
-    note: A shade lasts from the kill until the server reports ready. Creates wait or fail meanwhile; a failure is no lost write, because its client knows. Power loss was not tested.
+    note: A shade lasts from the kill until the server reports ready. A create that failed or has an unknown outcome is no lost write, because its client knows. Power loss was not tested.
     setups:
-      - { label: Kubernetes, says: "acknowledged, but lost: {write.stored.missing}" }
-      - { label: PostgreSQL, in: conventional, says: "acknowledged, but lost: {write.stored.missing}" }
+      - { label: Kubernetes, says: "acknowledged, but lost: {headline}" }
+      - { label: PostgreSQL, in: conventional, says: "acknowledged, but lost: {headline}" }
     timeline:
-      during: [write]
+      during: [before, write]
       shade:
-        - { label: etcd is killed, steps: [etcdKilled, etcdBack] }
+        - { label: one etcd process is killed, steps: [etcdKilled, etcdBack] }
         - { label: API server is killed, steps: [apiserverKilled, apiserverBack] }
         - { label: PostgreSQL is killed, steps: [postgresKilled, postgresBack] }
-      rows: [{ label: Creates, requests: [write], words: [acknowledged, failed] }]
+      rows: [{ label: Creates, requests: [before, write], words: [acknowledged, failed] }]
   tier: quick
   systems: [hardened, conventional]
 

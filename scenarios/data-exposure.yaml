@@ -41,7 +41,7 @@ spec:
     setups:
       - { label: Kubernetes, in: hardened, where: { encryption: false } }
       - { label: Encrypted, in: hardened, where: { encryption: true } }
-      - { label: "Encrypted, logs without bodies", in: audit-metadata-only }
+      - { label: "Encrypted, logs without bodies", in: audit-metadata-only, where: { encryption: true } }
       - { label: PostgreSQL, in: conventional, where: { encryption: false } }
     steps:
       - { label: In the database file, value: fresh.data.found, harm: above 0 }

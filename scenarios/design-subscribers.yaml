@@ -15,11 +15,12 @@ spec:
   picture:
     shows: 500 watchers for 15 minutes, with five servers and the clients on one machine.
     note: A dot is the median of a few seconds, and its line ends at the slowest request. Clients give up after 10 s.
+    setups: [{ label: The recommended design, says: "delivery latency, p99: {headline}; the objective is 1 s" }]
     timeline:
       during: [write]
       rows:
         - { label: Events sent to watchers per second, level: eventsSent }
-        - { label: Response time of writes, latency: [write], limit: 1s }
+        - { label: Response time of writes, latency: [write] }
         - { label: CPU cores that servers and clients use, level: cpu }
   tier: nightly
   systems: [bare]

@@ -51,9 +51,9 @@ spec:
     shows: The API server's memory before and after it gets 2,000 more objects, for three shapes of object.
     note: The live heap is what remains after a garbage collection. The process needs more.
     setups:
-      - { label: 10 kB in 250 records, where: { shape: 10 kB in 250 records } }
-      - { label: 10 kB in 300 fields, where: { shape: 10 kB in 300 fields } }
-      - { label: 10 kB in one string, where: { shape: 10 kB in one string } }
+      - { label: 10 kB in 250 records, where: { shape: 10 kB in 250 records }, says: "{headline} per object" }
+      - { label: 10 kB in 300 fields, where: { shape: 10 kB in 300 fields }, says: "{headline} per object" }
+      - { label: 10 kB in one string, where: { shape: 10 kB in one string }, says: "{headline} per object" }
     curve:
       x: stored objects
       y: Live heap of the API server, MiB

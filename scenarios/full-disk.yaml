@@ -29,7 +29,7 @@ spec:
   impact: outage
   affects: { when: etcd has only one member and its disk can fill up }
   headline:
-    what: failed reads while one disk stays full (PostgreSQL after a forced checkpoint and log switch)
+    what: reads that failed or timed out while one disk stays full (PostgreSQL after a forced checkpoint and log switch)
     value: later.ops.sent - later.ops.ok
     of: later.ops.sent
   remedies:

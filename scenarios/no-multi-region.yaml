@@ -30,9 +30,9 @@ spec:
   picture:
     shows: How long a create takes as the regions move apart.
     setups:
-      - { label: "Kubernetes, through all members" }
-      - { label: "Kubernetes, through the local leader", in: local-member }
-      - { label: PostgreSQL, in: conventional }
+      - { label: "Kubernetes, through all members", says: "{headline} at 130 ms" }
+      - { label: "Kubernetes, through the local leader", in: local-member, says: "{headline} at 130 ms" }
+      - { label: PostgreSQL, in: conventional, says: "{headline} at 130 ms" }
     curve:
       x: round-trip time between regions, ms
       y: Response time of creates, median

@@ -29,14 +29,15 @@ spec:
     value: crowded.response.p50
   picture:
     shows: Each dot is a request of the quiet tenant, before and during another tenant's flood of LISTs.
+    note: The sign ✗ means that the flood adds more than 25 ms to the median.
     setups:
-      - { label: Kubernetes }
-      - { label: With a small priority level for LISTs, in: small-priority-level }
-      - { label: PostgreSQL, in: conventional }
+      - { label: Kubernetes, says: "the median rises from {alone.response.p50} to {headline}" }
+      - { label: With a small priority level for LISTs, in: small-priority-level, says: "from {alone.response.p50} to {headline}" }
+      - { label: PostgreSQL, in: conventional, says: "from {alone.response.p50} to {headline}" }
     timeline:
       during: [alone, crowded]
       shade: [{ label: the other tenant lists, steps: [flood, floodRows] }]
-      rows: [{ latency: [alone, crowded], limit: 1s }]
+      rows: [{ latency: [alone, crowded] }]
   tier: nightly
   systems: [hardened, conventional]
   # API Priority and Fairness estimates the cost of a LIST from the last count of the objects. With

@@ -165,3 +165,15 @@ fn published_runs_of_cfd0910_keep_their_verdicts() {
         assert!(read(&again.path().join(name).join("report.md")).contains(text), "{name}");
     }
 }
+
+#[test]
+fn a_run_of_bd88970_keeps_its_verdicts_its_fields_and_its_picture() {
+    let (dir, again) = (copy_fixture("bd88970"), tempfile::tempdir().unwrap());
+    assert_kept(&RunFolder::open(&dir.path().join("suite/timeline")).unwrap(), "finding.svg");
+    let data = RunData::read_published(&dir.path().join("published/timeline")).unwrap().unwrap();
+    let current = data.evaluated_by(kab_verdict::reevaluate).record.verdicts;
+    assert_same_verdicts(&current, &data.report.record.verdicts);
+    crate::slow::suite::publish(&dir.path().join("published"), again.path()).unwrap();
+    let picture = read(&again.path().join("timeline/finding.svg"));
+    assert!(picture.contains("2 with unknown outcome"), "{picture}");
+}

@@ -20,9 +20,19 @@ const SECOND: u64 = 1_000_000_000;
 /// 30 writes in the first 3 s, of which those in the second second fail, while the webhook is paused. The step
 /// `renew` sends requests at 4 s, 5 s and 6 s, and the second one fails.
 fn rendered(picture: &str, with_fault: bool) -> (Rendered, tempfile::TempDir) {
+    rendered_with(picture, with_fault, Outcome::Failed, 500)
+}
+
+/// The same, with another `outcome` of those writes, and another `status` of that request.
+fn rendered_with(
+    picture: &str,
+    with_fault: bool,
+    outcome: Outcome,
+    status: u16,
+) -> (Rendered, tempfile::TempDir) {
     let mut run = Synthetic::new(0);
     for n in 0..30 {
-        run.write_at(n * 100_000, PLAIN, if n / 10 == 1 { Outcome::Failed } else { Outcome::Ok });
+        run.write_at(n * 100_000, PLAIN, if n / 10 == 1 { outcome } else { Outcome::Ok });
     }
     run.schedule(30);
     run.record.cells[0].steps.push(StepRecord {
@@ -46,7 +56,7 @@ fn rendered(picture: &str, with_fault: bool) -> (Rendered, tempfile::TempDir) {
     let folder = run.save(dir.path());
     write_lines(
         &folder.cell(CELL).attempts_path(),
-        &[attempt(4, 200), attempt(5, 500), attempt(6, 200)],
+        &[attempt(4, 200), attempt(5, status), attempt(6, 200)],
     );
     (kab_report::render(&folder, kab_verdict::evaluate(&folder).unwrap()).unwrap(), dir)
 }
@@ -175,4 +185,87 @@ fn labels_from_a_scenario_stay_text() {
             assert!(text.contains("xss") && !text.contains("<xss"), "{}", file.display());
         }
     }
+}
+
+#[test]
+fn an_unknown_outcome_is_not_called_a_failure() {
+    let rows = "{ requests: [write] }, { requests: [renew] }, { latency: [write] }";
+    let timeline = format!("  picture: {{ shows: s, timeline: {{ rows: [{rows}] }} }}");
+    let table = "  picture: { shows: s, steps: [{ label: a, value: write, harm: fails }] }";
+    for (outcome, status, words, cell) in [
+        (Outcome::Failed, 500, "failed", "10 of 30 fail"),
+        (Outcome::Indeterminate, 504, "with unknown outcome", "20 work, 10 with unknown outcome"),
+    ] {
+        let mut evaluation = rendered_with(&timeline, false, outcome, status).0.evaluation;
+        for is_old in [false, true] {
+            if is_old {
+                let cell = &mut evaluation.cells[0];
+                cell.marks
+                    .iter_mut()
+                    .flat_map(|of| &mut of.marks)
+                    .for_each(|mark| mark.unknown = None);
+                let timelines = cell.steps.iter_mut().flat_map(|step| &mut step.timeline);
+                timelines.flat_map(|of| &mut of.response).for_each(|point| point.outcome = None);
+            }
+            let picture = Picture::of(&evaluation).unwrap();
+            let text = picture.description();
+            let counts = [10, 1].map(|count| text.matches(&format!(" {count} {words}")).count());
+            assert_eq!((counts, text.contains("failed")), ([2, 1], status == 500), "{text}");
+            let Form::Timeline(drawn) = picture.form else { panic!() };
+            let Readings::Latency { marks, .. } = &drawn.panels[0].rows[2].readings else {
+                panic!()
+            };
+            assert!(marks.iter().enumerate().all(|(n, mark)| mark.is_harm == (n / 10 == 1)));
+        }
+        let picture =
+            Picture::of(&rendered_with(table, false, outcome, status).0.evaluation).unwrap();
+        assert_eq!(picture.table().unwrap().rows[0].cells[0].as_ref().unwrap().text, cell);
+    }
+}
+
+#[test]
+fn a_panel_names_its_cell() {
+    let picture = "  picture: { shows: s, setups: [{ label: Kubernetes }], timeline: { rows: [{ requests: [write] }] } }";
+    let label = |change: &dyn Fn(&mut kab_evidence::record::RunRecord)| {
+        let mut evaluation = rendered(picture, false).0.evaluation;
+        evaluation.risk = None;
+        change(&mut evaluation.record);
+        let Form::Timeline(mut timeline) = Picture::of(&evaluation).unwrap().form else { panic!() };
+        timeline.panels.remove(0).label
+    };
+    assert_eq!(label(&|_| {}), "Kubernetes");
+    let with_axis =
+        label(&|record| drop(record.cells[0].axes.insert("datastore".into(), "postgres".into())));
+    assert_eq!(with_axis, "Kubernetes (kine on PostgreSQL)");
+    let with_kine =
+        label(&|record| record.conditions.versions = [("kine".into(), "v1 on NATS".into())].into());
+    assert_eq!(with_kine, "Kubernetes (kine on NATS)");
+    let with_three = label(&|record| record.scenario.set.push("cluster.etcd.members=3".into()));
+    assert_eq!(with_three, "Kubernetes (3 etcd members)");
+}
+
+#[test]
+fn restarts_without_events_are_counted() {
+    let mut evaluation =
+        rendered("  picture: { shows: s, timeline: { rows: [{ requests: [write] }] } }", false)
+            .0
+            .evaluation;
+    evaluation.record.cells[0].steps.extend((10..15).map(|second| StepRecord {
+        name: format!("restart{second}"),
+        verb: "fault".into(),
+        started: at(second * SECOND),
+        ended: Some(at(second * SECOND + SECOND * 3 / 4)),
+        results: Default::default(),
+    }));
+    let Form::Timeline(timeline) = Picture::of(&evaluation).unwrap().form else { panic!() };
+    assert_eq!(timeline.panels[0].periods[0].label, "5 faults");
+}
+
+#[test]
+fn a_place_on_a_curve_keeps_its_digits() {
+    let points = "{ at: 50, value: write.ops.ok }, { at: 99.9, value: write.ops.failed }";
+    let Form::Curve(curve) = form(&format!("curve: {{ x: x, y: y, points: [{points}] }}")) else {
+        panic!()
+    };
+    assert!(curve.description().ends_with("20 at 50, 10 at 99.9"), "{}", curve.description());
 }

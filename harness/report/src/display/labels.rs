@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use kab_evidence::record::{CellRecord, Verdict};
+use kab_scenario::model::Datastore;
 use kab_verdict::axes::{Axes, axes};
 use kab_verdict::experiment::Class;
 use kab_verdict::tone::{Tone, truth};
@@ -21,6 +22,12 @@ pub fn system(id: &str) -> &str {
         "bare" => "Kubernetes, no application",
         other => other,
     }
+}
+
+/// Returns `etcd`, or a name such as `kine on PostgreSQL`. Without "kine", readers take a fault of kine for one of the
+/// database.
+pub fn datastore(store: Datastore) -> String {
+    if store.is_etcd() { store.title().to_owned() } else { format!("kine on {}", store.title()) }
 }
 
 /// Explains each of these systems in one sentence.

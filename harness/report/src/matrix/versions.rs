@@ -126,13 +126,11 @@ impl VersionComparison {
         Some(Self { compared, versions, changes, others, unchanged, problems, costs })
     }
 
-    /// Returns the display name, such as `kine on PostgreSQL` for `postgres`. Without "kine", readers take a fault
-    /// of kine for one of the database.
+    /// Returns the display name, such as `kine on PostgreSQL` for `postgres`.
     pub fn name(&self, version: &str) -> String {
-        match Datastore::from_name(version).filter(|_| self.compared == ComparedAxis::Datastore) {
-            Some(Datastore::Etcd) | None => version.to_owned(),
-            Some(store) => format!("kine on {}", store.title()),
-        }
+        let store =
+            Datastore::from_name(version).filter(|_| self.compared == ComparedAxis::Datastore);
+        store.map_or_else(|| version.to_owned(), crate::display::labels::datastore)
     }
 
     /// Returns the section title: `What changes from Kubernetes 1.34 to 1.37`.

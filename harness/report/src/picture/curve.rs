@@ -48,7 +48,10 @@ pub(super) fn of(evaluation: &Evaluation, form: &CurveForm, shown: &[Shown<'_>])
         points.sort_by(|a, b| a.at.total_cmp(&b.at));
         if points.iter().any(|point| point.value.is_some()) {
             lines.push(CurveLine {
-                name: shown.setup.label.clone(),
+                name: match shown.says(evaluation) {
+                    says if says.is_empty() => shown.setup.label.clone(),
+                    says => format!("{}; {says}", shown.setup.label),
+                },
                 tone: Some(tone).filter(|_| form.search.is_none()),
                 result,
                 points,
@@ -99,7 +102,13 @@ pub(super) fn automatic(evaluation: &Evaluation) -> Option<Picture> {
         let point = point_of(amount(cell.axes.get(&over)?)?, cell.number.as_ref());
         Some((name(system, &cell.axes), Point { is_problem: cell.tone == Tone::Bad, ..point }))
     });
-    let lines = ordered::group(points).into_iter().take(MAX_LINES).map(|(name, mut points)| {
+    let mut groups = ordered::group(points);
+    // The lines with a problem decide the verdict, so they stay.
+    if groups.len() > MAX_LINES {
+        groups.sort_by_key(|(_, points)| !points.iter().any(|point| point.is_problem));
+    }
+    let undrawn = Vec::from_iter(groups.iter().skip(MAX_LINES).map(|(name, _)| name.clone()));
+    let lines = groups.into_iter().take(MAX_LINES).map(|(name, mut points)| {
         points.sort_by(|a: &Point, b| a.at.total_cmp(&b.at));
         CurveLine { name, tone: None, result: None, points }
     });
@@ -110,7 +119,10 @@ pub(super) fn automatic(evaluation: &Evaluation) -> Option<Picture> {
     let what = sentence(&risk.headline.as_ref()?.replace('`', ""));
     lines.iter().any(|line| line.points.len() > 2).then(|| Picture {
         shows: "Each point is a matrix cell of its own.".to_owned(),
-        note: String::new(),
+        note: match undrawn.is_empty() {
+            true => String::new(),
+            false => format!("The picture has no room for these lines: {}.", undrawn.join("; ")),
+        },
         form: Form::Curve(Curve {
             over: spaced(&over),
             what,

@@ -2,19 +2,25 @@
 //! measurements fill it, so a published run can be drawn again. What a run did not measure is left out.
 
 mod curve;
+mod names;
 mod readings;
 mod steps;
 mod timeline;
 
 use kab_evidence::record::CellRecord;
-use kab_scenario::model::picture::{Picture as Choice, Setup};
+use kab_scenario::measure::is_arithmetic;
+use kab_scenario::model::picture::{HEADLINE, Picture as Choice, Setup};
 use kab_scenario::model::{Claim, System, remedy_of};
+use kab_verdict::experiment::Arm;
+use kab_verdict::number::Number;
 use kab_verdict::tone::Tone;
 use kab_verdict::{CellMeasurements, Evaluation};
 use serde::{Deserialize, Serialize};
 
 pub use steps::{StepCell, StepRow, StepTable};
 
+use crate::display::numbers::rough;
+use crate::display::prose::filled;
 use crate::finding::lead_cell;
 use crate::plot::timeline::Timeline;
 use crate::plot::{Curve, Plot};
@@ -41,6 +47,32 @@ struct Shown<'a> {
     setup: Setup,
     record: &'a CellRecord,
     measured: &'a CellMeasurements,
+}
+
+impl Shown<'_> {
+    /// Returns its verdict and its headline number.
+    fn finding<'e>(&self, evaluation: &'e Evaluation) -> Option<(Tone, Option<&'e Number>)> {
+        let (risk, CellRecord { system, axes, .. }) = (evaluation.risk.as_ref()?, self.record);
+        let Some(name) = remedy_of(axes) else {
+            let cell = risk.systems.get(system)?.cells.iter().find(|cell| cell.axes == *axes)?;
+            return Some((cell.tone, cell.number.as_ref()));
+        };
+        let remedy =
+            risk.experiment.as_ref()?.remedies.iter().find(|remedy| remedy.name == name)?;
+        let is_it = |arm: &&Arm| arm.axes.iter().all(|(axis, value)| axes.get(axis) == Some(value));
+        remedy.result.as_ref().filter(is_it).map(|arm| (arm.tone, arm.number.as_ref()))
+    }
+
+    /// Returns the `says` of its setup with the numbers, or nothing if one is missing.
+    fn says(&self, evaluation: &Evaluation) -> String {
+        let measured = |path: &str| match path {
+            HEADLINE => self.finding(evaluation)?.1.map(rough),
+            _ => {
+                Number::at(path, self.measured).filter(|_| !is_arithmetic(path)).as_ref().map(rough)
+            }
+        };
+        filled(&self.setup.says, measured).unwrap_or_default()
+    }
 }
 
 impl Picture {
@@ -88,13 +120,24 @@ impl Picture {
 fn shown<'a>(evaluation: &'a Evaluation, setups: &[Setup]) -> Vec<Shown<'a>> {
     let find = |setup: &Setup| {
         let (record, measured) = cells_of(evaluation, setup).next()?;
-        Some(Shown { setup: setup.clone(), record, measured })
+        // Without Kubernetes in the run, the cell of the finding is the one that another setup compares it with.
+        let is_baseline = |arm: &str| arm == System::Conventional.name();
+        let has_baseline = setups.iter().any(|other| other.arm.as_deref().is_some_and(is_baseline));
+        if setup.arm.is_none()
+            && !setup.label.is_empty()
+            && is_baseline(&record.system)
+            && has_baseline
+        {
+            return None;
+        }
+        let label = names::label(evaluation, setup, record);
+        Some(Shown { setup: Setup { label, ..setup.clone() }, record, measured })
     };
     let found: Vec<_> = setups.iter().filter_map(find).collect();
     if found.is_empty() { Vec::from_iter(find(&Setup::default())) } else { found }
 }
 
-/// Returns the cells that match `setup`, first those with the axis values of the finding.
+/// Returns the cells that match `setup`, first those that share the most axis values with the cell of the finding.
 fn cells_of<'a>(
     evaluation: &'a Evaluation,
     setup: &Setup,
@@ -119,7 +162,7 @@ fn cells_of<'a>(
         .filter(|(cell, _)| matches(cell))
         .collect();
     cells.sort_by_key(|(cell, _)| {
-        axes.iter().any(|(axis, value)| cell.axes.get(axis) != Some(value))
+        axes.iter().filter(|(axis, value)| cell.axes.get(*axis) != Some(value)).count()
     });
     cells.into_iter()
 }

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
+use kab_evidence::oplog::Outcome;
 use kab_scenario::model::picture::{Level, RequestHarm, TimelineRow};
 use kab_scenario::unit::Span;
 use kab_verdict::number::Unit;
@@ -14,7 +16,7 @@ use kab_verdict::{Evaluation, Nanos};
 
 use super::Shown;
 use crate::plot::Limit;
-use crate::plot::timeline::{Count, Readings, Request};
+use crate::plot::timeline::{Certainty, Count, Readings, Request, Totals};
 
 /// The length of an interval in which LISTs are counted, as a share of the panel.
 const LIST_INTERVAL: f64 = 1.0 / 100.0;
@@ -80,11 +82,11 @@ pub(super) fn readings(
 
 fn marks(steps: &[String], shown: &Shown<'_>, window: Window) -> Vec<Request> {
     let of_steps = shown.measured.marks.iter().filter(|of| steps.contains(&of.step));
-    let marks =
-        of_steps.flat_map(|of| &of.marks).filter(|mark| window.contains(window.seconds(mark.at)));
+    let marks = of_steps.flat_map(|of| of.marks.iter().map(|mark| (mark, &of.step)));
+    let marks = marks.filter(|(mark, _)| window.contains(window.seconds(mark.at)));
     // The end of the last request in each lane, for requests without a known client.
     let mut lanes = Vec::<f64>::new();
-    let requests = marks.map(|mark| {
+    let requests = marks.map(|(mark, step)| {
         let (at, took) = (window.seconds(mark.at), mark.took.seconds());
         let free = lanes.iter().position(|end| *end <= at).unwrap_or(lanes.len());
         lanes.resize(lanes.len().max(free + 1), 0.0);
@@ -96,10 +98,32 @@ fn marks(steps: &[String], shown: &Shown<'_>, window: Window) -> Vec<Request> {
             longest: took,
             count: mark.others.saturating_add(1),
             is_harm: !mark.ok,
+            certainty: match mark.unknown {
+                Some(true) => Certainty::Unknown,
+                None if !mark.ok => certainty_of_failures(step, shown),
+                _ => Certainty::Known,
+            },
             lane,
         }
     });
     requests.collect()
+}
+
+/// For the marks of earlier versions, which lack the outcome. The totals of their step often tell it.
+fn certainty_of_failures(step: &str, shown: &Shown<'_>) -> Certainty {
+    let requests = shown.measured.attempts.iter().find(|of| of.step == step).map(|of| {
+        let count = |class: Class| of.outcomes.get(class.name()).copied().unwrap_or(0);
+        (
+            count(Class::Indeterminate) > 0,
+            of.attempts > count(Class::Applied) + count(Class::Indeterminate),
+        )
+    });
+    let history = shown.measured.histories.iter().find(|of| of.step == step);
+    match requests.or(history.map(|of| (of.ops.unknown > 0, of.ops.rejected > 0))) {
+        Some((true, true)) => Certainty::FailedOrUnknown,
+        Some((true, false)) => Certainty::Unknown,
+        _ => Certainty::Known,
+    }
 }
 
 /// Returns the timeline of each load in `steps`, with its start in `window`.
@@ -112,23 +136,33 @@ fn loads<'a>(
     timelines.filter_map(move |timeline| Some((window.seconds(timeline.origin?), timeline)))
 }
 
+/// Returns the outcomes of the loads in `steps`.
+fn counts(steps: &[String], harm: RequestHarm, shown: &Shown<'_>, window: Window) -> Vec<Count> {
+    let counts = loads(steps, shown, window).flat_map(|(start, timeline)| {
+        timeline.outcomes.iter().map(move |of| {
+            let from = start + of.at.seconds();
+            let empty =
+                Count { from, to: from + timeline.outcome_width.seconds(), ..Count::default() };
+            let others = Count { unknown: of.indeterminate, dropped: of.missed, ..empty };
+            match harm {
+                RequestHarm::Fails => Count { fine: of.ok, harmed: of.failed, ..others },
+                RequestHarm::Works => Count { fine: of.failed, harmed: of.ok, ..others },
+                RequestHarm::Undelivered => Count {
+                    fine: of.ok.saturating_sub(of.undelivered),
+                    harmed: of.undelivered,
+                    ..empty
+                },
+            }
+        })
+    });
+    counts.filter(|count| window.contains(count.from)).collect()
+}
+
 fn requests(row: &TimelineRow, shown: &Shown<'_>, window: Window) -> Option<Readings> {
     let harm = row.harm.unwrap_or(RequestHarm::Fails);
     let mut marks = marks(&row.requests, shown, window);
     marks.iter_mut().for_each(|mark| mark.is_harm ^= harm == RequestHarm::Works);
-    let counts = loads(&row.requests, shown, window).flat_map(|(start, timeline)| {
-        timeline.outcomes.iter().map(move |of| {
-            let failed = of.failed + of.indeterminate + of.missed;
-            let (fine, harmed) = match harm {
-                RequestHarm::Fails => (of.ok, failed),
-                RequestHarm::Works => (failed, of.ok),
-                RequestHarm::Undelivered => (of.ok.saturating_sub(of.undelivered), of.undelivered),
-            };
-            let from = start + of.at.seconds();
-            Count { from, to: from + timeline.outcome_width.seconds(), fine, harmed }
-        })
-    });
-    let counts: Vec<_> = counts.filter(|count| window.contains(count.from)).collect();
+    let counts = counts(&row.requests, harm, shown, window);
     let words = match (&row.words[..], harm) {
         ([fine, harmed], _) => [fine.clone(), harmed.clone()],
         (_, RequestHarm::Fails) => ["succeeded", "failed"].map(str::to_owned),
@@ -146,17 +180,39 @@ fn requests(row: &TimelineRow, shown: &Shown<'_>, window: Window) -> Option<Read
 
 fn latency(row: &TimelineRow, shown: &Shown<'_>, window: Window) -> Option<Readings> {
     let mut marks = marks(&row.latency, shown, window);
+    let mut counts = counts(&row.latency, RequestHarm::Fails, shown, window);
+    let totals = Totals::of(&marks, &counts);
     let points = loads(&row.latency, shown, window).flat_map(|(start, timeline)| {
-        timeline.response.iter().map(move |point| Request {
-            at: start + point.at.seconds(),
-            took: point.p50.seconds(),
-            longest: point.max.seconds(),
-            count: point.count,
-            ..Request::default()
+        let has_outcomes = timeline.response.iter().any(|point| point.outcome.is_some());
+        timeline.response.iter().map(move |point| {
+            let outcome =
+                if has_outcomes { point.outcome } else { usual_outcome(timeline, point.at) };
+            Request {
+                at: start + point.at.seconds(),
+                took: point.p50.seconds(),
+                longest: point.max.seconds(),
+                count: point.count,
+                is_harm: outcome.is_some(),
+                certainty: if outcome == Some(Outcome::Indeterminate) {
+                    Certainty::Unknown
+                } else {
+                    Certainty::Known
+                },
+                lane: 0,
+            }
         })
     });
     marks.extend(points.filter(|point| window.contains(point.at)));
-    (!marks.is_empty()).then(|| Readings::Latency { marks, limit: row.limit.map(objective) })
+    counts.retain(|count| count.harmed + count.unknown + count.dropped > 0);
+    let limit = row.limit.map(objective);
+    (!marks.is_empty()).then_some(Readings::Latency { marks, counts, totals, limit })
+}
+
+/// For the points of earlier versions: the outcome of most requests around the time `at`, unless that is a success.
+fn usual_outcome(timeline: &Timeline, at: Nanos) -> Option<Outcome> {
+    let of = timeline.outcomes.iter().rfind(|of| of.at <= at)?;
+    let worse = if of.indeterminate > of.failed { Outcome::Indeterminate } else { Outcome::Failed };
+    (of.failed + of.indeterminate > of.ok).then_some(worse)
 }
 
 fn groups<'a>(steps: &[String], shown: &'a Shown<'_>) -> Vec<&'a WatchesOverTime> {
@@ -196,7 +252,12 @@ fn lists(groups: &[&WatchesOverTime], window: Window) -> Option<Readings> {
         match counts.last_mut().filter(|last| last.from == from) {
             Some(last) => last.harmed += u64::from(*count),
             None => {
-                counts.push(Count { from, to: from + width, fine: 0, harmed: u64::from(*count) });
+                counts.push(Count {
+                    from,
+                    to: from + width,
+                    harmed: u64::from(*count),
+                    ..Count::default()
+                });
             }
         }
     }

@@ -1,6 +1,7 @@
 //! Fills a table of steps: what each step did in each setup, and whether that is the harm.
 
 use kab_evidence::attempt::Class;
+use kab_evidence::credentials::{FINGERPRINT, is_fingerprint};
 use kab_scenario::model::picture::TableRow;
 use kab_scenario::model::remedy_of;
 use kab_verdict::CellMeasurements;
@@ -10,7 +11,7 @@ use kab_verdict::value::grouped;
 use serde::{Deserialize, Serialize};
 
 use super::Shown;
-use crate::display::numbers::rough;
+use crate::display::numbers::{nonzero_counts, rough};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepTable {
@@ -45,8 +46,8 @@ struct Found {
     text: String,
     detail: String,
     number: Option<f64>,
-    /// How many requests succeeded, and how many did not.
-    requests: (u64, u64),
+    /// How many requests succeeded, failed, and have an unknown outcome.
+    requests: (u64, u64, u64),
 }
 
 pub(super) fn of(rows: &[TableRow], shown: &[Shown<'_>]) -> Option<StepTable> {
@@ -84,24 +85,46 @@ fn cell(row: &TableRow, shown: &Shown<'_>) -> Option<StepCell> {
 
 /// Says whether the requests or the statement of `step` worked. If only some did, it counts the harmful ones.
 fn outcome(step: &str, measured: &CellMeasurements, is_success_harmful: bool) -> Option<Found> {
+    let unknown;
+    let mut dropped = 0;
     let (ok, all, detail, is_rejection) = if let Some(of) =
         measured.attempts.iter().find(|of| of.step == step)
     {
-        let ok = of.outcomes.get(Class::Applied.name()).copied().unwrap_or(0);
+        let count = |class: Class| of.outcomes.get(class.name()).copied().unwrap_or(0);
+        unknown = count(Class::Indeterminate);
         // Of several outcomes, the status would be only the last one.
         let status = of.status.filter(|_| of.outcomes.len() == 1);
         let is_rejection = status.is_some_and(|status| status < 500 && status != 429);
-        (ok, of.attempts, status.map(|status| status.to_string()).unwrap_or_default(), is_rejection)
+        (
+            count(Class::Applied),
+            of.attempts,
+            status.map(|status| status.to_string()).unwrap_or_default(),
+            is_rejection,
+        )
     } else if let Some(of) = measured.found.iter().find(|of| of.step == step) {
         let state = of.results.get("state").and_then(|state| state.as_str()).unwrap_or_default();
-        (u64::from(of.results.get("ok")?.as_bool()?), 1, state.to_owned(), true)
+        let ok = of.results.get("ok")?.as_bool()?;
+        // PostgreSQL gives each error a SQLSTATE, so there was no response.
+        unknown = u64::from(!ok && state.is_empty());
+        (u64::from(ok), 1, state.to_owned(), true)
     } else {
         let ops = measured.step(step)?.ops.as_ref()?;
+        (unknown, dropped) = (ops.indeterminate, ops.missed);
         (ops.ok, ops.ok + ops.failed + ops.indeterminate + ops.missed, String::new(), false)
     };
-    let failed = all.saturating_sub(ok);
+    let failed = all.saturating_sub(ok + unknown + dropped);
     let text = match (all, failed) {
         (0, _) => return None,
+        (1, _) if unknown == 1 => "unknown outcome".to_owned(),
+        _ if unknown + dropped > 0 => {
+            let counts = [
+                (ok, "work"),
+                (failed, "fail"),
+                (unknown, "with unknown outcome"),
+                (dropped, "dropped by kab"),
+            ];
+            nonzero_counts(&counts)
+        }
         (1, 0) => "works".to_owned(),
         (1, _) => if is_rejection { "rejected" } else { "fails" }.to_owned(),
         (_, 0) => format!("all {} work", grouped(all)),
@@ -111,19 +134,27 @@ fn outcome(step: &str, measured: &CellMeasurements, is_success_harmful: bool) ->
         _ if is_success_harmful => format!("{} of {} work", grouped(ok), grouped(all)),
         _ => format!("{} of {} fail", grouped(failed), grouped(all)),
     };
-    Some(Found { text, detail, number: None, requests: (ok, failed) })
+    Some(Found { text, detail, number: None, requests: (ok, failed, unknown) })
 }
 
 impl Found {
     /// Returns `None` if `harm` does not apply to this kind of result.
     fn is(&self, harm: &str) -> Option<bool> {
-        let (ok, failed) = self.requests;
+        let (ok, failed, unknown) = self.requests;
         let compared = |limit: &str| self.number.zip(limit.parse::<f64>().ok());
         match harm.split_once(' ') {
             Some(("above", limit)) => compared(limit).map(|(number, limit)| number > limit),
             Some(("below", limit)) => compared(limit).map(|(number, limit)| number < limit),
+            Some((_, text))
+                if is_fingerprint(&self.text)
+                    && !(is_fingerprint(text) && self.text.starts_with(FINGERPRINT)) =>
+            {
+                None
+            }
             Some((_, text)) => Some(self.text == text || self.detail == text),
-            None => (ok + failed > 0).then_some(if harm == "works" { ok > 0 } else { failed > 0 }),
+            // A request with an unknown outcome may have worked.
+            None if harm == "works" => (ok > 0 || (failed > 0 && unknown == 0)).then_some(ok > 0),
+            None => (ok + failed + unknown > 0).then_some(failed + unknown > 0),
         }
     }
 }

@@ -1,17 +1,14 @@
 //! Builds the panels of a timeline: their time, their faults and phases, and their rows.
 
 use kab_evidence::clock::Mono;
-use kab_scenario::measure::is_arithmetic;
 use kab_scenario::model::picture::{Period, TimelineForm, TimelineRow};
 use kab_verdict::Evaluation;
 use kab_verdict::axes::spaced;
-use kab_verdict::number::Number;
 
 use super::readings::{Window, readings};
-use super::{Form, Picture, Shown, shown};
+use super::{Form, Picture, Shown, names, shown};
 use crate::display::labels::cell_name;
 use crate::display::numbers::rough;
-use crate::display::prose::filled;
 use crate::ordered;
 use crate::page::faults::injected;
 use crate::plot::timeline::{NamedPeriod, Panel, Readings, Row, Timeline};
@@ -28,14 +25,32 @@ pub(super) fn of(
     form: &TimelineForm,
     shown: &[Shown<'_>],
 ) -> Option<Timeline> {
-    let panels: Vec<_> = shown.iter().filter_map(|shown| panel(evaluation, form, shown)).collect();
+    let mut panels = Vec::new();
+    for one in shown {
+        let Some(mut panel) = panel(evaluation, form, one) else { continue };
+        // A panel that has a part of its cell cannot show the verdict of all parts.
+        let is_whole = shown.iter().filter(|other| other.record.id == one.record.id).count() == 1;
+        if let Some((tone, number)) = one.finding(evaluation).filter(|_| is_whole) {
+            panel.tone = Some(tone);
+            let what = evaluation.risk.as_ref().and_then(|risk| risk.headline.as_ref());
+            if let Some((number, what)) = number.zip(what).filter(|_| panel.result.is_empty()) {
+                panel.result = match panels.is_empty() {
+                    true => format!("{}: {}", what.replace('`', ""), rough(number)),
+                    false => rough(number),
+                };
+            }
+        }
+        panels.push(panel);
+    }
     (!panels.is_empty()).then_some(Timeline { panels })
 }
 
 /// Draws the requests around the faults of the finding's cell.
 pub(super) fn automatic(evaluation: &Evaluation) -> Option<Picture> {
     let mut shown = shown(evaluation, &[]).pop()?;
-    shown.setup.label = cell_name(shown.record);
+    if shown.setup.label.is_empty() {
+        shown.setup.label = cell_name(shown.record);
+    }
     let whole = Window::of(&shown, &[])?;
     let faults: Vec<_> =
         faults(evaluation, &shown, whole).into_iter().flat_map(|fault| fault.times).collect();
@@ -88,9 +103,12 @@ fn panel(evaluation: &Evaluation, form: &TimelineForm, shown: &Shown<'_>) -> Opt
     });
     let rows: Vec<_> = rows.collect();
     let named = |periods: &[Period], is_fault| {
-        let times = periods
-            .iter()
-            .filter_map(|of| Some((of.label.clone(), period(evaluation, of, shown, window)?)));
+        let times = periods.iter().filter_map(|of| {
+            Some((
+                names::period(evaluation, &of.label, shown.record),
+                period(evaluation, of, shown, window)?,
+            ))
+        });
         ordered::group(times).into_iter().map(move |(label, times)| NamedPeriod {
             label,
             times,
@@ -102,13 +120,10 @@ fn panel(evaluation: &Evaluation, form: &TimelineForm, shown: &Shown<'_>) -> Opt
         false => named(&form.shade, true).collect(),
     };
     periods.extend(named(&form.phases, false));
-    let measured = |path: &str| {
-        Number::at(path, shown.measured).filter(|_| !is_arithmetic(path)).as_ref().map(rough)
-    };
-    let result = filled(&shown.setup.says, measured).unwrap_or_default();
     (!rows.is_empty()).then(|| Panel {
         label: shown.setup.label.clone(),
-        result,
+        result: shown.says(evaluation),
+        tone: None,
         length: window.length(),
         periods,
         rows,
@@ -131,7 +146,10 @@ fn period(
         return None;
     };
     let marks = marks.iter().filter(|mark| mark.is_harm).map(|mark| (mark.at, mark.at + mark.took));
-    let counts = counts.iter().filter(|count| count.harmed > 0).map(|count| (count.from, count.to));
+    let counts = counts
+        .iter()
+        .filter(|count| count.harmed + count.unknown > 0)
+        .map(|count| (count.from, count.to));
     let (from, to) = marks.chain(counts).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))?;
     window.clip(from, to)
 }
@@ -154,7 +172,7 @@ fn faults(evaluation: &Evaluation, shown: &Shown<'_>, window: Window) -> Vec<Nam
     let injected =
         injected.map(|of| (of.name, of.from.seconds(), of.to.unwrap_or(of.from).seconds()));
     all.extend(injected.filter(|(_, from, _)| !in_history(*from)));
-    let count = all.iter().filter(|(_, from, to)| window.clip(*from, *to).is_some()).count();
+    let ends = Vec::from_iter(all.iter().filter_map(|(_, from, to)| window.clip(*from, *to)));
     // A restart is no period in the events, but its step lasts until the server is ready.
     let steps = shown.record.steps.iter().filter(|step| step.verb == "fault");
     let steps = steps.filter_map(|step| {
@@ -171,7 +189,11 @@ fn faults(evaluation: &Evaluation, shown: &Shown<'_>, window: Window) -> Vec<Nam
         .collect();
     let groups = ordered::group(inside.iter().cloned());
     if groups.len() > MAX_FAULT_LABELS {
-        let times = inside.iter().map(|(_, times)| *times).collect();
+        let times: Vec<_> = inside.iter().map(|(_, times)| *times).collect();
+        // A step that ends a fault, or causes one with an event, belongs to that fault.
+        let touches =
+            |(from, to): &&(f64, f64)| ends.iter().any(|(start, end)| from <= end && start <= to);
+        let count = ends.len() + times.iter().filter(|step| !touches(step)).count();
         return vec![NamedPeriod { label: format!("{count} faults"), times, is_fault: true }];
     }
     groups.into_iter().map(|(label, times)| NamedPeriod { label, times, is_fault: true }).collect()

@@ -67,11 +67,7 @@ impl Curve {
 
     pub fn description(&self) -> String {
         let point = |point: &Point| {
-            Some(format!(
-                "{} at {}",
-                rough_value(point.value?, self.unit),
-                rough_value(point.at, Unit::Number)
-            ))
+            Some(format!("{} at {}", rough_value(point.value?, self.unit), place_label(point.at)))
         };
         let line = |line: &CurveLine| {
             format!(
@@ -171,7 +167,7 @@ impl Curve {
             true => Axis(low / 1.2..high, Scale::Log(Unit::Number)),
             false => Axis::up_to(high, Scale::Linear(1.0, "")),
         };
-        let own = places.iter().map(|at| (*at, rough_value(*at, Unit::Number)));
+        let own = places.iter().map(|at| (*at, place_label(*at)));
         let ticks = if places.len() <= MAX_OWN_TICKS { own.collect() } else { axis.ticks(6) };
         (axis, ticks)
     }
@@ -193,6 +189,13 @@ impl Curve {
             Scale::Linear(unit.unwrap_or(1.0), ""),
         )
     }
+}
+
+/// A place is a setting, such as the percentile 99.9, so it keeps its digits. The rates of a search have too many.
+fn place_label(at: f64) -> String {
+    let exact = at.to_string();
+    let is_short = exact.split_once('.').is_some_and(|(_, decimals)| decimals.len() <= 4);
+    if is_short { exact } else { rough_value(at, Unit::Number) }
 }
 
 const fn paint_of(tone: Tone) -> Paint {

@@ -43,6 +43,9 @@ pub struct Mark {
     pub took: Nanos,
     /// Whether it succeeded.
     pub ok: bool,
+    /// For a request that did not succeed, whether it may have been applied. Earlier versions did not store that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unknown: Option<bool>,
     /// How many faster requests with this outcome and about this start are left out.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub others: u64,
@@ -56,14 +59,21 @@ const fn is_zero(count: &u64) -> bool {
 }
 
 impl Mark {
-    pub const fn new(at: Mono, done: Mono, ok: bool) -> Self {
+    pub const fn new(at: Mono, done: Mono, ok: bool, is_unknown: bool) -> Self {
         let took = Nanos(done.nanos().saturating_sub(at.nanos()).cast_signed());
-        Self { at, took, ok, others: 0, client: None }
+        Self {
+            at,
+            took,
+            ok,
+            unknown: if ok { None } else { Some(is_unknown) },
+            others: 0,
+            client: None,
+        }
     }
 }
 
 impl StepMarks {
-    /// Of many `marks`, keeps the slowest success and the slowest failure of each interval.
+    /// Of many `marks`, keeps the slowest with each outcome in each interval.
     pub fn new(step: &str, mut marks: Vec<Mark>) -> Self {
         marks.sort_by_key(|mark| mark.at);
         if let [first, .., last] = marks[..]
@@ -77,7 +87,7 @@ impl StepMarks {
                     let slowest = if mark.took > kept.took { mark } else { *kept };
                     *kept = Mark { others: kept.others + 1, ..slowest };
                 };
-                kept.entry((interval, mark.ok)).and_modify(add).or_insert(mark);
+                kept.entry((interval, mark.ok, mark.unknown)).and_modify(add).or_insert(mark);
             }
             marks = kept.into_values().collect();
             marks.sort_by_key(|mark| mark.at);
@@ -97,7 +107,12 @@ pub(super) fn of_contend(folder: &CellFolder) -> Result<Vec<StepMarks>, JsonlErr
             if std::mem::replace(round, writers) != writers {
                 marks.clear();
             }
-            let mark = Mark::new(first.sent, last.done, outcome == Class::Applied);
+            let mark = Mark::new(
+                first.sent,
+                last.done,
+                outcome == Class::Applied,
+                outcome == Class::Indeterminate,
+            );
             marks.push(Mark { client: Some(writer), ..mark });
         })?;
     }
@@ -116,7 +131,7 @@ mod tests {
     use super::*;
 
     fn mark(at: u64, took: u64, ok: bool) -> Mark {
-        Mark::new(Mono::from_nanos(at), Mono::from_nanos(at + took), ok)
+        Mark::new(Mono::from_nanos(at), Mono::from_nanos(at + took), ok, false)
     }
 
     #[test]

@@ -84,7 +84,12 @@ pub(crate) fn read(
     let mut times: HashMap<String, Vec<Mark>> = HashMap::new();
     for line in lines.values {
         let due = line.intended.unwrap_or(line.sent);
-        let mark = Mark::new(due, line.done, line.class == Class::Applied);
+        let mark = Mark::new(
+            due,
+            line.done,
+            line.class == Class::Applied,
+            line.class == Class::Indeterminate,
+        );
         times.entry(line.step.clone()).or_default().push(mark);
         let before = summaries.iter().rposition(|known| known.step == line.step);
         let before = before.map(|place| summaries.remove(place));

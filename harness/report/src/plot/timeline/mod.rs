@@ -8,13 +8,14 @@ mod rows;
 use std::ops::Range;
 
 use kab_verdict::number::Unit;
+use kab_verdict::tone::Tone;
 use plotters::style::Color;
 use plotters::style::text_anchor::HPos;
 use serde::{Deserialize, Serialize};
 
 use super::scale::{Axis, Scale};
 use super::sheet::{LINE_HEIGHT, Shape, Sheet, Span, wrapped};
-use super::{BAD, Drawing, GRID, INK, Limit, MUTED, Plot, all_widths};
+use super::{BAD, Drawing, FIRST, GRID, INK, Limit, MUTED, Plot, all_widths};
 
 /// The room for the values of a row's vertical axis.
 const GUTTER: f64 = 60.0;
@@ -28,7 +29,11 @@ pub struct Timeline {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Panel {
     pub label: String,
+    /// The number that decides the verdict.
     pub result: String,
+    /// The verdict, if this is the only panel of its cell.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tone: Option<Tone>,
     pub length: f64,
     pub periods: Vec<NamedPeriod>,
     pub rows: Vec<Row>,
@@ -53,23 +58,63 @@ pub struct Row {
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum Readings {
     /// A metric, as a line for each time without a gap. A stepped one keeps each value until the next.
-    Level {
-        unit: Unit,
-        lines: Vec<Vec<(f64, f64)>>,
-        is_stepped: bool,
-        limit: Option<Limit>,
-    },
+    Level { unit: Unit, lines: Vec<Vec<(f64, f64)>>, is_stepped: bool, limit: Option<Limit> },
     /// Requests by outcome. `words` name those without and with the harm.
-    Requests {
-        marks: Vec<Request>,
-        counts: Vec<Count>,
-        has_lanes: bool,
-        words: [String; 2],
-    },
+    Requests { marks: Vec<Request>, counts: Vec<Count>, has_lanes: bool, words: [String; 2] },
     Latency {
         marks: Vec<Request>,
+        /// The outcomes of the loads. Their marks only show the median of each moment.
+        #[serde(default)]
+        counts: Vec<Count>,
+        /// Of all requests.
+        #[serde(default)]
+        totals: Totals,
         limit: Option<Limit>,
     },
+}
+
+/// Whether the client knows what became of a request.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Certainty {
+    #[default]
+    Known,
+    /// It may have been applied.
+    Unknown,
+    /// An earlier version of kab stored only that it did not succeed.
+    FailedOrUnknown,
+}
+
+/// Numbers of requests, by outcome.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Totals {
+    pub fine: u64,
+    pub harmed: u64,
+    pub failed_or_unknown: u64,
+    pub unknown: u64,
+    pub dropped: u64,
+}
+
+impl Totals {
+    pub fn of(marks: &[Request], counts: &[Count]) -> Self {
+        let mut all = Self::default();
+        for mark in marks {
+            *match mark.certainty {
+                Certainty::Known if mark.is_harm => &mut all.harmed,
+                Certainty::Known => &mut all.fine,
+                Certainty::Unknown => &mut all.unknown,
+                Certainty::FailedOrUnknown => &mut all.failed_or_unknown,
+            } += mark.count;
+        }
+        for count in counts {
+            all.fine += count.fine;
+            all.harmed += count.harmed;
+            all.unknown += count.unknown;
+            all.dropped += count.dropped;
+        }
+        all
+    }
 }
 
 /// One request, which can stand for others of about the same time.
@@ -82,6 +127,8 @@ pub struct Request {
     pub longest: f64,
     pub count: u64,
     pub is_harm: bool,
+    #[serde(default)]
+    pub certainty: Certainty,
     pub lane: u32,
 }
 
@@ -92,6 +139,12 @@ pub struct Count {
     pub to: f64,
     pub fine: u64,
     pub harmed: u64,
+    /// These may have been applied.
+    #[serde(default)]
+    pub unknown: u64,
+    /// kab did not send these.
+    #[serde(default)]
+    pub dropped: u64,
 }
 
 /// The horizontal axis, and where it is on the sheet.
@@ -107,6 +160,17 @@ impl TimeAxis {
     }
 }
 
+impl Panel {
+    fn result(&self) -> Span {
+        match self.tone.filter(|_| !self.result.is_empty()) {
+            Some(Tone::Bad) => Span::bold(&format!("✗ {}", self.result), BAD),
+            Some(Tone::Good) => Span::bold(&format!("✓ {}", self.result), FIRST),
+            Some(Tone::Neutral) => Span::bold(&format!("not decided: {}", self.result), INK),
+            None => Span::plain(&self.result, INK),
+        }
+    }
+}
+
 impl Timeline {
     pub fn plot(&self) -> Plot {
         all_widths(|width| self.draw(width))
@@ -119,7 +183,7 @@ impl Timeline {
                 .fold(row.label.clone(), |text, span| text + " " + &span.text)
         };
         let panels = self.panels.iter().flat_map(|panel| {
-            [format!("{} {}", panel.label, panel.result)]
+            [format!("{} {}", panel.label, panel.result().text)]
                 .into_iter()
                 .chain(panel.rows.iter().map(row))
         });
@@ -138,15 +202,17 @@ impl Timeline {
         let time = self.time_axis(if has_values { GUTTER } else { 12.0 }..edges.end - 22.0);
         let mut y = 2.0;
         for panel in &self.panels {
-            let mut heading = vec![Span::bold(&panel.label, INK), Span::plain(&panel.result, INK)];
-            // A row without a label shares the heading's line.
-            if let Some(row) = panel.rows.first().filter(|row| row.label.is_empty()) {
+            let mut heading = vec![Span::bold(&panel.label, INK), panel.result()];
+            // A row without a label shares the heading's line, unless its numbers would follow those of the result.
+            let is_shared = panel.result.is_empty()
+                && panel.rows.first().is_some_and(|row| row.label.is_empty());
+            if let Some(row) = panel.rows.first().filter(|_| is_shared) {
                 heading.extend(rows::summary(&row.readings));
             }
             y = sheet.paragraph(edges.clone(), y, &heading);
             y = period_labels(&mut sheet, &panel.periods, &time, &edges, y);
             for (index, row) in panel.rows.iter().enumerate() {
-                if index > 0 || !row.label.is_empty() {
+                if index > 0 || !is_shared {
                     let label =
                         Span { is_bold: panel.label.is_empty(), ..Span::plain(&row.label, INK) };
                     let header = [vec![label], rows::summary(&row.readings)].concat();

@@ -7,10 +7,10 @@ use kab_verdict::value::grouped;
 use plotters::style::Color;
 use plotters::style::text_anchor::HPos;
 
-use super::{Count, Readings, Request, Row, TimeAxis};
+use super::{Certainty, Count, Readings, Request, Row, TimeAxis, Totals};
 use crate::plot::scale::{Axis, rough_value};
 use crate::plot::sheet::{Shape, Sheet, Span};
-use crate::plot::{BAD, FIRST, GRID, INK, Limit, MUTED};
+use crate::plot::{BAD, FIRST, GRID, INK, Limit, MUTED, OPEN, Paint};
 
 /// A level with up to this many readings shows each as a dot.
 const MAX_DOTS: usize = 80;
@@ -24,39 +24,56 @@ pub(super) fn summary(readings: &Readings) -> Vec<Span> {
             vec![Span::plain(&format!("at most {}", rough_value(max, *unit)), MUTED)]
         }
         Readings::Requests { marks, counts, has_lanes, words } => {
-            let fine = total(marks, false) + counts.iter().map(|count| count.fine).sum::<u64>();
-            let harmed = total(marks, true) + counts.iter().map(|count| count.harmed).sum::<u64>();
             let signs = match (has_lanes, counts.is_empty()) {
-                (true, _) => ["▬", "–"],
-                (_, true) => ["|", "×"],
-                _ if words[0].is_empty() => ["", "▲"],
-                _ => ["▲", "▼"],
+                (true, _) => ["▬", "–", "–"],
+                (_, true) => ["|", "×", "●"],
+                _ if words[0].is_empty() => ["", "▲", ""],
+                _ => ["▲", "▼", "▼"],
             };
-            let span = |at: usize, count: u64, paint| {
-                Span::bold(&format!("{} {} {}", signs[at], grouped(count), words[at]), paint)
-            };
-            match (fine, harmed) {
-                _ if words[0].is_empty() && harmed == 0 => {
-                    vec![Span::bold(&format!("0 {}", words[1]), FIRST)]
-                }
-                (0, _) => vec![span(1, harmed, BAD)],
-                (_, 0) => vec![span(0, fine, FIRST)],
-                _ => vec![span(0, fine, FIRST), span(1, harmed, BAD)],
+            let spans = legend(Totals::of(marks, counts), signs, [&words[0], &words[1]]);
+            if spans.is_empty() {
+                vec![Span::bold(&format!("0 {}", words[1]), FIRST)]
+            } else {
+                spans
             }
         }
-        Readings::Latency { marks, .. } => {
+        Readings::Latency { marks, totals, .. } => {
             let longest = marks.iter().map(|mark| mark.longest).fold(0.0, f64::max);
             let longest = format!("slowest: {}", rough_value(longest, Unit::Seconds));
-            let failed = Some(total(marks, true)).filter(|count| *count > 0);
-            let failed =
-                failed.map(|count| Span::bold(&format!("× {} failed", grouped(count)), BAD));
-            [Span::plain(&longest, MUTED)].into_iter().chain(failed).collect()
+            let others = legend(Totals { fine: 0, ..*totals }, ["", "×", "●"], ["", "failed"]);
+            [vec![Span::plain(&longest, MUTED)], others].concat()
         }
     }
 }
 
-fn total(marks: &[Request], is_harm: bool) -> u64 {
-    marks.iter().filter(|mark| mark.is_harm == is_harm).map(|mark| mark.count).sum()
+/// `signs` are those of fine, harmed and other requests, and `words` those of the first two.
+fn legend(totals: Totals, signs: [&str; 3], words: [&str; 2]) -> Vec<Span> {
+    let all = [
+        (totals.fine, signs[0], words[0], FIRST),
+        (totals.harmed, signs[1], words[1], BAD),
+        (totals.failed_or_unknown, signs[1], "failed or with unknown outcome", BAD),
+        (totals.unknown, signs[2], "with unknown outcome", OPEN),
+        (totals.dropped, signs[2], "dropped by kab", MUTED),
+    ];
+    let occurred = all.into_iter().filter(|(count, ..)| *count > 0);
+    occurred
+        .map(|(count, sign, words, paint)| {
+            Span::bold(&format!("{sign} {} {words}", grouped(count)), paint)
+        })
+        .collect()
+}
+
+const fn paint_of(mark: &Request) -> Paint {
+    match mark.certainty {
+        Certainty::Unknown => OPEN,
+        Certainty::Known if !mark.is_harm => FIRST,
+        _ => BAD,
+    }
+}
+
+/// Returns the requests of `interval` that are not fine, from the axis outwards.
+const fn others(interval: &Count) -> [(u64, Paint); 3] {
+    [(interval.harmed, BAD), (interval.unknown, OPEN), (interval.dropped, MUTED)]
 }
 
 pub(super) fn height(readings: &Readings, peers: &[&Row], panels: usize) -> f64 {
@@ -125,9 +142,20 @@ pub(super) fn draw(
             let ticks = limit.iter().map(|limit| limit.value).chain([0.0, max]);
             (axis, ticks.map(|value| (value, rough_value(value, *unit))).collect(), limit)
         }
-        Readings::Latency { marks, limit } => {
+        Readings::Latency { marks, counts, limit, .. } => {
             let axis = Axis::log(values.into_iter(), Unit::Seconds);
             draw_latencies(sheet, marks, time, |took| axis.position(took, &upwards));
+            // A few failures do not move the median of their moment, so the upper edge shows when they occurred.
+            for interval in counts {
+                for (_, paint) in others(interval).into_iter().rev().filter(|(count, _)| *count > 0)
+                {
+                    draw_outcome(
+                        sheet,
+                        (time.x(interval.from.midpoint(interval.to)), band.start),
+                        paint,
+                    );
+                }
+            }
             let ticks =
                 limit.iter().map(|limit| (limit.value, rough_value(limit.value, Unit::Seconds)));
             let ticks: Vec<_> = ticks.chain(axis.ticks(4)).collect();
@@ -155,12 +183,13 @@ fn values(readings: &Readings) -> Vec<f64> {
         Readings::Level { lines, limit, .. } => {
             lines.iter().flatten().map(|point| point.1).chain(with(limit)).collect()
         }
-        Readings::Latency { marks, limit } => {
+        Readings::Latency { marks, limit, .. } => {
             marks.iter().flat_map(|mark| [mark.took, mark.longest]).chain(with(limit)).collect()
         }
-        Readings::Requests { counts, .. } => {
-            counts.iter().map(|count| rate(count, count.fine.max(count.harmed))).collect()
-        }
+        Readings::Requests { counts, .. } => counts
+            .iter()
+            .map(|count| rate(count, count.fine.max(count.harmed + count.unknown + count.dropped)))
+            .collect(),
     }
 }
 
@@ -177,32 +206,45 @@ fn draw_counts(
     scale: f64,
     is_upright: bool,
 ) {
-    for is_harm in [false, true] {
-        for interval in counts {
-            let count = if is_harm { interval.harmed } else { interval.fine };
-            let (from, to) = (time.x(interval.from), time.x(interval.to));
-            let height = (rate(interval, count) * scale).max(2.0);
-            let end = if is_harm && !is_upright { base + height } else { base - height };
-            let width = if to - from > 4.0 { to - from - 1.0 } else { (to - from).max(1.0) };
-            if count > 0 {
-                let x = from.midpoint(to);
-                sheet.line(vec![(x, base), (x, end)], if is_harm { BAD } else { FIRST }, width);
+    for interval in counts {
+        let (from, to) = (time.x(interval.from), time.x(interval.to));
+        let width = if to - from > 4.0 { to - from - 1.0 } else { (to - from).max(1.0) };
+        let mut bar = |start: f64, count: u64, direction: f64, paint| {
+            let (x, end) =
+                (from.midpoint(to), start + direction * (rate(interval, count) * scale).max(2.0));
+            if count == 0 {
+                return start;
             }
+            sheet.line(vec![(x, start), (x, end)], paint, width);
+            end
+        };
+        bar(base, interval.fine, -1.0, FIRST);
+        let direction = if is_upright { -1.0 } else { 1.0 };
+        others(interval)
+            .into_iter()
+            .fold(base, |start, (count, paint)| bar(start, count, direction, paint));
+    }
+}
+
+/// Marks a request that is not fine.
+fn draw_outcome(sheet: &mut Sheet, at: (f64, f64), paint: Paint) {
+    if paint == BAD { sheet.cross(at, BAD, 3.0) } else { sheet.dot(at, paint, 2.75) }
+}
+
+fn draw_marks(sheet: &mut Sheet, marks: &[Request], time: &TimeAxis, base: f64) {
+    for mark in marks {
+        match (time.x(mark.at), paint_of(mark)) {
+            (x, paint) if paint == FIRST => {
+                sheet.line(vec![(x, base), (x, base - 12.0)], FIRST, 1.5);
+            }
+            (x, paint) => draw_outcome(sheet, (x, base + 7.0), paint),
         }
     }
 }
 
-fn draw_marks(sheet: &mut Sheet, marks: &[Request], time: &TimeAxis, base: f64) {
-    let of = |is_harm| {
-        marks.iter().filter(move |mark| mark.is_harm == is_harm).map(|mark| time.x(mark.at))
-    };
-    of(false).for_each(|x| sheet.line(vec![(x, base), (x, base - 12.0)], FIRST, 1.5));
-    of(true).for_each(|x| sheet.cross((x, base + 7.0), BAD, 3.0));
-}
-
 fn draw_lanes(sheet: &mut Sheet, marks: &[Request], time: &TimeAxis, top: f64, height: f64) {
-    for (is_harm, paint, share) in [(true, BAD, 0.35), (false, FIRST, 0.8)] {
-        for mark in marks.iter().filter(|mark| mark.is_harm == is_harm) {
+    for (paint, share) in [(BAD, 0.35), (OPEN, 0.35), (FIRST, 0.8)] {
+        for mark in marks.iter().filter(|mark| paint_of(mark) == paint) {
             let y = top + (f64::from(mark.lane) + 0.5) * height;
             // The gap separates the requests of one client.
             let (from, to) = (time.x(mark.at), time.x(mark.at + mark.took) - 1.0);
@@ -233,6 +275,7 @@ fn draw_latencies(sheet: &mut Sheet, marks: &[Request], time: &TimeAxis, y: impl
     for mark in marks.iter().filter(|mark| mark.longest > mark.took) {
         sheet.line(vec![at(mark), (time.x(mark.at), y(mark.longest))], FIRST.mix(0.35), 1.0);
     }
-    marks.iter().filter(|mark| !mark.is_harm).for_each(|mark| sheet.dot(at(mark), FIRST, 1.75));
-    marks.iter().filter(|mark| mark.is_harm).for_each(|mark| sheet.cross(at(mark), BAD, 2.5));
+    let (fine, others): (Vec<_>, Vec<_>) = marks.iter().partition(|mark| paint_of(mark) == FIRST);
+    fine.into_iter().for_each(|mark| sheet.dot(at(mark), FIRST, 1.75));
+    others.into_iter().for_each(|mark| draw_outcome(sheet, at(mark), paint_of(mark)));
 }

@@ -21,7 +21,7 @@ fn requests(marks: Vec<Request>, counts: Vec<Count>, has_lanes: bool) -> Reading
 }
 
 fn mark(at: f64, is_harm: bool) -> Request {
-    Request { at, took: 1.0, longest: 1.0, count: 1, is_harm, lane: 0 }
+    Request { at, took: 1.0, longest: 1.0, count: 1, is_harm, ..Request::default() }
 }
 
 fn lines(sheet: &Sheet, of: Paint) -> Vec<Vec<(f64, f64)>> {
@@ -62,8 +62,8 @@ fn marks_and_shades_are_at_their_times() {
 #[test]
 fn bars_are_rates_and_failures_point_down() {
     let counts = vec![
-        Count { from: 0.0, to: 1.0, fine: 10, harmed: 0 },
-        Count { from: 4.0, to: 6.0, fine: 0, harmed: 10 },
+        Count { from: 0.0, to: 1.0, fine: 10, ..Count::default() },
+        Count { from: 4.0, to: 6.0, harmed: 10, ..Count::default() },
     ];
     let sheet = sheet(requests(Vec::new(), counts, false), Vec::new());
     let bar = |paint| {
@@ -94,7 +94,10 @@ fn crowded_labels_are_neither_cut_nor_overlap() {
     };
     let limit = Some(Limit { value: 1.0, text: "objective".into() });
     let marks = (0..100).map(|n| mark(f64::from(n) / 10.0, n == 3)).collect();
-    let sheet = sheet(Readings::Latency { marks, limit }, (5..10).map(period).collect());
+    let sheet = sheet(
+        Readings::Latency { marks, counts: Vec::new(), totals: Totals::default(), limit },
+        (5..10).map(period).collect(),
+    );
     let texts = texts(&sheet);
     assert!(texts.iter().any(|text| text.2.contains("objective")));
     for (index, (xs, y, text)) in texts.iter().enumerate() {

@@ -135,7 +135,14 @@ pub(super) fn read(
 fn mark(operation: &Operation) -> Option<Mark> {
     let [start, end] = [operation.start, operation.end].map(Mono::from_nanos);
     let is_watch = matches!(operation.request, Request::Watch { .. });
-    (!is_watch).then(|| Mark::new(start, end, operation.is_answered()))
+    (!is_watch).then(|| {
+        Mark::new(
+            start,
+            end,
+            operation.is_answered(),
+            operation.response == kab_history::Response::Unknown,
+        )
+    })
 }
 
 impl CheckedHistory {

@@ -76,6 +76,9 @@ pub struct Point {
     pub p99: Option<Nanos>,
     /// The longest.
     pub max: Nanos,
+    /// The outcome of at least half of them, unless that is a success. Earlier versions did not store it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outcome: Option<Outcome>,
 }
 
 /// Operations in one time bucket, by outcome.
@@ -117,7 +120,7 @@ where
     let samples = |of: fn(&Trace) -> Option<i64>| {
         traces
             .clone()
-            .filter_map(|trace| Some((intended(trace) - start, of(trace)?)))
+            .filter_map(|trace| Some((intended(trace) - start, of(trace)?, trace.outcome)))
             .collect::<Vec<_>>()
     };
     let lag = |trace: &Trace| -> Option<i64> {
@@ -140,17 +143,22 @@ where
     })
 }
 
-/// Converts (time since the start, latency) pairs to points, in buckets if there are many.
-fn points(mut samples: Vec<(u64, i64)>, span: u64) -> Vec<Point> {
-    samples.sort_unstable_by_key(|(at, _)| *at);
+/// Converts (time since the start, latency, outcome) to points, in buckets if there are many.
+fn points(mut samples: Vec<(u64, i64, Outcome)>, span: u64) -> Vec<Point> {
+    samples.sort_unstable_by_key(|(at, ..)| *at);
     let width = if samples.len() <= MAX_POINTS { 1 } else { span / BUCKETS + 1 };
-    let same = |a: &(u64, i64), b: &(u64, i64)| width > 1 && a.0 / width == b.0 / width;
-    let point = |bucket: &[(u64, i64)]| {
+    let same =
+        |a: &(u64, i64, Outcome), b: &(u64, i64, Outcome)| width > 1 && a.0 / width == b.0 / width;
+    let point = |bucket: &[(u64, i64, Outcome)]| {
         let at = bucket.first()?.0 / width * width;
-        let values = Sorted::from(bucket.iter().map(|(_, value)| *value).collect::<Vec<_>>());
+        let values = Sorted::from(bucket.iter().map(|(_, value, _)| *value).collect::<Vec<_>>());
         let max = values.max()?;
         let p50 = values.p50().unwrap_or(max);
-        Some(Point { at: nanos(at), count: values.count(), p50, p99: values.p99(), max })
+        let is_usual = |of: &Outcome| {
+            bucket.iter().filter(|sample| sample.2 == *of).count() * 2 >= bucket.len()
+        };
+        let outcome = [Outcome::Failed, Outcome::Indeterminate].into_iter().find(is_usual);
+        Some(Point { at: nanos(at), count: values.count(), p50, p99: values.p99(), max, outcome })
     };
     samples.chunk_by(same).filter_map(point).collect()
 }
@@ -191,9 +199,10 @@ mod tests {
 
     #[test]
     fn few_samples_are_points_and_many_are_buckets_that_lose_none() {
-        let few: Vec<_> = (0..1_000).map(|i| (i * 7, 5)).collect();
+        let few: Vec<_> = (0..1_000).map(|i| (i * 7, 5, Outcome::Ok)).collect();
         assert_eq!(points(few, 7_000).len(), 1_000);
-        let many: Vec<_> = (0..100_000u64).map(|i| (i, i64::try_from(i % 10).unwrap())).collect();
+        let many: Vec<_> =
+            (0..100_000u64).map(|i| (i, i64::try_from(i % 10).unwrap(), Outcome::Ok)).collect();
         let buckets = points(many, 99_999);
         assert!(buckets.len() <= 251, "{}", buckets.len());
         assert_eq!(buckets.iter().map(|b| b.count).sum::<u64>(), 100_000);

@@ -44,6 +44,7 @@ pub enum Difference {
     NeededDefaultRemoved,
     DeclaredAndPruned,
     PatternChanged,
+    UnfitLimit(&'static str),
     Format(String),
     Rule(String),
     Junctor(&'static str),
@@ -85,6 +86,7 @@ impl Difference {
             }
             DeclaredAndPruned
             | PatternChanged
+            | UnfitLimit(_)
             | Format(_)
             | Rule(_)
             | Junctor(_)
@@ -139,6 +141,9 @@ impl fmt::Display for Difference {
             NeededDefaultRemoved => write!(f, "loses its default, but must have a value"),
             DeclaredAndPruned => write!(f, "is new, and drops the fields that it does not name"),
             PatternChanged => write!(f, "has another `pattern`"),
+            UnfitLimit(key) => {
+                write!(f, "has a `{key}` that the API server rounds, or that does not fit its type")
+            }
             Format(format) => write!(f, "must now have the format `{format}`"),
             Rule(cel) => write!(f, "has the new rule `{cel}`"),
             Junctor(key) => write!(f, "has another `{key}`"),

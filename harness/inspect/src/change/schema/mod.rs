@@ -202,6 +202,12 @@ impl Node<'_> {
             let strictness = |of: &Value| Some((sign * of[key].as_f64()?, of[exclusive] == true));
             let implied = (sign > 0.0 && key != "minimum").then_some((0.0, false));
             if strictness(new) <= strictness(old).or(implied) {
+                // To check a whole number, the API server cuts the fraction off the limit.
+                let whole =
+                    |of| strictness(of).map(|(limit, is_exclusive)| (limit.trunc(), is_exclusive));
+                if whole(new) > whole(old).or(implied) || (fits(old, key) && !fits(new, key)) {
+                    self.add(Difference::UnfitLimit(key));
+                }
                 continue;
             }
             self.add(match old[key] == new[key] {
@@ -211,10 +217,15 @@ impl Node<'_> {
                 }
             });
         }
-        if let Some(step) = new["multipleOf"].as_f64()
-            && !old["multipleOf"].as_f64().is_some_and(|before| (before / step).fract() == 0.0)
+        let key = "multipleOf";
+        let Some(step) = new[key].as_f64() else { return };
+        let before = old[key].as_f64();
+        if !before.is_some_and(|before| (before / step).fract() == 0.0) {
+            self.add(Difference::MultipleOf(new[key].clone()));
+        } else if (before != Some(step) && step.fract() != 0.0)
+            || (fits(old, key) && !fits(new, key))
         {
-            self.add(Difference::MultipleOf(new["multipleOf"].clone()));
+            self.add(Difference::UnfitLimit(key));
         }
     }
 
@@ -431,6 +442,19 @@ fn accepts_type(new: &Value, old: &Value) -> bool {
                 | ("an integer", "a number")
                 | ("an integer" | "a string", "an integer or string")
         )
+}
+
+/// Returns false if the limit `key` is not a value of the field's type and format. The API server then rejects every value.
+fn fits(field: &Value, key: &str) -> bool {
+    let Some(limit) = field[key].as_f64() else { return true };
+    let is_whole =
+        |bits| limit.fract() == 0.0 && (-(2_f64.powi(bits))..2_f64.powi(bits)).contains(&limit);
+    match (field["type"].as_str(), field["format"].as_str()) {
+        (Some("integer"), Some("int32")) => is_whole(31),
+        (Some("integer"), _) => is_whole(63),
+        (Some("number"), Some("float")) => limit.abs() <= f32::MAX.into(),
+        _ => true,
+    }
 }
 
 #[cfg(test)]

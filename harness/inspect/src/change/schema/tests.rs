@@ -76,6 +76,26 @@ fn changes_that_reject_and_lose_nothing_are_harmless() {
     }
 }
 
+/// Each pair looks like a wider range.
+#[test]
+fn a_limit_that_the_api_server_cannot_use_as_written_is_undecided() {
+    for (kind, old, new, is_undecided) in [
+        ("number", "multipleOf: 4", "multipleOf: 0.5", true),
+        ("number", "multipleOf: 4", "multipleOf: 2", false),
+        ("number", "multipleOf: 0.5", "multipleOf: 0.5, description: x", false),
+        ("number", "maximum: 2", "maximum: 2.5, exclusiveMaximum: true", true),
+        ("number", "maximum: 2", "maximum: 2.5", false),
+        ("integer", "maximum: 2", "maximum: 2.5", true),
+        ("integer, format: int32", "maximum: 9", "maximum: 4294967295", true),
+        ("integer, format: int32", "maximum: 9", "maximum: 2147483647", false),
+        ("integer, format: int64", "maximum: 9", "maximum: 4294967295", false),
+    ] {
+        let found = changes(&format!("type: {kind}, {old}"), &format!("type: {kind}, {new}"));
+        let expected = is_undecided.then(|| ("spec.a[]".to_owned(), Harm::Unknown));
+        assert_eq!(found, Vec::from_iter(expected), "{kind}: {old} to {new}");
+    }
+}
+
 #[test]
 fn the_header_of_an_object_is_never_lost() {
     let bare = json!({ "type": "object" });

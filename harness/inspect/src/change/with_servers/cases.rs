@@ -41,7 +41,8 @@ string: [{ maxLength: 1 }, { maxLength: 9 }, { minLength: 1 }, { enum: [a] }, { 
   { format: date }, { format: password }, { default: a }, { default: bb }, { RULE: self != 'bb' },
   { RULE: self != 'a  b' }, { RULE: self != 'a b' }, { RULE: self == oldSelf }]
 integer: [{ type: number }, { minimum: 0 }, { maximum: 2 }, { maximum: 2, exclusiveMaximum: true }, { multipleOf: 2 },
-  { multipleOf: 4 }, { format: int32 }, { format: int64 }, { default: 2 }, { enum: [0, 2] }, { RULE: self >= 0 }]
+  { multipleOf: 4 }, { format: int32 }, { format: int64 }, { default: 2 }, { enum: [0, 2] }, { RULE: self >= 0 },
+  { maximum: 2.5, exclusiveMaximum: true }, { maximum: 4294967296 }, { minimum: -0.5, exclusiveMinimum: true }]
 number: [{ minimum: 0.5 }, { multipleOf: 0.5 }, { format: float }, { format: double }, { format: int64 }, { default: 1.5 }]
 boolean: [{ default: true }, { enum: [true] }]
 array: [{ maxItems: 1 }, { minItems: 1 }, { x-kubernetes-list-type: set }, { x-kubernetes-list-type: atomic },

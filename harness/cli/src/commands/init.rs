@@ -175,9 +175,9 @@ fn draft_scenario(
     samples: &[ObjectInFile],
 ) -> anyhow::Result<Draft> {
     let words = |command: &String| {
-        shlex::split(command).filter(|words| !words.is_empty()).with_context(|| {
-            format!("`--operator {command}` is empty or has an open quote; write it as in a shell")
-        })
+        shlex::split(command).filter(|words| !words.is_empty()).context(
+            "the command after `--operator` is empty or has an open quote; write it as in a shell",
+        )
     };
     let operator = args.operator.as_ref().map(words).transpose()?.map(|command| OperatorOptions {
         command,

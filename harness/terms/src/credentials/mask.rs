@@ -1,9 +1,7 @@
 //! Hides credentials in the excerpt of a source that an error shows. The source may be invalid YAML, so this reads it as text.
 
-use std::ops::Range;
-
 use super::Credentials;
-use super::names::{assignments, is_credential_name, last_name, value_after};
+use super::names::{assignments, block, is_credential_name, is_reference, last_name, value_after};
 
 /// What ends a value without quotation marks.
 const ENDS: &str = ",}]";
@@ -25,7 +23,12 @@ pub fn mask(source: &str, known: &Credentials) -> String {
         let value = is_hidden.then(|| value_after(source, at, ENDS))?;
         match source[value.clone()].chars().next()? {
             '|' | '>' => Some(block(source, at)),
-            '{' | '[' => None,
+            // A generated password can start like a map or a list.
+            '{' | '[' => {
+                let line = source[value.start..].lines().next()?;
+                (!line.contains(": ") && !is_reference(line))
+                    .then(|| value.start..value.start + line.len())
+            }
             _ => Some(value),
         }
     });
@@ -50,18 +53,4 @@ fn name_beside(source: &str, at: usize) -> &str {
         &source[start..ends.filter(is_bound).map(|(at, _)| at).next().unwrap_or(source.len())];
     let colon = item.match_indices(':').find(|(at, _)| last_name(&item[..*at]) == "name");
     colon.map_or("", |(at, _)| item[value_after(item, at, ENDS)].trim_end())
-}
-
-/// Returns the value after the colon at `at`: what is in braces, or else the lines that are indented further.
-fn block(source: &str, at: usize) -> Range<usize> {
-    let rest = &source[at + 1..];
-    if rest.trim_start_matches(' ').starts_with('{') {
-        return at + 1..at + 1 + rest.find('}').map_or(rest.len(), |end| end + 1);
-    }
-    let indent = |line: &str| line.len() - line.trim_start_matches([' ', '-']).len();
-    let own = indent(source[..at].rsplit('\n').next().unwrap_or_default());
-    let mut lines = rest.split_inclusive('\n');
-    let start = at + 1 + lines.next().map_or(0, str::len);
-    let is_below = |line: &&str| line.trim().is_empty() || indent(line) > own;
-    start..start + lines.take_while(is_below).map(str::len).sum::<usize>()
 }

@@ -41,10 +41,29 @@ fn a_masked_source_keeps_its_positions() {
 
 #[test]
 fn a_name_that_only_refers_to_a_credential_is_none() {
-    for name in ["DB_PASSWORD", "clientSecret", "api-key", "STRIPE_KEY", "SENTRY_DSN"] {
+    for name in [
+        "DB_PASSWORD",
+        "clientSecret",
+        "api-key",
+        "STRIPE_KEY",
+        "SENTRY_DSN",
+        "SECRET_KEY_BASE",
+        "TOKEN_2",
+        "Cookie",
+    ] {
         assert!(is_credential_name(name), "{name}");
     }
-    for name in ["secretName", "TOKEN_FILE", "key", "topologyKey", "PWD", "WATCH_NAMESPACE"] {
+    for name in [
+        "secretName",
+        "TOKEN_FILE",
+        "key",
+        "topologyKey",
+        "PWD",
+        "WATCH_NAMESPACE",
+        "tlsSecret",
+        "SORT_KEY",
+        "database",
+    ] {
         assert!(!is_credential_name(name), "{name}");
     }
 }
@@ -131,19 +150,31 @@ fn credentials_inside_a_text_are_found() {
         "ALTER ROLE ann PASSWORD 'hunter2'",
         "db:\n  password: hunter2\n  port: 1",
         r#"{"clientSecret":"hunter2"}"#,
+        "[db]\npassword = hunter2\nport = 1",
+        "db:\n  password: |\n    hunter2\n  port: 1",
+        "<db><password>hunter2</password></db>",
+        "jdbc:oracle:thin:ann/hunter2@db:1521/x",
     ] {
         let mut all = Credentials::default();
         all.add_found_in(text);
         assert_eq!(all.redact("it is hunter2"), "it is [redacted]", "{text}");
         assert!(!all.redact_assignments(text).contains("hunter"), "{text}");
     }
-    for text in
-        ["--use-token=true", "--token=$(TOKEN)", "--token --debug", "?token={token}", "a token b"]
-    {
+    for text in [
+        "--use-token=true",
+        "--token=$(TOKEN)",
+        "--token --debug",
+        "?token={token}",
+        "a token b",
+        "WHERE token = $1",
+        "type <password> here",
+    ] {
         let mut all = Credentials::default();
         all.add_found_in(text);
         assert!(all.is_empty(), "{text}");
     }
+    let left = Credentials::default().redact_assignments("password=a&hunter2\nport=1");
+    assert_eq!(left, "password=[redacted]\nport=1");
 }
 
 #[test]
@@ -158,6 +189,7 @@ fn a_source_that_cannot_be_parsed_is_masked_by_its_names() {
         r#"password: "a\"hunter""#,
         "url: postgres://ann:hunter@db?password=hunter",
         "args: [--token, hunter]",
+        "operator.env.TOKEN={a,hunter",
     ] {
         let source = format!("{source}\nother: {{ name: LEVEL, value: debug }}");
         let masked = mask(&source, &Credentials::default());

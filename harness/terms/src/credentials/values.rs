@@ -178,7 +178,12 @@ fn inside(text: &str) -> Vec<Range<usize>> {
     // The connection string of Go's MySQL driver has no scheme.
     let mysql =
         text.match_indices("@tcp(").filter_map(|(end, _)| Some(text[..end].rfind(':')? + 1..end));
-    let mut all = [names::assignments(text), forms::find(text), mysql.collect()].concat();
+    let oracle = text.match_indices("jdbc:oracle:").filter_map(|(start, _)| {
+        let (account, _) = text[start..].split_once('@')?;
+        Some(start + account.find('/')? + 1..start + account.len())
+    });
+    let mut all =
+        [names::assignments(text), forms::find(text), mysql.chain(oracle).collect()].concat();
     // A URL may have a variable in place of the password.
     all.retain(|at| {
         text[at.clone()].rsplit(':').next().is_some_and(|last| !names::is_reference(last))

@@ -135,7 +135,15 @@ fn in_data(node: &Node, name: &str, is_secret: bool, fields: &mut Vec<Field>) {
             "stringData" => all_values(value, fields),
             "data" if is_secret => all_values(value, fields),
             "value" if patches_data => all_values(value, fields),
-            "value" => in_data(value, node.text_at("name").unwrap_or_default(), is_secret, fields),
+            "value" => {
+                let patched = node.text_at("path").and_then(|at| at.rsplit('/').next());
+                in_data(
+                    value,
+                    node.text_at("name").or(patched).unwrap_or_default(),
+                    is_secret,
+                    fields,
+                );
+            }
             name => in_data(value, name, is_secret, fields),
         }
     }

@@ -62,6 +62,7 @@ fn a_credential_is_not_stored_wherever_it_comes_from() {
             &[],
         ),
         (&request("path: /api/v1/namespaces/a/secrets/b, body: { data: { a: hunter } }"), &[]),
+        (&request("path: /, body: [{ op: add, path: /spec/password, value: hunter }]"), &[]),
     ] {
         let original = loaded(&yaml(more), sets).unwrap();
         let (text, sets) = original.stored();

@@ -83,6 +83,13 @@ pub fn can_read(rule: &str, path: &[&str]) -> bool {
     ["self", "oldSelf"].iter().any(|name| Fields::of(name, program.expression()).include(path))
 }
 
+/// Returns true if two rules differ at most in white space, comments and brackets that have no meaning.
+pub fn is_same_rule(a: &str, b: &str) -> bool {
+    let parse = |rule| Program::compile(rule).ok();
+    one_line(a) == one_line(b)
+        || parse(a).zip(parse(b)).is_some_and(|(a, b)| a.expression() == b.expression())
+}
+
 /// Returns `rule` with one space in place of each run of white space, except in its strings. A rule with a comment or a
 /// special form of string stays as it is.
 pub fn one_line(rule: &str) -> String {
@@ -148,6 +155,19 @@ mod tests {
         );
         for rule in ["self > 1 // or\n || true", "self == r'\\' || self == '  '"] {
             assert_eq!(one_line(rule), rule);
+        }
+    }
+
+    #[test]
+    fn rules_are_the_same_if_they_parse_alike() {
+        assert!(is_same_rule("self==oldSelf", "(self == oldSelf) // never changes"));
+        for (a, b) in [
+            ("self == 'a b'", "self == 'a  b'"),
+            ("self > 1", "self > 1.0"),
+            ("self > 1", "self >= 1"),
+            ("(", "(("),
+        ] {
+            assert!(!is_same_rule(a, b), "{a}, {b}");
         }
     }
 

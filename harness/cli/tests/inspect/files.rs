@@ -226,6 +226,20 @@ fn changes_outside_the_schema_are_found() {
 }
 
 #[test]
+fn a_new_scale_subresource_is_undecided_if_its_field_can_be_negative() {
+    let plain = |limits: &str| shop(&format!("a: {{ type: integer, format: int32, {limits} }}"));
+    let scaled = |limits| {
+        let mut crd = plain(limits);
+        crd["spec"]["versions"][0]["subresources"] =
+            json!({ "scale": { "specReplicasPath": ".spec.a" } });
+        crd
+    };
+    compare(plain(""), scaled(""), "").assert_exit(3);
+    compare(plain("minimum: 0"), scaled("minimum: 0"), "").assert_exit(0);
+    compare(scaled("maximum: 1"), scaled(""), "").assert_exit(0);
+}
+
+#[test]
 fn a_new_storage_version_must_keep_the_fields() {
     let old = || shop("a: { type: string }");
     let moved = |fields| {

@@ -44,6 +44,7 @@ pub enum Difference {
     NeededDefaultRemoved,
     DeclaredAndPruned,
     PatternChanged,
+    Scaled,
     UnfitLimit(&'static str),
     Format(String),
     Rule(String),
@@ -86,6 +87,7 @@ impl Difference {
             }
             DeclaredAndPruned
             | PatternChanged
+            | Scaled
             | UnfitLimit(_)
             | Format(_)
             | Rule(_)
@@ -144,6 +146,10 @@ impl fmt::Display for Difference {
             UnfitLimit(key) => {
                 write!(f, "has a `{key}` that the API server rounds, or that does not fit its type")
             }
+            Scaled => write!(
+                f,
+                "now counts replicas for the `scale` subresource, so it must not be negative"
+            ),
             Format(format) => write!(f, "must now have the format `{format}`"),
             Rule(cel) => write!(f, "has the new rule `{cel}`"),
             Junctor(key) => write!(f, "has another `{key}`"),

@@ -90,7 +90,12 @@ pub(super) fn compare(old: &Crd, new: &Crd) -> (Vec<CrdChange>, Vec<FieldChange>
     }
     let mut fields = Vec::<FieldChange>::new();
     for (before, after) in pairs {
-        for mut change in schema::compare(&before.schema(), &after.schema()) {
+        let (old, new) = (before.schema(), after.schema());
+        let scaled = ["specReplicasPath", "statusReplicasPath"].into_iter().filter_map(|key| {
+            let [was, path] = [before, after].map(|of| of.subresources["scale"][key].as_str());
+            schema::now_scaled(&old, &new, path.filter(|_| path != was)?.trim_start_matches('.'))
+        });
+        for mut change in schema::compare(&old, &new).into_iter().chain(scaled) {
             match fields
                 .iter_mut()
                 .find(|known| known.path == change.path && known.difference == change.difference)

@@ -6,7 +6,7 @@ mod dependents;
 use std::sync::LazyLock;
 
 use kab_condition::absent::holds_without;
-use kab_condition::rules::one_line;
+use kab_condition::rules::{is_same_rule, one_line};
 use serde_json::{Value, json};
 
 use self::dependents::Parent;
@@ -57,6 +57,22 @@ pub fn compare(old: &Value, new: &Value) -> Vec<FieldChange> {
     let mut changes = Vec::new();
     Node { old, new, path: String::new(), parent: None, changes: &mut changes }.compare();
     changes
+}
+
+/// Returns a change if the field at `path` can have a value that the `scale` subresource rejects: any but a whole number
+/// from 0 to 2³¹ − 1.
+pub fn now_scaled(old: &Value, new: &Value, path: &str) -> Option<FieldChange> {
+    let names = Vec::from_iter(path.split('.'));
+    let field = names.iter().fold(old, |schema, name| &schema["properties"][name]);
+    let is_count = field["type"] == "integer"
+        && field["minimum"].as_f64() >= Some(0.0)
+        && (field["format"] == "int32"
+            || field["maximum"].as_f64().is_some_and(|most| most <= i32::MAX.into()));
+    (!is_count && !is_absent(old, new, &names)).then(|| FieldChange {
+        path: path.to_owned(),
+        difference: Difference::Scaled,
+        versions: Vec::new(),
+    })
 }
 
 /// One place in both schemas.
@@ -262,7 +278,11 @@ impl Node<'_> {
         let earlier = Vec::from_iter(known.iter().map(|(cel, _)| cel.as_str()));
         for (cel, optional) in rules(new) {
             let line = one_line(&cel);
-            if known.contains(&(line.clone(), optional)) {
+            // Parsing is slow, and most rules stay as they are.
+            let is_known = |(before, was_optional): &(String, bool)| {
+                *was_optional == optional && is_same_rule(before, &line)
+            };
+            if known.contains(&(line.clone(), optional)) || known.iter().any(is_known) {
                 continue;
             }
             self.add(match holds_without(&cel, &earlier, |path| is_absent(old, new, path)) {

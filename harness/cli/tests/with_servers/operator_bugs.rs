@@ -94,6 +94,20 @@ fn neither_the_first_object_nor_a_missing_controller_changes_a_result() {
 }
 
 #[test]
+fn an_operator_can_wait_for_its_first_child_and_needs_storage_that_can_grow() {
+    let sandbox = Sandbox::new();
+    let step = "{ quiet: 250ms, retriesWithin: 1s, only: [undisturbed] }";
+    let steps = format!("steps=[{{ name: claimGrows, disturb: {step} }}]");
+    let claim = "claims=[{ id: a, statement: s, confirmed: claimGrows.writes > 0, refuted: claimGrows.writes == 0 }]";
+    let ended = sandbox.run(&[CHILDREN], &["operator.env.FIRST=set ready", &steps, claim]).wait();
+    let record = sandbox.completed_record(&ended);
+    let DisturbResults { bugs, undecided, gaps, .. } =
+        record.cells[0].steps[0].results_of().unwrap();
+    assert_eq!((bugs.len(), undecided), (0, 1), "{}", ended.stderr);
+    assert!(gaps[0].contains("allowVolumeExpansion"), "{gaps:?}");
+}
+
+#[test]
 fn after_the_time_limit_each_wrong_state_is_repeated_once() {
     let sandbox = Sandbox::new();
     // The first repetition alone waits for longer than the limit, so the second is late on any machine.

@@ -2,6 +2,8 @@
 //! exist before each life of a `disturb` step, so that no life could show a bug in it.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::fmt;
 use std::time::Duration;
 
 use kab_cluster::discovery::discover;
@@ -11,11 +13,14 @@ use serde_json::{Value, json};
 
 use crate::api::{HttpRequest, send};
 use crate::steps::StepError;
+use crate::steps::disturb::{needs_controller, work};
 
 /// For a request, and for the end of a deletion. A namespace needs at least 5 s.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+const CONTROLLER_INTERVAL: Duration = Duration::from_secs(2);
 
 const METADATA: &str = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
 
@@ -30,9 +35,15 @@ const BUILT_IN: [&str; 6] = ["kube-", "kubelet", "k3s", "api-priority", "cluster
 pub struct Objects(BTreeMap<String, Object>);
 
 pub struct Object {
-    pub kind: String,
-    pub name: String,
+    kind: String,
+    name: String,
     pub has_owner: bool,
+}
+
+impl fmt::Display for Object {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.kind, self.name)
+    }
 }
 
 impl Objects {
@@ -81,6 +92,37 @@ impl Objects {
 
     pub fn iter(&self) -> impl Iterator<Item = &Object> {
         self.0.values()
+    }
+
+    /// Returns those that would change in a cluster with nodes, each with the request for that change.
+    async fn work(&self, admin: &Client) -> Result<Vec<(&Object, HttpRequest)>, StepError> {
+        let mut all = Vec::new();
+        for (path, object) in self.0.iter().filter(|(_, one)| needs_controller(&one.kind)) {
+            let response = send(admin, &HttpRequest::new("GET", path), TIMEOUT).await?;
+            let child = serde_json::from_slice(&response.body).unwrap_or_default();
+            let Some((method, path, body)) = work(&child).map(|work| work.request(path)) else {
+                continue;
+            };
+            let media =
+                if method == "PATCH" { "application/merge-patch+json" } else { "application/json" };
+            all.push((object, HttpRequest::new(method, &path).with_body(media, body.to_string())));
+        }
+        Ok(all)
+    }
+
+    /// Names those that cannot become ready without nodes.
+    pub async fn waiting(&self, admin: &Client) -> Result<Vec<String>, StepError> {
+        Ok(self.work(admin).await?.iter().map(|(object, _)| object.to_string()).collect())
+    }
+
+    /// Marks each later object as ready, as a `disturb` step does. Returns only an error.
+    pub async fn act_as_controllers(&self, admin: &Client) -> Result<Infallible, StepError> {
+        loop {
+            tokio::time::sleep(CONTROLLER_INTERVAL).await;
+            for (_, request) in Self::list(admin).await?.since(self).work(admin).await? {
+                send(admin, &request, TIMEOUT).await?;
+            }
+        }
     }
 
     /// Deletes them without regard to finalizers, and waits for the end of that. The operator may create one again.

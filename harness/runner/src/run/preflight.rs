@@ -15,7 +15,7 @@ use super::first_object::Objects;
 use crate::cluster::Cluster;
 use crate::recorder::CellRecorder;
 use crate::steps::StepError;
-use crate::steps::disturb::{DisturbError, needs_controller};
+use crate::steps::disturb::DisturbError;
 use crate::steps::test_object::{TestObject, TestObjectError};
 use crate::sync::locked;
 use crate::system::System;
@@ -93,16 +93,24 @@ async fn check_objects(
         true => Some(Objects::list(&admin).await?),
         false => None,
     };
-    let created = object.create(operator.condition(), operator.timeout()).await;
-    if let (Err(TestObjectError::NotReconciled { .. }), Some(before), Some(_)) =
-        (&created, &before, cluster.local())
-    {
-        let children = Objects::list(&admin).await?.since(before);
-        if let Some(child) = children.iter().find(|child| needs_controller(&child.kind)) {
+    let without_nodes = before.as_ref().filter(|_| cluster.local().is_some());
+    let creation = object.create(operator.condition(), operator.timeout());
+    // Other steps would wait for these children in vain.
+    let is_only_disturbed = spec.steps.iter().all(|step| matches!(step.verb, Verb::Disturb(_)));
+    let created = match without_nodes.filter(|_| is_only_disturbed) {
+        Some(before) => tokio::select! {
+            created = creation => created,
+            Err(error) = before.act_as_controllers(&admin) => Err(error.into()),
+        },
+        None => creation.await,
+    };
+    if let (Err(TestObjectError::NotReconciled { .. }), Some(before)) = (&created, without_nodes) {
+        let waiting = Objects::list(&admin).await?.since(before).waiting(&admin).await?;
+        if !waiting.is_empty() {
             recorder.warn(format!(
-                "the {} {} cannot become ready, because `local` has no nodes; if the operator waits for that, use \
+                "`local` has no nodes, so these cannot become ready: {}; if the operator waits for that, use \
                  `--provider kind`, or set `operator.reconciled` to a condition that is true without it",
-                child.kind, child.name
+                waiting.join(", ")
             ));
         }
     }
@@ -118,8 +126,7 @@ async fn check_objects(
     object.await_deleted(operator.timeout().min(DELETE_TIMEOUT)).await?;
     let left = Objects::list(&admin).await?.since(&before);
     left.delete(&admin).await?;
-    let names =
-        left.iter().filter(|one| !one.has_owner).map(|one| format!("{} {}", one.kind, one.name));
+    let names = left.iter().filter(|one| !one.has_owner).map(ToString::to_string);
     let names = Vec::from_iter(names).join(", ");
     if !names.is_empty() {
         recorder.notice(&format!("kab deleted what was left of the first object: {names}"));

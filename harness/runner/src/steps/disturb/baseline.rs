@@ -17,6 +17,10 @@ use super::state::{CURRENT, NAME, OBSERVED_GENERATION, State};
 
 const MAX_LIVES: usize = 5;
 
+const NO_PODS: &str = "The operator may be waiting for pods, which `local` cannot run. To find out, use `--provider kind`.";
+const NO_RESIZE: &str = "This cluster did not let the operator resize its PersistentVolumeClaim. Add the claim's \
+    StorageClass, or a default one, with `allowVolumeExpansion: true` to `operator.manifests`.";
+
 #[derive(Default)]
 pub struct Baseline {
     /// The state after each phase before the first bug. A wrong state is nothing to compare with.
@@ -27,7 +31,7 @@ pub struct Baseline {
     pub ignored: Ignored,
     /// The bugs that occurred without a fault.
     pub bugs: Vec<OperatorBug>,
-    /// Describes a wrong state whose cause may be the cluster's lack of nodes.
+    /// Describes a wrong state whose cause may be the cluster's lack of nodes or of storage.
     pub undecided: Option<String>,
     /// The API server's message, if it rejected the update.
     pub rejected_update: Option<String>,
@@ -79,21 +83,20 @@ pub async fn record(lives: &mut Lives<'_>) -> Result<Baseline, DisturbError> {
         let Life { mut states, waited, mut writes, .. } = later;
         let name = lives.name();
         let may_wait_for_pods = lacks_nodes && lives.proxy().traffic().reads_missing;
-        let is_doubtful = |phase: &Phase| {
+        let refused_resize = lives.proxy().traffic().life.refused_resize;
+        let doubt = |phase: &Phase| {
             let state = &states[phase];
+            let has_workload = state.children.iter().any(|child| needs_controller(&child.kind));
             let is_unfinished = state.parent.is_some() && state.endless.is_none();
-            may_wait_for_pods
-                && is_unfinished
-                && state.children.iter().any(|child| needs_controller(&child.kind))
+            match refused_resize {
+                Some(since) if since <= *phase => Some(NO_RESIZE),
+                _ => (may_wait_for_pods && is_unfinished && has_workload).then_some(NO_PODS),
+            }
         };
-        let undecided = flaws.iter().find(|(phase, _)| is_doubtful(phase)).map(|(_, texts)| {
-            format!(
-                "Without a fault, {}. The operator may be waiting for pods, which `local` cannot run. To find out, \
-                 use `--provider kind`.",
-                texts[0]
-            )
+        let undecided = flaws.iter().find_map(|(phase, texts)| {
+            Some(format!("Without a fault, {}. {}", texts[0], doubt(phase)?))
         });
-        let bugs = flaws.iter().filter(|(phase, _)| !is_doubtful(phase)).map(|(phase, texts)| {
+        let bugs = flaws.iter().filter(|(phase, _)| doubt(phase).is_none()).map(|(phase, texts)| {
             let case = (Disturb::UNDISTURBED, "Without a fault");
             let seen = seen_twice(phase.action(), waited[phase], &states[phase]);
             let mut bug = bug(case, texts, seen, &states[phase], &name);

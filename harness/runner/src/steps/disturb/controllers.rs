@@ -38,6 +38,18 @@ pub enum Work {
     Delete,
 }
 
+impl Work {
+    /// Returns the method, the path and the body of the request that does it for the child at `path`.
+    pub fn request(self, path: &str) -> (&'static str, String, Value) {
+        match self {
+            Self::Status(patch) => ("PATCH", format!("{path}/status"), patch),
+            Self::Delete => {
+                ("DELETE", path.to_owned(), json!({ "propagationPolicy": "Background" }))
+            }
+        }
+    }
+}
+
 pub fn work(child: &Value) -> Option<Work> {
     let group = child["apiVersion"].as_str()?.rsplit_once('/').map_or("", |(group, _)| group);
     let is_built_in = ["", "apps", "batch", "networking.k8s.io"].contains(&group);
@@ -47,7 +59,7 @@ pub fn work(child: &Value) -> Option<Work> {
     let status = ready_status(child)?;
     // The API server omits a zero, and adds fields to the items of a list.
     let differs = |(key, value): (&String, &Value)| match value {
-        Value::Array(_) | Value::Object(_) => {
+        Value::Array(_) | Value::Object(_) if key != "capacity" => {
             child["status"][key].as_object().is_some_and(|all| all.is_empty())
                 || child["status"][key].is_null()
         }

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::bodies::{Bodies, PLACEHOLDER};
 use super::case::Phase;
 use super::compare::{Ignored, differences};
-use super::controllers::{Work, work};
+use super::controllers::work;
 use super::endless::{LOOP_EXITS, Streak};
 use super::error::DisturbError;
 use super::process::{ProxiedOperator, REQUEST_TIMEOUT};
@@ -268,20 +268,12 @@ impl Lives<'_> {
 
     async fn act_as_controllers(&mut self) -> Result<(), DisturbError> {
         for (path, child) in self.children().await? {
-            match work(&child) {
-                Some(Work::Status(patch)) => {
-                    self.request("PATCH", &format!("{path}/status"), Some(&patch)).await?
-                }
-                Some(Work::Delete) => {
-                    self.request(
-                        "DELETE",
-                        &path,
-                        Some(&json!({ "propagationPolicy": "Background" })),
-                    )
-                    .await?
-                }
-                None => None,
-            };
+            let Some(work) = work(&child) else { continue };
+            let (method, path, body) = work.request(&path);
+            let _writing = self.proxy().begin_own_write().await;
+            if let Some(object) = self.request(method, &path, Some(&body)).await? {
+                self.proxy().traffic().life.note(&object, StatusCode::OK);
+            }
         }
         Ok(())
     }

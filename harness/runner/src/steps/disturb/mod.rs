@@ -51,7 +51,7 @@ use self::baseline::Baseline;
 use self::bodies::Bodies;
 use self::case::{Case, Write};
 use self::compare::{Ignored, count};
-pub use self::controllers::needs_controller;
+pub use self::controllers::{needs_controller, work};
 pub use self::error::DisturbError;
 use self::life::{Lives, Waits};
 use self::listener::Listener;

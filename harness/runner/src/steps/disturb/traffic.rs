@@ -53,6 +53,8 @@ pub struct LifeTraffic {
     pub fault: Option<(WriteId, WriteFault)>,
     pub injection: Injection,
     pub recent: RecentWrites,
+    /// The first phase in which no `StorageClass` let the operator resize a claim.
+    pub refused_resize: Option<Phase>,
     /// The last version that a write returned, by UID.
     pub objects: BTreeMap<String, Value>,
 }
@@ -131,6 +133,12 @@ impl Traffic {
         let name = name.or(call.name.as_deref()).unwrap_or_default();
         let request = format!("{} {}/{name}", call.verb, call.collection);
         *life.recent.requests.entry(request).or_default() += 1;
+        if status == StatusCode::FORBIDDEN
+            && call.resource == "persistentvolumeclaims"
+            && response.contains("resize")
+        {
+            life.refused_resize.get_or_insert(life.phase);
+        }
         let names_an_object = response.contains(NAME_PREFIX) || response.contains("kab-preflight");
         if !status.is_success() || (names_an_object && !response.contains(&life.name)) {
             return false;

@@ -68,6 +68,7 @@ impl<'a> Upgrade<'a> {
             crd.spec.versions.iter().map(|version| version.schema()).collect()
         };
         !self.parts.is_empty()
+            || !self.fields.is_empty()
             || self.old.iter().flatten().any(|old| schemas(old) != schemas(self.new))
     }
 

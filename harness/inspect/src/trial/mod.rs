@@ -145,6 +145,8 @@ struct Plan<'a> {
     version: String,
     old_schema: Value,
     new_schema: Value,
+    /// The old and the new `scale` subresource, which validates its fields, too.
+    scales: [&'a Value; 2],
 }
 
 impl<'a> Plan<'a> {
@@ -157,7 +159,17 @@ impl<'a> Plan<'a> {
             ));
         };
         let (old_schema, new_schema) = (before.schema(), after.schema());
-        Ok(Self { api, old, new, stored, version: after.name.clone(), old_schema, new_schema })
+        let scales = [before, after].map(|version| &version.subresources["scale"]);
+        Ok(Self {
+            api,
+            old,
+            new,
+            stored,
+            version: after.name.clone(),
+            old_schema,
+            new_schema,
+            scales,
+        })
     }
 
     /// The group of the CRD that validates whole objects, status included, with one of the schemas.
@@ -166,14 +178,15 @@ impl<'a> Plan<'a> {
     }
 
     async fn install_references(&self) -> Result<(), String> {
-        for (which, schema) in [("old", &self.old_schema), ("new", &self.new_schema)] {
+        let schemas = [("old", &self.old_schema), ("new", &self.new_schema)];
+        for ((which, schema), scale) in schemas.into_iter().zip(self.scales) {
             let (mut reference, group) = (manifest(self.old), self.reference_group(which));
             reference["metadata"]["name"] =
                 format!("{}.{group}", self.old.spec.names.plural).into();
             reference["spec"]["group"] = group.into();
             reference["spec"]["versions"] = json!([{
                 "name": self.stored, "served": true, "storage": true,
-                "schema": { "openAPIV3Schema": schema },
+                "schema": { "openAPIV3Schema": schema }, "subresources": { "scale": scale },
             }]);
             self.api.install(reference, which).await?;
         }

@@ -255,3 +255,14 @@ fn each_cause_of_a_rejection_is_listed() {
         "{finding}"
     );
 }
+
+#[test]
+fn a_new_scale_subresource_rejects_negative_replicas() {
+    let (sandbox, args) = files(&[object("Shop", "default", "negative", json!({ "size": -1 }))]);
+    let mut scaled = crd("Shop", OLD);
+    let scale = json!({ "specReplicasPath": ".spec.size", "statusReplicasPath": ".status.size" });
+    scaled["spec"]["versions"][0]["subresources"] = json!({ "scale": scale });
+    write(&sandbox, "next.yaml", &[scaled]);
+    let parts = ["`scale` subresource", "default/negative", "fails validation"];
+    inspect(&sandbox, &args).assert_finding(&format!("{ID}.size"), "problem", &parts);
+}

@@ -30,7 +30,9 @@ impl Manifests {
     /// the scenario's own entity.
     pub fn of(objects: Vec<Value>, entity_group: &str, webhooks: &Webhooks) -> Self {
         let is_needed = |group: &str, kind: &str| {
-            GROUPS.contains(&group) || group.is_empty() && CORE.contains(&kind)
+            GROUPS.contains(&group)
+                || (group.is_empty() && CORE.contains(&kind))
+                || (group, kind) == ("storage.k8s.io", "StorageClass")
         };
         let others = objects.into_iter().filter(|object| !webhooks.has_service(object));
         Self::sorted(others.collect(), entity_group, is_needed)
@@ -147,6 +149,7 @@ mod tests {
                 object("apps/v1", "Deployment"),
                 object("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration"),
                 object("cert-manager.io/v1", "Certificate"),
+                object("storage.k8s.io/v1", "StorageClass"),
             ]
         };
         let Manifests { before, after, left_out } =
@@ -154,14 +157,19 @@ mod tests {
         let kinds = |objects: &[Value]| -> Vec<String> {
             objects.iter().map(|object| object["kind"].as_str().unwrap().to_owned()).collect()
         };
-        let first = ["CustomResourceDefinition", "Secret", "ValidatingWebhookConfiguration"];
+        let first = [
+            "CustomResourceDefinition",
+            "Secret",
+            "ValidatingWebhookConfiguration",
+            "StorageClass",
+        ];
         assert_eq!(kinds(&before), first);
         assert_eq!(kinds(&after), ["Queue", "Order"]);
         assert_eq!(left_out, ["Service ", "Deployment ", "Certificate "]);
         let Manifests { before, left_out, .. } = Manifests::in_cluster(objects(), "shop.io");
-        let first = ["CustomResourceDefinition", "Secret", "Service", "Deployment"];
+        let first = ["CustomResourceDefinition", "Secret", "Service", "StorageClass", "Deployment"];
         assert_eq!(
-            (&kinds(&before)[..4], &*left_out),
+            (&kinds(&before)[..5], &*left_out),
             (&first.map(str::to_owned)[..], &["Certificate ".to_owned()][..])
         );
     }

@@ -95,7 +95,7 @@ async fn check_objects(
     };
     let without_nodes = before.as_ref().filter(|_| cluster.local().is_some());
     let creation = object.create(operator.condition(), operator.timeout());
-    // Other steps would wait for these children in vain.
+    // Other steps do not mark children as ready, so they would only time out later.
     let is_only_disturbed = spec.steps.iter().all(|step| matches!(step.verb, Verb::Disturb(_)));
     let created = match without_nodes.filter(|_| is_only_disturbed) {
         Some(before) => tokio::select! {

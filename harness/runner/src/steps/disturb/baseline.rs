@@ -83,20 +83,20 @@ pub async fn record(lives: &mut Lives<'_>) -> Result<Baseline, DisturbError> {
         let Life { mut states, waited, mut writes, .. } = later;
         let name = lives.name();
         let may_wait_for_pods = lacks_nodes && lives.proxy().traffic().reads_missing;
-        let refused_resize = lives.proxy().traffic().life.refused_resize;
-        let doubt = |phase: &Phase| {
+        let rejected_resize = lives.proxy().traffic().life.rejected_resize;
+        let other_cause = |phase: &Phase| {
             let state = &states[phase];
             let has_workload = state.children.iter().any(|child| needs_controller(&child.kind));
             let is_unfinished = state.parent.is_some() && state.endless.is_none();
-            match refused_resize {
+            match rejected_resize {
                 Some(since) if since <= *phase => Some(NO_RESIZE),
                 _ => (may_wait_for_pods && is_unfinished && has_workload).then_some(NO_PODS),
             }
         };
         let undecided = flaws.iter().find_map(|(phase, texts)| {
-            Some(format!("Without a fault, {}. {}", texts[0], doubt(phase)?))
+            Some(format!("Without a fault, {}. {}", texts[0], other_cause(phase)?))
         });
-        let bugs = flaws.iter().filter(|(phase, _)| doubt(phase).is_none()).map(|(phase, texts)| {
+        let bugs = flaws.iter().filter(|(phase, _)| other_cause(phase).is_none()).map(|(phase, texts)| {
             let case = (Disturb::UNDISTURBED, "Without a fault");
             let seen = seen_twice(phase.action(), waited[phase], &states[phase]);
             let mut bug = bug(case, texts, seen, &states[phase], &name);

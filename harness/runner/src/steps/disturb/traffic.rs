@@ -54,7 +54,7 @@ pub struct LifeTraffic {
     pub injection: Injection,
     pub recent: RecentWrites,
     /// The first phase in which no `StorageClass` let the operator resize a claim.
-    pub refused_resize: Option<Phase>,
+    pub rejected_resize: Option<Phase>,
     /// The last version that a write returned, by UID.
     pub objects: BTreeMap<String, Value>,
 }
@@ -137,7 +137,7 @@ impl Traffic {
             && call.resource == "persistentvolumeclaims"
             && response.contains("resize")
         {
-            life.refused_resize.get_or_insert(life.phase);
+            life.rejected_resize.get_or_insert(life.phase);
         }
         let names_an_object = response.contains(NAME_PREFIX) || response.contains("kab-preflight");
         if !status.is_success() || (names_an_object && !response.contains(&life.name)) {

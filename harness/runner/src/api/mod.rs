@@ -73,6 +73,15 @@ impl HttpRequest {
         Self { body: body.into(), ..self }.default_header("content-type", content_type)
     }
 
+    /// Sets a body of JSON, which for a PATCH is a merge patch.
+    pub fn with_json(self, body: String) -> Self {
+        let is_patch = self.method == "PATCH";
+        self.with_body(
+            if is_patch { "application/merge-patch+json" } else { "application/json" },
+            body,
+        )
+    }
+
     fn default_header(mut self, name: &str, value: &str) -> Self {
         if self.headers.iter().all(|(present, _)| present != name) {
             self.headers.push((name.to_owned(), value.to_owned()));

@@ -103,9 +103,7 @@ impl Objects {
             let Some((method, path, body)) = work(&child).map(|work| work.request(path)) else {
                 continue;
             };
-            let media =
-                if method == "PATCH" { "application/merge-patch+json" } else { "application/json" };
-            all.push((object, HttpRequest::new(method, &path).with_body(media, body.to_string())));
+            all.push((object, HttpRequest::new(method, &path).with_json(body.to_string())));
         }
         Ok(all)
     }
@@ -130,11 +128,9 @@ impl Objects {
         let options = json!({ "propagationPolicy": "Background" }).to_string();
         let no_finalizers = json!({ "metadata": { "finalizers": null } }).to_string();
         for path in self.0.keys() {
-            let delete =
-                HttpRequest::new("DELETE", path).with_body("application/json", options.clone());
+            let delete = HttpRequest::new("DELETE", path).with_json(options.clone());
             send(admin, &delete, TIMEOUT).await?;
-            let patch = HttpRequest::new("PATCH", path)
-                .with_body("application/merge-patch+json", no_finalizers.clone());
+            let patch = HttpRequest::new("PATCH", path).with_json(no_finalizers.clone());
             send(admin, &patch, TIMEOUT).await?;
         }
         let until = Mono::now().plus(TIMEOUT);

@@ -321,9 +321,7 @@ impl Lives<'_> {
     ) -> Result<Option<Value>, DisturbError> {
         let mut request = HttpRequest::new(method, path);
         if let Some(body) = body {
-            let media =
-                if method == "PATCH" { "application/merge-patch+json" } else { "application/json" };
-            request = request.with_body(media, body.to_string().replace(PLACEHOLDER, &self.name()));
+            request = request.with_json(body.to_string().replace(PLACEHOLDER, &self.name()));
         }
         self.send(&request, REQUEST_TIMEOUT).await
     }

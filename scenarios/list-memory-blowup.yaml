@@ -23,12 +23,12 @@ spec:
       url: https://github.com/kubernetes/kubernetes/issues/114276
   mitigation: >-
     Read in pages (`limit` and `continue`), and do not list with `pretty=true`. That is the default for
-    curl, Wget and browsers, so send `pretty=false` from them. Not tested: YAML, LISTs
-    that etcd serves, and objects with many small fields. They can need more memory.
+    curl, Wget and browsers, so send `pretty=false` from them. Objects with many small fields need far more
+    memory, as `watch-storm` shows. Not tested: YAML, and LISTs that etcd serves.
   impact: outage
   affects: { when: many clients list a large collection at the same time }
   headline:
-    what: additional API server memory (peak RSS) while 16 clients list 20 MB each in compact JSON
+    what: additional API server memory (peak RSS) while 16 clients list 20 MB of long strings each in compact JSON
     value: sixteen.server.apiserver.residentPeak - before.server.apiserver.residentPeak
     unit: bytes
   noBaseline: >-
@@ -94,7 +94,8 @@ spec:
       statement: >-
         16 concurrent LISTs in compact JSON use more than 3 times their total size in API server memory.
       otherwise: >-
-        16 concurrent LISTs in compact JSON use less than 3 times their total size in API server memory.
+        Up to 16 concurrent LISTs of 20 MB in compact JSON use less than 3 times their total size in API server memory,
+        if each object is one string. With structured objects, `watch-storm` runs out of memory.
       problem: confirmed
       oneOutcome: >-
         Since Kubernetes 1.33, the API server encodes these responses piece by piece. A control check

@@ -24,7 +24,7 @@ spec:
   impact: outage
   affects: { when: clients can send LIST requests without a rate limit }
   headline:
-    what: Lease renewals that failed or took more than 10 s
+    what: Lease renewals that failed or took more than 10 s, beside 32 clients that list 5,000 small objects
     value: renewedCrowded.attempts - renewedCrowded.outcomes.applied
     of: renewedCrowded.attempts
   noBaseline: The cluster's controllers do not use the application's PostgreSQL or NATS.
@@ -94,7 +94,6 @@ spec:
         select: /metadata/resourceVersion
         rate: 20/s
         repeat: 100
-    # It continues until the deadline of the last Lease renewal.
     - name: flood
       load:
         via: apiserver
@@ -103,6 +102,7 @@ spec:
         identities: 2
         workers: 2
         deadline: 60s
+    # They last until the end of the flood.
     - name: renewedCrowded
       parallel: true
       after: 2s
@@ -117,7 +117,7 @@ spec:
           spec: { holderIdentity: me, renewTime: "2030-01-01T00:00:02.000000Z" }
         paired: true
         select: /metadata/resourceVersion
-        rate: 10/s
+        rate: 5/s
         repeat: 100
 
     - name: paused
@@ -139,7 +139,9 @@ spec:
   claims:
     - id: controllers-give-up
       statement: During the LISTs, some Lease renewals of kube-controller-manager's account fail or take more than 10 s.
-      otherwise: While 32 clients send LISTs, kube-controller-manager's account renews every Lease within 10 s.
+      otherwise: >-
+        With up to 32 clients that list 5,000 small objects for 22 s, kube-controller-manager's account renews every Lease
+        within 10 s. Larger floods were not tested here; in `watch-storm`, renewals do fail.
       problem: confirmed
       oneOutcome: >-
         Only one load was tested. Leader election has its own seats, but shares the CPU cores with the

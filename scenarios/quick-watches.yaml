@@ -3,93 +3,97 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: quick-watches
-  title: After a crash of the API server, watchers must list all objects again
-  summary: Can watchers resume after a crash? A short form of restart-thundering-herd.
+  title: Watchers that all list again can make the API server run out of memory
+  summary: Can an ordinary change of a CRD kill the API server? A short form of watch-storm.
 spec:
-  risk: restart-thundering-herd
-  severity: minor
+  risk: watch-storm
+  severity: critical
   question: >-
-    200 clients watch 100 objects. Then another kind changes, as Leases do all the time in a cluster, and the
-    only API server crashes. How many clients cannot resume, and must list all objects again? With so few
-    objects, this counts the LISTs, but does not test an overload. etcd runs without fsync.
+    80 clients watch 500 objects, each with 250 small records: 5 MB in total. Then an optional field is added to the CRD,
+    which ends all watches, and each client sends a LIST, as client-go did before 1.35. Does the API server run out of
+    memory? To keep the test small, kab gives it only two cores and 1.5 GiB. etcd runs without fsync.
   evidence:
-    - says: In a rolling upgrade, every watch breaks, is rejected as too old, and lists again, all at once
-      url: https://github.com/kubernetes/kubernetes/issues/86483
-  mitigation: Plan for one LIST from each watcher after a restart.
-  impact: delay
-  affects: { when: clients watch the API server directly }
-  headline: { what: watchers that had to list all objects again, value: watch.relists, of: watch.watchers }
+    - says: More than 800 nodes listed 8,000 objects again after their watches ended, and the API servers ran out of memory
+      url: https://github.com/kubernetes/kubernetes/issues/116903
+  mitigation: Give the LISTs and watches of your kinds a priority level with few seats.
+  impact: outage
+  affects: { when: dozens of clients each watch all objects of a kind with structured objects }
+  headline: { what: kills of the API server for lack of memory, value: storm.server.memory.kills }
   remedies:
-    - name: no-watch-cache
-      what: Serve watches from etcd, with `--watch-cache=false`.
-      cost: etcd then serves every watch and LIST, and a compaction still deletes the history.
-      tradeOff: The flag applies to the whole cluster, and suits only a small control plane.
-      managed: false
-      set: { cluster.apiserver.flags.watch-cache: "false" }
+    - name: priority-level
+      what: Give LISTs and watches of the kind a priority level with few seats, as `design/priority.yaml` does.
+      cost: The watchers wait in a queue.
+      managed: true
       expect: refuted
-  noBaseline: >-
-    Consumers of NATS never list objects. `watch-is-not-a-log` tests what they receive after a restart.
+      set: { steps.settle.wait.atMost: 5m }
+  noBaseline: Consumers of NATS never list objects. `watch-storm` tests them.
   picture:
-    shows: 200 clients watch while the only API server crashes. A client that cannot resume its watch must list all objects.
-    note: The server accepts watches shortly before it reports ready, and some clients return later. With 100 objects the LISTs are cheap; their cost grows with the objects.
+    shows: A field is added to the CRD. Then 80 watchers each get 5 MB of objects again.
+    note: kab lowered the API server's memory to 1.5 GiB; small control planes have 4 GB. Only the memory decides the verdict.
     setups:
       - { label: Kubernetes }
-      - { label: "Without the watch cache (a server flag)", in: no-watch-cache }
+      - { label: With a priority level for LISTs, in: priority-level }
     timeline:
-      during: [calm, settle]
-      shade: [{ label: "crash, until the server is ready", steps: [crashed, restarted] }]
+      during: [storm]
+      shade: [{ label: CRD changes, steps: [change] }]
       rows:
-        - { label: Working watches, watches: [streams] }
-        - { label: LISTs of all objects, lists: [streams] }
+        - { label: Memory of the API server, level: apiServerMemory }
+        - { label: Lease renewals of a controller, requests: [storm] }
+        - { label: Watchers that are current, watches: [streams] }
   tier: quick
-  systems: [hardened]
-  cluster: { etcd: { fsync: false } }
+  systems: [bare]
+  cluster:
+    memory: { limit: 1536MiB, maxBackoff: 2s }
+    apiserver: { cpus: 2 }
+    etcd: { fsync: false }
+  entity:
+    manifest: crds/shipments.yaml
+    template:
+      spec:
+        note: "{text}"
+        records: [{ "{repeat:250..250}": { sku: "{digits:10000000..99999999}", count: "{number:10..99}", bin: "{digits:10..99}" } }]
 
   steps:
-    - name: fill
-      seed: { count: 100 }
-    - name: streams
-      subscribe: { count: 200, client: raw }
+    - { name: lease, apply: { manifests: [crds/controller-lease.yaml] } }
+    - { name: limited, arms: [priority-level], apply: { manifests: [design/priority.yaml] } }
+    - { name: fill, seed: { count: 500 } }
+    - { name: streams, subscribe: { count: 80, client: raw, relist: list } }
     - name: calm
-      load: &patches
-        arrivals: { closed: { clients: 1, think: 20ms, until: { operations: 30 } } }
-        via: apiserver
-        mix: { patch: 1 }
-        keys: { of: fill }
-    - name: received
-      wait: { until: delivered, atMost: 60s }
-    - name: others
-      load: { arrivals: { closed: { clients: 1, until: { operations: 10 } } }, via: apiserver, resource: lease }
-    - name: crashed
-      fault: { kill: kube-apiserver }
-    - name: restarted
-      fault: { restart: kube-apiserver }
-    # The API server is ready before it has loaded the objects of this kind.
-    - name: served
+      request: &renewals
+        as: admin
+        method: PATCH
+        path: /apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kab-controller
+        headers: { Impersonate-User: "system:kube-controller-manager" }
+        body: { spec: { holderIdentity: "renewal-{i}" } }
+        rate: 2/s
+        repeat: 3
+    - { name: storm, request: { <<: *renewals, repeat: 700, whileOthersRun: true } }
+    - name: change
+      parallel: true
+      after: 1s
       request:
-        via: apiserver
-        path: "/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?resourceVersion=0"
-        until: { status: 200, atMost: 60s }
-    - name: later
-      load: *patches
-    - name: settle
-      wait: { until: delivered, atMost: 60s }
+        as: admin
+        method: PATCH
+        path: /apis/apiextensions.k8s.io/v1/customresourcedefinitions/shipments.shop.example.com
+        headers: { content-type: application/json-patch+json }
+        body: [{ op: add, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/carrier, value: { type: string } }]
+    # The API server ends the watches a few seconds after the change.
+    - { name: settle, parallel: true, after: 10s, wait: { until: current, atMost: 20s } }
 
   claims:
     - id: all-list-again
-      statement: After the crash, more than half of the watchers cannot resume, and must list all objects again.
-      otherwise: After the crash, at most half of the watchers fail to resume.
+      statement: After the change, the LISTs of the watchers make the API server run out of memory.
+      otherwise: After the change, all watchers get their objects again, and the API server stays below its memory limit.
       problem: confirmed
-      needs: [others.ops.ok > 0, later.ops.ok > 0, watch.opened >= watch.watchers * 2]
-      confirmed: watch.expired * 2 > watch.watchers
-      refuted: watch.expired * 2 <= watch.watchers
-      threshold: The API server rejects the resourceVersion of more than half of the watchers as too old.
-      expect: { hardened: confirmed }
+      needs: [change.status == 200]
+      confirmed: storm.server.memory.kills > 0
+      refuted: storm.server.memory.kills == 0 && watch.relists >= watch.watchers
+      shows: { what: peak memory, value: storm.server.memory.peak }
+      expect: { bare: confirmed }
 
-    - id: without-a-crash-they-stay
+    - id: calm-before
       control: true
-      statement: Before the crash, the watchers receive events, and no watch ends.
-      otherwise: Watches end even before the crash.
-      needs: [calm.ops.ok > 0, calm.watched.received > 0]
-      confirmed: calm.watched.ended == 0
-      refuted: calm.watched.ended > 0
+      statement: Before the change, all watchers are connected, and the API server uses less than half of its limit.
+      otherwise: Even before the change, watchers are missing, or the API server uses more than half of its limit.
+      confirmed: watch.openedWatchers == watch.watchers && calm.server.memory.peak * 2 < calm.server.memory.limit
+      refuted: watch.openedWatchers < watch.watchers || calm.server.memory.peak * 2 >= calm.server.memory.limit

@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schemas/scenario.schema.json
 # Put in your own numbers:
 #   kab run workload --set objects=30000 --set size=4kB --set writes=80/s --set subscribers=400
+#   kab run workload --set size=100B --set records=250
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
@@ -12,8 +13,8 @@ spec:
     The other scenarios test each load alone. Here, the database contains your number of objects,
     and clients write, read and subscribe at the same time. Which objectives does each system meet?
     All systems get the same requests and the same number of subscribers. The events differ: a watch
-    sends the whole object over TLS, and NATS sends only its id and revision, without TLS. Each object
-    is one long text; objects with many fields use more memory and CPU. The load lasts 30 s, so one short
+    sends the whole object over TLS, and NATS sends only its id and revision, without TLS. Without
+    `records`, each object is one long text, which is the cheapest shape. The load lasts 30 s, so one short
     stall can decide a p99: do not rank the systems by it.
   headline: { what: "response time of writes, p99", value: write.response.p99 }
   picture:
@@ -38,6 +39,10 @@ spec:
       description: Size of each object, up to 1MiB
       default: 4kB
       sets: [steps.fill.seed.payload.size, steps.write.load.payload.size]
+    records:
+      description: Records of three fields and 41 bytes in each object, beside its text
+      default: 0
+      sets: [steps.fill.seed.payload.records, steps.write.load.payload.records]
     writes:
       description: Writes per second, from 1/s; a quarter of them are creates
       default: 40/s

@@ -40,6 +40,7 @@ fn group(watchers: u32) -> WatchGroup {
         count: watchers,
         path: "/apis/k8sasbackend.com/v1/namespaces/kab01/todos".to_owned(),
         bookmarks: true,
+        has_selector: false,
     }
 }
 

@@ -31,9 +31,11 @@ spec:
         - { scenario: full-disk }
         - { scenario: write-amplification }
         - { scenario: revision-growth }
+        - { scenario: update-rate-limit }
         - { scenario: defrag-stall }
         - { scenario: crd-count-cost }
         - { scenario: entity-count-cost }
+        - { scenario: memory-crash-loop }
         - { scenario: postgresql-limits }
     - title: Costs
       run:
@@ -42,6 +44,7 @@ spec:
         - { scenario: cost-of-writes }
     - title: Watches and events
       run:
+        - { scenario: watch-storm }
         - { scenario: watch-fan-out }
         - { scenario: slow-consumer-eviction }
         - { scenario: restart-thundering-herd }
@@ -92,6 +95,15 @@ spec:
         - scenario: design-size
           as: design-size-replicated
           set: [cluster.etcd.members=3, cluster.apiserver.replicas=2, writes=45/s]
+        - { scenario: design-bad-day }
+        - scenario: design-bad-day
+          as: design-bad-day-rolling
+          set:
+            - cluster.etcd.members=3
+            - cluster.apiserver.replicas=2
+            - writes=45/s
+            - "steps.down.fault={restart: kube-apiserver}"
+            - "steps.back={name: back, parallel: true, after: 45s, fault: {restart: kube-apiserver-1}}"
         - { scenario: postgresql-size }
         - { scenario: design-operations }
         - { scenario: design-quota-cost }

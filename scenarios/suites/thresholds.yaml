@@ -47,3 +47,6 @@ spec:
       run:
         - { scenario: threshold-writes }
         - { scenario: threshold-watchers }
+    - title: Watch storms
+      run:
+        - { scenario: threshold-storm }

@@ -8,6 +8,15 @@ pub const KINDS: [&str; 7] =
 /// The kind of `kube-apiserver`, the only one that is not part of the application.
 pub const APISERVER: &str = "apiserver";
 
+/// Returns true if a scenario's memory limit applies to this process. In a cell with an API server, it applies only
+/// to that.
+pub fn has_memory_limit(name: &str, has_apiserver: bool) -> bool {
+    match has_apiserver {
+        true => kind_of(name) == Some(APISERVER),
+        false => ["postgres", "nats-server"].contains(&name),
+    }
+}
+
 /// Splits `kab02-webhook` into `(Some("kab02"), "webhook")`. Processes of the first instance have
 /// no prefix.
 pub fn instance_of(name: &str) -> (Option<&str>, &str) {

@@ -1,8 +1,9 @@
 //! The API server's features that need files or variables besides flags: encryption at rest, the
-//! audit log, tracing and a CPU limit. They are the same for `local` and `kind`.
+//! audit log, tracing, and limits for CPU and memory. They are the same for `local` and `kind`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use std::{fs, io};
 
 use base64::Engine;
@@ -29,6 +30,10 @@ const TRACING_FILE: &str = "tracing.yaml";
 pub struct Features {
     /// Limits the CPU cores.
     pub cpus: Option<u32>,
+    /// Only kind applies it. On `local`, the caller must enforce it.
+    pub memory: Option<MemoryLimit>,
+    /// `GOMEMLIMIT`, in bytes.
+    pub go_mem_limit: Option<u64>,
     /// Traces all requests to [`SPANS_SOCKET`].
     pub tracing: bool,
     /// Encrypts all resources at rest.
@@ -37,6 +42,13 @@ pub struct Features {
     pub audit: Option<String>,
     /// If set, also audits the responses to writes by service accounts outside this group.
     pub audit_changes_except: Option<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct MemoryLimit {
+    pub bytes: u64,
+    /// The longest delay before a killed server starts again.
+    pub max_backoff: Duration,
 }
 
 /// Returns the folder with the files of the features, in the folder of a lab.
@@ -126,11 +138,12 @@ impl Features {
     pub(crate) fn environment(&self) -> Vec<(&'static str, String)> {
         // Go does the same in a container with this CPU limit.
         let cpus = self.cpus.map(|cpus| ("GOMAXPROCS", cpus.to_string()));
+        let memory = self.go_mem_limit.map(|bytes| ("GOMEMLIMIT", bytes.to_string()));
         // Exports spans every 0.5 s instead of 5 s, to limit clock drift until they arrive. The
         // queue is larger, so that a busy server drops none.
         let export = [("OTEL_BSP_SCHEDULE_DELAY", "500"), ("OTEL_BSP_MAX_QUEUE_SIZE", "65536")];
         let export = export.into_iter().filter(|_| self.tracing);
-        export.map(|(name, value)| (name, value.to_owned())).chain(cpus).collect()
+        export.map(|(name, value)| (name, value.to_owned())).chain(cpus).chain(memory).collect()
     }
 
     /// Describes the features for the run record.
@@ -138,6 +151,7 @@ impl Features {
         let all = [
             ("encryption at rest", self.encryption.then(|| "secretbox, *.*".to_owned())),
             ("audit log", self.audit.clone()),
+            ("GOMEMLIMIT", self.go_mem_limit.map(|bytes| format!("{} MiB", bytes >> 20))),
             (APISERVER_CPUS, self.cpus.map(|cpus| cpus.to_string())),
         ];
         all.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()

@@ -141,3 +141,19 @@ fn runs_without_a_common_cell_are_not_compared() {
     let error = compare(&pair.a, &pair.b).unwrap_err();
     assert!(matches!(error, CompareError::NothingInCommon { .. }), "{error}");
 }
+
+#[test]
+fn watchers_that_list_in_another_way_are_named() {
+    let record = |relist: Option<&str>| {
+        let mut record = Synthetic::noisy(10, 0).record;
+        let results = Vec::from_iter(relist.map(|relist| ("relist", relist.into())));
+        record.cells[0].steps.push(crate::support::step("streams", "subscribe", &results));
+        record
+    };
+    let named = |a, b| {
+        let differences = kab_verdict::conditions::differing(&record(a), &record(b));
+        Vec::from_iter(differences.into_iter().map(|of| format!("{} {}", of.a, of.b)))
+    };
+    assert_eq!(named(None, Some("stream")), ["metadata stream"]);
+    assert!(named(Some("list"), Some("list")).is_empty());
+}

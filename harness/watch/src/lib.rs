@@ -19,5 +19,5 @@ pub mod spec;
 pub mod text;
 pub mod watchers;
 
-pub use spec::{Stall, WatchSpec};
+pub use spec::{Relist, Stall, WatchSpec};
 pub use watchers::{Summary, WatchError, Watchers};

@@ -10,6 +10,9 @@ use kab_evidence::id::OpId;
 use kab_evidence::watch::{Revision, Watcher};
 use tokio::sync::Notify;
 
+/// The API server accepts a watch before it rejects its revision, so a stream counts only after this time.
+const SETTLE_TIME: Duration = Duration::from_secs(1);
+
 /// Updated by the watchers' thread, and awaited by steps.
 #[derive(Debug)]
 pub struct Progress {
@@ -17,6 +20,9 @@ pub struct Progress {
     reached: Vec<AtomicU64>,
     opened: Vec<AtomicBool>,
     opened_count: AtomicU32,
+    /// Whether each watcher has a stream now, and how often one has lost it. Only raw watchers report that.
+    connected: Vec<AtomicBool>,
+    disconnects: AtomicU64,
     events: AtomicU64,
     /// The revision of each operation that any watcher has seen.
     ops: Mutex<HashMap<OpId, Revision>>,
@@ -29,6 +35,8 @@ impl Progress {
             reached: (0..count).map(|_| AtomicU64::new(0)).collect(),
             opened: (0..count).map(|_| AtomicBool::new(false)).collect(),
             opened_count: AtomicU32::new(0),
+            connected: (0..count).map(|_| AtomicBool::new(false)).collect(),
+            disconnects: AtomicU64::new(0),
             events: AtomicU64::new(0),
             ops: Mutex::default(),
             changed: Notify::new(),
@@ -39,6 +47,12 @@ impl Progress {
     pub(crate) fn opened(&self, w: Watcher) {
         let first = self.opened.get(w as usize).is_some_and(|was| !was.swap(true, Relaxed));
         self.opened_count.fetch_add(u32::from(first), Relaxed);
+        self.connected.get(w as usize).inspect(|is| is.store(true, Relaxed));
+    }
+
+    pub(crate) fn disconnected(&self, w: Watcher) {
+        self.connected.get(w as usize).inspect(|is| is.store(false, Relaxed));
+        self.disconnects.fetch_add(1, Relaxed);
     }
 
     /// Records that watcher `w` has reached `rv`, through an event, a bookmark or a list.
@@ -85,6 +99,23 @@ impl Progress {
     pub async fn await_delivered(&self, ops: &[OpId], timeout: Duration) -> usize {
         self.wait_until(timeout, || self.missing(ops) == 0).await;
         self.missing(ops)
+    }
+
+    /// Waits up to `timeout` until all watchers have a working watch. Returns how many have none.
+    pub async fn await_current(&self, timeout: Duration) -> usize {
+        let behind = || self.connected.iter().filter(|is| !is.load(Relaxed)).count();
+        let settled = async {
+            loop {
+                self.wait_until(timeout, || behind() == 0).await;
+                let before = self.disconnects.load(Relaxed);
+                self.wait_until(SETTLE_TIME, || self.disconnects.load(Relaxed) != before).await;
+                if behind() == 0 && self.disconnects.load(Relaxed) == before {
+                    return;
+                }
+            }
+        };
+        let _ = tokio::time::timeout(timeout, settled).await;
+        behind()
     }
 
     fn missing(&self, ops: &[OpId]) -> usize {

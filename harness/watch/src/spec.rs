@@ -22,8 +22,24 @@ pub struct WatchSpec {
     pub namespace: Option<String>,
     /// The number of watchers.
     pub count: u32,
-    /// Only raw watchers support this.
+    /// Only raw watchers support this field and those below.
     pub stall: Option<Stall>,
+    pub relist: Relist,
+    /// `None` lets all watchers list at the same time.
+    pub max_concurrent_lists: Option<usize>,
+    /// A label selector, in which `{i}` is the number of the watcher.
+    pub selector: Option<String>,
+}
+
+/// How a watcher gets all objects when it cannot resume.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Relist {
+    /// A streamed list, or a LIST if that fails.
+    #[default]
+    Stream,
+    List,
+    /// A LIST of only the metadata.
+    Metadata,
 }
 
 /// A period in which the watchers keep their streams open but stop reading, like a hung process.
@@ -58,6 +74,7 @@ impl WatchSpec {
             count: self.count,
             path: self.path(),
             bookmarks,
+            has_selector: self.selector.is_some(),
         }
     }
 }
@@ -78,6 +95,9 @@ mod tests {
             namespace: Some("here".into()),
             count: 1,
             stall: None,
+            relist: Relist::Stream,
+            max_concurrent_lists: None,
+            selector: None,
         };
         assert_eq!(spec.path(), "/apis/example.com/v1/namespaces/here/todos");
         spec.namespace = None;

@@ -37,7 +37,7 @@ impl<'de> Deserialize<'de> for ObjectText {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         let json = Box::<RawValue>::deserialize(from)?;
         let object: Object<'_> = serde_json::from_str(json.get()).map_err(D::Error::custom)?;
-        let Metadata { name, uid, resource_version, annotations } = object.metadata;
+        let Metadata { name, uid, resource_version, annotations, .. } = object.metadata;
         let metadata = ObjectMeta {
             name: Some(name.into_owned()),
             uid: Some(uid.into_owned()),

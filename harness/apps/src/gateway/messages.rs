@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::rules::Violation;
-use crate::store::{Change, ChangeKind, Entity, Notice};
+use crate::store::{Change, ChangeKind, Entity, Notice, Record};
 
 /// Body of `POST /api/todo`.
 pub(crate) type NewTodo<'a> = crate::store::Draft<'a>;
@@ -32,6 +32,9 @@ pub(crate) struct TodoView<'a> {
     #[serde(borrow)]
     #[schema(format = "date-time")]
     pub(crate) when: Cow<'a, str>,
+    /// Structured data.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) records: Option<Vec<Record>>,
     /// Version of the Todo: its `ETag`, and a position in the stream of changes.
     #[serde(borrow, default, skip_serializing_if = "Option::is_none")]
     pub(crate) revision: Option<Cow<'a, str>>,
@@ -45,6 +48,7 @@ impl<'a> TodoView<'a> {
             code: Cow::Borrowed(&entity.code),
             message: Cow::Borrowed(&entity.message),
             when: Cow::Borrowed(&entity.when),
+            records: entity.records.clone(),
             revision: None,
         }
     }
@@ -68,6 +72,8 @@ pub(super) struct NewTodoSchema {
     /// Date and time (RFC 3339) in the years 2000 to 2099.
     #[schema(format = "date-time")]
     when: String,
+    /// Structured data.
+    records: Option<Vec<Record>>,
 }
 
 /// Body of `PUT /api/todo/{code}`.
@@ -85,6 +91,8 @@ pub(super) struct Content<'a> {
     #[serde(borrow)]
     #[schema(format = "date-time")]
     pub(super) when: Cow<'a, str>,
+    /// Structured data. Without this field, the Todo keeps what it has.
+    pub(super) records: Option<Vec<Record>>,
 }
 
 /// A page of Todos.

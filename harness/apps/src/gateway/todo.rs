@@ -162,7 +162,12 @@ pub(super) async fn update<S: Store + NoticeStore>(
         );
         return Err(gateway.reject(ProblemKind::BadRequest, &reason));
     }
-    let draft = Draft { code: code.into(), message: content.message, when: content.when };
+    let draft = Draft {
+        code: code.into(),
+        message: content.message,
+        when: content.when,
+        records: content.records,
+    };
     let done = write(&gateway.store, op, Change::Replace(&draft), &conditions).await;
     let conditional = conditions.check() != Check::Nothing;
     let context = ErrorContext { draft: Some(&draft), conditional };

@@ -39,6 +39,7 @@ impl WatchRecorder {
             count: 1,
             path: format!("/apis/{GROUP}/{VERSION}/namespaces/{namespace}/{PLURAL}"),
             bookmarks: true,
+            has_selector: false,
         };
         WatchLog::open(&folder, group).map(Some).map(Self)
     }

@@ -44,6 +44,20 @@ pub struct Draft<'a> {
     /// Due date (RFC 3339).
     #[serde(borrow)]
     pub when: Cow<'a, str>,
+    /// An update without them keeps those that are stored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub records: Option<Vec<Record>>,
+}
+
+/// An item of a Todo's list. Many small fields cost the API server far more than one text of the same size.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct Record {
+    /// Article number.
+    pub sku: String,
+    /// Quantity.
+    pub count: i32,
+    /// Place in the warehouse.
+    pub bin: String,
 }
 
 /// A stored Todo.
@@ -56,6 +70,7 @@ pub struct Entity {
     pub message: String,
     /// Due date (RFC 3339).
     pub when: String,
+    pub records: Option<Vec<Record>>,
     /// Changes with each write.
     pub revision: Revision,
     /// The load operation that wrote this version, if known.

@@ -131,9 +131,9 @@ impl Database {
         let inserted = async {
             client.query("SELECT set_config('app.tenant', $1, false)", &[&tenant]).await?;
             client.batch_execute("BEGIN; ALTER TABLE kab.todo DISABLE TRIGGER announce").await?;
-            let insert = "INSERT INTO kab.todo (code, message, due, op) \
+            let insert = "INSERT INTO kab.todo (code, message, due, records, op) \
                           SELECT * FROM json_to_recordset($1) \
-                          AS todo(code text, message text, \"when\" timestamptz, op text)";
+                          AS todo(code text, message text, \"when\" timestamptz, records jsonb, op text)";
             let insert = client.prepare(insert).await?;
             while todos.peek().is_some() {
                 let batch: Value = todos.by_ref().take(BATCH_SIZE).collect();

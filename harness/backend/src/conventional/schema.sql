@@ -16,6 +16,7 @@ CREATE TABLE kab.todo (
     id       uuid NOT NULL DEFAULT gen_random_uuid(),
     message  text NOT NULL,
     due      timestamptz NOT NULL,
+    records  jsonb,
     -- The key of the outbox row for the last write.
     revision bigint NOT NULL,
     -- The operation that wrote this state, if it is known.
@@ -47,6 +48,7 @@ CREATE TABLE kab.outbox (
     code      text NOT NULL,
     message   text NOT NULL,
     due       timestamptz NOT NULL,
+    records   jsonb,
     op        text,
     at        timestamptz NOT NULL DEFAULT now(),
     -- When the broker acknowledged the change. The relay selects rows where
@@ -94,13 +96,13 @@ CREATE FUNCTION kab.announce() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     IF TG_OP = 'DELETE' THEN
-        INSERT INTO kab.outbox (revision, tenant, kind, id, code, message, due, op)
+        INSERT INTO kab.outbox (revision, tenant, kind, id, code, message, due, records, op)
         VALUES (nextval('kab.revision'), OLD.tenant, 'deleted', OLD.id, OLD.code, OLD.message,
-                OLD.due, nullif(current_setting('app.op', true), ''));
+                OLD.due, OLD.records, nullif(current_setting('app.op', true), ''));
     ELSE
-        INSERT INTO kab.outbox (revision, tenant, kind, id, code, message, due, op)
+        INSERT INTO kab.outbox (revision, tenant, kind, id, code, message, due, records, op)
         VALUES (NEW.revision, NEW.tenant, CASE TG_OP WHEN 'INSERT' THEN 'created' ELSE 'updated' END,
-                NEW.id, NEW.code, NEW.message, NEW.due, NEW.op);
+                NEW.id, NEW.code, NEW.message, NEW.due, NEW.records, NEW.op);
     END IF;
     RETURN NULL;
 END $$;
@@ -129,7 +131,7 @@ CREATE POLICY tenant ON kab.notification
 -- Least-privilege grants.
 GRANT USAGE ON SCHEMA kab TO {gateway}, {relay};
 GRANT SELECT, DELETE ON kab.todo TO {gateway};
-GRANT INSERT (tenant, code, message, due, op), UPDATE (message, due, op) ON kab.todo TO {gateway};
+GRANT INSERT (tenant, code, message, due, records, op), UPDATE (message, due, records, op) ON kab.todo TO {gateway};
 GRANT SELECT ON kab.outbox TO {gateway};
 GRANT SELECT, INSERT, UPDATE ON kab.notification TO {gateway};
 GRANT SELECT, UPDATE (published) ON kab.outbox TO {relay};

@@ -59,7 +59,8 @@ async fn violate<S: Store>(
         Violation::OtherCentury => ("m".to_owned(), "1999-12-31T23:59:59Z"),
         Violation::PutOffTooFar => ("m".to_owned(), EARLY),
     };
-    let new = Draft { code: code.into(), message: message.into(), when: when.into() };
+    let new =
+        Draft { code: code.into(), message: message.into(), when: when.into(), records: None };
     if rule != Violation::PutOffTooFar {
         return Ok(tester.store.create(None, &new).await.result.map(drop));
     }

@@ -51,7 +51,7 @@ impl ExpectedError {
 }
 
 pub(super) fn draft<'a>(code: &'a str, message: &'a str) -> Draft<'a> {
-    Draft { code: code.into(), message: message.into(), when: WHEN.into() }
+    Draft { code: code.into(), message: message.into(), when: WHEN.into(), records: None }
 }
 
 impl<S: Store> Tester<'_, S> {

@@ -98,7 +98,12 @@ pub async fn client(url: &str) -> Client {
 
 /// Returns a valid Todo.
 pub fn draft(code: &str) -> Draft<'_> {
-    Draft { code: code.into(), message: "milk".into(), when: "2030-03-06T23:52:48Z".into() }
+    Draft {
+        code: code.into(),
+        message: "milk".into(),
+        when: "2030-03-06T23:52:48Z".into(),
+        records: None,
+    }
 }
 
 pub fn op(number: u64) -> OpId {

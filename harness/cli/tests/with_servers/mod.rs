@@ -16,6 +16,7 @@ mod kind;
 mod kubeconfig;
 mod long_kind;
 mod manual;
+mod memory;
 mod must_find;
 mod oldest;
 mod operator;

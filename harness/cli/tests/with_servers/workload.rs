@@ -48,6 +48,19 @@ fn each_system_has_all_objects_and_each_subscriber_receives_every_change() {
 }
 
 #[test]
+fn each_system_stores_and_returns_records() {
+    let read = "steps.settle={name: settle, request: {path: '/api/todo?limit=50', select: /items/29/records/6/count}}";
+    let sets = [
+        "steps.fill.seed.payload.records=5",
+        "steps.write.load.payload.records=7",
+        read,
+        "claims.received.confirmed=settle.number >= 10.0",
+    ];
+    let args = sets.map(|set| ["--set", set]).concat();
+    assert_eq!(confirmed(&args), ["stored", "stored", "received", "received"]);
+}
+
+#[test]
 fn nats_accepts_more_subscribers_than_its_default_limit() {
     let (count, all) = ("steps.listen.subscribe.count=1001", "watch.delivered == 30030");
     let claim = format!("claims.received.confirmed={all}");

@@ -46,6 +46,11 @@ pub enum EventKind {
         /// The last lines of its log.
         log_tail: Vec<String>,
     },
+    /// A server was killed because it exceeded the memory limit of the scenario.
+    OutOfMemory {
+        name: String,
+        pid: u32,
+    },
     /// The scenario injected a fault into a process or a subscriber.
     Fault {
         /// For example `kill`, `stop`, `continue`, `restart` or `refuse`.

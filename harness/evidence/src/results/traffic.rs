@@ -122,6 +122,9 @@ pub struct SubscribeResults {
     /// Watchers that opened their stream.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub opened: Option<u32>,
+    /// How plain watchers list again: `stream`, `list` or `metadata`. Runs without this field used `metadata`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub relist: Option<String>,
     /// The watched resource, if the record names one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
@@ -131,7 +134,7 @@ pub struct SubscribeResults {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct WaitResults {
-    /// Notifications or objects that were still missing at the end.
+    /// Notifications, watchers or objects that were still missing at the end.
     pub missing: usize,
     /// The condition, as in the scenario.
     #[schemars(transform = Measure::Hidden)]

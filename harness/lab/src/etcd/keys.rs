@@ -43,6 +43,16 @@ impl Etcd {
         Ok(value.and_then(|value| BASE64_STANDARD.decode(value).ok()))
     }
 
+    /// Deletes all keys that start with `folder` and a slash.
+    #[boxed]
+    pub async fn delete_folder(&self, folder: &str) -> Result<(), ClientError> {
+        // `0` follows the slash in ASCII.
+        let [key, end] = ['/', '0'].map(|last| BASE64_STANDARD.encode(format!("{folder}{last}")));
+        let range = json!({ "key": key, "range_end": end });
+        self.client()?.post("/v3/kv/deleterange", &range, TIMEOUT, |_| {}).await?;
+        Ok(())
+    }
+
     /// Creates the given keys in batches. After an error, some may have been written.
     ///
     /// # Errors

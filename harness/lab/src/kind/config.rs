@@ -151,6 +151,14 @@ fn patches(spec: &KindSpec, host: &Host<'_>) -> Vec<Value> {
         let patch = |kind| json!({ "kind": kind, "patches": { "directory": directory } });
         patches.extend(["InitConfiguration", "JoinConfiguration"].map(patch));
     }
+    if let Some(memory) = spec.features.memory {
+        patches.push(json!({
+            "kind": "KubeletConfiguration",
+            // On by default since 1.35.
+            "featureGates": { "KubeletCrashLoopBackOffMax": true },
+            "crashLoopBackOff": { "maxContainerRestartPeriod": format!("{}s", memory.max_backoff.as_secs()) },
+        }));
+    }
     // Since 1.35, the kubelet does not start there by default.
     if host.has_cgroup_v1 {
         patches.push(json!({ "kind": "KubeletConfiguration", "failCgroupV1": false }));
@@ -173,7 +181,7 @@ pub(super) fn write_apiserver_files(spec: &KindSpec, folder: &Path) -> io::Resul
     let name = |path: &'static str| path.trim_start_matches('/');
     let environment = spec.features.environment().into_iter();
     let environment = environment.map(|(name, value)| json!({ "name": name, "value": value }));
-    let pod = json!({ "spec": {
+    let mut pod = json!({ "spec": {
         "containers": [{
             "name": "kube-apiserver",
             "env": environment.collect::<Vec<_>>(),
@@ -181,6 +189,10 @@ pub(super) fn write_apiserver_files(spec: &KindSpec, folder: &Path) -> io::Resul
         }],
         "volumes": ([APISERVER, LOGS].map(|path| json!({ "name": name(path), "hostPath": { "path": path } }))),
     } });
+    if let Some(memory) = spec.features.memory {
+        pod["spec"]["containers"][0]["resources"] =
+            json!({ "limits": { "memory": memory.bytes.to_string() } });
+    }
     fs::create_dir_all(folder.join(PATCHES))?;
     fs::write(folder.join(PATCHES).join("kube-apiserver+strategic.json"), pod.to_string())
 }

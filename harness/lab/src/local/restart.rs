@@ -31,16 +31,7 @@ impl Local {
         before.resume();
         before.stop(SHUTDOWN_TIMEOUT).await;
         change()?;
-        let child = {
-            let mut running = locked(&self.running);
-            let process = running.0.iter_mut().find(|process| process.child.name() == name);
-            let process = process.ok_or_else(none)?;
-            process.child = supervisor.spawn(process.spec.clone())?;
-            process.child.clone()
-        };
-        if let Some(links) = &self.links {
-            links.register(name, child.pid());
-        }
+        let child = self.spawn_again(name, supervisor)?;
         // The first replica has no number.
         let (kind, number) = match name.rsplit_once('-') {
             Some((kind, number)) if number.parse::<usize>().is_ok() => (kind, number),
@@ -64,6 +55,22 @@ impl Local {
         };
         wait_ready(&self.logs, &client, path, std::slice::from_ref(&child)).await?;
         child.announce(supervisor);
+        Ok(child)
+    }
+
+    /// Starts a component that has exited, without waiting until it is ready. Call [`Child::announce`] to have its
+    /// exit reported.
+    pub fn spawn_again(&self, name: &str, supervisor: &Supervisor) -> Result<Child, LabError> {
+        let child = {
+            let mut running = locked(&self.running);
+            let process = running.0.iter_mut().find(|process| process.child.name() == name);
+            let process = process.ok_or_else(|| LabError::NoComponent(name.to_owned()))?;
+            process.child = supervisor.spawn(process.spec.clone())?;
+            process.child.clone()
+        };
+        if let Some(links) = &self.links {
+            links.register(name, child.pid());
+        }
         Ok(child)
     }
 

@@ -362,8 +362,8 @@ fn wait_for(pid: Pid, options: WaitIdOptions) -> rustix::io::Result<Option<WaitI
     rustix::io::retry_on_intr(|| waitid(WaitId::Pid(pid), options))
 }
 
-/// How many processes the kernel has killed because the machine ran out of memory.
-fn oom_kills() -> u64 {
+/// How many processes the kernel has killed because the machine or a container ran out of memory.
+pub fn oom_kills() -> u64 {
     let counters = std::fs::read_to_string("/proc/vmstat").unwrap_or_default();
     let kills = counters.lines().find_map(|line| line.strip_prefix("oom_kill "));
     kills.and_then(|kills| kills.parse().ok()).unwrap_or_default()

@@ -22,7 +22,7 @@ use futures::future::join_all;
 use tokio::sync::mpsc;
 
 pub use account::Account;
-pub use child::{Child, Ended, Lines};
+pub use child::{Child, Ended, Lines, oom_kills};
 pub use id::ProcessId;
 pub(crate) use spawner::start_new_session;
 pub use spec::ChildSpec;

@@ -76,6 +76,9 @@ fn describe(what: &EventKind) -> (String, Vec<String>) {
             let text = format!("{name}, process {pid}, exited unexpectedly: {how}");
             (text, log_tail.clone())
         }
+        EventKind::OutOfMemory { name, pid } => {
+            plain(format!("{name}, process {pid}, was killed: it exceeded its memory limit"))
+        }
         EventKind::Fault { fault, target, pid } => {
             let process = pid.map(|pid| format!(", process {pid}")).unwrap_or_default();
             plain(format!("the scenario: {} {target}{process}", current(fault)))

@@ -316,6 +316,7 @@ fn level(
         Level::Cpu if conditions.provider == "local" => {
             Some((f64::from(conditions.host.cores), "all cores"))
         }
+        Level::ApiServerMemory => shown.record.memory_limit.map(|bytes| (bytes as f64, "limit")),
         _ => None,
     };
     let limit = limit

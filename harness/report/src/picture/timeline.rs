@@ -1,6 +1,7 @@
 //! Builds the panels of a timeline: their time, their faults and phases, and their rows.
 
 use kab_evidence::clock::Mono;
+use kab_scenario::describe::counted;
 use kab_scenario::model::picture::{Period, TimelineForm, TimelineRow};
 use kab_verdict::Evaluation;
 use kab_verdict::axes::spaced;
@@ -119,6 +120,7 @@ fn panel(evaluation: &Evaluation, form: &TimelineForm, shown: &Shown<'_>) -> Opt
         true => faults(evaluation, shown, window),
         false => named(&form.shade, true).collect(),
     };
+    periods.extend(memory_kills(shown, window));
     periods.extend(named(&form.phases, false));
     (!rows.is_empty()).then(|| Panel {
         label: shown.setup.label.clone(),
@@ -128,6 +130,14 @@ fn panel(evaluation: &Evaluation, form: &TimelineForm, shown: &Shown<'_>) -> Opt
         periods,
         rows,
     })
+}
+
+fn memory_kills(shown: &Shown<'_>, window: Window) -> Option<NamedPeriod> {
+    let kills = shown.record.memory_kills.iter().map(|at| window.seconds(*at));
+    let times = kills.filter_map(|at| window.clip(at, at));
+    let times: Vec<_> = times.collect();
+    let label = format!("out of memory: {}", counted(times.len() as u64, "kill"));
+    (!times.is_empty()).then_some(NamedPeriod { label, times, is_fault: true })
 }
 
 fn period(

@@ -5,6 +5,7 @@
 pub mod connection;
 mod control_plane;
 pub mod exits;
+pub mod memory;
 mod node_processes;
 pub mod restart;
 
@@ -16,7 +17,7 @@ use std::sync::{Arc, Mutex};
 use kab_backend::deploy::DeployError;
 use kab_backend::operator::LocalOperator;
 use kab_evidence::event::EventKind;
-use kab_evidence::process::kind_of;
+use kab_evidence::process::{APISERVER, kind_of};
 use kab_lab::container::{Action, ContainerError};
 use kab_lab::etcd::Etcd;
 use kab_lab::kind::{Kind, KindError};
@@ -51,6 +52,7 @@ pub struct Cluster<'a> {
     pub node_processes: Mutex<NodeProcesses>,
     /// kab's own operator, if it deployed the system. It runs pods as local processes.
     pub operator: Option<LocalOperator>,
+    pub memory: memory::Kills,
     pod_exits: Mutex<Option<Deaths>>,
     recorder: &'a Recorder,
 }
@@ -69,6 +71,7 @@ impl<'a> Cluster<'a> {
             pids,
             node_processes: Mutex::default(),
             operator: None,
+            memory: memory::Kills::default(),
             pod_exits: Mutex::default(),
             recorder,
         }
@@ -157,6 +160,10 @@ impl<'a> Cluster<'a> {
             kind_of(name).is_some() || servers.contains(&name)
         };
         for (name, pid) in changed.exited.into_iter().filter(|(name, _)| matters(name)) {
+            if kind_of(&name) == Some(APISERVER) && self.memory.take_kernel_kill() {
+                self.record_memory_kill(name, pid);
+                continue;
+            }
             let how = "it no longer exists".to_owned();
             self.recorder.event(EventKind::ChildDied { name, pid, how, log_tail: Vec::new() });
         }

@@ -139,7 +139,7 @@ async fn lacks(kind: &Kind, planned: &Cell, spec: &KindSpec) -> Result<Vec<Strin
         (needed.audit, needed.audit_changes_except) = (None, None);
     }
     if needed != Features::default() {
-        lacks.push("the features in `cluster.apiserver`".to_owned());
+        lacks.push("the features in `cluster.apiserver` or `cluster.memory`".to_owned());
     }
     if has(|verb| matches!(verb, Verb::Etcd(_) | Verb::ScanFiles(_))) {
         lacks.push("an etcd without earlier data".to_owned());
@@ -170,7 +170,7 @@ pub fn spec(cluster: &Cluster, shared: PathBuf, logs: PathBuf) -> Result<KindSpe
             controller_manager: manager
                 .map_or_else(Flags::new, |manager| with_default_controllers(manager.flags.clone())),
         },
-        features: features(&cluster.apiserver),
+        features: features(cluster),
         disk: cluster.disk.map(Bytes::get),
         shared: std::path::absolute(&shared).map_err(ImageError::place(&shared))?,
         logs,

@@ -19,7 +19,7 @@ use kab_backend::conventional::POOL_SIZE;
 use kab_evidence::event::EventKind;
 use kab_evidence::folder::CellFolder;
 use kab_evidence::record::Conditions;
-use kab_lab::apiserver::{self, Features};
+use kab_lab::apiserver::{self, Features, MemoryLimit};
 use kab_lab::container::{Starter, measurement_limits};
 use kab_lab::k3s;
 use kab_lab::kind::Kind;
@@ -34,7 +34,7 @@ use kab_scenario::unit::Bytes;
 
 use self::binaries::{Binaries, Versions};
 use crate::cluster::Cluster;
-use crate::cluster::ControlPlane;
+use crate::cluster::{ControlPlane, memory};
 use crate::error::CellError;
 use crate::metrics::otlp::Receiver;
 use crate::recorder::Recorder;
@@ -135,7 +135,8 @@ async fn plane(args: StartArgs<'_>, servers: Option<&Servers>) -> Result<Control
     };
     let CellContext { request, recorder, progress, .. } = *cx;
     recorder.event(EventKind::Ready { what: "control plane".into() });
-    let conditions = Conditions { calibration: request.calibration.clone(), ..conditions };
+    let mut conditions = Conditions { calibration: request.calibration.clone(), ..conditions };
+    memory::describe(cluster.memory, cluster.provider == Provider::Kind, &mut conditions);
     let versions = conditions.versions.iter().rev();
     let versions: Vec<_> = versions.map(|(name, version)| format!("{name} {version}")).collect();
     progress.status(&format!("control plane ready: {}", versions.join(", ")));
@@ -218,6 +219,7 @@ async fn servers(args: StartArgs<'_>, kind: Option<&Kind>) -> Result<Servers, Ce
         Conditions { calibration: request.calibration.clone(), ..servers.conditions().clone() };
     if !planned.system.has_apiserver() {
         conditions.settings.insert("gateway pool".to_owned(), POOL_SIZE.to_string());
+        memory::describe(planned.spec.cluster.memory, false, &mut conditions);
     }
     if kind.is_some() {
         conditions.provider = "kind".to_owned();
@@ -256,7 +258,7 @@ fn local_spec(cluster: &model::Cluster, logs: Option<PathBuf>) -> LocalSpec {
         },
         kine: None,
         apiserver: ComponentSpec { flags: cluster.apiserver.flags.clone() },
-        features: features(&cluster.apiserver),
+        features: features(cluster),
         more_apiservers: cluster.apiserver.replicas.saturating_sub(1),
         controller_manager: cluster
             .controller_manager
@@ -267,8 +269,14 @@ fn local_spec(cluster: &model::Cluster, logs: Option<PathBuf>) -> LocalSpec {
     }
 }
 
-fn features(apiserver: &model::Apiserver) -> Features {
+fn features(cluster: &model::Cluster) -> Features {
+    let apiserver = &cluster.apiserver;
     Features {
+        memory: cluster.memory.map(|memory| MemoryLimit {
+            bytes: memory.limit.get(),
+            max_backoff: memory.max_backoff.duration(),
+        }),
+        go_mem_limit: apiserver.go_mem_limit.map(Bytes::get),
         cpus: apiserver.cpus,
         tracing: apiserver.tracing,
         encryption: apiserver.encryption,

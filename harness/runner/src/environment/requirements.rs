@@ -1,10 +1,11 @@
-//! Works out whether a plan needs root, a container engine or Go, and whether this machine has them.
+//! Works out whether a plan needs root, a container engine, Go or much memory, and whether this machine has them.
 //!
 //! It downloads nothing and starts no server, so `--dry-run` can show the result.
 
 use std::cell::OnceCell;
 
 use kab_lab::assets::{AssetError, Finder, GoProgram, ServerFinder};
+use kab_lab::cgroup;
 use kab_lab::engine::Engine;
 use kab_scenario::Plan;
 use kab_scenario::model::{Fault, NodeState, Provider, Verb};
@@ -51,10 +52,15 @@ impl Machine {
         })
     }
 
-    /// Returns those of root, a container engine and Go that `plan` needs, whether met or not.
+    /// Returns those of root, a container engine and Go that `plan` needs, whether met or not, and memory if it
+    /// is missing.
     pub fn requirements(&self, plan: &Plan) -> Vec<Requirement> {
         let cells: Vec<_> = plan.cells.iter().collect();
-        [self.root(&cells), self.engine(&cells), self.go(&cells)].into_iter().flatten().collect()
+        let memory = cgroup::memory().and_then(|memory| missing_memory(&cells, memory.available));
+        [self.root(&cells), self.engine(&cells), self.go(&cells), memory]
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     fn root(&self, cells: &[&Cell]) -> Option<Requirement> {
@@ -91,6 +97,33 @@ impl Machine {
         let obstacle = (!self.control_plane.has_go()).then_some(obstacle);
         Some(Requirement::new(&format!("Go to build {to_build}"), obstacle))
     }
+}
+
+/// The memory of etcd, kab and the other processes beside the API servers. kind needs twice as much.
+const OTHER_MEMORY: u64 = 1 << 30;
+
+fn missing_memory(cells: &[&Cell], available: u64) -> Option<Requirement> {
+    let needed = cells.iter().filter_map(|cell| {
+        let cluster = &cell.spec.cluster;
+        let others = OTHER_MEMORY << u8::from(cluster.provider == Provider::Kind);
+        Some(
+            cluster
+                .memory?
+                .limit
+                .get()
+                .saturating_mul(cluster.apiserver.replicas.into())
+                .saturating_add(others),
+        )
+    });
+    let needed = needed.max().filter(|needed| *needed > available)?;
+    let gib = |bytes: u64| format!("{:.1} GiB", bytes as f64 / f64::from(1 << 30));
+    Some(Requirement::new(
+        &format!("{} of memory for its limit and the other processes", gib(needed)),
+        Some(&format!(
+            "only {} are available; free some, or lower the limit with `--set cluster.memory.limit=SIZE`",
+            gib(available)
+        )),
+    ))
 }
 
 fn root_purpose(cell: &Cell) -> Option<&'static str> {

@@ -164,7 +164,7 @@ pub fn popularity(pick: model::Pick) -> Result<Popularity, InvalidLoad> {
 /// Returns the generator of the entities that the step `name` writes.
 pub fn todos(name: &str, seed: u64, payload: &model::Payload) -> Result<Todos, InvalidLoad> {
     let text = if payload.compressible { Text::Words } else { Text::Random };
-    Ok(Todos::with(name, seed, sizes(&payload.size)?, text)?)
+    Ok(Todos::with(name, seed, sizes(&payload.size)?, text)?.with_records(payload.records))
 }
 
 fn sizes(wanted: &model::Size) -> Result<Sizes, InvalidLoad> {

@@ -27,7 +27,7 @@ use serde::Serialize;
 
 use super::{credentials, preflight};
 use crate::cluster::Cluster;
-use crate::cluster::{connection, exits, restart};
+use crate::cluster::{connection, exits, memory, restart};
 use crate::environment::{self, CellContext};
 use crate::error::CellError;
 use crate::metrics::Metrics;
@@ -65,6 +65,7 @@ pub async fn run(cx: &CellContext<'_>, planned: &plan::Cell) -> Result<RunState,
                 .iter()
                 .map(|kind| kind.name().to_owned())
                 .collect(),
+            memory_limit: planned.spec.cluster.memory.map(|memory| memory.limit.get()),
             ..CellRecord::default()
         });
     })?;
@@ -161,10 +162,16 @@ async fn lifecycle(
         Ok(RunState::Failed { reason })
     } else {
         let all = steps.run_all(&spec.steps, &metrics).boxed_local();
+        let limit = spec.cluster.memory;
         tokio::select! {
             state = connection::monitored(&cluster, all).boxed_local() => state,
             () = operator_process::keep_running(&cluster, &system, &recorder) => Ok(unreachable_end()),
-            () = restart::keep_running(&cluster, &recorder, tolerated) => Ok(unreachable_end()),
+            () = restart::keep_running(&cluster, &recorder, tolerated), if limit.is_none() => Ok(unreachable_end()),
+            () = memory::enforce(&cluster, &recorder, limit).boxed_local() => Ok(unreachable_end()),
+            reason = memory::await_shortage(&cluster).boxed_local() => {
+                recorder.warn(reason.clone());
+                Ok(RunState::Failed { reason })
+            }
         }
     };
     progress.status("collecting the evidence and cleaning up");

@@ -13,6 +13,7 @@ use kab_evidence::clock::Mono;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::results::{ApplyResults, ReadyTimes};
 use kab_scenario::describe::counted;
+use kab_scenario::model::placeholder::{Form, form};
 use kab_scenario::model::{Apply, Ready, fill_placeholders};
 use kube::Client;
 use serde_json::Value;
@@ -77,7 +78,7 @@ pub async fn run(
     let applier = Applier { name, step, client, namespace, file: &file, outlives_run, kinds };
     let (began, mut bytes, mut ready) = (Mono::now(), 0, Vec::new());
     for manifest in &step.manifests {
-        let texts = serde_json::to_value(manifest).unwrap_or_default();
+        let texts = repeated(&serde_json::to_value(manifest).unwrap_or_default());
         let numbers = step.first..step.first.saturating_add(step.count);
         let applied = stream::iter(numbers).map(async |number: u32| {
             let filler = step.filler.map_or(0, |size| usize::try_from(size.get()).unwrap_or(0));
@@ -131,6 +132,32 @@ struct Collection {
     group: String,
     plural: String,
     namespaced: bool,
+}
+
+/// Writes out each `{repeat:N..N}` of a manifest.
+fn repeated(value: &Value) -> Value {
+    let copies = |value: &Value| {
+        let Form::Repeat(range, item) = form(value.as_object()?) else { return None };
+        let item = repeated(item).to_string();
+        let copy = |n| serde_json::from_str(&item.replace("{n}", &format!("{n:03}"))).ok();
+        (0..range.high).map(copy).collect::<Option<Vec<Value>>>()
+    };
+    match (value, copies(value)) {
+        (_, Some(copies)) => copies
+            .iter()
+            .filter_map(Value::as_object)
+            .flatten()
+            .map(|(key, value)| (key.clone(), value.clone()))
+            .collect(),
+        (Value::Object(fields), _) => {
+            fields.iter().map(|(key, value)| (key.clone(), repeated(value))).collect()
+        }
+        (Value::Array(items), _) => items
+            .iter()
+            .flat_map(|item| copies(item).unwrap_or_else(|| vec![repeated(item)]))
+            .collect(),
+        _ => value.clone(),
+    }
 }
 
 impl Applier<'_> {
@@ -360,5 +387,17 @@ mod tests {
         assert_eq!(published, ("/openapi/v3/apis/g.io/v2".into(), "\"Thing\"".into()));
         assert_eq!(readiness_check(Ready::Served, &json!({ "spec": {} })), None);
         assert!(readiness_check(Ready::Gone, &json!({})).is_some());
+    }
+
+    #[test]
+    fn repeats_the_items_of_a_list_and_the_fields_of_a_mapping() {
+        let manifest = serde_json::json!({
+            "list": ["first", { "{repeat:2..2}": { "id": "{n}" } }],
+            "map": { "{repeat:2..2}": { "f{n}": 1 } },
+        });
+        let expected = serde_json::json!({
+            "list": ["first", { "id": "000" }, { "id": "001" }], "map": { "f000": 1, "f001": 1 },
+        });
+        assert_eq!(super::repeated(&manifest), expected);
     }
 }

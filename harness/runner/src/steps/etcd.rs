@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use kab_backend::deploy::DeployError;
+use kab_backend::entity::{GROUP, PLURAL};
 use kab_evidence::clock::Mono;
 use kab_evidence::results::{DatabaseSize, EtcdResults};
 use kab_lab::etcd::EtcdStatus;
@@ -14,11 +15,13 @@ use super::{StepError, nanoseconds};
 use crate::cluster::{Cluster, ControlPlane};
 use crate::recorder::CellRecorder;
 use crate::sync::locked;
+use crate::system::System;
 
 pub async fn run(
     name: &str,
     task: Maintenance,
     cluster: &Cluster<'_>,
+    system: &System,
     recorder: &CellRecorder<'_>,
 ) -> Result<EtcdResults, StepError> {
     let etcd = cluster.etcd().ok_or(DeployError::NoApiserver)?;
@@ -43,6 +46,13 @@ pub async fn run(
             restore(cluster, Some(etcdutl), recorder).await?;
         }
         Maintenance::MoveLeader => etcd.move_leader().await.map_err(LabError::from)?,
+        Maintenance::DeleteObjects => {
+            let own = system.entity.as_ref();
+            let (group, plural) = own.map_or((GROUP, PLURAL), |own| (&own.group, &own.plural));
+            etcd.delete_folder(&format!("/registry/{group}/{plural}"))
+                .await
+                .map_err(LabError::from)?;
+        }
         Maintenance::Status => {}
     }
     let took = Mono::now().since(began);

@@ -173,9 +173,7 @@ impl<'a> Steps<'a> {
             Verb::Seed(spec) => {
                 boxed(seed::run(name, spec, cluster, system, workload, recorder, stop))
             }
-            Verb::Subscribe(spec) => {
-                boxed(subscribe::run(name, spec, cluster, system, workload, recorder, stop))
-            }
+            Verb::Subscribe(spec) => boxed(subscribe::run(name, spec, self)),
             Verb::Load(spec) => {
                 boxed(load::run(name, spec, cluster, system, workload, recorder, stop))
             }
@@ -206,7 +204,7 @@ impl<'a> Steps<'a> {
             Verb::Disturb(spec) => {
                 self.abortable(disturb::run(name, spec, cluster, system, workload, recorder))
             }
-            Verb::Etcd(spec) => self.abortable(etcd::run(name, *spec, cluster, recorder)),
+            Verb::Etcd(spec) => self.abortable(etcd::run(name, *spec, cluster, system, recorder)),
             Verb::Request(spec) => {
                 let is_alone = || self.unfinished.get() == 1;
                 self.abortable(request::run(

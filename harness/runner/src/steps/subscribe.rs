@@ -16,15 +16,14 @@ use kab_evidence::results::SubscribeResults;
 use kab_load::Subscriber;
 use kab_scenario::condition::Condition;
 use kab_scenario::describe::counted;
-use kab_scenario::model::{Resource, Subscribe, SubscribeClient};
+use kab_scenario::model::{self, Provider, Relist, Resource, Subscribe, SubscribeClient};
 use kab_watch::{Stall, WatchSpec, Watchers, nats};
 
-use super::StepError;
 use super::target::read_kubeconfig;
+use super::{StepError, Steps};
 use crate::cluster::Cluster;
 use crate::load::watchers;
 use crate::recorder::CellRecorder;
-use crate::stop::Stop;
 use crate::sync::locked;
 use crate::system::System;
 use crate::worker_pods::PodWatchers;
@@ -40,25 +39,42 @@ const OPEN_TIMEOUT_PER_WATCHER: Duration = Duration::from_millis(20);
 /// JetStream consumers that are created at a time.
 const MAX_CONCURRENT: usize = 8;
 
+/// On a user's cluster, this many watchers of a group may list at the same time.
+const MAX_GENTLE_LISTS: usize = 8;
+
 pub async fn run(
     name: &str,
     step: &Subscribe,
-    cluster: &Cluster<'_>,
-    system: &System,
-    workload: &Workload,
-    recorder: &CellRecorder<'_>,
-    stop: &Stop,
+    steps: &Steps<'_>,
 ) -> Result<SubscribeResults, StepError> {
+    let Steps { planned, cluster, system, workload, recorder, stop, .. } = *steps;
     let started = |count| SubscribeResults { subscribers: Some(count), ..Default::default() };
     if let Some(when) = &step.when {
         add_conditional_subscriber(when, cluster, system, workload, recorder).await?;
         return Ok(SubscribeResults { when: Some(when.clone()), ..started(1) });
     }
+    if step.replace
+        && let Some(error) = workload.subscriptions.stop_watchers().await.pop()
+    {
+        return Err(StepError::Condition(format!("cannot stop the earlier watchers: {error}")));
+    }
     if step.count == 0 {
         return Ok(SubscribeResults { watchers: Some(0), ..started(0) });
     }
-    let spec = spec(name, step, system, recorder).await;
     let is_conventional = system.read().await.database().is_some();
+    let is_raw = step.client == SubscribeClient::Raw && !is_conventional;
+    let is_gentle = is_raw && is_protected(&planned.spec.cluster);
+    let relist = if is_gentle { Relist::Metadata } else { step.relist.unwrap_or_default() };
+    let mut spec = spec(name, step, relist, system, recorder).await;
+    if is_gentle {
+        spec.max_concurrent_lists = Some(MAX_GENTLE_LISTS);
+        if step.relist != Some(relist) {
+            recorder.warn(format!(
+                "to protect your cluster, the watchers of step {name} list only metadata, {MAX_GENTLE_LISTS} at a \
+                 time, which costs less than real informers do; `--allow-disruptive` lifts that"
+            ));
+        }
+    }
     // The watch account may read only the system's entities.
     let kubeconfig = async || {
         let path = match step.resource {
@@ -82,7 +98,10 @@ pub async fn run(
         (client, Some(pods)) => {
             let kubeconfig = kubeconfig().await?;
             let group = PodWatchers::start(pods, &spec, client, &kubeconfig, timeout);
-            stop.interrupt(group).await.transpose()?.map(WatcherGroup::InPods)
+            stop.interrupt(group)
+                .await
+                .transpose()?
+                .map(|group| WatcherGroup::InPods(Box::new(group)))
         }
         (client, None) => {
             Some(WatcherGroup::Here(watchers::start(&spec, client, &kubeconfig().await?).await?))
@@ -101,10 +120,17 @@ pub async fn run(
         recorder.warn(format!("only {opened} of {} watchers are connected", step.count));
     }
     recorder.notice(&format!("{} connected", counted(opened.into(), "watcher")));
-    // `wait` ignores watchers of other resources, and those that stall forever.
-    let awaited = step.resource.is_entity() && step.stall.is_none_or(|stall| stall.time.is_some());
+    // `wait` ignores watchers of other resources, those with a selector, and those that stall forever.
+    let awaited = step.resource.is_entity()
+        && step.selector.is_none()
+        && step.stall.is_none_or(|stall| stall.time.is_some());
     workload.subscriptions.add_watchers(group, awaited).await;
-    Ok(SubscribeResults { watchers: Some(step.count), opened: Some(opened), ..started(0) })
+    let relist = is_raw.then(|| relist.name().to_owned());
+    Ok(SubscribeResults { watchers: Some(step.count), opened: Some(opened), relist, ..started(0) })
+}
+
+fn is_protected(cluster: &model::Cluster) -> bool {
+    cluster.provider == Provider::Existing && cluster.allow_disruptive != cluster.context
 }
 
 /// Starts plain NATS subscribers, and a JetStream consumer for each.
@@ -141,6 +167,7 @@ async fn nats_subscribers(
 async fn spec(
     name: &str,
     step: &Subscribe,
+    relist: Relist,
     system: &System,
     recorder: &CellRecorder<'_>,
 ) -> WatchSpec {
@@ -168,6 +195,13 @@ async fn spec(
         kind: kind.to_owned(),
         namespace: Some(namespace).filter(|_| !in_cluster),
         count: step.count,
+        relist: match relist {
+            Relist::Stream => kab_watch::Relist::Stream,
+            Relist::List => kab_watch::Relist::List,
+            Relist::Metadata => kab_watch::Relist::Metadata,
+        },
+        max_concurrent_lists: None,
+        selector: step.selector.clone(),
         stall: step.stall.map(|stall| Stall {
             after: stall.after.duration(),
             time: stall.time.map(|time| time.duration()),

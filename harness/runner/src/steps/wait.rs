@@ -51,6 +51,12 @@ pub async fn run(
         let time = step.at_most;
         let log = locked(&system.operator).as_ref().map(|operator| operator.child.log().to_owned());
         recorder.warn(match log {
+            _ if step.until == Condition::Current => {
+                format!(
+                    "after {time}, {} of the watchers had no working watch",
+                    grouped(missing as u64)
+                )
+            }
             _ if matches!(step.until, Condition::Met(_)) => {
                 let objects = grouped(missing as u64);
                 format!("{objects} objects did not meet the condition within {time}")
@@ -68,7 +74,7 @@ pub async fn run(
     Ok(WaitResults { missing, until: json!(step.until) })
 }
 
-/// Waits up to `at_most`, and returns how many notifications or objects are still missing.
+/// Waits up to `at_most`, and returns how many notifications, watchers or objects are still missing.
 async fn missing(
     step: &Wait,
     at_most: Duration,
@@ -78,6 +84,7 @@ async fn missing(
 ) -> Result<usize, StepError> {
     let when = match &step.until {
         Condition::Delivered => return Ok(workload.subscriptions.undelivered(at_most).await),
+        Condition::Current => return Ok(workload.subscriptions.behind(at_most).await),
         Condition::Elapsed => {
             tokio::time::sleep(at_most).await;
             return Ok(0);

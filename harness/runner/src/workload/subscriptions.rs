@@ -20,7 +20,7 @@ use crate::worker_pods::PodWatchers;
 /// The watchers of one `subscribe` step.
 pub enum WatcherGroup {
     Here(Watchers),
-    InPods(PodWatchers),
+    InPods(Box<PodWatchers>),
 }
 
 impl WatcherGroup {
@@ -67,10 +67,21 @@ impl Subscriptions {
         notifications.into_iter().chain(events).sum()
     }
 
+    /// Waits up to `at_most` until each watcher on this machine has a working watch, and returns how many have none.
+    pub async fn behind(&self, at_most: Duration) -> usize {
+        let watchers = self.watchers.read().await;
+        let groups = watchers.iter().filter_map(|(_, group)| match group {
+            WatcherGroup::Here(group) => Some(group.progress().await_current(at_most)),
+            WatcherGroup::InPods(_) => None,
+        });
+        join_all(groups).await.into_iter().sum()
+    }
+
     /// Stops the watchers, and returns the errors of writing their evidence.
-    pub async fn stop_watchers(&mut self) -> Vec<String> {
+    pub async fn stop_watchers(&self) -> Vec<String> {
         let mut errors = Vec::new();
-        for (_, group) in self.watchers.get_mut().drain(..) {
+        let groups = std::mem::take(&mut *self.watchers.write().await);
+        for (_, group) in groups {
             errors.extend(match group {
                 WatcherGroup::Here(group) => group.stop().await.err().map(|e| with_causes(&e)),
                 WatcherGroup::InPods(group) => group.stop().await.err().map(|e| with_causes(&e)),

@@ -46,7 +46,12 @@ pub fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
         );
     }
     // Without an entity, each system has only the objects that its steps create.
-    if systems.len() > 1 && (entity.is_some() || has_operator) {
+    // As a baseline, the conventional system can store its Todos beside it.
+    let has_baseline = systems.iter().any(|system| system.text() == Some("conventional"));
+    let says_which = |step: &Node| step.get("systems").is_some();
+    let is_baseline =
+        has_baseline && !has_operator && spec.items_of("steps").iter().all(says_which);
+    if systems.len() > 1 + usize::from(is_baseline) && (entity.is_some() || has_operator) {
         let message = "the system `bare` cannot be combined with other systems";
         problems.push(
             bare.problem(message).help("the others store other objects; write a separate scenario"),

@@ -9,6 +9,7 @@ mod datastore;
 mod disruption;
 pub mod entity;
 mod installed_crd;
+mod memory;
 mod operator;
 pub mod picture;
 mod provider;
@@ -84,6 +85,7 @@ pub fn problems(root: &Node) -> Vec<Problem> {
     problems.extend(datastore::version_mismatch(root));
     problems.extend(datastore::problems(root, &views));
     problems.extend(servers::problems(root));
+    problems.extend(memory::problems(root));
     problems.extend(root.get("spec").iter().flat_map(|spec| risk::problems(spec, &views)));
     problems
 }

@@ -16,6 +16,11 @@ pub(crate) fn problems(root: &Node) -> Vec<Problem> {
         disk.problem("PostgreSQL in a container cannot have its own disk")
             .help("remove `--servers containers`, or this field")
     });
+    let memory = root.at("/spec/cluster/memory").filter(|_| conventional).map(|memory| {
+        let problem = memory
+            .problem("kab cannot restart PostgreSQL and NATS in containers at a memory limit");
+        problem.help("remove `--servers containers`").unsupported()
+    });
     let steps = root.items_at("/spec/steps");
     let restarted = steps.iter().filter_map(|step| step.get("fault")?.get("restart"));
     let restarted = restarted
@@ -33,7 +38,7 @@ pub(crate) fn problems(root: &Node) -> Vec<Problem> {
             .help("remove `--servers containers`")
             .unsupported()
     });
-    disk.into_iter().chain(restarted).chain(tasks).collect()
+    disk.into_iter().chain(memory).chain(restarted).chain(tasks).collect()
 }
 
 #[cfg(test)]

@@ -33,6 +33,9 @@ const SERVER_APISERVER: Kind = Group(&[
     ("cpu", Duration), ("cpuPerOk", Duration), ("cores", Cores), ("residentPeak", Bytes),
     ("openFilesPeak", Int), ("written", Bytes), ("heapPeak", Bytes), ("goroutinesPeak", Int),
 ]);
+const SERVER_MEMORY: Kind = Group(&[
+    ("limit", Bytes), ("peak", Bytes), ("kills", Int),
+]);
 const SERVER_APF_WAIT_P50: Kind = Group(&[
     ("above", Duration), ("atMost", Duration),
 ]);
@@ -65,10 +68,11 @@ const SERVER_SCRAPES: Kind = Group(&[
     ("apiserver", Int), ("etcd", Int), ("failed", Int), ("cpu", Duration),
 ]);
 const SERVER: Kind = Group(&[
-    ("apiserver", SERVER_APISERVER), ("etcd", SERVER_APISERVER), ("apf", SERVER_APF),
-    ("requests", SERVER_REQUESTS), ("webhook", SERVER_WEBHOOK), ("lists", SERVER_LISTS),
-    ("watch", SERVER_WATCH), ("etcdRequests", SERVER_APF_WAIT), ("walFsync", SERVER_APF_WAIT),
-    ("backendCommit", SERVER_APF_WAIT), ("db", SERVER_DB), ("scrapes", SERVER_SCRAPES),
+    ("apiserver", SERVER_APISERVER), ("etcd", SERVER_APISERVER), ("memory", SERVER_MEMORY),
+    ("apf", SERVER_APF), ("requests", SERVER_REQUESTS), ("webhook", SERVER_WEBHOOK),
+    ("lists", SERVER_LISTS), ("watch", SERVER_WATCH), ("etcdRequests", SERVER_APF_WAIT),
+    ("walFsync", SERVER_APF_WAIT), ("backendCommit", SERVER_APF_WAIT), ("db", SERVER_DB),
+    ("scrapes", SERVER_SCRAPES),
 ]);
 const WATCH_LAG: Kind = Group(&[
     ("count", Samples), ("p50", Duration), ("p90", Duration), ("p99", Duration), ("p999", Duration),
@@ -147,9 +151,12 @@ const LOAD_DELIVERY: Kind = Group(&[
     ("subscribers", Int), ("acknowledged", Int), ("expected", Int), ("delivered", Int),
     ("lost", Int), ("duplicated", Int), ("unacknowledged", Int), ("lag", LOAD_RESPONSE_OK),
 ]);
+const LOAD_WATCHED_RECOVERY: Kind = Group(&[
+    ("behind", Int), ("took", Duration),
+]);
 const LOAD_WATCHED: Kind = Group(&[
     ("received", Int), ("lag", WATCH_LAG), ("ended", Int), ("relisted", Int),
-    ("disconnected", WATCH_LAG), ("away", Old("disconnected")),
+    ("recovery", LOAD_WATCHED_RECOVERY), ("disconnected", WATCH_LAG), ("away", Old("disconnected")),
 ]);
 const LOAD_COVERAGE: Kind = Group(&[
     ("gateway", Share), ("webhook", Share), ("informer", Share), ("delivery", Share),
@@ -205,12 +212,13 @@ const LOAD_COST: Kind = Group(&[
     ("written", Bytes), ("bytesPerOp", Bytes),
 ]);
 const LOAD: Kind = Group(&[
-    ("ops", LOAD_OPS), ("classes", Open), ("media", LOAD_MEDIA), ("rate", LOAD_RATE),
-    ("response", LOAD_RESPONSE), ("service", LOAD_RESPONSE), ("kinds", LOAD_KINDS),
-    ("lateness", WATCH_LAG), ("phases", LOAD_PHASES), ("delivery", LOAD_DELIVERY),
-    ("watched", LOAD_WATCHED), ("coverage", LOAD_COVERAGE), ("stored", LOAD_STORED),
-    ("deletes", LOAD_DELETES), ("reviews", LOAD_REVIEWS), ("waterfall", LOAD_WATERFALL),
-    ("apiserver", LOAD_APISERVER), ("cost", LOAD_COST), ("retried", Int), ("server", SERVER),
+    ("ops", LOAD_OPS), ("failingFor", Duration), ("classes", Open), ("media", LOAD_MEDIA),
+    ("rate", LOAD_RATE), ("response", LOAD_RESPONSE), ("service", LOAD_RESPONSE),
+    ("kinds", LOAD_KINDS), ("lateness", WATCH_LAG), ("phases", LOAD_PHASES),
+    ("delivery", LOAD_DELIVERY), ("watched", LOAD_WATCHED), ("coverage", LOAD_COVERAGE),
+    ("stored", LOAD_STORED), ("deletes", LOAD_DELETES), ("reviews", LOAD_REVIEWS),
+    ("waterfall", LOAD_WATERFALL), ("apiserver", LOAD_APISERVER), ("cost", LOAD_COST),
+    ("retried", Int), ("server", SERVER),
 ]);
 const SEARCH_CAPACITY: Kind = Group(&[
     ("passed", Rate), ("held", Old("passed")), ("failed", Rate), ("broke", Old("failed")),
@@ -263,11 +271,11 @@ const REQUEST: Kind = Group(&[
     ("status", Int), ("class", Text), ("took", Duration), ("response", LOAD_RESPONSE_OK),
     ("bytes", Bytes), ("attempts", Int), ("answered", Int), ("outcomes", REQUEST_OUTCOMES),
     ("found", Bool), ("value", Text), ("number", Double), ("count", Int), ("server", SERVER),
-    ("cost", LOAD_COST),
+    ("cost", LOAD_COST), ("watchers", LOAD_WATCHED_RECOVERY),
 ]);
 const APPLY: Kind = Group(&[
     ("objects", Int), ("bytes", Bytes), ("took", Duration), ("ready", HISTORY_RECOVERY),
-    ("server", SERVER), ("cost", LOAD_COST),
+    ("server", SERVER), ("cost", LOAD_COST), ("watchers", LOAD_WATCHED_RECOVERY),
 ]);
 const ACCESS_PLANTED: Kind = Group(&[
     ("expected", Int), ("found", Int),

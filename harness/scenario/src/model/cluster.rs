@@ -57,6 +57,10 @@ pub struct Cluster {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Bytes")]
     pub disk: Option<Bytes>,
+    /// Memory limit of each API server. In the conventional system, PostgreSQL and NATS each have it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Memory")]
+    pub memory: Option<Memory>,
     /// Database of the API server.
     #[serde(default, skip_serializing_if = "Datastore::is_etcd")]
     pub datastore: Datastore,
@@ -70,6 +74,22 @@ pub struct Cluster {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Component")]
     pub controller_manager: Option<Component>,
+}
+
+/// A memory limit, as a container has it. A server that exceeds it is killed, and then started again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Memory {
+    /// The limit; at least 512MiB.
+    pub limit: Bytes,
+    /// Longest delay of a restart, from 1s to 5m. A kubelet restarts a container at once the first time, then after
+    /// 10 s, and doubles that delay each time.
+    #[serde(default = "five_minutes")]
+    pub max_backoff: Span,
+}
+
+fn five_minutes() -> Span {
+    std::time::Duration::from_secs(300).into()
 }
 
 /// Pods that share each `load`, each `search`, and the watchers of each `subscribe`.
@@ -192,6 +212,10 @@ pub struct Apiserver {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "u32", range(min = 1, max = 1024))]
     pub cpus: Option<u32>,
+    /// Memory at which Go collects garbage more often (`GOMEMLIMIT`). It is no hard limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Bytes")]
+    pub go_mem_limit: Option<Bytes>,
     /// Traces every request, to show where the time goes inside the API server. This uses CPU time.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub tracing: bool,
@@ -210,8 +234,8 @@ pub struct Apiserver {
 
 impl Default for Apiserver {
     fn default() -> Self {
-        let (cpus, tracing, encryption, audit, flags) = Default::default();
-        Self { replicas: 1, cpus, tracing, encryption, audit, flags }
+        let (cpus, go_mem_limit, tracing, encryption, audit, flags) = Default::default();
+        Self { replicas: 1, cpus, go_mem_limit, tracing, encryption, audit, flags }
     }
 }
 
@@ -256,6 +280,7 @@ settings! {
         use_installed_crd: "/useInstalledCrd" => EXISTING,
         worker_pods: "/workerPods" => EXISTING,
         disk: "/disk" => Support::MANAGED,
+        memory: "/memory" => Support::MANAGED,
         datastore: "/datastore" => Support::LOCAL,
         etcd: "/etcd" => Support::EVERYWHERE,
         apiserver: "/apiserver" => Support::EVERYWHERE,
@@ -272,6 +297,7 @@ settings! {
     Apiserver {
         replicas: "/apiserver/replicas" => Support::LOCAL,
         cpus: "/apiserver/cpus" => Support::MANAGED,
+        go_mem_limit: "/apiserver/goMemLimit" => Support::MANAGED,
         tracing: "/apiserver/tracing" => Support::MANAGED,
         encryption: "/apiserver/encryption" => Support::MANAGED,
         audit: "/apiserver/audit" => Support::MANAGED,

@@ -36,7 +36,9 @@ use serde::{Deserialize, Serialize};
 use defaults::{is_one, one};
 
 pub use axis::{Axis, LimitScope, Threshold};
-pub use cluster::{Apiserver, Audit, Cluster, Component, Etcd, SecretRef, Toleration, WorkerPods};
+pub use cluster::{
+    Apiserver, Audit, Cluster, Component, Etcd, Memory, SecretRef, Toleration, WorkerPods,
+};
 pub use curve::Curve;
 pub use datastore::Datastore;
 pub use defects::{Defect, Switches};
@@ -65,7 +67,7 @@ pub use steps::search::{Rates, Search, SearchLoad};
 pub use steps::seed::Seed;
 pub use steps::servers::ServersTask;
 pub use steps::sql::{Sql, SqlRole};
-pub use steps::subscribe::{MAX_INFORMERS, Stall, Subscribe, SubscribeClient};
+pub use steps::subscribe::{MAX_INFORMERS, Relist, Stall, Subscribe, SubscribeClient};
 pub use steps::transfer::Transfer;
 pub use steps::wait::{Condition, Wait};
 pub use steps::webhook::{Webhook, WebhookBehaviour};

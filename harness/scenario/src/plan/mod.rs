@@ -19,7 +19,7 @@ use crate::expand::normalize;
 use crate::load::{Loaded, remedy};
 use crate::model::cost::Cost;
 use crate::model::remedy::arms_include;
-use crate::model::{Remedy, Scenario, Spec, Start, Step, System};
+use crate::model::{Remedy, Scenario, Spec, Start, Step, System, Verb};
 use crate::parse::tree::Node;
 
 /// A larger plan is rejected.
@@ -122,9 +122,10 @@ impl Plan {
                 let mut spec: Spec =
                     serde_json::from_value(spec).map_err(|why| bad(why.to_string()))?;
                 spec.steps = steps_for(system, &combination.axes, spec.steps);
+                spec.entity = spec.entity.filter(|_| system != System::Conventional);
                 aggregation::enable_if_needed(&mut spec);
                 bulk::disable_if_unsupported(system, &mut spec);
-                let missing = targets::missing(system, &spec);
+                let missing = targets::missing(system, &spec).or_else(|| misplaced_records(&spec));
                 if let Some((step, why)) = missing.or_else(|| bulk::over_quota(system, &spec)) {
                     let (scenario, step) = (scenario.clone(), step.to_owned());
                     return Err(PlanError::NoTarget { scenario, step, cell: id, why });
@@ -189,6 +190,19 @@ impl Plan {
             cell.id == id || searched.is_some() && is_like()
         })
     }
+}
+
+/// Returns a step with `payload.records` in a cell that has no Todos, and what to write instead.
+fn misplaced_records(spec: &Spec) -> Option<(&str, String)> {
+    let has_records = |verb: &Verb| match verb {
+        Verb::Seed(seed) => seed.payload.records > 0,
+        Verb::Load(load) => load.traffic.payload.records > 0,
+        Verb::Search(search) => search.load.payload.records > 0,
+        _ => false,
+    };
+    let step = spec.steps.iter().find(|step| spec.entity.is_some() && has_records(&step.verb))?;
+    let why = "only Todos have `records`; in `entity.template`, write a list such as [{ \"{repeat:250..250}\": ITEM }]";
+    Some((&step.name, why.to_owned()))
 }
 
 /// Selects the steps that run in a cell. If the first step of a parallel group is skipped, the next

@@ -31,6 +31,7 @@ fn changes_settings(cluster: &Cluster) -> bool {
     let default = Cluster::default();
     has_flags
         || cluster.disk.is_some()
+        || cluster.memory.is_some()
         || etcd != default.etcd
         || cluster.apiserver != default.apiserver
 }

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use kab_evidence::record::{CellRecord, Pressure, RunRecord};
+use kab_evidence::results::SubscribeResults;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -179,6 +180,20 @@ fn defects_and_settings(a: &CellRecord, b: &CellRecord) -> Vec<DifferingConditio
         |cell: &CellRecord| !(cell.defects.is_empty() && cell.differences.is_empty());
     if records_defects(a) == records_defects(b) {
         compare(format!("defects of {}", a.id), Some(&with_a), Some(&with_b));
+    }
+    for step in a.steps.iter().filter(|step| b.steps.iter().any(|other| other.name == step.name)) {
+        let [of_a, of_b] = [a, b].map(|cell| {
+            let own = cell.steps.iter().find(|own| own.name == step.name);
+            own.and_then(|own| own.results_of::<SubscribeResults>()?.relist)
+        });
+        // Earlier versions did not record it.
+        let [of_a, of_b] =
+            [of_a, of_b].map(|relist| relist.unwrap_or_else(|| "metadata".to_owned()));
+        compare(
+            format!("`relist` of the watchers `{}` of {}", step.name, a.id),
+            Some(&of_a),
+            Some(&of_b),
+        );
     }
     let names = a.settings.keys().chain(b.settings.keys()).filter(|name| *name != FREE_DISK);
     let names = names.collect::<BTreeSet<_>>();

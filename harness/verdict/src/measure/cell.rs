@@ -21,7 +21,7 @@ use crate::measure::operations::timeline::{Distributions, timeline};
 use crate::measure::operations::waterfall::waterfall;
 use crate::measure::resources::{self, Cost};
 use crate::measure::search::capacity;
-use crate::measure::server::{SeriesStore, over_time, servers};
+use crate::measure::server::{Memory, SeriesStore, over_time, servers};
 use crate::measure::step_setup::{
     Sending, awaited, condition_before, end_of, subscribers_before, subscribers_of,
 };
@@ -46,6 +46,7 @@ impl CellMeasurements {
             requests::read(&folder.attempts_path(), &mut measured.marks)?;
         measured.attempts = attempts;
         measured.add_servers(cell, &series);
+        measured.add_memory(cell, &series);
         measured.watch = watch::read(folder, &joined, &cell.steps, cell.clock_error())?;
         measured.add_watched(cell);
         measured.histories = history::read(folder, cell, &mut measured.marks)?;
@@ -126,13 +127,26 @@ impl CellMeasurements {
         self.harness_peak = resident.map(|reading| to_count(reading.value.floor())).max();
     }
 
+    fn add_memory(&mut self, cell: &CellRecord, series: &SeriesStore) {
+        let time = |name: &str| time_of(cell, name);
+        let loads = self.steps.iter_mut().map(|step| (time(&step.name), &mut step.servers));
+        let others = self.metered.iter_mut().map(|step| (time(&step.step), &mut step.servers));
+        let whole = cell.steps.first().map(|first| first.started).zip(end_of(cell));
+        for (time, servers) in loads.chain(others).chain([(whole, &mut self.servers)]) {
+            if let Some((time, servers)) = time.zip(servers.as_mut()) {
+                servers.memory = Memory::of(cell, series, time);
+            }
+        }
+    }
+
     /// Adds the watchers' latencies and disconnections to each step.
     fn add_watched(&mut self, cell: &CellRecord) {
         let Some(watch) = &mut self.watch else { return };
-        for step in &mut self.steps {
-            let record = cell.steps.iter().find(|record| record.name == step.name);
-            let time = record.and_then(|record| Some((record.started, record.ended?)));
-            step.watched = time.map(|(from, to)| watch.during(&step.name, from, to));
+        let loads = self.steps.iter_mut().map(|step| (&step.name, &mut step.watched));
+        for (name, watched) in
+            loads.chain(self.metered.iter_mut().map(|step| (&step.step, &mut step.watched)))
+        {
+            *watched = time_of(cell, name).map(|(from, to)| watch.during(name, from, to));
         }
         watch.drop_step_data();
     }
@@ -152,8 +166,14 @@ impl CellMeasurements {
             step: record.name.clone(),
             servers: servers(series, record.started, ended, ok),
             cost: resources::cost(series, record.started, ended, ok),
+            watched: None,
         })
     }
+}
+
+fn time_of(cell: &CellRecord, step: &str) -> Option<(Mono, Mono)> {
+    let record = cell.steps.iter().find(|record| record.name == step)?;
+    Some((record.started, record.ended?))
 }
 
 /// Measures the step `name` of `cell`.
@@ -200,6 +220,7 @@ fn measure_step(
             name: name.to_owned(),
             verb: step.map(|step| step.verb.clone()).unwrap_or_default(),
             ops: outcome::ops(traces.clone(), step),
+            failing_for: outcome::failing_for(traces.clone()),
             classes: outcome::classes(joined, traces.clone()),
             media: step.and_then(|step| step.results_of::<LoadResults>()?.media),
             rate: outcome::rate(traces.clone(), step).filter(|_| scheduled),

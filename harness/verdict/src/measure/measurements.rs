@@ -102,6 +102,9 @@ pub struct Metered {
     /// Resources that the whole system used.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cost: Option<Cost>,
+    /// Disconnections of watchers during the step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub watched: Option<Watched>,
 }
 
 /// Counts of all notifications in a cell.
@@ -144,6 +147,10 @@ pub struct StepMeasurements {
     /// Operations by outcome.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ops: Option<Ops>,
+    /// From the scheduled start of the first operation that did not succeed until the last one ended; 0 if all
+    /// succeeded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failing_for: Option<Nanos>,
     /// Operations by class, such as `http-201`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub classes: BTreeMap<String, u64>,

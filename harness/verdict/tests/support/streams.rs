@@ -81,6 +81,7 @@ impl Run {
             count: u32::try_from(self.watchers.len()).unwrap(),
             path: self.path.unwrap_or("/apis/g/v1/todos").into(),
             bookmarks: true,
+            has_selector: false,
         };
         let mut log = WatchLog::open(&cell.watch_dir(), group).unwrap();
         for (w, items) in (0..).zip(&self.watchers) {

@@ -17,7 +17,7 @@ use serde::de::{IgnoredAny, MapAccess, Visitor};
 pub const INITIAL_EVENTS_END: &str = "k8s.io/initial-events-end";
 
 /// Far above any real event: etcd limits an object to 1.5 MiB.
-const MAX_LINE_BYTES: usize = 16 << 20;
+pub(super) const MAX_LINE_BYTES: usize = 16 << 20;
 
 /// Larger buffers are freed instead of reused.
 const MAX_REUSED_BYTES: usize = 64 << 10;
@@ -44,7 +44,7 @@ pub struct WatchEvent<'a> {
     pub object: Object<'a>,
 }
 
-/// An object, or the `Status` of an error. Only a `Status` has `code`, `reason` and `message`.
+/// An object, a list, or the `Status` of an error. Only a `Status` has `code`, `reason` and `message`.
 #[derive(Debug, Deserialize)]
 pub struct Object<'a> {
     #[serde(borrow, default)]
@@ -57,16 +57,6 @@ pub struct Object<'a> {
     pub message: Option<Cow<'a, str>>,
 }
 
-/// The response to a LIST.
-#[derive(Debug, Deserialize)]
-pub struct List<'a> {
-    #[serde(borrow, default)]
-    pub metadata: Metadata<'a>,
-    /// Go encodes an empty list as `null`.
-    #[serde(borrow, default)]
-    pub items: Option<Vec<Object<'a>>>,
-}
-
 /// The metadata fields that the evidence needs.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -77,6 +67,9 @@ pub struct Metadata<'a> {
     pub uid: Cow<'a, str>,
     #[serde(borrow, default)]
     pub resource_version: Cow<'a, str>,
+    /// Only in a list.
+    #[serde(borrow, default, rename = "continue")]
+    pub next_page: Cow<'a, str>,
     #[serde(default)]
     pub annotations: Annotations,
 }
@@ -141,6 +134,8 @@ struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
 pub enum BadBody {
     #[error("not a watch event: {0}")]
     Event(#[from] serde_json::Error),
+    #[error("not gzip: {0}")]
+    Gzip(#[from] flate2::DecompressError),
     #[error("a watch event without a numeric resourceVersion")]
     Revision,
     #[error("a line of more than {} MiB", MAX_LINE_BYTES >> 20)]
@@ -267,16 +262,6 @@ mod tests {
         let event: WatchEvent<'_> = serde_json::from_str(expired).unwrap();
         assert_eq!((event.kind, event.object.code), (EventType::Error, Some(410)));
         assert_eq!(event.object.reason.as_deref(), Some("Expired"));
-    }
-
-    #[test]
-    fn an_empty_list_may_have_no_items() {
-        for items in ["null", "[]"] {
-            let list = format!(r#"{{"metadata":{{"resourceVersion":"5"}},"items":{items}}}"#);
-            let list: List<'_> = serde_json::from_str(&list).unwrap();
-            assert_eq!(list.metadata.revision(), Some(5));
-            assert_eq!(list.items.iter().flatten().count(), 0);
-        }
     }
 
     #[test]

@@ -13,10 +13,6 @@ use super::pool::{ClosedConnection, Pool};
 use crate::spec::Stall;
 use crate::watchers::{Summary, WatchError};
 
-/// The delay after the first failed connect. It doubles up to [`MAX_BACKOFF`].
-const INITIAL_BACKOFF: Duration = Duration::from_millis(100);
-const MAX_BACKOFF: Duration = Duration::from_secs(5);
-
 /// Runs all watchers until `stop` is set. Pauses reading once if `stall` is given.
 pub(super) fn drive(
     mut reactor: Reactor,
@@ -28,7 +24,6 @@ pub(super) fn drive(
     let cpu_before = thread_cpu();
     let mut scratch = ReadBuffer::default();
     let mut ready = Vec::new();
-    let mut backoff = ConnectBackoff::default();
     while !stop.load(Relaxed) {
         let now = Mono::now();
         let stall_at = stall.and_then(|stall| Some(watchers.all_opened()?.plus(stall.after)));
@@ -40,17 +35,19 @@ pub(super) fn drive(
             continue;
         }
         watchers.wake(now);
-        let closed = send(&reactor, &mut pool, &mut watchers, &mut backoff, now);
-        closed.into_iter().for_each(|closed| on_closed(&mut watchers, &mut backoff, closed));
+        let closed = send(&reactor, &mut pool, &mut watchers, now);
+        // A watcher whose connection failed just now may want the next one at once.
+        let again = (!closed.is_empty()).then_some(now);
+        closed.into_iter().for_each(|closed| on_closed(&mut watchers, closed));
         watchers.flush();
-        let until = [watchers.next_due(), backoff.retry_at(now, watchers.waiting()), stall_at];
+        let until = [watchers.next_due(), again, stall_at];
         reactor.wait(until.into_iter().flatten().min(), &mut ready).map_err(WatchError::Wait)?;
         for readiness in ready.drain(..) {
             let closed = pool.on_ready(&reactor, readiness, &mut scratch, |at, tag, event| {
                 watchers.on_event(at, tag, event);
             });
             if let Some(closed) = closed {
-                on_closed(&mut watchers, &mut backoff, closed);
+                on_closed(&mut watchers, closed);
             }
             for (slot, tag) in watchers.take_cancelled() {
                 pool.cancel(slot, tag);
@@ -78,61 +75,29 @@ fn send(
     reactor: &Reactor,
     pool: &mut Pool,
     watchers: &mut Group,
-    backoff: &mut ConnectBackoff,
     now: Mono,
 ) -> Vec<ClosedConnection> {
     while pool.has_capacity() {
         let Some(pending) = watchers.next_request(now) else { break };
-        backoff.failures = 0;
         match pending.with_request(|request| pool.send(pending.tag(), request)) {
             Some(slot) => watchers.on_sent(&pending, slot),
             None => break,
         }
     }
     if watchers.waiting() > 0
-        && backoff.has_elapsed(now)
         && let Err(error) = pool.grow(reactor, watchers.waiting())
     {
         watchers.on_connect_error(now, &error.to_string());
-        backoff.on_failure(now);
     }
     pool.flush(reactor)
 }
 
-fn on_closed(watchers: &mut Group, backoff: &mut ConnectBackoff, closed: ClosedConnection) {
+fn on_closed(watchers: &mut Group, closed: ClosedConnection) {
     let now = Mono::now();
     let error = closed.error.to_string();
     if closed.was_open {
         closed.tags.into_iter().for_each(|tag| watchers.on_connection_lost(now, tag, &error));
     } else {
         watchers.on_connect_error(now, &error);
-        backoff.on_failure(now);
-    }
-}
-
-/// Delays new connections after a failed connect.
-#[derive(Default)]
-struct ConnectBackoff {
-    failures: u32,
-    until: Option<Mono>,
-}
-
-impl ConnectBackoff {
-    fn on_failure(&mut self, now: Mono) {
-        let wait = (INITIAL_BACKOFF * 2_u32.saturating_pow(self.failures.min(10))).min(MAX_BACKOFF);
-        self.failures += 1;
-        self.until = Some(now.plus(wait));
-    }
-
-    fn has_elapsed(&mut self, now: Mono) -> bool {
-        if self.until.is_some_and(|until| until <= now) {
-            self.until = None;
-        }
-        self.until.is_none()
-    }
-
-    /// Returns the time of the next attempt, if any request waits for it.
-    fn retry_at(&self, now: Mono, waiting: usize) -> Option<Mono> {
-        self.until.filter(|until| waiting > 0 && *until > now)
     }
 }

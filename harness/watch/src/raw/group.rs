@@ -1,5 +1,5 @@
-//! The state machines of a group of raw watchers, without network I/O. They decide which request
-//! each watcher sends next, and turn responses into evidence.
+//! The state machines of a group of raw watchers, without network I/O. They queue each watcher's next request, and turn
+//! responses into evidence. A streamed list is recorded like a LIST, followed by a watch from its revision.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
@@ -7,21 +7,22 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kab_evidence::clock::Mono;
-use kab_evidence::watch::{EXPIRED, Revision, StreamEnd, WatchKind, WatchLine, WatchLog, Watcher};
+use kab_evidence::watch::{Revision, StreamEnd, WatchKind, WatchLine, WatchLog, Watcher};
 use kab_wire::{Aborted, Event, Head};
 
-use super::decode::{BadBody, EventType, LineCache, Lines, List, Metadata, Object, WatchEvent};
-use super::request::{PendingRequest, RequestKind};
+use super::decode::{BadBody, EventType, LineCache, Lines, Metadata, Object, WatchEvent};
+use super::gunzip::Gunzip;
+use super::request::{PendingRequest, Position, RequestKind};
+use super::retry::{Failure, Retries, Stage};
+use super::skim::{Piece, Skimmer};
 use crate::progress::Progress;
+use crate::spec::{Relist, WatchSpec};
 use crate::watchers::WatchError;
 
-/// Limits memory, because each LIST response is buffered completely.
-const MAX_CONCURRENT_LISTS: usize = 8;
-/// The base delay before retrying a failed request. It doubles up to [`MAX_BACKOFF`].
-const INITIAL_BACKOFF: Duration = Duration::from_millis(100);
-const MAX_BACKOFF: Duration = Duration::from_secs(10);
 const CACHED_LINES: usize = 32;
 const MAX_ERROR_BYTES: usize = 4 << 10;
+/// client-go takes a watch for a failure if it ends sooner, without an event.
+const MIN_WATCH_TIME: Duration = Duration::from_secs(1);
 
 /// What a watcher is doing.
 #[derive(Debug, Default)]
@@ -30,34 +31,54 @@ enum Phase {
     #[default]
     Idle,
     /// Waits for the response headers.
-    Requested(RequestKind),
-    /// Buffers a LIST response or an error response.
-    Reading {
-        verb: RequestKind,
+    Requested,
+    /// Buffers an error response.
+    Rejected {
         head: Head,
         body: Vec<u8>,
     },
+    Listing,
     Streaming,
+}
+
+/// A list that has not ended yet.
+#[derive(Debug, Default)]
+struct PartialList {
+    items: Vec<u32>,
+    /// The revision and the `continue` token of the last complete page.
+    page: Option<(Revision, String)>,
 }
 
 #[derive(Debug, Default)]
 struct WatcherState {
     phase: Phase,
+    /// Its last request, and when it was sent.
+    request: Option<(RequestKind, Mono)>,
+    has_received: bool,
     /// The pool slot of its connection.
     slot: usize,
+    gunzip: Gunzip,
     lines: Lines,
+    skimmer: Skimmer,
+    list: PartialList,
     /// The revision to resume from.
     reached: Revision,
-    failures: u32,
+    retries: Retries,
+}
+
+impl WatcherState {
+    fn kind(&self) -> Option<RequestKind> {
+        self.request.map(|(kind, _)| kind)
+    }
 }
 
 /// The watchers of one step, and their queued requests.
 pub(super) struct Group {
-    path: String,
+    spec: WatchSpec,
     /// The last entry is not a watcher: it only fetches the start revision.
     watchers: Vec<WatcherState>,
     streams: VecDeque<(Watcher, RequestKind)>,
-    lists: VecDeque<Watcher>,
+    lists: VecDeque<(Watcher, RequestKind)>,
     listing: usize,
     timers: BinaryHeap<Reverse<(Mono, Watcher, RequestKind)>>,
     cancelled: Vec<(usize, u64)>,
@@ -68,14 +89,12 @@ pub(super) struct Group {
 }
 
 impl Group {
-    /// Creates `count` watchers of the collection at `path`, and queues the request for their start
-    /// revision.
-    pub fn new(path: String, count: u32, log: WatchLog, progress: Arc<Progress>) -> Self {
-        let watchers = (0..=count).map(|_| WatcherState::default()).collect();
+    /// Creates the watchers, and queues the request for their start revision.
+    pub fn new(spec: WatchSpec, log: WatchLog, progress: Arc<Progress>) -> Self {
         Self {
-            path,
-            watchers,
-            streams: VecDeque::from([(count, RequestKind::StartRevision)]),
+            watchers: (0..=spec.count).map(|_| WatcherState::default()).collect(),
+            streams: VecDeque::from([(spec.count, RequestKind::StartRevision)]),
+            spec,
             lists: VecDeque::new(),
             listing: 0,
             timers: BinaryHeap::new(),
@@ -94,7 +113,11 @@ impl Group {
 
     /// How many requests wait to be sent.
     pub fn waiting(&self) -> usize {
-        self.streams.len() + self.lists.len().min(MAX_CONCURRENT_LISTS.saturating_sub(self.listing))
+        self.streams.len() + self.lists.len().min(self.free_lists())
+    }
+
+    fn free_lists(&self) -> usize {
+        self.spec.max_concurrent_lists.map_or(usize::MAX, |max| max.saturating_sub(self.listing))
     }
 
     /// Events received so far.
@@ -109,56 +132,64 @@ impl Group {
 
     /// Queues the requests whose retry timers have expired.
     pub fn wake(&mut self, now: Mono) {
-        while let Some(Reverse((at, w, verb))) = self.timers.peek().copied() {
+        while let Some(Reverse((at, w, kind))) = self.timers.peek().copied() {
             if at > now {
                 break;
             }
             self.timers.pop();
-            self.enqueue(w, verb);
+            self.enqueue(w, kind);
         }
     }
 
-    fn enqueue(&mut self, w: Watcher, verb: RequestKind) {
-        match verb {
-            RequestKind::List => self.lists.push_back(w),
-            _ => self.streams.push_back((w, verb)),
-        }
+    fn enqueue(&mut self, w: Watcher, kind: RequestKind) {
+        if kind.is_list() { &mut self.lists } else { &mut self.streams }.push_back((w, kind));
     }
 
     /// Takes the next queued request.
     pub fn next_request(&mut self, now: Mono) -> Option<PendingRequest> {
-        let list = if self.listing < MAX_CONCURRENT_LISTS { self.lists.pop_front() } else { None };
-        let (w, verb) =
-            list.map(|w| (w, RequestKind::List)).or_else(|| self.streams.pop_front())?;
-        let rv = self.watchers.get(w as usize)?.reached;
-        Some(PendingRequest::new(w, verb, &self.path, rv, now))
+        let list = if self.free_lists() > 0 { self.lists.pop_front() } else { None };
+        let (w, kind) = list.or_else(|| self.streams.pop_front())?;
+        let watcher = &self.watchers[w as usize];
+        let from = match &watcher.list.page {
+            Some((_, token)) => Position::Page(token),
+            None if kind.is_list() && watcher.retries.is_revision_lost => Position::Latest,
+            None => Position::Revision(watcher.reached),
+        };
+        Some(PendingRequest::new(&self.spec, w, kind, from, now))
     }
 
     /// Records that `pending` was sent on the connection in `slot`.
     pub fn on_sent(&mut self, pending: &PendingRequest, slot: usize) {
-        let PendingRequest { w, verb, at, .. } = *pending;
-        self.listing += usize::from(verb == RequestKind::List);
-        let Some(watcher) = self.watchers.get_mut(w as usize) else { return };
-        (watcher.phase, watcher.slot) = (Phase::Requested(verb), slot);
-        watcher.lines = Lines::default();
-        if verb == RequestKind::Watch {
+        let PendingRequest { w, kind, at, .. } = *pending;
+        self.listing += usize::from(kind.is_list());
+        let watcher = &mut self.watchers[w as usize];
+        (watcher.phase, watcher.request, watcher.slot) = (Phase::Requested, Some((kind, at)), slot);
+        (watcher.gunzip, watcher.lines, watcher.skimmer) = Default::default();
+        (watcher.has_received, watcher.list.page) = (false, None);
+        if kind == RequestKind::Watch {
             let rv = Some(watcher.reached);
             self.log.line(WatchLine::Asked { w, at, rv, initial: false });
         }
     }
 
-    /// Records a failed connect. The queued requests stay queued.
+    /// Records a failed connect once. Each watcher that waited for the connection tries again later.
     pub fn on_connect_error(&mut self, at: Mono, message: &str) {
-        if let Some((w, RequestKind::Watch)) = self.streams.front() {
-            let (w, detail) = (*w, message.to_owned());
-            let how = StreamEnd::Unconnected;
+        let failure = Failure::new(StreamEnd::Unconnected, message.to_owned());
+        if let Some(&(w, RequestKind::Watch)) = self.streams.front() {
+            let (how, detail) = (failure.how, failure.detail.clone());
             self.log.line(WatchLine::Ended { w, at, how, status: None, detail });
+        }
+        let waiting: Vec<_> = self.streams.drain(..).chain(self.lists.drain(..)).collect();
+        for (w, kind) in waiting {
+            self.retry(w, at, (kind, Stage::NoResponse), &failure);
         }
     }
 
     /// Records that the request with `tag` lost its connection, and schedules a retry.
     pub fn on_connection_lost(&mut self, at: Mono, tag: u64, message: &str) {
-        self.ended(at, tag, StreamEnd::Lost, None, message.to_owned());
+        if let Ok(w) = Watcher::try_from(tag) {
+            self.ended(w, at, Failure::new(StreamEnd::Lost, message.to_owned()));
+        }
     }
 
     /// Takes the requests that the pool must cancel, as (slot, tag).
@@ -176,50 +207,146 @@ impl Group {
     pub fn on_event(&mut self, at: Mono, tag: u64, event: Event<'_>) {
         let Ok(w) = Watcher::try_from(tag) else { return };
         let Some(watcher) = self.watchers.get_mut(w as usize) else { return };
-        match (event, &mut watcher.phase) {
-            (Event::Head(head), Phase::Requested(RequestKind::Watch)) if head.status == 200 => {
-                watcher.phase = Phase::Streaming;
-                self.progress.opened(w);
-                let all = self.progress.opened_watchers() as usize == self.watchers.len() - 1;
-                self.opened = self.opened.or_else(|| all.then_some(at));
-                self.log.line(WatchLine::Opened { w, at });
+        let is_list =
+            matches!(watcher.kind(), Some(RequestKind::List | RequestKind::StartRevision));
+        match (event, &watcher.phase) {
+            // Late events of a cancelled stream.
+            (_, Phase::Idle) => {}
+            (Event::Head(head), _) if head.status != 200 => {
+                watcher.phase = Phase::Rejected { head, body: Vec::new() };
             }
-            (Event::Head(head), Phase::Requested(verb)) => {
-                watcher.phase = Phase::Reading { verb: *verb, head, body: Vec::new() };
-            }
-            (Event::Data(chunk), Phase::Reading { head, body, .. }) => {
-                let space = MAX_ERROR_BYTES.saturating_sub(body.len());
-                let taken = if head.status == 200 { chunk.len() } else { chunk.len().min(space) };
-                body.extend_from_slice(&chunk[..taken]);
-            }
-            (Event::Data(chunk), Phase::Streaming) => {
-                let mut lines = std::mem::take(&mut watcher.lines);
-                let result = lines.feed(chunk, |line| self.on_line(w, at, line));
-                let Some(watcher) = self.watchers.get_mut(w as usize) else { return };
-                watcher.lines = lines;
-                if let Err(error) = result {
-                    self.cancel(w);
-                    self.ended(at, tag, StreamEnd::Malformed, None, error.to_string());
+            (Event::Head(_), _) => {
+                watcher.retries.on_accepted();
+                watcher.phase = Phase::Listing;
+                if watcher.kind() == Some(RequestKind::Watch) {
+                    self.on_opened(w, at);
                 }
             }
-            (Event::End, Phase::Reading { .. }) => self.on_complete(w, at),
-            (Event::End, Phase::Streaming | Phase::Requested(_)) => {
+            (Event::Data(chunk), _) => {
+                let mut gunzip = std::mem::take(&mut watcher.gunzip);
+                let result = gunzip.feed(chunk, |plain| self.on_data(w, at, plain));
+                self.watchers[w as usize].gunzip = gunzip;
+                if let Err(error) = result {
+                    self.cancel(w);
+                    self.ended(w, at, Failure::new(StreamEnd::Malformed, error.to_string()));
+                }
+            }
+            (Event::End, Phase::Rejected { head, body }) => {
+                let failure = rejection(*head, body);
+                self.ended(w, at, failure);
+            }
+            (Event::End, Phase::Listing) if is_list => self.on_page(w, at),
+            (Event::End, _) => {
                 let cut = watcher.lines.is_partial().then(|| "in the middle of a line".to_owned());
-                self.ended(at, tag, StreamEnd::Closed, None, cut.unwrap_or_default());
+                self.ended(w, at, Failure::new(StreamEnd::Closed, cut.unwrap_or_default()));
             }
-            (
-                Event::Aborted(reason),
-                Phase::Streaming | Phase::Requested(_) | Phase::Reading { .. },
-            ) => {
-                let detail = match reason {
-                    Aborted::Unprocessed => "not processed".to_owned(),
-                    Aborted::Reset(code) => format!("HTTP/2 error {code}"),
-                };
-                self.ended(at, tag, StreamEnd::Reset, None, detail);
+            (Event::Aborted(Aborted::Unprocessed), _) => {
+                self.ended(w, at, Failure::new(StreamEnd::Lost, "not processed".to_owned()));
             }
-            // Late events of a cancelled stream.
-            _ => {}
+            (Event::Aborted(Aborted::Reset(code)), _) => {
+                self.ended(w, at, Failure::new(StreamEnd::Reset, format!("HTTP/2 error {code}")));
+            }
         }
+    }
+
+    fn on_opened(&mut self, w: Watcher, at: Mono) {
+        self.watchers[w as usize].phase = Phase::Streaming;
+        self.progress.opened(w);
+        let all = self.progress.opened_watchers() == self.spec.count;
+        self.opened = self.opened.or_else(|| all.then_some(at));
+        self.log.line(WatchLine::Opened { w, at });
+    }
+
+    fn on_data(&mut self, w: Watcher, at: Mono, mut chunk: &[u8]) -> Result<(), BadBody> {
+        while !chunk.is_empty() {
+            let watcher = &mut self.watchers[w as usize];
+            match &mut watcher.phase {
+                Phase::Idle | Phase::Requested => break,
+                Phase::Rejected { body, .. } => {
+                    body.extend(chunk.iter().take(MAX_ERROR_BYTES.saturating_sub(body.len())));
+                    break;
+                }
+                Phase::Listing => {
+                    let mut skimmer = std::mem::take(&mut watcher.skimmer);
+                    if let Some(piece) = skimmer.next(&mut chunk)? {
+                        self.on_piece(w, at, &piece)?;
+                    }
+                    self.watchers[w as usize].skimmer = skimmer;
+                }
+                Phase::Streaming => {
+                    let mut lines = std::mem::take(&mut watcher.lines);
+                    lines.feed(chunk, |line| self.on_line(w, at, line))?;
+                    self.watchers[w as usize].lines = lines;
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn on_piece(&mut self, w: Watcher, at: Mono, piece: &Piece<'_>) -> Result<(), BadBody> {
+        let watcher = &mut self.watchers[w as usize];
+        watcher.has_received = true;
+        match (piece, watcher.kind()) {
+            (Piece::Item(_), Some(RequestKind::StartRevision)) => {}
+            (Piece::Item(json), _) => self.on_item(w, &serde_json::from_slice(json)?)?,
+            (Piece::Document(json), Some(RequestKind::StreamedList)) => {
+                let WatchEvent { kind, object } = serde_json::from_slice(json)?;
+                match kind {
+                    EventType::Error => self.on_error_event(w, at, &object),
+                    EventType::Bookmark if object.metadata.annotations.initial_events_end => {
+                        let rv = revision(&object.metadata)?;
+                        self.on_list(w, at, rv);
+                        self.watchers[w as usize].request = Some((RequestKind::Watch, at));
+                        self.log.line(WatchLine::Asked { w, at, rv: Some(rv), initial: false });
+                        self.on_opened(w, at);
+                    }
+                    EventType::Bookmark => {}
+                    _ => self.on_item(w, &object)?,
+                }
+            }
+            (Piece::Document(json), _) => {
+                let Object { metadata, .. } = serde_json::from_slice(json)?;
+                watcher.list.page = Some((revision(&metadata)?, metadata.next_page.into_owned()));
+            }
+        }
+        Ok(())
+    }
+
+    fn on_item(&mut self, w: Watcher, item: &Object<'_>) -> Result<(), BadBody> {
+        let e = self.describe(WatchKind::Listed, &item.metadata, revision(&item.metadata)?);
+        self.watchers[w as usize].list.items.push(e);
+        Ok(())
+    }
+
+    /// Handles the end of a LIST response.
+    fn on_page(&mut self, w: Watcher, at: Mono) {
+        let watcher = &mut self.watchers[w as usize];
+        let Some((rv, token)) = &watcher.list.page else {
+            return self.ended(w, at, Failure::new(StreamEnd::Malformed, "not a list".to_owned()));
+        };
+        let (rv, is_last) = (*rv, token.is_empty());
+        watcher.phase = Phase::Idle;
+        if watcher.kind() == Some(RequestKind::StartRevision) {
+            for w in 0..self.spec.count {
+                self.advance(w, rv);
+                self.enqueue(w, RequestKind::Watch);
+            }
+        } else if is_last {
+            self.on_list(w, at, rv);
+            self.enqueue(w, RequestKind::Watch);
+        } else {
+            self.listing -= 1;
+            self.enqueue(w, RequestKind::List);
+        }
+    }
+
+    fn on_list(&mut self, w: Watcher, at: Mono, rv: Revision) {
+        let watcher = &mut self.watchers[w as usize];
+        watcher.retries.is_revision_lost = false;
+        self.listing -= 1;
+        self.log.listed(w, at, rv, std::mem::take(&mut watcher.list).items);
+        self.advance(w, rv);
     }
 
     /// Handles one line of the stream of `w`.
@@ -280,7 +407,7 @@ impl Group {
         self.progress.reached(w, rv);
         if let Some(watcher) = self.watchers.get_mut(w as usize) {
             watcher.reached = rv;
-            watcher.failures = 0;
+            watcher.has_received = true;
         }
     }
 
@@ -288,121 +415,48 @@ impl Group {
         let parts = [status.reason.as_deref(), status.message.as_deref()];
         let detail = parts.into_iter().flatten().collect::<Vec<_>>().join(": ");
         self.cancel(w);
-        self.ended(at, u64::from(w), StreamEnd::Failed, status.code, detail);
+        self.ended(
+            w,
+            at,
+            Failure { status: status.code, ..Failure::new(StreamEnd::Failed, detail) },
+        );
     }
 
     fn cancel(&mut self, w: Watcher) {
-        if let Some(watcher) = self.watchers.get(w as usize) {
-            self.cancelled.push((watcher.slot, u64::from(w)));
-        }
-    }
-
-    /// Handles a complete LIST response or error response.
-    fn on_complete(&mut self, w: Watcher, at: Mono) {
-        let Some(watcher) = self.watchers.get_mut(w as usize) else { return };
-        let Phase::Reading { verb, head, body } = std::mem::take(&mut watcher.phase) else {
-            return;
-        };
-        if head.status != 200 {
-            watcher.phase = Phase::Requested(verb);
-            let message = serde_json::from_slice::<Object<'_>>(&body).ok();
-            let message =
-                message.and_then(|status| status.message.map(std::borrow::Cow::into_owned));
-            let message = message.unwrap_or_else(|| String::from_utf8_lossy(&body).into_owned());
-            self.on_rejected(at, w, head, message);
-            return;
-        }
-        watcher.phase = Phase::Requested(verb);
-        match serde_json::from_slice::<List<'_>>(&body) {
-            Ok(list) => match list.metadata.revision() {
-                Some(rv) => self.on_list(w, verb, at, rv, &list),
-                None => self.on_bad_list(at, w, "the list has no resourceVersion".to_owned()),
-            },
-            Err(error) => self.on_bad_list(at, w, format!("not a list: {error}")),
-        }
-    }
-
-    fn on_bad_list(&mut self, at: Mono, w: Watcher, message: String) {
-        self.ended(at, u64::from(w), StreamEnd::Malformed, Some(200), message);
-    }
-
-    fn on_list(&mut self, w: Watcher, verb: RequestKind, at: Mono, rv: Revision, list: &List<'_>) {
-        if verb == RequestKind::StartRevision {
-            let last = self.watchers.len().saturating_sub(1);
-            for (w, watcher) in (0..).zip(self.watchers.iter_mut().take(last)) {
-                watcher.reached = rv;
-                self.progress.reached(w, rv);
-                self.streams.push_back((w, RequestKind::Watch));
-            }
-        } else {
-            self.listing -= 1;
-            let items = list.items.iter().flatten().filter_map(|item| {
-                let rv = item.metadata.revision()?;
-                Some((rv, &item.metadata))
-            });
-            let items: Vec<_> = items.collect();
-            let events =
-                items.into_iter().map(|(rv, meta)| self.describe(WatchKind::Listed, meta, rv));
-            let events = events.collect();
-            self.log.listed(w, at, rv, events);
-            self.advance(w, rv);
-            self.streams.push_back((w, RequestKind::Watch));
-        }
-        if let Some(watcher) = self.watchers.get_mut(w as usize) {
-            watcher.phase = Phase::Idle;
-        }
-    }
-
-    fn on_rejected(&mut self, at: Mono, w: Watcher, head: Head, message: String) {
-        let min_delay = head.retry_after.unwrap_or_default();
-        self.retry(at, w, StreamEnd::Refused, Some(head.status), message, min_delay);
-    }
-
-    fn ended(&mut self, at: Mono, tag: u64, how: StreamEnd, status: Option<u16>, detail: String) {
-        let Ok(w) = Watcher::try_from(tag) else { return };
-        self.retry(at, w, how, status, detail, Duration::ZERO);
+        self.cancelled.push((self.watchers[w as usize].slot, u64::from(w)));
     }
 
     /// Records the end of the current request of `w`, and schedules the next one.
-    fn retry(
-        &mut self,
-        at: Mono,
-        w: Watcher,
-        how: StreamEnd,
-        status: Option<u16>,
-        detail: String,
-        min_delay: Duration,
-    ) {
-        let Some(watcher) = self.watchers.get_mut(w as usize) else { return };
-        let verb = match std::mem::take(&mut watcher.phase) {
+    fn ended(&mut self, w: Watcher, at: Mono, failure: Failure) {
+        let watcher = &mut self.watchers[w as usize];
+        let Some((kind, sent)) = watcher.request else { return };
+        let stage = match std::mem::take(&mut watcher.phase) {
             Phase::Idle => return,
-            Phase::Requested(verb) | Phase::Reading { verb, .. } => verb,
-            Phase::Streaming => RequestKind::Watch,
+            Phase::Requested => Stage::NoResponse,
+            _ if watcher.has_received || at.since(sent) >= MIN_WATCH_TIME => Stage::Working,
+            _ => Stage::VeryShort,
         };
-        watcher.lines = Lines::default();
-        let clean = how == StreamEnd::Closed && watcher.failures == 0;
-        watcher.failures = watcher.failures.saturating_add(1);
-        let wait =
-            (INITIAL_BACKOFF * 2_u32.saturating_pow(watcher.failures.min(10))).min(MAX_BACKOFF);
-        // Up to 50 % jitter, so that watchers do not retry at the same moment.
-        let jitter = wait * (w % 64) / 128;
-        let expired = status == Some(EXPIRED);
-        let wait = if clean || expired { Duration::ZERO } else { (wait + jitter).max(min_delay) };
-        match verb {
-            RequestKind::Watch => self.log.line(WatchLine::Ended { w, at, how, status, detail }),
-            RequestKind::List => {
-                self.listing -= 1;
-                self.log.line(WatchLine::Unlisted { w, at, status, detail });
-            }
-            RequestKind::StartRevision => {
-                self.log.line(WatchLine::Unlisted { w: 0, at, status, detail });
-            }
-        }
-        let next = if expired { RequestKind::List } else { verb };
-        if wait.is_zero() {
-            self.enqueue(w, next);
-        } else {
-            self.timers.push(Reverse((at.plus(wait), w, next)));
+        self.listing -= usize::from(kind.is_list());
+        self.progress.disconnected(w);
+        self.retry(w, at, (kind, stage), &failure);
+        let Failure { how, status, detail, .. } = failure;
+        self.log.line(match kind {
+            RequestKind::Watch => WatchLine::Ended { w, at, how, status, detail },
+            RequestKind::StartRevision => WatchLine::Unlisted { w: 0, at, status, detail },
+            _ => WatchLine::Unlisted { w, at, status, detail },
+        });
+    }
+
+    fn retry(&mut self, w: Watcher, at: Mono, request: (RequestKind, Stage), failure: &Failure) {
+        let relist = match self.spec.relist {
+            Relist::Stream => RequestKind::StreamedList,
+            Relist::List | Relist::Metadata => RequestKind::List,
+        };
+        let watcher = &mut self.watchers[w as usize];
+        watcher.list = PartialList::default();
+        match watcher.retries.next(request, failure, relist, at) {
+            (next, Duration::ZERO) => self.enqueue(w, next),
+            (next, delay) => self.timers.push(Reverse((at.plus(delay), w, next))),
         }
     }
 
@@ -410,7 +464,7 @@ impl Group {
     pub fn finish(mut self) -> Result<u64, WatchError> {
         let at = Mono::now();
         for (w, watcher) in (0..).zip(&self.watchers) {
-            if matches!(watcher.phase, Phase::Streaming | Phase::Requested(RequestKind::Watch)) {
+            if watcher.kind() == Some(RequestKind::Watch) && !matches!(watcher.phase, Phase::Idle) {
                 let (how, detail) = (StreamEnd::Ours, String::new());
                 self.log.line(WatchLine::Ended { w, at, how, status: None, detail });
             }
@@ -422,4 +476,15 @@ impl Group {
 
 fn revision(meta: &Metadata<'_>) -> Result<Revision, BadBody> {
     meta.revision().ok_or(BadBody::Revision)
+}
+
+fn rejection(head: Head, body: &[u8]) -> Failure {
+    let message = serde_json::from_slice::<Object<'_>>(body).ok().and_then(|status| status.message);
+    let detail = message.unwrap_or_else(|| String::from_utf8_lossy(body)).into_owned();
+    Failure {
+        how: StreamEnd::Refused,
+        status: Some(head.status),
+        detail,
+        retry_after: head.retry_after,
+    }
 }

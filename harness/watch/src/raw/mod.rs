@@ -1,9 +1,8 @@
 //! Raw watchers: minimal watch clients, so cheap that one thread runs thousands of them.
 //!
 //! All watchers of a group start at the collection's revision when the first connection opens.
-//! After a stream ends, its watcher resumes from the last received revision. After 410 Gone, it
-//! lists the collection's metadata and watches from there. With HTTP/2, each connection carries as
-//! many streams as the server allows.
+//! After a stream ends, its watcher resumes or lists again as client-go does, so the API server has the same work. With
+//! HTTP/2, each connection carries as many streams as the server allows.
 //!
 //! A group can simulate a hung process with a [`crate::Stall`], during which it reads no socket.
 
@@ -22,8 +21,11 @@ use crate::watchers::{Stop, WatchError, Watchers};
 pub mod decode;
 mod driver;
 mod group;
+mod gunzip;
 mod pool;
 mod request;
+mod retry;
+mod skim;
 
 /// Starts the watchers on a new thread, against the API server `peer`. Use
 /// [`Watchers::await_opened`] to wait for their streams.
@@ -34,7 +36,7 @@ pub fn start(spec: &WatchSpec, mut peer: Peer) -> Result<Watchers, WatchError> {
     let progress = Arc::new(Progress::new(spec.count));
     let stop = Arc::new(AtomicBool::new(false));
     let (thread_stop, thread_progress) = (Arc::clone(&stop), Arc::clone(&progress));
-    let (path, count, stall) = (spec.path(), spec.count, spec.stall);
+    let (spec, stall) = (spec.clone(), spec.stall);
     let (started, waker) = std::sync::mpsc::channel();
     let (result_sender, result) = oneshot::channel();
     let thread = thread::Builder::new().name("watch".into()).spawn(move || {
@@ -46,7 +48,7 @@ pub fn start(spec: &WatchSpec, mut peer: Peer) -> Result<Watchers, WatchError> {
             }
         };
         let _ = started.send(reactor.waker());
-        let watchers = group::Group::new(path, count, log, thread_progress);
+        let watchers = group::Group::new(spec, log, thread_progress);
         let pool = pool::Pool::new(peer);
         // The receiver may have been dropped.
         let _ = result_sender.send(driver::drive(reactor, pool, watchers, stall, &thread_stop));

@@ -137,6 +137,9 @@ impl Fixture {
             namespace: Some(self.namespace.clone()),
             count,
             stall: None,
+            relist: kab_watch::Relist::Stream,
+            max_concurrent_lists: None,
+            selector: None,
         }
     }
 

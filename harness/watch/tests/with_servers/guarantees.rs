@@ -49,6 +49,24 @@ async fn raw_watchers_keep_every_guarantee() {
 }
 
 #[tokio::test]
+async fn watchers_with_a_selector_receive_only_their_share_and_lose_nothing() {
+    let mut fixture = Fixture::new("raw-selector").await;
+    let peer = peer(&fixture.kubeconfig, Protocol::Auto).await.unwrap();
+    let selecting = |step, selector: &str| {
+        let spec = WatchSpec { selector: Some(selector.to_owned()), ..fixture.spec(step, 2) };
+        raw::start(&spec, peer.clone()).unwrap()
+    };
+    let (none, all) = (selecting("none", "share={i}"), selecting("all", "share!={i}"));
+    opened(&none, 2).await;
+    opened(&all, 2).await;
+    fixture.create(3).await;
+    finish(&fixture, all).await;
+    assert_eq!(none.stop().await.unwrap().events, 0);
+    let watch = fixture.evaluate();
+    assert_eq!((watch.lag.count, watch.account.expected, broken(&watch)), (6, 0, BTreeSet::new()));
+}
+
+#[tokio::test]
 async fn runtime_watchers_keep_every_guarantee() {
     let mut fixture = Fixture::new("runtime-direct").await;
     fixture.create(3).await;

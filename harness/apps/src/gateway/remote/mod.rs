@@ -158,6 +158,7 @@ fn unreadable(error: &serde_json::Error) -> StoreError {
 
 fn entity(view: TodoView<'_>) -> Entity {
     Entity {
+        records: view.records,
         id: view.id.into_owned(),
         code: view.code.into_owned(),
         message: view.message.into_owned(),

@@ -203,6 +203,7 @@ fn written_entity(body: &[u8], draft: &Draft<'_>, op: Option<OpId>) -> Result<En
         StoreError::Indeterminate(format!("cannot read the response to a write: {e}"))
     })?;
     Ok(Entity {
+        records: draft.records.clone(),
         id: metadata.uid.into_owned(),
         code: draft.code.clone().into_owned(),
         message: draft.message.clone().into_owned(),

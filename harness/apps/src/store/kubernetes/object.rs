@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::entity::{API_VERSION, KIND, code_of};
-use crate::store::{Draft, Entity, Revision, StoreError};
+use crate::store::{Draft, Entity, Record, Revision, StoreError};
 
 /// The object that a create sends.
 #[derive(Serialize)]
@@ -35,6 +35,8 @@ struct NewSpec<'a> {
     code: Option<&'a str>,
     message: &'a str,
     when: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    records: Option<&'a [Record]>,
 }
 
 #[derive(Serialize)]
@@ -57,6 +59,7 @@ pub(super) fn create_body(
             code: (name != draft.code).then_some(&draft.code),
             message: &draft.message,
             when: &draft.when,
+            records: draft.records.as_deref(),
         },
     })
 }
@@ -82,7 +85,12 @@ pub(super) fn update_body(
     }
     serde_json::to_vec(&Patch {
         metadata: PatchMetadata { annotations: Annotations { op }, resource_version: version },
-        spec: NewSpec { code: None, message: &draft.message, when: &draft.when },
+        spec: NewSpec {
+            code: None,
+            message: &draft.message,
+            when: &draft.when,
+            records: draft.records.as_deref(),
+        },
     })
 }
 
@@ -131,6 +139,7 @@ pub(super) struct StoredSpec<'a> {
     message: Cow<'a, str>,
     #[serde(borrow)]
     when: Cow<'a, str>,
+    records: Option<Vec<Record>>,
 }
 
 /// What the gateway writes into an entity's status.
@@ -197,6 +206,7 @@ impl StoredTodo<'_> {
             code: code_of(&self.metadata.name, spec.code.as_deref()).to_owned(),
             message: spec.message.clone().into_owned(),
             when: spec.when.clone().into_owned(),
+            records: spec.records.clone(),
             revision: Revision(self.revision().to_owned()),
             op: self.op(),
         })
@@ -214,6 +224,7 @@ impl StoredTodo<'_, Value> {
             code: code_of(&self.metadata.name, text("code")).to_owned(),
             message: text("message").unwrap_or_default().to_owned(),
             when: text("when").unwrap_or_default().to_owned(),
+            records: spec.and_then(|spec| Deserialize::deserialize(spec.get("records")?).ok()),
             revision: Revision(self.revision().to_owned()),
             op: self.op(),
         }
@@ -278,7 +289,8 @@ mod tests {
 
     #[test]
     fn an_update_removes_the_previous_operation() {
-        let draft = Draft { code: "a".into(), message: "m".into(), when: "w".into() };
+        let draft =
+            Draft { code: "a".into(), message: "m".into(), when: "w".into(), records: None };
         let patch: Value =
             serde_json::from_slice(&update_body(&draft, None, None).unwrap()).unwrap();
         assert_eq!(
@@ -299,7 +311,8 @@ mod tests {
     #[test]
     fn spec_code_is_set_only_for_hashed_names() {
         for (code, spec_code) in [("milk", Value::Null), ("Milk", json!("Milk"))] {
-            let draft = Draft { code: code.into(), message: "m".into(), when: "w".into() };
+            let draft =
+                Draft { code: code.into(), message: "m".into(), when: "w".into(), records: None };
             let new = create_body(&crate::entity::name_of(code), &draft, None).unwrap();
             let new: Value = serde_json::from_slice(&new).unwrap();
             assert_eq!(new["spec"]["code"], spec_code);

@@ -112,7 +112,7 @@ impl Reader {
             match rows.last() {
                 Some(last) => {
                     self.revision = last.try_get(4)?;
-                    self.transaction = last.try_get(7)?;
+                    self.transaction = last.try_get(8)?;
                 }
                 None => self.listener.wait().await,
             }

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 use kab_evidence::id::OpId;
 use tokio_postgres::Row;
+use tokio_postgres::types::Json;
 use uuid::Uuid;
 
 use super::QueryError;
@@ -10,7 +11,7 @@ use crate::rules::Violation;
 use crate::store::{Change, ChangeKind, Entity, Revision, StoreError};
 
 /// The columns of an entity, in the order of [`entity`].
-pub(super) const ENTITY_COLUMNS: &str = "id, code, message, due, revision, op";
+pub(super) const ENTITY_COLUMNS: &str = "id, code, message, due, revision, op, records";
 
 /// Decodes a row that begins with the columns [`ENTITY_COLUMNS`].
 pub(super) fn entity(row: &Row) -> Result<Entity, tokio_postgres::Error> {
@@ -21,6 +22,7 @@ pub(super) fn entity(row: &Row) -> Result<Entity, tokio_postgres::Error> {
         code: row.try_get(1)?,
         message: row.try_get(2)?,
         when: due.to_string(),
+        records: row.try_get::<_, Option<Json<_>>>(6)?.map(|Json(records)| records),
         revision: Revision(row.try_get::<_, i64>(4)?.to_string()),
         op: op.and_then(|op| op.parse::<OpId>().ok()),
     })
@@ -28,7 +30,7 @@ pub(super) fn entity(row: &Row) -> Result<Entity, tokio_postgres::Error> {
 
 /// Decodes an outbox row: the columns [`ENTITY_COLUMNS`], then `kind`.
 pub(super) fn change(row: &Row) -> Result<Change, tokio_postgres::Error> {
-    Ok(Change { kind: change_kind(row.try_get(6)?), entity: entity(row)? })
+    Ok(Change { kind: change_kind(row.try_get(7)?), entity: entity(row)? })
 }
 
 /// Decodes the `kind` column of the outbox.

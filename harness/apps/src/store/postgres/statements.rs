@@ -3,6 +3,7 @@
 
 use deadpool_postgres::GenericClient;
 use kab_evidence::id::OpId;
+use tokio_postgres::types::Json;
 
 use super::QueryError;
 use super::rows::{ENTITY_COLUMNS, entity, number, parse_due};
@@ -31,15 +32,18 @@ pub(super) async fn create<C: GenericClient>(
     draft: &Draft<'_>,
 ) -> Result<Entity, QueryError> {
     let write = async {
-        let due = parse_due(&draft.when)?;
+        let (due, records) = (parse_due(&draft.when)?, draft.records.as_ref().map(Json));
         let sql = format!(
-            "INSERT INTO kab.todo (code, message, due, op) VALUES ($1, $2, $3, $4) \
+            "INSERT INTO kab.todo (code, message, due, op, records) VALUES ($1, $2, $3, $4, $5) \
              RETURNING {ENTITY_COLUMNS}"
         );
         let statement = client.prepare_cached(&sql).await?;
         let op = op.map(|op| op.to_string());
         let row = client
-            .query_one(&statement, &[&draft.code.as_ref(), &draft.message.as_ref(), &due, &op])
+            .query_one(
+                &statement,
+                &[&draft.code.as_ref(), &draft.message.as_ref(), &due, &op, &records],
+            )
             .await?;
         Ok(entity(&row)?)
     };
@@ -73,7 +77,7 @@ pub(super) async fn list<C: GenericClient>(client: &C, query: &Query) -> Result<
         Some(due) => client.query(&statement, &[&from, &fetch, &due]).await?,
         None => client.query(&statement, &[&from, &fetch]).await?,
     };
-    let snapshot = rows.first().map(|row| row.try_get(6)).transpose()?;
+    let snapshot = rows.first().map(|row| row.try_get(7)).transpose()?;
     let mut items = Vec::with_capacity(rows.len());
     for row in &rows {
         // An empty page is one row of NULLs, which carries the snapshot.
@@ -99,21 +103,24 @@ pub(super) async fn update<C: GenericClient>(
     expected: Option<&Revision>,
 ) -> Result<Entity, QueryError> {
     let write = async {
-        let due = parse_due(&draft.when)?;
+        let (due, records) = (parse_due(&draft.when)?, draft.records.as_ref().map(Json));
         let (code, message) = (draft.code.as_ref(), draft.message.as_ref());
         let op = op.map(|op| op.to_string());
-        let sql = "UPDATE kab.todo SET message = $2, due = $3, op = $4 WHERE code = $1";
+        let sql = "UPDATE kab.todo SET message = $2, due = $3, op = $4, records = coalesce($5, records) \
+                   WHERE code = $1";
         let row = match expected {
             None => {
                 let statement =
                     client.prepare_cached(&format!("{sql} RETURNING {ENTITY_COLUMNS}")).await?;
-                client.query_opt(&statement, &[&code, &message, &due, &op]).await?
+                client.query_opt(&statement, &[&code, &message, &due, &op, &records]).await?
             }
             Some(expected) => {
                 let expected = precondition(expected)?;
-                let sql = format!("{sql} AND revision = $5 RETURNING {ENTITY_COLUMNS}");
+                let sql = format!("{sql} AND revision = $6 RETURNING {ENTITY_COLUMNS}");
                 let statement = client.prepare_cached(&sql).await?;
-                client.query_opt(&statement, &[&code, &message, &due, &op, &expected]).await?
+                client
+                    .query_opt(&statement, &[&code, &message, &due, &op, &records, &expected])
+                    .await?
             }
         };
         match row {

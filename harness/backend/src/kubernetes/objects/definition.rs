@@ -79,6 +79,16 @@ fn spec() -> Value {
                     "reason": "FieldValueInvalid",
                 }],
             },
+            "records": {
+                "type": "array", "description": "Structured data.",
+                "items": {
+                    "type": "object", "required": ["sku", "count", "bin"],
+                    "properties": {
+                        "sku": { "type": "string" }, "count": { "type": "integer", "format": "int32" },
+                        "bin": { "type": "string" },
+                    },
+                },
+            },
             "code": {
                 "type": "string", "minLength": 1, "maxLength": MAX_CODE_LEN,
                 "description": "The business code, if it cannot be the name.",

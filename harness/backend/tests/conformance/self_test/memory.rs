@@ -132,6 +132,7 @@ impl MemoryStore {
             message.truncate(1 << 16);
         }
         let entity = Entity {
+            records: draft.records.clone(),
             id,
             code: self.key(&draft.code),
             message,

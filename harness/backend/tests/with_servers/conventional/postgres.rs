@@ -107,7 +107,12 @@ async fn the_database_has_the_same_rules() {
     for (m, message) in messages.into_iter().enumerate() {
         for (w, when) in whens.into_iter().enumerate() {
             let code = format!("{m}-{w}");
-            let draft = Draft { code: code.into(), message: message.into(), when: when.into() };
+            let draft = Draft {
+                code: code.into(),
+                message: message.into(),
+                when: when.into(),
+                records: None,
+            };
             let violated = violations(Content { message, when }, None);
             let answer = store.create(None, &draft).await.result;
             let invalid = matches!(answer, Err(StoreError::Invalid(_)));

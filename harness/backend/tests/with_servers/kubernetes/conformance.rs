@@ -51,7 +51,8 @@ async fn naive() {
 async fn every_write_leaves_a_span(instance: &Instance, gateway: &RemoteStore) {
     let [create, update, delete] = [1, 2, 3].map(|n| OpId::new(9, n));
     let when = "2030-01-01T00:00:00Z";
-    let draft = Draft { code: "spanned".into(), message: "m".into(), when: when.into() };
+    let draft =
+        Draft { code: "spanned".into(), message: "m".into(), when: when.into(), records: None };
     let created = gateway.create(Some(create), &draft).await.result.unwrap();
     let draft = Draft { message: "other".into(), ..draft };
     let updated = gateway.update(Some(update), &draft, None).await.result.unwrap();
@@ -85,7 +86,8 @@ async fn the_cache_has_old_and_new_todos(instance: &Instance) {
     let (store, when) = (direct(instance).await, "2034-04-04T04:04:04Z");
     // The first query starts the informer, so it lists the first Todo, and gets the second as an event.
     for (code, count) in [("cached-1", 1), ("cached-2", 2)] {
-        let draft = Draft { code: code.into(), message: code.into(), when: when.into() };
+        let draft =
+            Draft { code: code.into(), message: code.into(), when: when.into(), records: None };
         store.create(None, &draft).await.result.unwrap();
         let found = loop {
             let (_, page) = instance.get(&format!("/api/todo?when={when}&cached=true")).await;
@@ -149,6 +151,7 @@ async fn assert_notifications_are_shared(instance: &Instance) {
         code: "Noticed, not named".into(),
         message: "m".into(),
         when: "2030-01-01T00:00:00Z".into(),
+        records: None,
     };
     let created = gateway.create(None, &draft).await.result.unwrap();
     let mut changes = one.changes(Position::After(created.revision.clone())).await.result.unwrap();

@@ -171,6 +171,7 @@ mod tests {
             count: 3,
             path: "/apis/g/v1/todos".into(),
             bookmarks: true,
+            has_selector: false,
         };
         let mut log = WatchLog::open(dir.path(), group).unwrap();
         act(&mut log);

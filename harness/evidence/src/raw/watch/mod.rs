@@ -56,6 +56,9 @@ pub struct WatchGroup {
     pub path: String,
     /// Whether this client records bookmarks. If not, missing bookmarks mean nothing.
     pub bookmarks: bool,
+    /// Whether they have a label selector, so that kab does not know which changes each should receive.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_selector: bool,
 }
 
 /// What happened to an object.

@@ -186,6 +186,12 @@ pub struct CellRecord {
     pub worker_pods: Vec<WorkerPodRecord>,
     /// Whether the cell's measurements are valid.
     pub validity: Validity,
+    /// The memory limit of each server, in bytes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory_limit: Option<u64>,
+    /// When a server was killed because it exceeded that limit.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub memory_kills: Vec<Mono>,
 }
 
 /// The key in [`CellRecord::settings`] for the CPU cores available to each API server.

@@ -4,6 +4,8 @@
 mod sizes;
 mod text;
 
+use std::io::Write;
+
 use bytes::Bytes;
 use rand::rngs::ChaCha12Rng;
 use rand::{Rng, SeedableRng};
@@ -29,6 +31,7 @@ pub struct Todos {
     sizes: Sizes,
     draws: Draws,
     text: Text,
+    records: u32,
 }
 
 /// One entity, ready to be sent.
@@ -87,7 +90,13 @@ impl Todos {
         mixed[..8].copy_from_slice(&seed.to_le_bytes());
         mixed[8..].copy_from_slice(&fnv1a_128(step.as_bytes()).to_le_bytes());
         let draws = Draws::new(seed, &format!("{step}/size"));
-        Ok(Self { prefix: prefix(step, seed), seed: mixed, sizes, draws, text })
+        Ok(Self { prefix: prefix(step, seed), seed: mixed, sizes, draws, text, records: 0 })
+    }
+
+    /// Gives each Todo a list of this many records.
+    #[must_use]
+    pub fn with_records(self, records: u32) -> Self {
+        Self { records, ..self }
     }
 
     /// The code of Todo `index`.
@@ -124,12 +133,24 @@ impl Todos {
         let size = usize::try_from(size).unwrap_or(usize::MAX);
         out.reserve(size + BODY_OVERHEAD);
         let when = random_timestamp(&mut random);
+        write_records(self.records, &mut random, out);
         out.extend_from_slice(br#""message":""#);
         self.text.append(&mut random, size, out);
         out.extend_from_slice(br#"","when":""#);
         out.extend_from_slice(&when);
         out.push(b'"');
     }
+}
+
+fn write_records(count: u32, random: &mut ChaCha12Rng, out: &mut Vec<u8>) {
+    for index in 0..count {
+        let [sku, count, bin] = [(); 3].map(|()| random.next_u32());
+        let (start, count, bin) =
+            (if index == 0 { r#""records":["# } else { "," }, 10 + count % 90, bin % 100);
+        // Writing to a vector cannot fail.
+        let _ = write!(out, r#"{start}{{"sku":"{sku:08x}","count":{count},"bin":"{bin:02}"}}"#);
+    }
+    out.extend_from_slice(if count > 0 { b"]," } else { b"" });
 }
 
 /// Splits the output of [`Todos::write_fields`] into the message and the timestamp.
@@ -246,5 +267,15 @@ mod tests {
             .collect();
             prop_assert_eq!(messages.len(), 8);
         }
+    }
+
+    #[test]
+    fn a_record_has_three_fields_and_41_bytes() {
+        let body = |records| Todos::new("s", 1, 10).unwrap().with_records(records).todo(0).body;
+        let todo: serde_json::Value = serde_json::from_slice(&body(250)).unwrap();
+        let records = todo["records"].as_array().unwrap();
+        assert_eq!((records.len(), records[249].as_object().unwrap().len()), (250, 3));
+        assert_eq!(body(250).len() - body(150).len(), 4_100);
+        assert!(!String::from_utf8_lossy(&body(0)).contains("records"));
     }
 }

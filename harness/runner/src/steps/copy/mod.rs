@@ -96,7 +96,7 @@ pub async fn run(
             through_api::create(&path, object, &names, step.from..=last, &client).await?
         }
     };
-    await_visible(names.renamed(&path, last), &client).await?;
+    await_visible(names.renamed(&path, last), cluster, &client).await?;
     *locked(&workload.copies) = Some(step.from..=last);
     let took = Mono::now().since(began);
     recorder.notice(&format!(
@@ -241,10 +241,15 @@ async fn get(path: &str, client: &Client) -> Result<(String, Value), StepError> 
 }
 
 /// Waits until the watch cache has the last copy, at `path`. It then has all earlier ones too.
-pub(super) async fn await_visible(path: String, client: &Client) -> Result<(), StepError> {
+pub(super) async fn await_visible(
+    path: String,
+    cluster: &Cluster<'_>,
+    client: &Client,
+) -> Result<(), StepError> {
     let cached = format!("{path}?resourceVersion=0");
     let seen = async {
-        while get(&cached, client).await?.1.is_null() {
+        // A cache that does not fit into the memory limit never has it.
+        while !cluster.memory.has_killed() && get(&cached, client).await?.1.is_null() {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok::<_, StepError>(())

@@ -70,9 +70,13 @@ pub async fn run(
     match step {
         Fault::Kill(name) => {
             let restart = Verb::Fault(Fault::Restart(name.clone()));
-            match injector.on_node(name).filter(|_| later.iter().any(|step| step.verb == restart)) {
+            let stays_down = later.iter().any(|step| step.verb == restart);
+            match injector.on_node(name).filter(|_| stays_down) {
                 Some(process) => injector.kill_until_restart(name, process)?,
                 None => injector.kill(name).await?,
+            }
+            if !stays_down {
+                injector.cluster.memory.note_crash(name);
             }
         }
         Fault::Pause(name) => injector.pause(name).await?,

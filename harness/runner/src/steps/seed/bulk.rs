@@ -64,13 +64,19 @@ pub(super) async fn write_rest(
     let collection = format!("/apis/{GROUP}/{VERSION}/namespaces/{namespace}/{PLURAL}");
     let path = |index| format!("{collection}/{}", work.todos.code(index));
     into_etcd(&path(0), step.count, work, etcd).await?;
-    await_visible(path(step.count - 1), &connect(cluster.admin()?).await?).await
+    await_visible(path(step.count - 1), cluster, &connect(cluster.admin()?).await?).await
 }
 
 /// The shape of the first Todo, for the cost model.
 pub(super) fn shape(work: &Work) -> Shape {
-    let todo = todo(work, 0);
-    Shape::of(&json!({ "spec": { "message": todo["message"], "when": todo["when"] } }))
+    Shape::of(&json!({ "spec": spec(todo(work, 0)) }))
+}
+
+fn spec(mut todo: Value) -> Value {
+    if let Some(fields) = todo.as_object_mut() {
+        fields.retain(|name, _| !["code", "op"].contains(&name.as_str()));
+    }
+    todo
 }
 
 /// The body of create `index`, with the id of this operation as `op`.
@@ -91,8 +97,7 @@ async fn into_etcd(first: &str, count: u64, work: &Work, etcd: &Etcd) -> Result<
         object["metadata"]["name"] = todo["code"].take();
         object["metadata"]["uid"] = numbered_uid(&uid, index).into();
         object["metadata"]["annotations"][OP_ANNOTATION] = todo["op"].take();
-        object["spec"]["message"] = todo["message"].take();
-        object["spec"]["when"] = todo["when"].take();
+        object["spec"] = spec(todo);
         (format!("{folder}/{}", work.todos.code(index)), format!("{object}\n").into_bytes())
     });
     etcd.store_values(entries).await.map_err(|error| {
@@ -104,7 +109,7 @@ async fn into_etcd(first: &str, count: u64, work: &Work, etcd: &Etcd) -> Result<
 }
 
 fn check_memory(step: &Seed, available: f64) -> Result<(), BulkError> {
-    let each = MEMORY_PER_OBJECT + MEMORY_PER_BYTE * step.payload.size.mean();
+    let each = MEMORY_PER_OBJECT + MEMORY_PER_BYTE * step.payload.total().mean();
     let needed = step.count as f64 * each;
     if needed > available { Err(BulkError::Memory { needed, available }) } else { Ok(()) }
 }

@@ -16,7 +16,8 @@ use crate::model::unit::{Bytes, Span};
 ///
 /// Placeholders: `{i}` is the number of the object, `{filler}` a text of the size in `filler`,
 /// `{namespace}` the system's namespace, and `{STEP}` the value that the earlier step STEP
-/// selected.
+/// selected. A list item `"{repeat:250..250}": ITEM` stands for 250 items. In place of a mapping's fields, it
+/// repeats those of ITEM. In ITEM, `{n}` is the number of the repetition, with three digits.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Apply {

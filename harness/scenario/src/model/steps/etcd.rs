@@ -30,6 +30,8 @@ pub enum Maintenance {
     RestoreBumped,
     /// Make the first member, `etcd`, the leader, like `etcdctl move-leader`.
     MoveLeader,
+    /// Delete all objects of the scenario's kind without the API server, like `etcdctl del --prefix`.
+    DeleteObjects,
     /// Only read the size and the alarms.
     Status,
 }
@@ -46,6 +48,7 @@ impl Maintenance {
             Self::Restore => "restore",
             Self::RestoreBumped => "restoreBumped",
             Self::MoveLeader => "moveLeader",
+            Self::DeleteObjects => "deleteObjects",
             Self::Status => "status",
         }
     }
@@ -65,6 +68,7 @@ impl Action for Maintenance {
             Self::Restore => "restore the copy of etcd's data",
             Self::RestoreBumped => "restore the copy of etcd's data with new revisions",
             Self::MoveLeader => "make the first member the leader",
+            Self::DeleteObjects => "delete all objects of the kind",
             Self::Status => "read size and alarms",
         }
         .to_owned()

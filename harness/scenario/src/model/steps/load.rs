@@ -133,7 +133,7 @@ impl Action for Load {
         let timeout = traffic.deadlines.values().chain([&traffic.deadline]).max();
         let timeout = timeout.map_or(Duration::ZERO, |span| span.duration());
         Cost::between(time, time.saturating_add(timeout))
-            .sending(self.operations(), self.share_with_payload(), &traffic.payload.size)
+            .sending(self.operations(), self.share_with_payload(), &traffic.payload.total())
             .deleting(self.share(|kind| kind == OpKind::Delete))
     }
 
@@ -165,6 +165,7 @@ pub(super) fn problems(load: &Node, context: &Context<'_>) -> Vec<Problem> {
     problems.extend(load.get("arrivals").map(|a| arrivals(a, load)).unwrap_or_default());
     problems.extend(load.at("/arrivals/replay").and_then(|replay| single_point(replay.node)));
     problems.extend(bad_sizes(load));
+    problems.extend(bad_records(load));
     problems.extend(idle_workers(load));
     problems
 }
@@ -187,6 +188,13 @@ fn idle_workers(load: &Node) -> Option<Problem> {
 /// Checks the payload size of a step.
 pub(super) fn bad_sizes(step: &Node) -> Option<Problem> {
     sizes(step.at("/payload/size")?.node)
+}
+
+/// Reports `payload.records` for a built-in kind. The plan reports it for a scenario's own entity.
+pub(super) fn bad_records(step: &Node) -> Option<Problem> {
+    let records = step.at("/payload/records")?.node;
+    (records.count() != Some(0) && resource(step) != "entity")
+        .then(|| records.problem("only Todos have `records`").help("remove this field"))
 }
 
 fn parsed<T: std::str::FromStr>(node: Option<&Node>) -> Option<T> {

@@ -227,7 +227,7 @@ impl Action for Search {
         let settle = self.settle.as_ref().map_or(Duration::ZERO, |s| s.at_most.duration());
         let waits = self.load.deadline.duration().saturating_add(settle);
         let worst = time.saturating_add(waits.saturating_mul(self.probes()));
-        Cost::between(time, worst).sending(self.operations(), 1.0, &self.load.payload.size)
+        Cost::between(time, worst).sending(self.operations(), 1.0, &self.load.payload.total())
     }
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {

@@ -69,13 +69,13 @@ impl Action for Seed {
 
     fn cost(&self) -> Cost {
         let each = match self.bulk {
-            true => 1.0 / BULK_RATE + self.payload.size.mean() / BULK_BYTES_RATE,
+            true => 1.0 / BULK_RATE + self.payload.total().mean() / BULK_BYTES_RATE,
             false => 1.0 / RATE,
         };
         // Counts are far below 2^53.
         #[allow(clippy::cast_precision_loss)]
         let time = Duration::from_secs_f64(self.count as f64 * each);
-        Cost::between(time, time).sending(self.count, 1.0, &self.payload.size)
+        Cost::between(time, time).sending(self.count, 1.0, &self.payload.total())
     }
 
     fn disruption(&self) -> Option<String> {
@@ -84,7 +84,7 @@ impl Action for Seed {
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
         let problems = load::bad_sizes(step).into_iter().chain(load::status(step, context.spec));
-        problems.chain(bad_bulk(step, context)).collect()
+        problems.chain(load::bad_records(step)).chain(bad_bulk(step, context)).collect()
     }
 }
 

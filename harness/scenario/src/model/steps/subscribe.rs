@@ -41,6 +41,43 @@ pub struct Subscribe {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Stall")]
     pub stall: Option<Stall>,
+    /// How watchers get all objects when they cannot resume; with `client: raw` [default: `stream`]. On an existing
+    /// cluster, it is always `metadata`, unless you allow disruptive steps.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Relist")]
+    pub relist: Option<Relist>,
+    /// Label selector, in which `{i}` is the number of the watcher, from 0; with `client: raw`. kab then does not
+    /// check whether they receive every change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub selector: Option<String>,
+    /// First stops the watchers of earlier steps, so that a second fault meets fresh clients.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub replace: bool,
+}
+
+/// How a watcher gets all objects.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum Relist {
+    /// A streamed list of whole objects, as client-go does since 1.35.
+    #[default]
+    Stream,
+    /// A LIST of whole objects, as older versions of client-go do.
+    List,
+    /// A LIST of only the metadata.
+    Metadata,
+}
+
+impl Relist {
+    /// Returns the name used in scenario files.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Stream => "stream",
+            Self::List => "list",
+            Self::Metadata => "metadata",
+        }
+    }
 }
 
 /// A time in which watchers do not read.
@@ -128,7 +165,9 @@ impl Action for Subscribe {
     fn needs_api_server(step: &Node) -> Option<&Node> {
         if step.text_at("client") == Some("raw") {
             let resource = step.get("resource").filter(|kind| kind.text() != Some("entity"));
-            return resource.or_else(|| step.get("stall"));
+            return resource.or_else(|| {
+                ["stall", "relist", "selector"].into_iter().find_map(|key| step.get(key))
+            });
         }
         step.get("client").filter(|_| !starts_informers(step))
     }
@@ -209,6 +248,10 @@ fn unsupported_by_client(subscribe: &Node) -> Vec<Problem> {
                 .help("add `client: raw`"),
         );
     }
+    let settings = ["relist", "selector"].into_iter().filter_map(|key| subscribe.get(key));
+    problems.extend(settings.filter(|_| client != "raw").map(|setting| {
+        setting.problem("only plain watches have this setting").help("add `client: raw`")
+    }));
     let other = subscribe.get("resource").filter(|resource| resource.text() != Some("entity"));
     if let Some(resource) = other.filter(|_| ["informer", "typed"].contains(&client)) {
         problems.push(

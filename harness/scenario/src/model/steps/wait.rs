@@ -17,8 +17,8 @@ use crate::parse::tree::Node;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Wait {
-    /// `delivered`: subscribers have received all acknowledged writes; `elapsed`: the time has elapsed; or
-    /// a condition on objects in CEL, such as `object.status.phase == "Ready"`.
+    /// `delivered`: subscribers have received all acknowledged writes; `current`: each plain watcher of the API server
+    /// has a working watch; `elapsed`: the time has elapsed; or a condition on objects in CEL, such as `object.status.phase == "Ready"`.
     pub until: Condition,
     /// Step whose objects must meet the condition in CEL [default: all objects of the system].
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -38,6 +38,8 @@ pub struct Wait {
 pub enum Condition {
     /// All subscribers have received all acknowledged writes.
     Delivered,
+    /// Each plain watcher has a working watch.
+    Current,
     /// The time has elapsed.
     Elapsed,
     /// Objects meet a condition in CEL.
@@ -48,6 +50,7 @@ impl From<String> for Condition {
     fn from(text: String) -> Self {
         match text.as_str() {
             DELIVERED => Self::Delivered,
+            CURRENT => Self::Current,
             ELAPSED => Self::Elapsed,
             _ => Self::Met(text),
         }
@@ -58,6 +61,7 @@ impl From<Condition> for String {
     fn from(condition: Condition) -> Self {
         match condition {
             Condition::Delivered => DELIVERED.to_owned(),
+            Condition::Current => CURRENT.to_owned(),
             Condition::Elapsed => ELAPSED.to_owned(),
             Condition::Met(text) => text,
         }
@@ -70,11 +74,12 @@ impl JsonSchema for Condition {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({ "type": "string", "examples": [DELIVERED, ELAPSED] })
+        json_schema!({ "type": "string", "examples": [DELIVERED, CURRENT, ELAPSED] })
     }
 }
 
 const DELIVERED: &str = "delivered";
+const CURRENT: &str = "current";
 const ELAPSED: &str = "elapsed";
 
 impl Action for Wait {
@@ -87,6 +92,9 @@ impl Action for Wait {
                 "until subscribers have received every acknowledged write, at most {}",
                 self.at_most
             ),
+            Condition::Current => {
+                format!("until each watcher has a working watch, at most {}", self.at_most)
+            }
             Condition::Elapsed => format!("for {}", self.at_most),
             Condition::Met(condition) => {
                 let of = self.object.as_ref().or(self.of.as_ref());
@@ -100,26 +108,29 @@ impl Action for Wait {
         let timeout = self.at_most.duration();
         let expected = match self.until {
             Condition::Elapsed => timeout,
-            Condition::Delivered | Condition::Met(_) => timeout.min(TRIVIAL_TIME),
+            Condition::Delivered | Condition::Current | Condition::Met(_) => {
+                timeout.min(TRIVIAL_TIME)
+            }
         };
         Cost::between(expected, timeout)
     }
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
         let mut problems: Vec<_> = no_subscriber(step, context).into_iter().collect();
+        problems.extend(no_plain_watchers(step, context));
         problems.extend(wrong_condition(step));
         problems.extend(unknown_step(step, context));
         problems
     }
 
     fn needs_api_server(step: &Node) -> Option<&Node> {
-        step.get("until").filter(|_| is_on_objects(step))
+        step.get("until").filter(|until| is_on_objects(step) || until.text() == Some(CURRENT))
     }
 }
 
 /// Returns true if `until` is a CEL condition on objects.
 fn is_on_objects(wait: &Node) -> bool {
-    wait.text_at("until").is_some_and(|until| ![DELIVERED, ELAPSED].contains(&until))
+    wait.text_at("until").is_some_and(|until| ![DELIVERED, CURRENT, ELAPSED].contains(&until))
 }
 
 fn wrong_condition(wait: &Node) -> Option<Problem> {
@@ -134,7 +145,7 @@ fn wrong_condition(wait: &Node) -> Option<Problem> {
     let help =
         "write `delivered`, `elapsed`, or a condition such as object.status.phase == \"Ready\"";
     let problem = until.problem(why);
-    Some(match suggestion(text, [DELIVERED, ELAPSED]) {
+    Some(match suggestion(text, [DELIVERED, CURRENT, ELAPSED]) {
         Some(similar) => problem.help(similar),
         None => problem.help(help),
     })
@@ -161,4 +172,22 @@ pub(super) fn no_subscriber(wait: &Node, context: &Context<'_>) -> Option<Proble
     let message = "this step waits for deliveries, but there is no subscriber";
     let help = "add an earlier step: {name: listen, subscribe: {count: 1}}";
     Some(until.problem(message).help(help))
+}
+
+/// Reports a wait for watchers that do not tell when they are disconnected.
+fn no_plain_watchers(wait: &Node, context: &Context<'_>) -> Option<Problem> {
+    let until = wait.get("until").filter(|until| until.text() == Some(CURRENT))?;
+    let subscribes = context
+        .earlier
+        .iter()
+        .filter_map(|step| step.verb)
+        .filter(|(verb, _)| *verb == "subscribe");
+    let watchers =
+        subscribes.filter(|(_, subscribe)| !super::subscribe::starts_informers(subscribe));
+    let clients = Vec::from_iter(watchers.map(|(_, subscribe)| subscribe.text_at("client")));
+    let is_in_pods = context.spec.at("/cluster/workerPods").is_some();
+    (clients.is_empty() || clients.iter().any(|client| *client != Some("raw")) || is_in_pods).then(|| {
+        let message = "`current` needs watchers with `client: raw` on this machine, and no other watchers";
+        until.problem(message).help("for others, write something, and wait until it is `delivered`")
+    })
 }

@@ -7,6 +7,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 
 use super::union::{one_key, text_or};
+use crate::model::defaults::is_zero;
 use crate::model::unit::Bytes;
 
 /// Existing objects for requests.
@@ -71,11 +72,29 @@ pub struct Payload {
     /// Uses words instead of random characters, which gzip compresses to a half or a quarter.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub compressible: bool,
+    /// Adds a list of this many records to each Todo. A record has three fields and 41 bytes.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 20_000))]
+    pub records: u32,
+}
+
+const RECORD_BYTES: u64 = 41;
+
+impl Payload {
+    /// Returns the size with the records. With those, a distribution becomes its mean.
+    pub fn total(&self) -> Size {
+        #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)] // an estimate
+        let message = self.size.mean() as u64;
+        match u64::from(self.records) {
+            0 => self.size.clone(),
+            records => Bytes::from(message.saturating_add(records * RECORD_BYTES)).into(),
+        }
+    }
 }
 
 impl Default for Payload {
     fn default() -> Self {
-        Self { size: small(), compressible: false }
+        Self { size: small(), compressible: false, records: 0 }
     }
 }
 

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::measure::step_setup::{Sending, is_closed_loop};
 use crate::values::distribution::{Sorted, Summary, summarise};
-use crate::values::value::Nanoseconds;
+use crate::values::value::{Nanos, Nanoseconds};
 
 /// Operations of a step by how they ended.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -91,6 +91,15 @@ pub fn ops<'a>(traces: impl Iterator<Item = &'a Trace>, step: Option<&StepRecord
     }
     ops.unrecorded = scheduled.unwrap_or(0).saturating_sub(ops.recorded);
     (ops.recorded > 0 || scheduled.is_some()).then_some(ops)
+}
+
+/// Returns `None` without `traces`.
+pub fn failing_for<'a>(traces: impl Iterator<Item = &'a Trace> + Clone) -> Option<Nanos> {
+    traces.clone().next()?;
+    let failed = traces.filter(|trace| trace.outcome != Outcome::Ok);
+    let first = failed.clone().map(|trace| trace.intended).min();
+    let last = failed.map(|trace| trace.done.unwrap_or(trace.intended)).max();
+    Some(Nanos(first.zip(last).map_or(0, |(first, last)| last.signed_since(first))))
 }
 
 /// Counts `traces` by the reason for their outcome, such as `http-201` or `deadline`.

@@ -4,6 +4,7 @@
 //! runner scrapes between steps. If either reading is missing, there is no value. A peak is the
 //! highest reading, so it misses spikes between readings.
 
+mod memory;
 mod observed;
 mod over_time;
 mod series;
@@ -13,6 +14,7 @@ use kab_evidence::measure::Measure;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use memory::Memory;
 pub use observed::{Between, Observed, observed};
 pub use over_time::{Gap, Line, OverTime, StepSpan, over_time};
 pub use series::{Increase, Labels, Reading, Series, SeriesStore, Span, Usage};
@@ -33,6 +35,9 @@ pub struct Servers {
     /// Resource use of etcd.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub etcd: Option<Process>,
+    /// Memory under the limit of `cluster.memory`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory: Option<Memory>,
     /// API Priority and Fairness.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub apf: Option<Apf>,
@@ -219,6 +224,7 @@ pub fn servers(all: &SeriesStore, from: Mono, to: Mono, ok: u64) -> Option<Serve
     Some(Servers {
         apiserver: process(all, APISERVER, from, to, ok),
         etcd: process(all, ETCD, from, to, ok),
+        memory: None,
         apf: api.and_then(|span| apf(all, span)),
         requests: api.and_then(|span| requests(all, span)),
         webhook: api.and_then(|span| webhook(all, span)),

@@ -40,17 +40,18 @@ pub(super) fn check(
     wrote: impl Fn(u16, &str) -> bool,
     clock_error: Option<Duration>,
 ) -> Result<Watch, JsonlError> {
-    let mut by_path: BTreeMap<&str, Vec<&WatchFile>> = BTreeMap::new();
+    // For a watcher with a selector, an object that loses its label looks deleted. So they have their own history.
+    let mut by_path: BTreeMap<(&str, bool), Vec<&WatchFile>> = BTreeMap::new();
     for file in files {
-        by_path.entry(&file.group.path).or_default().push(file);
+        by_path.entry((&file.group.path, file.group.has_selector)).or_default().push(file);
     }
     let logged: BTreeMap<&str, LoggedWrites<'_>> = by_path
         .keys()
-        .map(|path| (*path, LoggedWrites::of(joined, |step| wrote(step, path))))
+        .map(|(path, _)| (*path, LoggedWrites::of(joined, |step| wrote(step, path))))
         .collect();
-    let histories: BTreeMap<&str, History> = by_path
+    let histories: BTreeMap<_, History> = by_path
         .iter()
-        .filter_map(|(path, files)| Some((*path, History::of(files, logged.get(path)?))))
+        .filter_map(|(key, files)| Some((*key, History::of(files, logged.get(key.0)?))))
         .collect();
 
     let seen: HashSet<OpId> =
@@ -70,7 +71,10 @@ pub(super) fn check(
     let mut totals = Totals { rolled_back: rollback.is_some(), tolerance, ..Totals::default() };
     let mut watch = Watch { rollback, ..Watch::default() };
     for file in files {
-        let Some(history) = histories.get(file.group.path.as_str()) else { continue };
+        let Some(history) = histories.get(&(file.group.path.as_str(), file.group.has_selector))
+        else {
+            continue;
+        };
         let group = Replay::new(file, history, &mut totals).read()?;
         watch.account.add(&group.account);
         watch.streams.add(&group.streams);
@@ -163,8 +167,8 @@ impl<'a> Replay<'a> {
             self.apply(line);
         })?;
         self.streams.opened_watchers = self.states.iter().filter(|l| l.opened).count() as u64;
-        if self.totals.rolled_back {
-            // The counts of delivered and missing events need increasing revisions.
+        if self.totals.rolled_back || self.file.group.has_selector {
+            // The counts of delivered and missing events need increasing revisions, and watchers of all objects.
             self.states.clear();
         }
         let account = self.count_outcomes();

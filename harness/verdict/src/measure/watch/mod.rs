@@ -36,7 +36,7 @@ mod state;
 pub use counts::{EventCounts, Streams};
 pub use cross_kind::CrossKindOrder;
 pub use guarantee::{Guarantee, GuaranteeResult, Standing, Violation};
-pub use outages::Outage;
+pub use outages::{Outage, Recovery};
 pub use over_time::WatchesOverTime;
 pub use rollback::Rollback;
 
@@ -152,6 +152,9 @@ pub struct Watched {
     pub ended: u64,
     /// Of these, how many needed a LIST before the next stream.
     pub relisted: u64,
+    /// Whether and when all watchers were current again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recovery: Option<Recovery>,
     /// Time until the next stream.
     #[schemars(transform = Measure::Without(NO_INTERVALS))]
     #[schemars(transform = Measure::Renamed("disconnected"))]
@@ -176,6 +179,7 @@ impl Watch {
             lag: self.lag_by_step.get(name).cloned().unwrap_or_default(),
             ended: outages.len() as u64,
             relisted: outages.iter().filter(|outage| outage.relisted).count() as u64,
+            recovery: Some(Recovery::of(outages.iter().copied())),
             away: check::summary(&outages::durations(outages)),
         }
     }

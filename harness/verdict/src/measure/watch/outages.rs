@@ -7,7 +7,39 @@ use kab_evidence::clock::Mono;
 use kab_evidence::histogram::Latencies;
 use kab_evidence::watch::{StreamEnd, Watcher};
 
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
 use super::WatchesOverTime;
+use crate::values::value::Nanos;
+
+/// Outages that are shorter, and need no list, do not count for a recovery: every watch times out now and then.
+const RESUME_NANOS: i64 = 1_000_000_000;
+
+/// The return of all watchers after their watches ended.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Recovery {
+    /// Watchers that had no working watch at the end.
+    pub behind: u64,
+    /// From the first disconnection until all watchers were current again; none if some never were.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub took: Option<Nanos>,
+}
+
+impl Recovery {
+    pub(super) fn of<'a>(outages: impl Iterator<Item = &'a Outage> + Clone) -> Self {
+        let is_resumed = |of: &&Outage| {
+            !of.relisted && of.to.is_some_and(|to| to.signed_since(of.from) < RESUME_NANOS)
+        };
+        let outages = outages.filter(|outage| !is_resumed(outage));
+        let behind = outages.clone().filter(|outage| outage.to.is_none()).count() as u64;
+        let first = outages.clone().map(|outage| outage.from).min();
+        let last = outages.filter_map(|outage| outage.to).max();
+        let took = first.zip(last).map_or(0, |(first, last)| last.signed_since(first));
+        Self { behind, took: (behind == 0).then_some(Nanos(took)) }
+    }
+}
 
 /// A period in which one watcher had no stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -150,5 +182,21 @@ mod tests {
         outages.opened(1, at(2));
         outages.ended(1, at(3), StreamEnd::Ours);
         assert_eq!(outages.finish(), []);
+    }
+
+    #[test]
+    fn a_recovery_lasts_until_the_last_watcher_is_back_and_ignores_timeouts() {
+        let at = |seconds: u64| Mono::from_nanos(seconds * 1_000_000_000);
+        let outage =
+            |from, to: Option<u64>| Outage { from: at(from), to: to.map(at), relisted: false };
+        let recovery = |outages: &[Outage]| {
+            let Recovery { behind, took } = Recovery::of(outages.iter());
+            (behind, took.map(Nanos::seconds))
+        };
+        let (timeout, early, late) =
+            (outage(1, Some(1)), outage(10, Some(15)), outage(20, Some(70)));
+        assert_eq!(recovery(&[timeout]), (0, Some(0.0)));
+        assert_eq!(recovery(&[timeout, early, late]), (0, Some(60.0)));
+        assert_eq!(recovery(&[early, outage(20, None)]), (1, None));
     }
 }

@@ -20,6 +20,7 @@ use serde::Serialize;
 use crate::measure::measurements::{CellMeasurements, Notifications};
 use crate::measure::resources::Cost;
 use crate::measure::server::Servers;
+use crate::measure::watch::Recovery;
 pub(super) use history::History;
 pub(super) use request::Request;
 pub(super) use step::{Search, Step, never_failed};
@@ -86,6 +87,8 @@ pub(super) struct WithResources<'a, T> {
     results: T,
     server: Option<&'a Servers>,
     cost: Option<&'a Cost>,
+    /// Whether and when the watchers were current again, if they were disconnected during the step.
+    watchers: Option<Recovery>,
 }
 
 impl<'a, T> WithResources<'a, T> {
@@ -95,6 +98,7 @@ impl<'a, T> WithResources<'a, T> {
             results,
             server: metered.and_then(|metered| metered.servers.as_ref()),
             cost: metered.and_then(|metered| metered.cost.as_ref()),
+            watchers: metered.and_then(|metered| metered.watched.as_ref()?.recovery),
         }
     }
 }

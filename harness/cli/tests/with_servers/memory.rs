@@ -1,0 +1,88 @@
+//! Tests the memory limit of `local` with a real storm: kills are measurements, and no server outlives kab.
+
+use kab_evidence::record::Verdict;
+use rustix::process::Signal;
+use serde_json::Value;
+
+use crate::common::{KabProcess, Sandbox, assert_exit};
+
+/// One LIST needs tens of MiB in the API server. After the crash, the watchers cannot resume.
+const SCENARIO: &str = "
+apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata: { name: limited, summary: Is the server killed? }
+spec:
+  question: Is the server killed?
+  systems: [naive]
+  cluster: { memory: { limit: 900MiB, maxBackoff: 1s }, etcd: { fsync: false } }
+  steps:
+    - { name: fill, seed: { count: 40, bulk: true, payload: { records: 2500 } } }
+    - { name: listen, subscribe: { count: 3, client: raw, relist: list } }
+    - { name: others, seed: { count: 3, resource: lease } }
+    - name: hit
+      request: { via: apiserver, path: '/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos?pretty=true', deadline: 5m }
+    - { name: crash, fault: { kill: kube-apiserver } }
+    - { name: up, request: { via: apiserver, as: admin, path: /readyz, until: { status: 200, atMost: 5m } } }
+    - { name: current, wait: { until: current, atMost: 5m } }
+  claims:
+    - { id: killed, statement: It is., confirmed: server.memory.kills > 0, refuted: server.memory.kills == 0 }
+    - id: back
+      statement: All list again.
+      confirmed: current.missing == 0 && watch.relists >= 3
+      refuted: current.missing > 0
+";
+
+const FLOOD: [&str; 2] = ["steps.hit.request.repeat=60", "steps.hit.request.inFlight=60"];
+
+fn start(sandbox: &Sandbox, sets: &[&str]) -> KabProcess {
+    let file = sandbox.path().join("limited.yaml");
+    std::fs::write(&file, SCENARIO).unwrap();
+    sandbox.run(&[file.to_str().unwrap()], sets)
+}
+
+/// Returns the verdicts of a valid run, and its report.
+fn run(sets: &[&str]) -> (Vec<Verdict>, Value) {
+    let sandbox = Sandbox::new();
+    let ended = start(&sandbox, sets).wait();
+    let record = sandbox.completed_record(&ended);
+    assert!(record.cells[0].validity.is_valid(), "{}", ended.stderr);
+    assert!(record.conditions.fidelity.contains("kab enforces the memory limit itself"));
+    let verdicts = record.verdicts.iter().map(|one| one.verdict).collect();
+    (verdicts, serde_json::from_str(&sandbox.read("report.json")).unwrap())
+}
+
+#[test]
+fn a_server_above_its_limit_is_killed_and_started_again() {
+    let crash = "steps.crash={name: crash, wait: {until: elapsed, atMost: 1s}}";
+    assert_eq!(run(&[FLOOD[0], FLOOD[1], crash]).0, [Verdict::Confirmed; 2]);
+}
+
+#[test]
+fn a_server_below_its_limit_is_not_and_watchers_return_with_streamed_lists() {
+    let (verdicts, report) = run(&["cluster.memory.limit=2GiB", "steps.listen.subscribe.relist=stream"]);
+    assert_eq!(verdicts, [Verdict::Refuted, Verdict::Confirmed]);
+    assert_eq!(report["record"]["cells"][0]["steps"][1]["results"]["relist"], "stream");
+}
+
+#[test]
+fn no_server_outlives_kab_after_a_kill() {
+    for signal in [Signal::INT, Signal::KILL] {
+        let sandbox = Sandbox::new();
+        let mut kab = start(&sandbox, &FLOOD);
+        kab.await_line("step hit");
+        let ports = sandbox.ports();
+        kab.await_line("killed kube-apiserver");
+        kab.await_line("step up");
+        kab.signal(signal);
+        kab.wait();
+        sandbox.assert_nothing_left(&ports);
+    }
+}
+
+#[test]
+fn a_limit_that_does_not_fit_the_machine_is_rejected_before_anything_starts() {
+    let sandbox = Sandbox::new();
+    let output = sandbox.output(&["run", "quick-watches", "--set", "cluster.memory.limit=100000GiB"]);
+    assert!(assert_exit(&output, 2).contains("lower the limit"));
+    assert!(sandbox.lab_files().is_empty());
+}

@@ -1,0 +1,236 @@
+# yaml-language-server: $schema=../schemas/scenario.schema.json
+apiVersion: kab.dev/v1alpha1
+kind: Scenario
+metadata:
+  name: memory-crash-loop
+  title: One large kind keeps the API server in a crash loop, even without the application
+  summary: What happens when a kind no longer fits into the API server's memory, and how do you get out?
+spec:
+  risk: memory-crash-loop
+  severity: critical
+  question: >-
+    An application stores 9,000 objects, each with 250 small records. Those 100 MB are a twentieth of etcd's quota, and the only API
+    server has 2 GiB. Then the application stops, and the API server restarts. Only the cluster's own controllers, such
+    as the garbage collector, still ask for the kind. Does the API server run out of memory again, and which commands
+    end that? kab sends 1,000 of the creates to the API server, and writes the other objects directly into etcd. A killed
+    server starts again within 2 s; a kubelet would wait up to five minutes. PostgreSQL and NATS have the same data and
+    limit, and both crash. etcd runs without fsync.
+  evidence:
+    - says: The garbage collector's request for metadata makes the API server load all objects of a kind
+      url: https://github.com/kubernetes/kubernetes/issues/142062
+    - says: A misconfigured issuer kept creating requests, until the API servers ran out of memory
+      url: https://github.com/cert-manager/website/issues/1625
+  mitigation: >-
+    Choose a ResourceQuota by the API server's memory, not by etcd's quota. `docs/design.md` has the commands that end a
+    crash loop.
+  impact: outage
+  affects: { when: the objects of a kind can grow to a twentieth of the API server's memory }
+  headline:
+    what: kills for lack of memory in 90 s without the application
+    value: alone.server.memory.kills
+    for: { conventional: server.memory.kills }
+  remedies:
+    - name: quota
+      what: Limit the number of objects with a ResourceQuota, here to 2,500.
+      cost: The API server rejects further creates. The schema must limit the size of each object, too.
+      managed: true
+      expect: refuted
+      overhead: { what: creates that did not succeed, value: more.ops.sent - more.ops.ok }
+    - name: go-memory-limit
+      what: Set `GOMEMLIMIT` to 90 % of the limit, so that Go collects garbage sooner.
+      cost: Collecting garbage uses more CPU time.
+      tradeOff: It only postpones the outage, until the objects alone fill the limit.
+      managed: false
+      set: { cluster.apiserver.goMemLimit: 1843MiB }
+    - name: no-cache-for-the-kind
+      what: Start the API server with `--watch-cache-sizes=shipments.shop.example.com#0`.
+      cost: etcd then serves each LIST and each watch of the kind.
+      tradeOff: The help of this flag excludes custom resources, so a later version may ignore it.
+      managed: false
+      set: { cluster.apiserver.flags.watch-cache-sizes: "shipments.shop.example.com#0" }
+  picture:
+    shows: An application stores too many objects and stops. Only the cluster's own controllers still ask for them.
+    note: A killed server starts again within 2 s. A kubelet would wait up to five minutes.
+    setups:
+      - { label: Without a limit on the objects }
+      - { label: With a ResourceQuota, in: quota }
+    timeline:
+      during: [growing, alone]
+      shade: [{ label: restart, steps: [crash] }]
+      phases: [{ label: objects are created, steps: [more, rest] }]
+      rows:
+        - { label: Memory of the API server, level: apiServerMemory }
+        - { label: Lease renewals of a controller, requests: [growing, grown, alone] }
+  tier: nightly
+  systems: [bare, conventional]
+  cluster:
+    memory: { limit: 2GiB, maxBackoff: 2s }
+    etcd: { fsync: false }
+    controllerManager:
+      flags: { controllers: "namespace-controller,garbage-collector-controller,resourcequota-controller" }
+  entity:
+    manifest: crds/shipments.yaml
+    template:
+      spec:
+        note: "{text}"
+        records: [{ "{repeat:250..250}": { sku: "{digits:10000000..99999999}", count: "{number:10..99}", bin: "{digits:10..99}" } }]
+
+  steps:
+    - { name: lease, systems: [bare], apply: { manifests: [crds/controller-lease.yaml] } }
+    - { name: model, systems: [bare], seed: { count: 1 } }
+    - name: made
+      systems: [bare]
+      request: { via: apiserver, path: &all "/apis/shop.example.com/v1/namespaces/{namespace}/shipments", select: /items/0/metadata/name }
+    - name: some
+      systems: [bare]
+      copy: { of: &model "/apis/shop.example.com/v1/namespaces/{namespace}/shipments/{made}", count: 1999 }
+    - name: limited
+      systems: [bare]
+      arms: [quota]
+      apply:
+        manifests:
+          - { apiVersion: v1, kind: ResourceQuota, metadata: { name: shipments }, spec: { hard: { count/shipments.shop.example.com: "2500" } } }
+    # Otherwise, the controller manager can need minutes to discover the new kind.
+    - { name: discovered, systems: [bare], fault: { restart: kube-controller-manager } }
+    - name: counted
+      systems: [bare]
+      arms: [quota]
+      request:
+        via: apiserver
+        as: admin
+        path: "/api/v1/namespaces/{namespace}/resourcequotas/shipments"
+        select: /status/used/count~1shipments.shop.example.com
+        until: { status: 200, found: true, atMost: 2m }
+    - name: growing
+      systems: [bare]
+      request: &renewals
+        via: apiserver
+        as: admin
+        method: PATCH
+        path: /apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kab-controller
+        headers: { Impersonate-User: "system:kube-controller-manager" }
+        body: { spec: { holderIdentity: "renewal-{i}" } }
+        rate: 2/s
+        repeat: 700
+        whileOthersRun: true
+    - name: more
+      systems: [bare]
+      parallel: true
+      load: { arrivals: { closed: { clients: 4, until: { operations: 1000 } } }, via: apiserver, retries: 10 }
+    - { name: grown, systems: [bare], arms: &unlimited [problem, go-memory-limit, no-cache-for-the-kind], request: *renewals }
+    - { name: rest, systems: [bare], arms: *unlimited, parallel: true, copy: { of: *model, from: 2000, count: 6000 } }
+    - { name: up, systems: [bare], request: { via: apiserver, as: admin, path: /version, until: { status: 200, atMost: 2m } } }
+    - { name: crash, systems: [bare], fault: { kill: kube-apiserver } }
+    - { name: alone, systems: [bare], request: { <<: *renewals, repeat: 180, whileOthersRun: false } }
+    # A selector that matches nothing: the response is small, but it needs the whole kind.
+    - name: served
+      systems: [bare]
+      request: &served
+        via: apiserver
+        as: admin
+        path: "/apis/shop.example.com/v1/namespaces/{namespace}/shipments?labelSelector=none%3Dsuch"
+        until: { status: 200, atMost: 30s }
+        deadline: 30s
+
+    # The ways out. First `kubectl delete --raw` of the collection.
+    - name: deleted
+      systems: [bare]
+      arms: [problem]
+      request: { via: apiserver, as: admin, method: DELETE, path: *all, until: { status: 200, atMost: 60s }, deadline: 60s }
+    - name: left
+      systems: [bare]
+      arms: [problem]
+      request:
+        via: apiserver
+        as: admin
+        path: "/apis/shop.example.com/v1/namespaces/{namespace}/shipments?limit=1"
+        select: /metadata/remainingItemCount
+        until: { status: 200, atMost: 60s }
+    - name: hidden
+      systems: [bare]
+      arms: [problem]
+      request: &hide
+        via: apiserver
+        as: admin
+        method: PATCH
+        path: /apis/apiextensions.k8s.io/v1/customresourcedefinitions/shipments.shop.example.com
+        headers: { content-type: application/json-patch+json }
+        body: [{ op: replace, path: /spec/versions/0/served, value: false }]
+        until: { status: 200, atMost: 2m }
+    # The server may still be loading the objects.
+    - { name: hiding, systems: [bare], arms: [problem], request: { <<: *renewals, repeat: 30, whileOthersRun: false } }
+    - { name: whileHidden, systems: [bare], arms: [problem], request: { <<: *renewals, repeat: 130, whileOthersRun: false } }
+    - { name: purged, systems: [bare], arms: [problem], etcd: deleteObjects }
+    - name: shown
+      systems: [bare]
+      arms: [problem]
+      request: { <<: *hide, body: [{ op: replace, path: /spec/versions/0/served, value: true }] }
+    - { name: servedAgain, systems: [bare], arms: [problem], request: *served }
+
+    - { name: rows, systems: [conventional], seed: { count: 9000, payload: { records: 250 } } }
+    - { name: write, systems: [conventional], load: { rate: 2/s, duration: 15s, payload: { records: 250 } } }
+    - { name: databaseCrash, systems: [conventional], parallel: true, after: 3s, fault: { kill: postgres } }
+    - { name: brokerCrash, systems: [conventional], parallel: true, after: 3s, fault: { kill: nats-server } }
+    - name: read
+      systems: [conventional]
+      request: { path: "/api/todo?limit=500", allPages: true, until: { status: 200, atMost: 2m }, deadline: 60s }
+
+  claims:
+    - id: it-crashes-without-the-application
+      systems: [bare]
+      statement: After a restart, the API server runs out of memory again, although the application sends no request.
+      otherwise: After a restart, the API server stays below its memory limit, and serves the kind.
+      problem: confirmed
+      confirmed: alone.server.memory.kills > 0
+      refuted: alone.server.memory.kills == 0 && served.status == 200
+      shows: { what: Lease renewals that failed, value: alone.attempts - alone.outcomes.applied, of: alone.attempts }
+      expect: { bare: confirmed }
+
+    - id: deleting-ends-it
+      systems: [bare]
+      arms: [problem]
+      statement: A user can delete the collection through the API server within a minute.
+      otherwise: Deleting the collection through the API server does not succeed within a minute.
+      problem: refuted
+      confirmed: deleted.outcomes.applied == 1
+      refuted: deleted.outcomes.applied == 0
+      shows: { what: objects that are left, value: left.number + 1.0 }
+
+    - id: hiding-ends-it
+      systems: [bare]
+      arms: [problem]
+      statement: "After a user sets `served: false` in the CRD, the kills end. The application then has no access to its objects."
+      otherwise: "The kills continue after a user sets `served: false` in the CRD."
+      problem: refuted
+      needs: [hidden.status == 200]
+      confirmed: whileHidden.server.memory.kills == 0
+      refuted: whileHidden.server.memory.kills > 0
+      threshold: 65 s, because a controller retries at least once a minute.
+
+    - id: etcd-ends-it
+      systems: [bare]
+      arms: [problem]
+      statement: After an administrator deletes the objects in etcd, the API server serves the kind again.
+      otherwise: Even after an administrator deletes the objects in etcd, the API server does not serve the kind.
+      problem: refuted
+      needs: [shown.status == 200]
+      confirmed: servedAgain.outcomes.applied == 1
+      refuted: servedAgain.outcomes.applied == 0
+
+    - id: the-baseline-runs-out-too
+      systems: [conventional]
+      statement: With the same data, PostgreSQL or NATS runs out of memory.
+      otherwise: After both crash, PostgreSQL and NATS stay below the limit, and a client can read all objects.
+      problem: confirmed
+      confirmed: server.memory.kills > 0
+      refuted: server.memory.kills == 0 && read.status == 200
+      shows: { what: time in which writes failed, value: write.failingFor }
+
+    - id: a-small-kind-fits
+      systems: [bare]
+      control: true
+      statement: With up to 3,000 objects, the API server stays below its limit.
+      otherwise: The API server runs out of memory with 3,000 objects or fewer.
+      needs: [more.ops.ok > 0]
+      confirmed: more.server.memory.kills == 0
+      refuted: more.server.memory.kills > 0

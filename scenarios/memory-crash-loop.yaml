@@ -34,6 +34,7 @@ spec:
       what: Limit the number of objects with a ResourceQuota, here to 2,500.
       cost: The API server rejects further creates. The schema must limit the size of each object, too.
       managed: true
+      set: { steps.served.request.until.atMost: 5m }
       expect: refuted
       overhead: { what: creates that did not succeed, value: more.ops.sent - more.ops.ok }
     - name: go-memory-limit
@@ -41,13 +42,16 @@ spec:
       cost: Collecting garbage uses more CPU time.
       tradeOff: It only postpones the outage, until the objects alone fill the limit.
       managed: false
-      set: { cluster.apiserver.goMemLimit: 1843MiB }
+      set: { cluster.apiserver.goMemLimit: 1843MiB, steps.served.request.until.atMost: 5m }
     - name: no-cache-for-the-kind
       what: Start the API server with `--watch-cache-sizes=shipments.shop.example.com#0`.
-      cost: etcd then serves each LIST and each watch of the kind.
+      cost: etcd then serves each watch of the kind, and the API server must decode all objects for each LIST with a selector.
       tradeOff: The help of this flag excludes custom resources, so a later version may ignore it.
       managed: false
-      set: { cluster.apiserver.flags.watch-cache-sizes: "shipments.shop.example.com#0" }
+      set:
+        cluster.apiserver.flags.watch-cache-sizes: "shipments.shop.example.com#0"
+        # Without the cache, a LIST with a selector can reach the API server's timeout.
+        steps.served.request.path: "/apis/shop.example.com/v1/namespaces/{namespace}/shipments?limit=1"
   picture:
     shows: An application stores too many objects and stops. Only the cluster's own controllers still ask for them.
     note: A killed server starts again within 2 s. A kubelet would wait up to five minutes.

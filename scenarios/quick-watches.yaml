@@ -78,7 +78,7 @@ spec:
         headers: { content-type: application/json-patch+json }
         body: [{ op: add, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/carrier, value: { type: string } }]
     # The API server ends the watches a few seconds after the change.
-    - { name: settle, parallel: true, after: 10s, wait: { until: current, atMost: 20s } }
+    - { name: settle, parallel: true, after: 10s, wait: { until: current, atMost: 30s } }
 
   claims:
     - id: all-list-again

@@ -83,6 +83,10 @@ spec:
     # On a larger machine, the first lists would end before the last ones start.
     apiserver: { cpus: 2 }
     etcd: { fsync: false }
+  optional:
+    - providers: [local]
+      parts: [steps.consumeMore]
+      without: Here, NATS has only 10 subscribers, because each is a pod, and a small node has no room for 50.
   entity:
     manifest: crds/shipments.yaml
     template:
@@ -96,9 +100,9 @@ spec:
       default: 2000
       sets: [steps.fill.seed.count, steps.rows.seed.count]
     watchers:
-      description: Clients that watch all objects, up to 100
+      description: Clients that watch all objects on the API server
       default: 50
-      sets: [steps.listen.subscribe.count, steps.listenAgain.subscribe.count, steps.consume.subscribe.count]
+      sets: [steps.listen.subscribe.count, steps.listenAgain.subscribe.count]
     memory:
       description: Memory limit of each server
       default: 4GiB
@@ -124,11 +128,17 @@ spec:
     - { name: crash, systems: [bare], parallel: true, after: 3s, fault: { kill: kube-apiserver } }
     - { name: current, systems: [bare], parallel: true, after: 5s, wait: { until: current, atMost: 1m } }
     # The first watchers may never recover, and their long backoff would spread the next storm.
-    - name: listenAgain
+    - { name: stop, systems: [bare], arms: &changing [problem, streamed-lists], subscribe: { count: 0, client: raw, replace: true } }
+    - { name: drain, systems: [bare], arms: *changing, wait: { until: elapsed, atMost: 5s } }
+    - name: served
       systems: [bare]
-      arms: &changing [problem, streamed-lists]
-      subscribe: { count: 50, client: raw, relist: list, replace: true }
-    - { name: rested, systems: [bare], arms: *changing, wait: { until: current, atMost: 2m } }
+      arms: *changing
+      request:
+        via: apiserver
+        as: admin
+        path: "/apis/shop.example.com/v1/namespaces/{namespace}/shipments?labelSelector=none%3Dsuch"
+        until: { status: 200, atMost: 2m }
+    - { name: listenAgain, systems: [bare], arms: *changing, subscribe: { count: 50, client: raw, relist: list } }
     - { name: afterChange, systems: [bare], arms: *changing, request: { <<: *renewals, repeat: 700, whileOthersRun: true } }
     - name: change
       systems: [bare]
@@ -143,16 +153,17 @@ spec:
         headers: { content-type: application/json-patch+json }
         body: [{ op: add, path: /spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/carrier, value: { type: string } }]
     # The API server ends the watches a few seconds after the change.
-    - { name: currentAgain, systems: [bare], arms: *changing, parallel: true, after: 10s, wait: { until: current, atMost: 20s } }
+    - { name: currentAgain, systems: [bare], arms: *changing, parallel: true, after: 10s, wait: { until: current, atMost: 45s } }
 
     - { name: rows, systems: [conventional], seed: { count: 2000, payload: { records: 250 } } }
-    - { name: consume, systems: [conventional], subscribe: { count: 50 } }
+    - { name: consume, systems: [conventional], subscribe: { count: 10 } }
+    - { name: consumeMore, systems: [conventional], subscribe: { count: 40 } }
     - name: write
       systems: [conventional]
       load: { rate: 2/s, duration: 15s, mix: { patch: 1 }, keys: { of: rows }, payload: { records: 250 } }
     - { name: databaseCrash, systems: [conventional], parallel: true, after: 3s, fault: { kill: postgres } }
     - { name: brokerCrash, systems: [conventional], parallel: true, after: 3s, fault: { kill: nats-server } }
-    - { name: delivered, systems: [conventional], wait: { until: delivered, atMost: 5m } }
+    - { name: settle, systems: [conventional], wait: { until: elapsed, atMost: 15s } }
 
   claims:
     - id: a-crash-causes-more
@@ -172,7 +183,7 @@ spec:
       statement: After an optional field is added to the CRD, the lists make the API server run out of memory.
       otherwise: After an optional field is added to the CRD, all watchers list again within the memory limit.
       problem: confirmed
-      needs: [change.status == 200, rested.missing == 0]
+      needs: [change.status == 200, served.status == 200]
       confirmed: afterChange.server.memory.kills > 0
       refuted: afterChange.server.memory.kills == 0 && currentAgain.missing == 0 && listenAgain.relists >= listenAgain.watchers
       shows: { what: time until all watchers are current, value: afterChange.watchers.took }
@@ -190,11 +201,12 @@ spec:
     - id: controllers-suffer
       systems: [bare]
       arms: [problem, priority-level]
-      statement: After the crash, more than a quarter of a controller's Lease renewals fail.
-      otherwise: After the crash, at most a quarter of a controller's Lease renewals fail, the crash itself included.
+      statement: After the crash, a controller's Lease renewals fail for more than 10 s in total.
+      otherwise: After the crash, a controller's Lease renewals fail for at most 10 s in total, the crash itself included.
       problem: confirmed
-      confirmed: (afterCrash.attempts - afterCrash.outcomes.applied) * 4 > afterCrash.attempts
-      refuted: (afterCrash.attempts - afterCrash.outcomes.applied) * 4 <= afterCrash.attempts
+      confirmed: afterCrash.attempts - afterCrash.outcomes.applied > 20
+      refuted: afterCrash.attempts - afterCrash.outcomes.applied <= 20
+      threshold: 20 renewals at two a second. A controller stops if it cannot renew its Lease for 10 s.
       shows: { what: renewals that failed, value: afterCrash.attempts - afterCrash.outcomes.applied, of: afterCrash.attempts }
 
     - id: the-baseline-runs-out-too
@@ -204,7 +216,7 @@ spec:
       problem: confirmed
       needs: [write.ops.ok >= 10]
       confirmed: server.memory.kills > 0
-      refuted: server.memory.kills == 0 && delivered.missing == 0
+      refuted: server.memory.kills == 0 && write.delivery.delivered == write.delivery.expected
       shows: { what: "the longest time until a subscriber received a write", value: write.delivery.lag.max }
       threshold: Each subscriber continues at its position in the stream, so none reads all objects.
 

@@ -152,6 +152,7 @@ fn kind_runs_every_nightly_scenario_with_one_etcd_and_one_api_server() {
         "consistency",
         "crash-durability-of-three",
         "defrag-stall",
+        "design-bad-day-rolling",
         "design-faults",
         "design-quota-cost",
         "design-remedies",

@@ -59,7 +59,8 @@ fn a_server_above_its_limit_is_killed_and_started_again() {
 
 #[test]
 fn a_server_below_its_limit_is_not_and_watchers_return_with_streamed_lists() {
-    let (verdicts, report) = run(&["cluster.memory.limit=2GiB", "steps.listen.subscribe.relist=stream"]);
+    let (verdicts, report) =
+        run(&["cluster.memory.limit=2GiB", "steps.listen.subscribe.relist=stream"]);
     assert_eq!(verdicts, [Verdict::Refuted, Verdict::Confirmed]);
     assert_eq!(report["record"]["cells"][0]["steps"][1]["results"]["relist"], "stream");
 }
@@ -82,7 +83,8 @@ fn no_server_outlives_kab_after_a_kill() {
 #[test]
 fn a_limit_that_does_not_fit_the_machine_is_rejected_before_anything_starts() {
     let sandbox = Sandbox::new();
-    let output = sandbox.output(&["run", "quick-watches", "--set", "cluster.memory.limit=100000GiB"]);
+    let output =
+        sandbox.output(&["run", "quick-watches", "--set", "cluster.memory.limit=100000GiB"]);
     assert!(assert_exit(&output, 2).contains("lower the limit"));
     assert!(sandbox.lab_files().is_empty());
 }

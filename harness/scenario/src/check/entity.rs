@@ -31,13 +31,19 @@ pub fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
     let systems = spec.items_of("systems");
     let bare = systems.iter().find(|system| system.text() == Some(BARE));
     let entity = spec.get("entity");
+    // As a baseline, the conventional system can store its Todos beside an entity.
+    let has_baseline = systems.iter().any(|system| system.text() == Some("conventional"));
+    let says_which = |step: &Node| step.get("systems").is_some();
+    let has_operator = spec.get("operator").is_some();
+    let is_baseline =
+        has_baseline && !has_operator && spec.items_of("steps").iter().all(says_which);
     let Some(bare) = bare else {
+        let entity = entity.filter(|_| !is_baseline || systems.len() > 1);
         let message = "this system stores Todos, not your own objects";
         let place = |entity: &Node| spec.get("systems").map_or_else(|| entity.head(), Node::head);
         let help = "write `systems: [bare]`: only the API server, with your CRD";
         return entity.map(|e| Problem::new(place(e), message).help(help)).into_iter().collect();
     };
-    let has_operator = spec.get("operator").is_some();
     let mut problems = Vec::new();
     if entity.is_none() && steps.iter().any(needs_entity) {
         problems.push(
@@ -46,11 +52,6 @@ pub fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
         );
     }
     // Without an entity, each system has only the objects that its steps create.
-    // As a baseline, the conventional system can store its Todos beside it.
-    let has_baseline = systems.iter().any(|system| system.text() == Some("conventional"));
-    let says_which = |step: &Node| step.get("systems").is_some();
-    let is_baseline =
-        has_baseline && !has_operator && spec.items_of("steps").iter().all(says_which);
     if systems.len() > 1 + usize::from(is_baseline) && (entity.is_some() || has_operator) {
         let message = "the system `bare` cannot be combined with other systems";
         problems.push(

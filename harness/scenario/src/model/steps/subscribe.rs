@@ -145,7 +145,11 @@ impl Action for Subscribe {
             );
         }
         let who = counted(self.count.into(), what);
-        format!("{who}{of}{replicas}{stall}, until the scenario ends")
+        let relist =
+            self.relist.map(|how| format!(" (relist: {})", how.name())).unwrap_or_default();
+        let selector = self.selector.as_ref().map(|of| format!(" of `{of}`")).unwrap_or_default();
+        let replace = if self.replace { " instead of the earlier watchers" } else { "" };
+        format!("{who}{of}{selector}{relist}{replace}{replicas}{stall}, until the scenario ends")
     }
 
     fn disruption(&self) -> Option<String> {

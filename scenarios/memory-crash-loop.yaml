@@ -26,7 +26,7 @@ spec:
   impact: outage
   affects: { when: the objects of a kind can grow to a twentieth of the API server's memory }
   headline:
-    what: kills for lack of memory in 90 s without the application
+    what: kills for lack of memory after the application has stopped
     value: alone.server.memory.kills
     for: { conventional: server.memory.kills }
   remedies:
@@ -34,7 +34,7 @@ spec:
       what: Limit the number of objects with a ResourceQuota, here to 2,500.
       cost: The API server rejects further creates. The schema must limit the size of each object, too.
       managed: true
-      set: { steps.served.request.until.atMost: 5m }
+      set: { steps.alone.request.repeat: 180, steps.served.request.until.atMost: 5m }
       expect: refuted
       overhead: { what: creates that did not succeed, value: more.ops.sent - more.ops.ok }
     - name: go-memory-limit
@@ -42,7 +42,7 @@ spec:
       cost: Collecting garbage uses more CPU time.
       tradeOff: It only postpones the outage, until the objects alone fill the limit.
       managed: false
-      set: { cluster.apiserver.goMemLimit: 1843MiB, steps.served.request.until.atMost: 5m }
+      set: { cluster.apiserver.goMemLimit: 1843MiB, steps.alone.request.repeat: 180, steps.served.request.until.atMost: 5m }
     - name: no-cache-for-the-kind
       what: Start the API server with `--watch-cache-sizes=shipments.shop.example.com#0`.
       cost: etcd then serves each watch of the kind, and the API server must decode all objects for each LIST with a selector.
@@ -50,6 +50,7 @@ spec:
       managed: false
       set:
         cluster.apiserver.flags.watch-cache-sizes: "shipments.shop.example.com#0"
+        steps.alone.request.repeat: 180
         # Without the cache, a LIST with a selector can reach the API server's timeout.
         steps.served.request.path: "/apis/shop.example.com/v1/namespaces/{namespace}/shipments?limit=1"
   picture:
@@ -125,7 +126,8 @@ spec:
     - { name: rest, systems: [bare], arms: *unlimited, parallel: true, copy: { of: *model, from: 2000, count: 6000 } }
     - { name: up, systems: [bare], request: { via: apiserver, as: admin, path: /version, until: { status: 200, atMost: 2m } } }
     - { name: crash, systems: [bare], fault: { kill: kube-apiserver } }
-    - { name: alone, systems: [bare], request: { <<: *renewals, repeat: 180, whileOthersRun: false } }
+    # Three minutes, because a controller can back off for one. With a remedy, half of that, because `served` loads the kind anyway.
+    - { name: alone, systems: [bare], request: { <<: *renewals, repeat: 360, whileOthersRun: false } }
     # A selector that matches nothing: the response is small, but it needs the whole kind.
     - name: served
       systems: [bare]

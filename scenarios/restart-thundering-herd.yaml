@@ -92,7 +92,7 @@ spec:
     - name: later
       load: { rate: 20/s, duration: 4s, via: apiserver, mix: { patch: 1 }, keys: { of: fill } }
     - name: settle
-      wait: { until: delivered, atMost: 30s }
+      wait: { until: delivered, atMost: 2m }
 
   claims:
     - id: all-list-again

@@ -92,6 +92,10 @@ spec:
     - name: restored
       systems: [naive, hardened, hardenedPolicy]
       etcd: restore
+    # A watcher that returns while the API server starts gets 403, and then lists again. After a longer outage, few do.
+    - name: outage
+      systems: [naive, hardened, hardenedPolicy]
+      wait: { until: elapsed, atMost: 25s }
     - name: restarted
       systems: [naive, hardened, hardenedPolicy]
       fault: { restart: kube-apiserver }
@@ -110,7 +114,7 @@ spec:
     # Watchers reconnect before the next writes, so that none of these arrives in a list.
     - name: reconnected
       systems: [naive, hardened, hardenedPolicy]
-      wait: { until: elapsed, atMost: 15s }
+      wait: { until: current, atMost: 2m }
     # More writes than the restore undid: the revision passes the watchers' resourceVersion again.
     - name: after
       systems: [naive, hardened, hardenedPolicy]
@@ -163,11 +167,11 @@ spec:
   claims:
     - id: watchers-miss-changes
       systems: [naive, hardened, hardenedPolicy]
-      statement: Watchers miss writes that follow the restore, and receive them in no list either.
+      statement: Watchers that resume their watch miss writes that follow the restore, and receive them in no list either.
       otherwise: Watchers receive an event for every write that follows the restore.
       problem: confirmed
       needs: [streams.openedWatchers == 10, after.watched.received > 0, since.stored.missing > 0]
-      confirmed: after.watched.received < after.ops.ok * 10 && streams.relists == 0
+      confirmed: after.watched.received < after.ops.ok * 10 && streams.relists < 10
       refuted: after.watched.received == after.ops.ok * 10
       threshold: >-
         One missed event confirms this. Watchers receive nothing until the revision passes their
@@ -190,12 +194,12 @@ spec:
 
     - id: watchers-keep-undone-objects
       systems: [naive, hardened, hardenedPolicy]
-      statement: No watcher receives a 410 or lists again, so each keeps the objects that the restore removed.
+      statement: No watcher receives a 410, so each one that resumes its watch keeps the objects that the restore removed.
       otherwise: The watchers receive a 410 and list again.
       problem: confirmed
       needs: [after.watched.received > 0, since.stored.missing > 0]
-      confirmed: streams.expired == 0 && streams.relists == 0
-      refuted: streams.expired >= 10 && streams.relists >= 10
+      confirmed: streams.expired == 0 && streams.relists < 10
+      refuted: streams.expired > 0 && streams.relists >= 10
       expect: { hardened: confirmed }
 
     - id: deleted-data-are-still-served

@@ -106,7 +106,7 @@ spec:
             value: { type: string }
     # Wait until all watchers are connected again.
     - name: back
-      wait: { until: delivered, atMost: 20s }
+      wait: { until: delivered, atMost: 2m }
     # The same in a quiet period: other kinds change, but this one does not.
     - name: quiet
       load: { rate: 20/s, duration: 10s, via: apiserver, resource: lease }

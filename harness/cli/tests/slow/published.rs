@@ -30,7 +30,13 @@ const SUITES: [(&str, &str); 6] = [
 
 /// The scenarios whose steps have changed since their published run. Until they run again, their pages show
 /// the scenario as it ran.
-const AWAITING_A_RUN: [&str; 2] = ["entity-count-cost", "noisy-neighbour"];
+const AWAITING_A_RUN: [&str; 5] = [
+    "entity-count-cost",
+    "noisy-neighbour",
+    "restart-thundering-herd",
+    "restore-time-travel",
+    "schema-change-drops-subscribers",
+];
 
 fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()

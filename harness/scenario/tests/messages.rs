@@ -39,6 +39,13 @@ fn assert_corrected(text: &str, message: &str, wrong: &str, right: &str) {
 }
 
 #[test]
+fn a_manifest_repeats_a_fixed_number_of_times() {
+    let step = "apply: { manifests: [{ apiVersion: a.test/v1, kind: Note, metadata: { name: a }, \
+        spec: { tags: [{ '{repeat:1..5}': new }] } }] }";
+    assert_corrected(&scenario("", step), "{repeat:5..5}", "1..5", "5..5");
+}
+
+#[test]
 fn advice_fits_the_cluster() {
     let (sqlite, three) = ("datastore: sqlite", "etcd: { members: 3 }");
     let slow = scenario(sqlite, "fault: { node: { name: store, becomes: slow } }");

@@ -4,6 +4,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use procfs::process::{MountInfo, Process};
@@ -18,9 +19,11 @@ pub struct Memory {
 
 /// Returns the machine's memory, capped by all cgroup limits, if the kernel reports it.
 pub fn memory() -> Option<Memory> {
+    // A run calls this ten times a second, and a machine with containers has hundreds of mounts.
+    static GROUPS: LazyLock<Vec<PathBuf>> = LazyLock::new(|| groups("memory"));
     let machine = Meminfo::current().ok()?;
     let all = Memory { total: machine.mem_total, available: machine.mem_available? };
-    Some(groups("memory").iter().filter_map(|group| memory_limit(group)).fold(all, min_memory))
+    Some(GROUPS.iter().filter_map(|group| memory_limit(group)).fold(all, min_memory))
 }
 
 fn min_memory(one: Memory, other: Memory) -> Memory {

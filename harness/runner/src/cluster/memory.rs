@@ -17,7 +17,6 @@ use kab_evidence::process::has_memory_limit;
 use kab_evidence::record::Conditions;
 use kab_lab::cgroup;
 use kab_lab::container::Action;
-use kab_lab::local::Local;
 use kab_lab::process::{Child, ProcessId, oom_kills};
 use kab_lab::servers::Servers;
 use kab_scenario::model::Memory;
@@ -94,7 +93,7 @@ pub fn describe(memory: Option<Memory>, is_in_pod: bool, conditions: &mut Condit
 pub async fn enforce(cluster: &Cluster<'_>, recorder: &CellRecorder<'_>, memory: Option<Memory>) {
     if let Some(memory) = memory {
         let has_apiserver = cluster.servers.is_none() || cluster.local().is_some();
-        let servers = children(cluster);
+        let servers = cluster.children();
         let limited = servers.iter().filter(|child| has_memory_limit(child.name(), has_apiserver));
         let own = join_all(limited.map(|child| supervise(child.name(), memory, cluster, recorder)));
         join(own, observe_nodes(cluster, recorder)).await;
@@ -118,13 +117,8 @@ async fn observe_nodes(cluster: &Cluster<'_>, recorder: &CellRecorder<'_>) {
     }
 }
 
-fn children(cluster: &Cluster<'_>) -> Vec<Child> {
-    let plane = cluster.local().into_iter().flat_map(Local::children);
-    plane.chain(cluster.servers.iter().flat_map(Servers::children)).collect()
-}
-
 async fn supervise(name: &str, memory: Memory, cluster: &Cluster<'_>, recorder: &CellRecorder<'_>) {
-    let current = || children(cluster).into_iter().find(|child| child.name() == name);
+    let current = || cluster.children().into_iter().find(|child| child.name() == name);
     let (mut backoff, mut started) = (Backoff::default(), Mono::now());
     while let Some(child) = current() {
         sleep(POLL_INTERVAL).await;
@@ -198,7 +192,8 @@ pub async fn await_shortage(cluster: &Cluster<'_>) -> String {
             break memory.available;
         }
     };
-    children(cluster)
+    cluster
+        .children()
         .iter()
         .filter(|child| has_memory_limit(child.name(), true))
         .for_each(Child::kill);

@@ -22,7 +22,7 @@ use kab_lab::container::{Action, ContainerError};
 use kab_lab::etcd::Etcd;
 use kab_lab::kind::{Kind, KindError};
 use kab_lab::local::Local;
-use kab_lab::process::{Deaths, ProcessId, Supervisor};
+use kab_lab::process::{Child, Deaths, ProcessId, Supervisor};
 use kab_lab::progress::Progress;
 use kab_lab::servers::{ContainerServer, Servers};
 use tokio::task::block_in_place;
@@ -110,6 +110,12 @@ impl<'a> Cluster<'a> {
             Some(ControlPlane::Kind(kind)) => Some(kind),
             _ => None,
         }
+    }
+
+    /// Returns the servers that are child processes of kab.
+    pub fn children(&self) -> Vec<Child> {
+        let plane = self.local().into_iter().flat_map(Local::children);
+        plane.chain(self.servers.iter().flat_map(Servers::children)).collect()
     }
 
     /// Returns the address at which the API server and pods reach this machine.

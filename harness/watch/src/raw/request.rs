@@ -1,10 +1,9 @@
 //! Builds the HTTP requests of raw watchers, with client-go's parameters.
 
-use std::fmt::Write;
-
 use kab_evidence::clock::Mono;
 use kab_evidence::watch::{Revision, Watcher};
 use kab_wire::{Method, Request};
+use percent_encoding::{NON_ALPHANUMERIC, PercentEncode, utf8_percent_encode};
 
 use crate::spec::{Relist, WatchSpec};
 
@@ -101,12 +100,6 @@ impl PendingRequest {
     }
 }
 
-fn escaped(text: &str) -> String {
-    text.bytes().fold(String::new(), |mut escaped, byte| {
-        let _ = match byte.is_ascii_alphanumeric() {
-            true => escaped.write_char(byte.into()),
-            false => write!(escaped, "%{byte:02X}"),
-        };
-        escaped
-    })
+fn escaped(text: &str) -> PercentEncode<'_> {
+    utf8_percent_encode(text, NON_ALPHANUMERIC)
 }

@@ -160,7 +160,7 @@ impl Injector<'_> {
             None => Some(&*system),
             Some(name) => others.iter().find(|other| other.namespace() == name),
         };
-        let servers = self.server_processes();
+        let servers = self.cluster.children();
         let server = servers.iter().find(|server| server.name() == name);
         let child = deployed.and_then(|deployed| deployed.child(own)).or(server);
         child.cloned().ok_or_else(|| {
@@ -170,10 +170,5 @@ impl Injector<'_> {
                 available.chain(locked(&self.cluster.node_processes).names().cloned()).collect();
             FaultError::Process { name: name.to_owned(), available }
         })
-    }
-
-    fn server_processes(&self) -> Vec<Child> {
-        let plane = self.cluster.local().into_iter().flat_map(Local::children);
-        plane.chain(self.cluster.servers.iter().flat_map(Servers::children)).collect()
     }
 }

@@ -6,10 +6,15 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::{Action, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, Support, TRIVIAL_TIME};
+use super::{
+    Action, Context, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, Support, TRIVIAL_TIME,
+};
+use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
 use crate::model::defaults::{eight, is_one, is_zero, one};
+use crate::model::entity::placeholder::{Form, form};
 use crate::model::unit::{Bytes, Span};
+use crate::parse::tree::Node;
 
 /// Applies objects as an administrator (server-side apply), one after the other, and fails if one
 /// is rejected.
@@ -143,4 +148,21 @@ impl Action for Apply {
         let worst = time.saturating_add(self.at_most.duration());
         Cost::between(time, worst).sending(self.objects(), 1.0, &size.into())
     }
+
+    fn problems(step: &Node, _: &Context<'_>) -> Vec<Problem> {
+        step.items_of("manifests").iter().flat_map(random_repeats).collect()
+    }
+}
+
+fn random_repeats(node: &Node) -> Vec<Problem> {
+    let children = node.entries().iter().map(|(_, value)| value).chain(node.items());
+    let mut problems: Vec<_> = children.flat_map(random_repeats).collect();
+    if let [(key, _)] = node.entries()
+        && let Form::Repeat(range, _) = form(&Map::from_iter([(key.name.clone(), Value::Null)]))
+        && range.low != range.high
+    {
+        let problem = Problem::new(key.place.clone(), "a manifest cannot have a random length");
+        problems.push(problem.help(format!("write `{{repeat:{0}..{0}}}`", range.high)));
+    }
+    problems
 }

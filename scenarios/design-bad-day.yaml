@@ -8,7 +8,7 @@ metadata:
   summary: When the API server of the recommended design crashes, how long do writes fail and watchers stay behind?
 spec:
   question: >-
-    The orders, writes and watchers are those of `design-size`, and each API server has 4 GiB. After 15 s of load, the
+    By default, the orders, writes and watchers are those of `design-size`. Each API server has 4 GiB. After 15 s of load, the
     API server goes down. Each watcher must then get all orders again, while the writes continue. How long do writes fail,
     and when are the watchers current again? There is no load balancer: each writer has one API server, and all watchers
     use the first.

@@ -13,6 +13,7 @@ spec:
         - { scenario: quickstart, systems: [naive, hardened, conventional] }
         - { scenario: own-crd }
         - { scenario: workload }
+        - { scenario: budgets, set: [before=30s, after=1m] }
     - title: Load
       run:
         - { scenario: write-throughput }
@@ -102,6 +103,8 @@ spec:
             - cluster.etcd.members=3
             - cluster.apiserver.replicas=2
             - writes=45/s
+            # With 100, five servers on two cores left too little CPU time for the lists.
+            - watchers=40
             - "steps.down.fault={restart: kube-apiserver}"
             - "steps.back={name: back, parallel: true, after: 45s, fault: {restart: kube-apiserver-1}}"
         - { scenario: postgresql-size }

@@ -50,3 +50,6 @@ spec:
     - title: Watch storms
       run:
         - { scenario: threshold-storm }
+        - scenario: budgets
+          as: storm-streamed-large
+          set: [objects=5000, size=10B, records=250, watchers=100, writes=1/s, memory=4GiB, before=30s, relist=stream]

@@ -17,12 +17,14 @@ macro_rules! with_evidence {
             CASCADE_DELETE = "cascade-delete",
             CONVERSION_OUTAGE = "conversion-outage",
             ETCD_QUOTA_BROWNOUT = "etcd-quota-brownout",
+            MEMORY_CRASH_LOOP = "memory-crash-loop",
             OBJECT_SIZE_CEILING = "object-size-ceiling",
             RBAC_LEAK = "rbac-leak",
             RESTORE_ONE_APPLICATION = "restore-one-application",
             REVISION_GROWTH = "revision-growth",
             SCHEMA_EVOLUTION_LOSS = "schema-evolution-loss",
             STUCK_DELETES = "stuck-deletes",
+            WATCH_STORM = "watch-storm",
             WEBHOOK_FAILURES = "webhook-failures",
         }
     };

@@ -2,9 +2,20 @@
 {
   const byId = (id) => document.getElementById(id);
   const form = byId('case-form'), fields = form.elements;
-  const { needs, model } = JSON.parse(form.dataset.results);
-  const MARKS = { no: ['bad', '✗'], unknown: ['neutral', '?'], remedy: ['remedy', '!'], yes: ['good', '✓'], note: ['neutral', '•'] };
+  const { needs, model, reports } = JSON.parse(form.dataset.results);
+  const MARKS = { no: ['bad', '✗'], over: ['bad', '✗'], unknown: ['neutral', '?'], remedy: ['remedy', '!'], yes: ['good', '✓'], note: ['neutral', '•'] };
   const BYTES_PER_FIELD = 40;
+  // How to read each field, and what to ask for while it is empty.
+  const NUMBERS = {
+    objects: { read: readCount, min: 1, missing: 'the number of objects' },
+    growth: { read: readRate, per: 'day' },
+    size: { read: readBytes, unit: 'kB', missing: 'their size or a sample' },
+    fields: { read: readCount, min: 1 },
+    writes: { read: readRate, per: 'second', missing: 'the writes per second (0 if there are none)' },
+    subscribers: { read: readCount, min: 0, missing: 'the number of clients that watch all objects (0 if there are none)' },
+    memory: { read: readBytes, unit: 'GB', maxPlain: 256, missing: 'the memory of each API server' },
+    quota: { read: readBytes, unit: 'GiB', maxPlain: 32, missing: "etcd's quota" },
+  };
 
   const element = (tag, properties, ...children) => {
     const made = Object.assign(document.createElement(tag), properties);
@@ -21,7 +32,7 @@
       const sample = String(first?.kind).endsWith('List') && first.items ? first.items[0] : first;
       if (typeof sample !== 'object') throw new Error('it contains no object');
       const { bytes, fields: count, structure: { maps, managedKeys, managedBytes } } = shapeOf(sample);
-      fields.size.value = bytes / 1000;
+      fields.size.value = `${bytes} B`;
       fields.fields.value = Math.max(count, 1);
       fields.structure.value = [maps, managedKeys, managedBytes].join('-');
     } catch (error) {
@@ -29,47 +40,77 @@
     }
   };
 
+  // Shows below each field how it was read. `question` is about the first one that could not be read.
   const readInput = () => {
-    const number = (name) => Number(fields[name].value), bytes = Math.round(number('size') * 1000);
+    const numbers = {}, missing = [];
+    let question = '';
+    for (const [name, how] of Object.entries(NUMBERS)) {
+      const field = fields[name], text = field.value.trim();
+      let reading = '', error = '';
+      numbers[name] = 0;
+      try {
+        if (text) [numbers[name], reading] = how.read(text, how);
+        else if (how.missing) missing.push(how.missing);
+      } catch ({ message }) {
+        error = message;
+        question ||= `${field.labels[0].firstChild.textContent.trim()}: ${message}`;
+      }
+      field.setCustomValidity(error);
+      field.nextElementSibling.textContent = error || (reading && reading !== text ? `= ${reading}` : '');
+    }
     const [, maps, managedKeys, managedBytes] = (fields.structure.value.match(/^(\d+)-(\d+)-(\d+)$/) ?? []).map(Number);
-    const assumed = Math.ceil(bytes / BYTES_PER_FIELD);
-    fields.fields.placeholder = assumed ? `assumed: 1 to ${assumed}` : '';
+    const assumed = Math.ceil(numbers.size / BYTES_PER_FIELD), fieldsAssumed = !fields.fields.value.trim();
+    if (fieldsAssumed && assumed) fields.fields.nextElementSibling.textContent = `assumed: 1 to ${amount(assumed, 12)}`;
     return {
-      needs: new FormData(form).getAll('need'), managed: fields.managed.checked, shared: fields.shared.checked,
-      objects: number('objects'), growth: number('growth'), writes: number('writes'), subscribers: number('subscribers'),
-      bytes, fields: number('fields') || assumed, fieldsAssumed: !number('fields'), quota: number('quota') * GIB,
+      ...numbers, missing, question, bytes: numbers.size, fields: numbers.fields || assumed, fieldsAssumed,
+      ...Object.fromEntries(['managed', 'shared', 'queued', 'streamed'].map((name) => [name, fields[name].checked])),
+      needs: new FormData(form).getAll('need'),
       structure: maps === undefined ? undefined : { maps, managedKeys, managedBytes },
     };
   };
 
-  const show = ({ kind, verdict, points, figures, extrapolated, command }) => {
+  const evidence = (run) => reports[run] ? element('a', { href: reports[run] }, 'Evidence') : `Evidence: ${run}.`;
+
+  const sentences = ({ text, advice, run, link }) =>
+    [` ${text} ${advice ?? ''} `, run ? evidence(run) : '', link ? element('a', { href: link[1] }, link[0]) : ''];
+
+  const title = ({ kind, title }) => element('b', { className: MARKS[kind][0] }, `${MARKS[kind][1]} ${title}.`);
+
+  const bar = (budget) => {
+    const parts = budget.shares.map((share) => element('i', { style: `width: ${Math.min(100 * share, 100)}%` }));
+    const percent = `${range(amount, budget.shares, (share) => 100 * share)} %`;
+    return element('li', {}, element('div', {}, title(budget), ' ', element('b', {}, percent)),
+      element('div', { className: `bar ${MARKS[budget.kind][0]} ${budget.hasNoMargin ? '' : 'margin'}`, ariaHidden: 'true' }, ...parts), ...sentences(budget));
+  };
+
+  const show = ({ kind, verdict, reason, budgets, points, extrapolated, command }) => {
     byId('result').className = `card ${MARKS[kind][0]}`;
     byId('verdict').textContent = verdict;
-    byId('points').replaceChildren(...points.map(({ kind, title, text, run }) => element('li', {},
-      element('b', { className: MARKS[kind][0] }, `${MARKS[kind][1]} ${title}.`), ` ${text} `,
-      run ? element('a', { href: `${run}/report.html` }, 'Evidence') : '')));
-    byId('figures').replaceChildren(...figures.map(([name, value, note]) => element('div', {},
-      element('dt', {}, name), element('dd', {}, element('b', {}, value), element('span', {}, note)))));
+    byId('reason').textContent = reason;
+    byId('budgets').replaceChildren(...budgets.map(bar));
+    byId('points').replaceChildren(...points.map((point) => element('li', {}, title(point), ...sentences(point))));
     for (const [id, text] of [['extrapolated', extrapolated.join(', ')], ['command', command]]) {
       byId(id).textContent = text;
       byId(id).parentElement.hidden = !text;
     }
-    byId('no-command').hidden = !figures.length || Boolean(command);
+    byId('predicted').hidden = !budgets.length;
+    byId('no-command').hidden = Boolean(command);
   };
 
   const update = () => {
-    const query = String(new URLSearchParams([...new FormData(form)].filter(([, value]) => value)));
-    const invalid = form.querySelector('input:invalid');
-    byId('input-error').textContent = invalid ? `${invalid.labels[0].textContent.trim()}: ${invalid.validationMessage}` : '';
-    byId('result').hidden = !query || Boolean(invalid);
-    if (!invalid) show(decide(needs, model, readInput()));
+    const isTyped = ([name, value]) => name in NUMBERS ? value !== fields[name].defaultValue : value;
+    const query = String(new URLSearchParams([...new FormData(form)].filter(isTyped)));
+    const input = readInput();
+    byId('input-error').textContent = input.question;
+    byId('result').hidden = !query || Boolean(input.question);
+    if (!input.question) show(decide(needs, model, input));
     return query;
   };
 
   const saved = new URLSearchParams(location.search);
   for (const field of form.querySelectorAll('input')) {
     if (field.type === 'checkbox') field.checked = saved.getAll(field.name).includes(field.value);
-    else field.value = saved.get(field.name) ?? '';
+    else field.value = saved.get(field.name) ?? field.defaultValue;
   }
   form.addEventListener('input', ({ target }) => {
     if (target.id === 'sample') readSample();

@@ -46,7 +46,9 @@ function extremes(bytes, fields) {
 
 function predict(model, workload) {
   const PAGE = 4096, PAGE_HEADER = 16, PAGE_FILL = 0.9, MIN_ENTRIES = 2, ENTRY_OVERHEAD = 110;
-  const ETCD_SECONDS = 600, CACHE_SECONDS = 75, MIN_CACHED = 100, MAX_CACHED = 102400;
+  const ETCD_SECONDS = 600, CACHE_SECONDS = 75, MIN_CACHED = 100, MAX_CACHED = 102400, MAX_COMPARED = 10000;
+  const WRITE_HEAP = 15000, MAX_LISTS = 50, MAX_QUEUED_LISTS = 4, COPIES_PER_LIST = 2, CACHE_FILL_LISTS = 8;
+  const RELIST_CPU = { object: 70e-6, byte: 20e-9 };
   const { objects, bytes, fields, writes, subscribers } = workload;
   const { maps, managedKeys, managedBytes } =
     workload.structure ?? { maps: 4, managedKeys: fields, managedBytes: fields * 18 };
@@ -63,6 +65,8 @@ function predict(model, workload) {
   const per = stored.heap;
   const heapPerObject = per.object + per.byte * bytes + per.field * fields + per.map * maps + per.managedKey * managedKeys;
   const heap = stored.empty.heap + (objects + inCache) * heapPerObject + subscribers * cost(requests.watcher);
+  const compared = Math.min(objects, MAX_COMPARED) * heapPerObject;
+  const lists = (watchers) => COPIES_PER_LIST * objects * (heapPerObject - bytes) * watchers * MAX_LISTS / (watchers + MAX_LISTS);
 
   return {
     etcdPerObject,
@@ -70,7 +74,14 @@ function predict(model, workload) {
     etcdVersions: inEtcd * etcdPerObject,
     etcd: stored.empty.etcd + (objects + inEtcd) * etcdPerObject,
     heap,
-    resident: stored.residentBase + stored.residentPerHeap * heap,
+    heapPerObject,
+    resident: stored.residentBase + stored.residentPerHeap * (heap + inCache * WRITE_HEAP + compared),
+    restart: {
+      cpu: (subscribers + CACHE_FILL_LISTS) * objects * (cost(requests.listed) + RELIST_CPU.object + RELIST_CPU.byte * bytes),
+      lists: lists(subscribers),
+      queuedLists: lists(Math.min(subscribers, MAX_QUEUED_LISTS)),
+    },
+    listSeconds: objects * cost(requests.listed),
     cores: requests.idleCores + writes * (cost(requests.write) + subscribers * cost(requests.event)),
     extrapolated: ["objects", "bytes", "fields", "writes", "subscribers"].filter((name) => workload[name] > ranges[name]),
   };

@@ -58,6 +58,7 @@ const NEEDS: &[Need] = {
             OnRequest,
         ),
         need("oldest", "time to download or build the oldest supported Kubernetes", OnRequest),
+        need("prometheus", "`prometheus` and `promtool` on `PATH`, and several minutes", OnRequest),
         need("kine", "time to download or build kine", OnRequest),
         need("releases", "access to the sites from which kab downloads", OnRequest),
         need("both-systems", "time to look for each known defect in a second system", OnRequest),

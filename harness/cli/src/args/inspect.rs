@@ -42,8 +42,11 @@ pub struct Inspect {
     #[arg(long, conflicts_with_all = ["path", "accept", "out"])]
     pub print_role: bool,
     /// Compare sizes with this quota of etcd, which the API does not expose [default: assume 2GiB]
-    #[arg(long, value_name = "SIZE", requires = "context", value_parser = parse_quota)]
+    #[arg(long, value_name = "SIZE", requires = "context", value_parser = parse_limit)]
     pub etcd_quota: Option<Bytes>,
+    /// Compare the API server's memory with this limit [default: that of its pod or node, if the cluster shows one]
+    #[arg(long, value_name = "SIZE", requires = "context", conflicts_with = "path", value_parser = parse_limit)]
+    pub memory_limit: Option<Bytes>,
     /// Watch the writes of custom resources for this long; 0s omits it.
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_observe)]
     pub observe: Span,
@@ -77,9 +80,9 @@ pub enum ApiServer {
     Skip,
 }
 
-fn parse_quota(text: &str) -> Result<Bytes, String> {
-    let quota = text.parse::<Bytes>().map_err(|error| error.to_string())?;
-    if quota.get() == 0 { Err("must be more than 0B".to_owned()) } else { Ok(quota) }
+fn parse_limit(text: &str) -> Result<Bytes, String> {
+    let limit = text.parse::<Bytes>().map_err(|error| error.to_string())?;
+    if limit.get() == 0 { Err("must be more than 0B".to_owned()) } else { Ok(limit) }
 }
 
 /// The API server limits a watch in whole seconds.

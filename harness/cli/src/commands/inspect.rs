@@ -106,6 +106,7 @@ async fn connect(args: &Inspect) -> Result<Option<Cluster>, InspectError> {
         observe: args.observe.duration(),
         stuck_after: args.stuck_after.duration(),
         etcd_quota: args.etcd_quota.map(|quota| quota.get()),
+        memory_limit: args.memory_limit.map(|limit| limit.get()),
     };
     Cluster::connect(context, settings).await.map(Some)
 }

@@ -66,10 +66,21 @@ impl Sandbox {
 
     /// Starts `kab run` with `args`, the `--set` overrides `sets`, a fixed seed, and [`Self::out`] as its folder.
     pub fn run(&self, args: &[&str], sets: &[&str]) -> KabProcess {
+        KabProcess::start(self.run_command(args, sets))
+    }
+
+    /// Like [`Self::run`], for a test in which the memory of the servers matters.
+    pub fn run_with_default_gc(&self, args: &[&str], sets: &[&str]) -> KabProcess {
+        let mut command = self.run_command(args, sets);
+        command.env_remove("GOGC");
+        KabProcess::start(command)
+    }
+
+    fn run_command(&self, args: &[&str], sets: &[&str]) -> Command {
         let mut command = self.kab(&["run", "--seed", "1"]);
         command.args(args).arg("--out").arg(self.out());
         command.args(sets.iter().flat_map(|&set| ["--set", set]));
-        KabProcess::start(command)
+        command
     }
 
     pub fn quickstart(&self, sets: &[&str]) -> KabProcess {

@@ -5,6 +5,7 @@ mod with_servers {
     mod balanced;
     mod change;
     mod cluster;
+    mod memory;
     mod plane;
     mod story;
 }

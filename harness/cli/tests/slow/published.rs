@@ -30,9 +30,8 @@ const SUITES: [(&str, &str); 6] = [
 
 /// The scenarios whose steps have changed since their published run. Until they run again, their pages show
 /// the scenario as it ran.
-const AWAITING_A_RUN: [&str; 5] = [
+const AWAITING_A_RUN: [&str; 4] = [
     "entity-count-cost",
-    "noisy-neighbour",
     "restart-thundering-herd",
     "restore-time-travel",
     "schema-change-drops-subscribers",
@@ -89,29 +88,23 @@ fn needs_text(needs: &[Value]) -> String {
     )
 }
 
-/// Relates the size in etcd to that of the JSON, and predicts the costs of one application with the published model.
+/// Predicts the budgets of one application with the published model.
 fn example_text() -> String {
     let model = CostModel::published();
-    let samples = &model.objects.samples;
-    let overheads = || samples.iter().map(|of| (of.many.etcd - of.shape.bytes) / 1000.0);
-    let sample = samples.iter().find(|of| of.name == "order with 20 lines").unwrap();
+    let sample = model.objects.samples.iter().find(|of| of.name == "order with 20 lines").unwrap();
     let Shape { bytes, fields, structure } = sample.shape;
-    let (objects, writes, subscribers) = (100_000.0, 20.0, 100.0);
+    let (objects, writes, subscribers) = (5_000.0, 20.0, 50.0);
     let structure = Some(structure);
     let cost = model.predict(&Workload { objects, bytes, fields, writes, subscribers, structure });
     format!(
-        "An object's *size in etcd* is its JSON plus {:.1} to {:.1} kB for metadata and unused parts of pages \
-         ([measured](reports/published/costs.md) with objects of up to {:.0} kB). So an order with {:.0} kB of JSON in \
-         {fields} fields uses {:.1} kB. With {writes} updates/s and {subscribers} watchers, 100,000 of them need about \
-         **{:.2} GB in etcd, and {:.1} GB of memory in each API server**. This is extrapolated from 10,000 objects. Under load, the \
-         memory [was higher than predicted](reports/published/workload/report.md), and large LISTs need still more.\n",
-        overheads().fold(f64::INFINITY, f64::min),
-        overheads().fold(0.0, f64::max),
-        samples.iter().map(|of| of.shape.bytes).fold(0.0, f64::max) / 1000.0,
+        "For example, 5,000 orders with {:.0} kB of JSON in {fields} fields, {writes} updates/s and {subscribers} watchers need \
+         about {:.0} MB in etcd, and {:.1} GB of memory in each API server. When all watchers list again after a restart, that \
+         becomes **{:.1} GB, or {:.1} GB with the design's priority level**.\n",
         bytes / 1000.0,
-        sample.many.etcd / 1000.0,
-        cost.etcd / 1e9,
+        cost.etcd / 1e6,
         cost.resident / 1e9,
+        (cost.resident + cost.restart.lists) / 1e9,
+        (cost.resident + cost.restart.queued_lists) / 1e9,
     )
 }
 

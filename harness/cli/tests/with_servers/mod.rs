@@ -1,6 +1,7 @@
 //! The tests that start real servers.
 
 mod access;
+mod alerts;
 mod blocked_cleanup;
 mod conventional;
 mod datastores;

@@ -8,9 +8,9 @@ use super::etcd_size::{describe_quota, with_quota};
 use super::{kinds, roughly};
 use crate::evidence;
 use crate::inspection::{About, Findings, Storage};
-use crate::read::Snapshot;
 use crate::read::kinds::Kind;
 use crate::read::objects::{DAY_SECONDS, Objects};
+use crate::read::{Snapshot, quantity};
 use crate::seen::Unseen;
 
 pub const ABOUT: About = About {
@@ -110,18 +110,11 @@ fn limit(snapshot: &Snapshot, kind: &Kind, out: &mut Findings<'_>) -> Option<u64
     let key = format!("count/{}", kind.name);
     let limit_in = |namespace: &String| {
         let here = quotas.iter().filter(|one| one.metadata.namespace.as_ref() == Some(namespace));
-        here.filter_map(|one| parse_count(&one.spec.as_ref()?.hard.as_ref()?.get(&key)?.0)).min()
+        here.filter_map(|one| quantity::parse(&one.spec.as_ref()?.hard.as_ref()?.get(&key)?.0))
+            .min()
     };
     let mut limits = kind.objects.per_namespace.keys().map(limit_in);
     limits.try_fold(0u64, |sum, limit| Some(sum.saturating_add(limit?)))
-}
-
-/// Parses a quantity. The API server writes 2000 as `2k`.
-fn parse_count(quantity: &str) -> Option<u64> {
-    let suffixes = [("k", 1000), ("M", 1_000_000), ("Ki", 1 << 10), ("Mi", 1 << 20), ("", 1)];
-    suffixes.into_iter().find_map(|(suffix, factor)| {
-        quantity.strip_suffix(suffix)?.parse::<u64>().ok()?.checked_mul(factor)
-    })
 }
 
 /// Allows twice today's number of objects in each namespace, or as many as keep the kind from being

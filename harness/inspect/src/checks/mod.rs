@@ -3,10 +3,12 @@
 //! A check reaches what kab read through [`Findings::seen`], so it cannot pass without its input.
 
 mod admission_webhooks;
+mod api_server_memory;
 mod ca_bundles;
 mod crd_deletion;
 mod empty_schema;
 mod etcd_size;
+mod forecast;
 mod growth;
 pub mod install;
 mod managed_fields;
@@ -21,6 +23,7 @@ mod stored_versions;
 mod stuck_deletes;
 mod tenant_access;
 mod version_schemas;
+mod watch_storm;
 mod webhook_replicas;
 mod webhook_scope;
 
@@ -41,13 +44,15 @@ enum Check {
 }
 
 /// In the order of the output, within each severity.
-const CHECKS: [Check; 19] = [
+const CHECKS: [Check; 21] = [
     Check::Cluster(readable_versions::ABOUT, readable_versions::check),
     Check::Cluster(admission_webhooks::ABOUT, admission_webhooks::check),
     Check::Cluster(ca_bundles::ABOUT, ca_bundles::check),
     Check::Cluster(stuck_deletes::ABOUT, stuck_deletes::check),
     Check::Cluster(owner_references::ABOUT, owner_references::check),
     Check::Cluster(etcd_size::ABOUT, etcd_size::check),
+    Check::Cluster(api_server_memory::ABOUT, api_server_memory::check),
+    Check::Cluster(watch_storm::ABOUT, watch_storm::check),
     Check::Cluster(growth::ABOUT, growth::check),
     Check::Cluster(old_versions::ABOUT, old_versions::check),
     Check::Cluster(rewrites::ABOUT, rewrites::check),

@@ -31,7 +31,8 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         out.examined(1);
         if !check_reads(snapshot, crd, custom, out) {
             // A webhook can fail for an object that kab did not read.
-            let gap = crd.conversion_webhook().and(kind).and_then(|kind| kind.gap.as_ref());
+            let needs_all = crd.conversion_webhook().is_some() || custom.is_skipped;
+            let gap = kind.filter(|_| needs_all).and_then(|kind| kind.gap.as_ref());
             gap.into_iter().for_each(|gap| out.not_seen(gap));
             check_webhook(snapshot, crd, custom, out);
         }

@@ -52,6 +52,8 @@ pub struct Custom {
     /// Each served version, and whether the API server returns its objects.
     pub versions: Vec<(String, Result<(), Failure>)>,
     pub has_objects: bool,
+    /// kab sends no request for this kind, because it could exhaust the API server's memory.
+    pub is_skipped: bool,
     pub writes: Seen<Writes>,
 }
 
@@ -71,6 +73,7 @@ impl Kind {
             has_webhook: crd.conversion_webhook().is_some(),
             versions: crd.served().map(|version| (version.name.clone(), Ok(()))).collect(),
             has_objects: false,
+            is_skipped: false,
             writes: Ok(Writes::default()),
         };
         let version = crd.read_version().or_else(|| crd.storage())?;
@@ -81,6 +84,14 @@ impl Kind {
         Some(kind)
     }
 
+    pub fn skip(&mut self, why: Unseen) {
+        if let Some(custom) = &mut self.custom {
+            custom.versions.clear();
+            (custom.is_skipped, custom.writes) = (true, Err(why.clone()));
+        }
+        self.gap = Some(why);
+    }
+
     /// Reads the objects, and also passes each one to `also`.
     async fn read(&mut self, cluster: &Cluster, also: &mut dyn FnMut(&str) -> Result<(), Failure>) {
         // Sizes need whole objects, and so do the conditions of a namespace.
@@ -88,8 +99,12 @@ impl Kind {
         let content = if is_whole { Content::Whole } else { Content::Metadata };
         let max = cluster.settings.max_objects.filter(|_| self.name != CRDS);
         let (resource, objects, now) = (&self.resource, &mut self.objects, wall());
+        let is_custom = self.custom.is_some();
         let mut add = |json: &str| {
             objects.add(resource, json, now)?;
+            if is_custom {
+                objects.sample_shape(json)?;
+            }
             also(json)
         };
         match cluster.list(&resource.collection(None), content, max, &mut add).await {

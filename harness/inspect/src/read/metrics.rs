@@ -1,6 +1,6 @@
 //! Reads the few metrics of the API server that an inspection uses.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kab_evidence::exposition::{self, Line, Lines, Sample};
 
@@ -9,8 +9,15 @@ use super::api::{REQUEST_TIMEOUT, read_chunks};
 use super::kinds::qualified;
 use crate::seen::{Seen, Unseen};
 
-const PREFIXES: [&[u8]; 3] =
-    [b"apiserver_storage_size", b"apiserver_resource_", b"apiserver_admission_webhook_"];
+const PREFIXES: [&[u8]; 7] = [
+    b"apiserver_admission_webhook_",
+    b"apiserver_longrunning_requests",
+    b"apiserver_resource_",
+    b"apiserver_storage_size",
+    b"apiserver_watch_cache_initializations",
+    b"process_resident_memory",
+    b"process_start_time",
+];
 
 /// After this many reads in a row that reach a known API server, kab assumes that it knows all.
 const MAX_REPEATS: usize = 5;
@@ -23,9 +30,22 @@ pub struct Metrics {
     /// By resource. The API server updates counts and sizes once a minute.
     pub counts: BTreeMap<String, u64>,
     pub sizes: BTreeMap<String, u64>,
+    /// The API server's memory (RSS).
+    pub resident: Option<u64>,
+    /// The resources whose watch cache is filled.
+    pub cached: BTreeSet<String>,
+    /// By resource.
+    pub watches: BTreeMap<String, Watches>,
     calls: CallsByWebhook,
     /// The bits of its start time, which differ between the API servers behind a load balancer.
     server: u64,
+}
+
+/// The open watches on one API server, without those of a single object.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Watches {
+    pub of_cluster: u64,
+    pub of_namespace: u64,
 }
 
 /// By the phase and the name, because a mutating and a validating webhook often share a name.
@@ -94,8 +114,7 @@ impl Metrics {
             cluster.api.open_and_disconnect("/metrics", "text/plain").await.map_err(unseen)?;
         let (mut metrics, mut lines) = (Self::default(), Lines::default());
         let mut add = |line: &[u8]| {
-            let is_wanted = PREFIXES.iter().any(|prefix| line.starts_with(prefix))
-                || line.starts_with(b"process_start_time");
+            let is_wanted = PREFIXES.iter().any(|prefix| line.starts_with(prefix));
             if is_wanted && let Ok(Line::Sample(sample)) = exposition::parse(line) {
                 metrics.add(sample);
             }
@@ -122,6 +141,18 @@ impl Metrics {
             "apiserver_storage_size_bytes" => self.file_bytes = self.file_bytes.max(Some(value)),
             "apiserver_resource_objects" => self.counts.extend([(resource(), value)]),
             "apiserver_resource_size_estimate_bytes" => self.sizes.extend([(resource(), value)]),
+            "process_resident_memory_bytes" => self.resident = Some(value),
+            "apiserver_watch_cache_initializations_total" if value > 0 => {
+                self.cached.extend([resource()]);
+            }
+            "apiserver_longrunning_requests" if label("verb") == "WATCH" => {
+                let watches = self.watches.entry(resource()).or_default();
+                match &*label("scope") {
+                    "cluster" => watches.of_cluster += value,
+                    "namespace" => watches.of_namespace += value,
+                    _ => {}
+                }
+            }
             "apiserver_admission_webhook_request_total" if label("code") == "200" => {
                 self.calls.entry(webhook()).or_default().responded += value;
             }

@@ -6,9 +6,11 @@ pub mod files;
 pub mod kinds;
 pub mod labels;
 pub mod list;
+pub mod memory;
 pub mod metrics;
 pub mod objects;
 pub mod owners;
+pub mod quantity;
 pub mod role;
 mod storage;
 pub mod webhooks;
@@ -24,6 +26,7 @@ use k8s_openapi::api::admissionregistration::v1::{
     ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding,
 };
 use k8s_openapi::api::core::v1::ResourceQuota;
+use k8s_openapi::api::flowcontrol::v1::{FlowSchema, PriorityLevelConfiguration};
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding};
 use kab_cluster::discovery::{ServedApis, discover};
 use kab_cluster::{client, kubeconfig};
@@ -33,6 +36,7 @@ use kab_lab::progress::Progress;
 use self::api::{Api, Failure, JSON};
 use self::kinds::Kind;
 use self::labels::NamespaceLabels;
+use self::memory::Limit;
 use self::metrics::{Baseline, Metrics};
 use self::owners::Orphans;
 use self::webhooks::Webhooks;
@@ -41,6 +45,7 @@ use crate::crd::{self, Crd, ServiceRef};
 use crate::seen::{Seen, Unseen};
 
 const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
+const FLOW_CONTROL: &str = "/apis/flowcontrol.apiserver.k8s.io/v1";
 const ADMISSION: &str = "/apis/admissionregistration.k8s.io/v1";
 
 /// How to read a cluster, and what the user knows about it.
@@ -56,6 +61,8 @@ pub struct Settings {
     pub stuck_after: Duration,
     /// In bytes. The API does not expose it.
     pub etcd_quota: Option<u64>,
+    /// In bytes, for each API server. `None` looks for it in the cluster.
+    pub memory_limit: Option<u64>,
 }
 
 /// A read-only connection to the cluster of one context.
@@ -120,6 +127,10 @@ pub struct Snapshot {
     /// The custom resources, and the built-in kinds in [`kinds::BUILT_IN`].
     pub kinds: Vec<Kind>,
     pub metrics: Seen<Metrics>,
+    /// `None` if the user names no limit, and the cluster shows none.
+    pub memory_limit: Option<Limit>,
+    pub flow_schemas: Seen<Vec<FlowSchema>>,
+    pub priority_levels: Seen<Vec<PriorityLevelConfiguration>>,
     pub webhooks: Webhooks,
     /// The namespaces of the webhooks that guard pods, and kube-system.
     pub labels: BTreeMap<String, Seen<NamespaceLabels>>,
@@ -138,6 +149,12 @@ impl Snapshot {
         progress.status(&format!("reading the CRDs of context {:?}", cluster.context));
         let apis = cluster.discover().await?;
         let (crds, mut kinds) = kinds::find(cluster, &apis).await;
+        let memory_limit = memory::limit(cluster).await;
+        // Before any custom resource, because its first read makes the API server load all its objects.
+        let before = Metrics::read(cluster).await;
+        if let (Ok(metrics), Some(limit)) = (&before, &memory_limit) {
+            memory::skip_what_may_not_fit(&mut kinds, metrics, limit.bytes);
+        }
         let admission = webhooks::read_admission(cluster).await;
         let has_webhooks = webhooks::each(&admission).next().is_some();
         let baseline = if has_webhooks { Some(Baseline::read(cluster).await) } else { None };
@@ -148,7 +165,11 @@ impl Snapshot {
             Some(baseline) => baseline.calls_since(cluster).await,
             None => Ok(BTreeMap::new()),
         };
-        let metrics = Metrics::read(cluster).await;
+        let mut metrics = Metrics::read(cluster).await;
+        // By now, the API server can count kab's own watches.
+        if let (Ok(metrics), Ok(before)) = (&mut metrics, before) {
+            metrics.watches = before.watches;
+        }
         progress.status("reading the objects");
         kinds::read_objects(cluster, &mut kinds).await;
         let orphans = owners::find_orphans(cluster, &apis, &kinds).await;
@@ -164,6 +185,10 @@ impl Snapshot {
             bindings: cluster.list_all(&format!("{RBAC}/clusterrolebindings")).await,
             policies: cluster.list_all(&policies).await,
             policy_bindings: cluster.list_all(&policy_bindings).await,
+            flow_schemas: cluster.list_all(&format!("{FLOW_CONTROL}/flowschemas")).await,
+            priority_levels: cluster
+                .list_all(&format!("{FLOW_CONTROL}/prioritylevelconfigurations"))
+                .await,
             api_services: cluster.api_services(&apis).await,
             settings: cluster.settings,
             taken: wall(),
@@ -171,6 +196,7 @@ impl Snapshot {
             crds,
             kinds,
             metrics,
+            memory_limit,
             webhooks,
             labels,
             orphans,

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use kab_cluster::discovery::ServedResource;
+use kab_verdict::cost::{Shape, Structure};
 use serde::Deserialize;
 
 use super::api::Failure;
@@ -17,6 +18,10 @@ pub const DAY_SECONDS: u64 = 24 * 3600;
 
 /// Smaller objects and annotations are far from any limit.
 const MIN_RANKED_BYTES: u64 = 128 << 10;
+
+/// Measuring a shape needs the whole object, so kab measures only the first objects, and then one in 50.
+const FIRST_SHAPES: u64 = 5;
+const SHAPE_INTERVAL: u64 = 50;
 
 /// An object without its content.
 #[derive(Deserialize)]
@@ -107,6 +112,8 @@ pub struct Objects {
     pub unread: u64,
     /// The size as JSON of what was read.
     pub bytes: u64,
+    /// The shapes of some objects, each with its size as JSON.
+    shapes: Vec<(Shape, usize)>,
     pub per_namespace: BTreeMap<String, u64>,
     pub created_last_day: u64,
     pub oldest_seconds: u64,
@@ -178,6 +185,32 @@ impl Objects {
             }
         }
         Ok(())
+    }
+
+    /// Call it after [`Self::add`], with the same object.
+    pub fn sample_shape(&mut self, json: &str) -> Result<(), Failure> {
+        if self.read <= FIRST_SHAPES || self.read.is_multiple_of(SHAPE_INTERVAL) {
+            self.shapes.push((Shape::of(&serde_json::from_str(json)?), json.len()));
+        }
+        Ok(())
+    }
+
+    /// Returns the mean shape of the samples, scaled to the mean size of all objects that kab read.
+    pub fn mean_shape(&self) -> Option<Shape> {
+        let sampled: usize = self.shapes.iter().map(|(_, bytes)| bytes).sum();
+        let scale = self.bytes as f64 / self.read as f64 / sampled as f64;
+        let mean = |of: fn(&Shape) -> f64| {
+            scale * self.shapes.iter().map(|(shape, _)| of(shape)).sum::<f64>()
+        };
+        (sampled > 0).then(|| Shape {
+            bytes: mean(|shape| shape.bytes),
+            fields: mean(|shape| shape.fields),
+            structure: Structure {
+                maps: mean(|shape| shape.structure.maps),
+                managed_keys: mean(|shape| shape.structure.managed_keys),
+                managed_bytes: mean(|shape| shape.structure.managed_bytes),
+            },
+        })
     }
 
     pub fn add_managed_versions(&mut self, metadata: &Metadata<'_>) {

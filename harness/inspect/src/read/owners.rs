@@ -109,8 +109,14 @@ pub async fn find_orphans(cluster: &Cluster, apis: &ServedApis, kinds: &[Kind]) 
     let owners = suspects.iter().flat_map(|suspect| &suspect.owners);
     let resources: BTreeMap<_, _> = owners.map(|(one, _)| (one.collection(None), *one)).collect();
     for resource in resources.into_values() {
-        if let Err(why) = look_up(cluster, resource, &mut suspects).await {
-            let name = qualified(&resource.resource, &resource.group);
+        let name = qualified(&resource.resource, &resource.group);
+        let is_skipped =
+            |kind: &Kind| kind.name == name && kind.custom.as_ref().is_some_and(|it| it.is_skipped);
+        let looked_up = match kinds.iter().any(is_skipped) {
+            true => Err("some objects are owned by a kind that kab did not read".to_owned()),
+            false => look_up(cluster, resource, &mut suspects).await,
+        };
+        if let Err(why) = looked_up {
             gaps.push(Unseen::new(&format!("owners/{name}"), why));
             for suspect in &mut suspects {
                 suspect.is_cleared |= suspect.owners.iter().any(|(of, _)| *of == resource);

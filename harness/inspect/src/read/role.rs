@@ -27,10 +27,11 @@ rules:
     verbs: [list]
   - { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles, clusterrolebindings], verbs: [list] }
   - { apiGroups: [apiregistration.k8s.io], resources: [apiservices], verbs: [get] }
+  - { apiGroups: [flowcontrol.apiserver.k8s.io], resources: [flowschemas, prioritylevelconfigurations], verbs: [list] }
   - { apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list] }
   - { apiGroups: [\"\"], resources: [services], verbs: [get] }
   - { apiGroups: [\"\"], resources: [resourcequotas], verbs: [list] }
-  # For finalizers and owner references. kab needs only metadata, but RBAC cannot limit a role to it.
+  # For finalizers, owner references and the API server's memory limit. RBAC cannot limit a role to metadata.
 ";
 
 const CUSTOM_VERBS: &str = "get, list, watch";

@@ -38,7 +38,8 @@ pub(super) fn summary(costs: &ObjectCosts) -> Table {
             || sample.shape.bytes == largest
         {
             let Footprint { etcd, heap } = sample.many;
-            let resident = costs.resident(costs.empty.heap + EXAMPLE_OBJECTS * heap);
+            let resident = costs.resident(costs.empty.heap + EXAMPLE_OBJECTS * heap)
+                + costs.comparison(EXAMPLE_OBJECTS, heap);
             let cells = [etcd, heap, EXAMPLE_OBJECTS * etcd, resident];
             table.row(shape_label(&sample.name, &sample.shape), cells.map(size).into());
         }
@@ -73,7 +74,7 @@ pub(super) fn units(costs: &ObjectCosts, table: &mut Table) {
         (
             "Peak memory (RSS) of the API server",
             format!(
-                "{} + {} × live heap (Go's default, not fitted)",
+                "{} + {} × live heap (Go's default, not fitted), in which the first 10,000 objects count twice",
                 size(costs.resident_base),
                 significant(costs.resident_per_heap)
             ),

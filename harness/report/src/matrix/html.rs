@@ -1,5 +1,7 @@
 //! Renders the front page of a suite as `index.html`, with styles and scripts inline.
 
+use std::collections::BTreeMap;
+
 use askama::Template;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -18,6 +20,8 @@ const FILTERS: &str = include_str!("../../templates/matrix.js");
 const YOUR_CASE: &str = concat!(
     include_str!("../../templates/vendor/js-yaml.min.js"),
     include_str!("../../templates/cost.js"),
+    include_str!("../../templates/quantity.js"),
+    include_str!("../../templates/budgets.js"),
     include_str!("../../templates/decision.js"),
     include_str!("../../templates/case.js"),
 );
@@ -28,7 +32,7 @@ struct FrontPage<'a> {
     matrix: &'a Matrix,
     answer: Answer,
     costs: Vec<Table>,
-    /// The needs and the cost model as JSON, for the script.
+    /// The needs, the cost model and the links to reports as JSON, for the script.
     results: String,
     systems: Prose,
     style: &'static str,
@@ -43,6 +47,17 @@ impl FrontPage<'_> {
     }
 }
 
+/// Returns the link to each report that the form can cite, by the name of its run.
+fn reports(matrix: &Matrix) -> BTreeMap<&str, String> {
+    let own = matrix.rows().filter(|row| !row.cells.is_empty()).map(|row| row.name.as_str());
+    let folders = own.chain(matrix.single_limits.iter().map(|limit| limit.folder.as_str()));
+    folders
+        .map(|folder| {
+            (folder.rsplit('/').next().unwrap_or(folder), format!("{folder}/report.html"))
+        })
+        .collect()
+}
+
 pub(super) fn html(matrix: &Matrix) -> Result<String, ReportError> {
     let script = [FILTERS, if matrix.needs.is_empty() { "" } else { YOUR_CASE }].concat();
     let model = matrix.costs.clone().unwrap_or_else(CostModel::published);
@@ -50,7 +65,8 @@ pub(super) fn html(matrix: &Matrix) -> Result<String, ReportError> {
         matrix,
         answer: matrix.answer(),
         costs: matrix.costs.iter().flat_map(costs::tables).collect(),
-        results: json!({ "needs": matrix.needs, "model": model }).to_string(),
+        results: json!({ "needs": matrix.needs, "model": model, "reports": reports(matrix) })
+            .to_string(),
         systems: prose(&labels::systems(matrix.systems.iter().map(String::as_str))),
         style: concat!(
             include_str!("../../templates/style.css"),

@@ -30,7 +30,7 @@ answers:
   # Only if each need that concerns all applications is met.
   suited: >-
     Custom resources suit objects of a few kB that clients read by name or watch, if only the latest state matters
-    and they use less than about 0.5 GB in etcd.
+    and they fit three budgets: etcd's size, the API server's memory, and the recovery after a restart.
 
 # The size that the recommended design is proven for. `{cores}` names the machine, and how much of it was busy.
 size:
@@ -42,6 +42,9 @@ size:
     no: >-
       On one etcd member and one API server, the recommended design failed at
       {test:write.rate.intended + cancel.rate.intended} writes/s with {test:watch.watchers} watchers, although it used only {cores}.
+  - test: { run: design-bad-day, cell: bare, metIf: { it-recovers: confirmed, nothing-is-lost: confirmed } }
+    yes: After a crash of that server, its watchers were behind for {test}.
+    no: After a crash of that server, it did not recover within five minutes.
   - test: { run: design-size-replicated, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
     yes: >-
       With three members and two API servers, it passed a test at
@@ -61,7 +64,7 @@ limits:
     Do not combine them. These are from the latest run; our other runs differed by up to a factor of 2.5.
   tiles:
     - { run: threshold-objects, label: Objects of 1 kB, conditions: "one text field each; reads, writes and a compaction, p99 within 1 s" }
-    - { run: threshold-bytes, label: Objects of 50 kB, conditions: "the same test; the advice of 0.5 GB comes from here" }
+    - { run: threshold-bytes, label: Objects of 50 kB, conditions: "the same test; the budget for etcd comes from here" }
     - { run: threshold-list-many-fields, label: Objects in one LIST, conditions: "10 kB with 300 array items each; response within 5 s, without fsync" }
     - { run: threshold-writes, label: Writes, conditions: "creates of 1 kB for 20 s, p99 within 1 s" }
     - { run: threshold-watchers, label: Watchers, conditions: "10 changes/s, p99 within 1 s, without fsync" }
@@ -158,7 +161,7 @@ needs:
       brief: "After the application filled etcd, {plain} node heartbeats failed. With limits on number and size, {remedy} did. Updates can still fill etcd."
       says: >-
         Too many objects blocked {plain} Lease renewals (node heartbeats); with limits, {remedy}. Updates still
-        filled etcd, which keeps old versions for up to 600 s. So also keep (objects + 600 × writes/s) × size in etcd below 0.5 GB.
+        filled etcd, which keeps old versions for up to 600 s. So the budget for etcd's size counts the writes, too.
     noBaseline: does not use the cluster's etcd
     notes:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { the-quota-fails-creates: confirmed } }
@@ -549,6 +552,7 @@ background:
       etcd advises 8 GiB at most, but it can be slow long before. In kab's published `suite:thresholds`, one compaction
       stalled requests for seconds with 0.8 GB of 50 kB objects, while 1 GB of 1 kB objects passed. So plan for 0.5 GB,
       the most that passed with both sizes, and test before you exceed it. That depends on the disk, and varies between runs.
+      The API server's memory, or its recovery after a restart, can set a much lower limit; “Your case” checks all three.
   - title: The data die with the cluster (not tested)
     text: >-
       All objects are in the cluster's etcd, so deleting or replacing the cluster deletes them. A snapshot restores the

@@ -7,7 +7,8 @@ use kab_report::output::html::html;
 use kab_report::output::markdown::markdown;
 use kab_report::page::Page;
 use kab_report::publish::RunData;
-use kab_verdict::cost::CostModel;
+use kab_verdict::cost::{CostModel, Shape, Workload};
+use kab_verdict::number::Number;
 use kab_verdict::results::RunResults;
 
 fn published(name: &str) -> RunData {
@@ -32,6 +33,31 @@ fn the_embedded_model_is_the_fit_of_the_published_runs_and_needs_valid_ones() {
     assert_eq!(CostModel::fit(&runs[1..]), None);
     runs[1].record.cells[0].validity.invalidate("kab sent requests late.");
     assert_eq!(CostModel::fit(&runs), None);
+}
+
+#[test]
+fn the_peak_memory_of_the_long_runs_is_predicted_within_a_quarter() {
+    let address = serde_json::json!({ "street": "1 Main Street", "city": "Springfield" });
+    let order = serde_json::json!({
+        "annotations": { "kab.dev/op": "x".repeat(20) },
+        "spec": { "number": "x".repeat(16), "customer": "ann", "quantity": 12, "note": "x".repeat(800), "address": address },
+    });
+    let Shape { bytes, fields, structure } = Shape::of(&order);
+    // The orders at the end of the run.
+    for (name, objects, writes, subscribers) in [
+        ("design-size", 15_000.0, 100.0, 100.0),
+        ("design-size-replicated", 10_000.0, 50.0, 100.0),
+        ("design-writes", 14_500.0, 100.0, 10.0),
+        ("design-subscribers", 5_500.0, 50.0, 500.0),
+    ] {
+        let cells = published(name).evaluated_by(kab_verdict::reevaluate).cells;
+        let measured =
+            Number::at("server.apiserver.residentPeak", &cells[0]).unwrap().value.unwrap();
+        let workload =
+            Workload { objects, bytes, fields, writes, subscribers, structure: Some(structure) };
+        let ratio = CostModel::published().predict(&workload).resident / measured;
+        assert!((0.75..1.25).contains(&ratio), "{name}: {ratio}");
+    }
 }
 
 #[test]

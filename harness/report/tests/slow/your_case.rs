@@ -8,10 +8,19 @@ use serde_json::{Value, from_value, json};
 
 use crate::slow::browser::{FRONT_PAGE, chromium, run_probe};
 
+/// An object with 250 records of three fields, and one with a single text, as the form keeps a pasted sample.
+const RECORDS: &str = "size=10.325&fields=752&structure=254-4-54";
+const TEXT: &str = "fields=2&structure=4-3-39";
+
+const OVER: &str = "No, not on this control plane.";
+const UNKNOWN: &str = "Not known yet.";
+
 /// Each case has URL parameters that change a small workload, the expected verdict, and a part of the reason.
-const CASES: [(&str, &str, &str); 19] = [
-    ("", "Yes, with these remedies.", "never"),
-    ("objects=", "Not known yet.", "Enter the number of objects"),
+const CASES: &[(&str, &str, &str)] = &[
+    ("", "Yes, with these remedies.", "Every application needs its remedies"),
+    ("objects=", UNKNOWN, "Enter the number of objects"),
+    ("writes=", UNKNOWN, "Enter the writes per second"),
+    ("memory=", UNKNOWN, "Enter the memory"),
     ("need=transactions", "No:", "half done"),
     ("need=erasure", "Yes,", "PostgreSQL fails at this, too"),
     ("need=every-event&writes=0.1", "No:", "API server restart"),
@@ -19,17 +28,85 @@ const CASES: [(&str, &str, &str); 19] = [
     ("need=unique", "Yes,", "recommended design"),
     ("objects=10&writes=0&size=2000&fields=1", "No:", "Records above 1.5 MiB"),
     ("growth=100000", "No:", " days"),
-    ("objects=30000&size=100&fields=1", "Yes,", "Raise etcd's quota"),
-    ("objects=30000&size=100&fields=1&managed=on", "No:", "cannot raise the quota"),
-    ("objects=10000&size=100&fields=1&shared=on", "Yes,", "a cluster of its own"),
-    ("objects=800000&size=2", "Not known yet.", "Extrapolated: objects"),
+    ("objects=30000&size=100&TEXT&memory=64", OVER, "raise etcd's quota"),
+    ("objects=30000&size=100&TEXT&memory=64&managed=on", OVER, "cannot raise the quota"),
+    ("objects=10000&size=100&TEXT&memory=64&shared=on", OVER, "a cluster of its own"),
+    ("TEXT&quota=55 MB", "Yes,", "of the 55 MB of your quota"),
+    ("TEXT&quota=30 MB", UNKNOWN, "too close to the limit"),
     ("writes=200&subscribers=100000", "No:", "cannot check so large a case"),
     // Typed numbers give a range. The same numbers decide once a sample has given their structure.
-    ("objects=100000&size=4&fields=200", "Not known yet.", "Paste a sample object"),
-    ("objects=100000&size=4&fields=200&structure=6-5-74", "Yes,", "That fits into"),
-    ("objects=1000&size=4&fields=200", "Yes,", " MiB to "),
-    ("writes=300&size=0.3&fields=2&structure=6-4-61", "Not known yet.", "Measure your load"),
-    ("objects=20000&size=100&fields=1&quota=8", "Yes,", "a compaction can stall"),
+    ("objects=10000&size=4&fields=200", UNKNOWN, "Paste a sample object"),
+    ("objects=10000&size=4&fields=200&structure=6-5-74", "Yes,", "--set records=1"),
+    // DNS records, shopping carts and scan reports.
+    ("objects=8000&size=0.6&subscribers=60", "Yes,", "noPriorityLevel=false"),
+    ("objects=20000&size=4&writes=300&subscribers=0", UNKNOWN, "What decides: Size of etcd"),
+    ("objects=30000&RECORDS&writes=1&subscribers=0", OVER, "What decides: Memory"),
+    ("objects=30000&size=10&writes=1&subscribers=0", UNKNOWN, "would be killed"),
+    // `watch-storm`, and two remedies that ended it.
+    ("objects=2000&RECORDS&writes=0&subscribers=50", OVER, "This watch storm needs 11 GB"),
+    ("objects=2000&RECORDS&writes=0&subscribers=50&queued=on", "Yes,", "before=30s"),
+    ("objects=2000&RECORDS&writes=0&subscribers=50&streamed=on", "Yes,", "relist=stream"),
+    // The proven size of the design.
+    (
+        "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=100&subscribers=100&queued=on",
+        "Yes,",
+        "Extrapolated: writes",
+    ),
+];
+
+/// What failed in a run, with the limits of that run, and the run that the answer must cite.
+const FAILURES: &[(&str, &str)] = &[
+    ("objects=16000&size=50&TEXT&writes=25&quota=8", "threshold-bytes"),
+    ("objects=80000&size=50&TEXT&writes=25&quota=8", "threshold-bytes"),
+    ("objects=56000&size=10&TEXT&quota=8", "threshold-bytes"),
+    ("objects=190000&size=10&TEXT&quota=8", "threshold-bytes"),
+    ("objects=8300&size=10&fields=602&structure=304-4-54", "threshold-list-many-fields"),
+    ("objects=1&size=1&TEXT&writes=830", "threshold-writes"),
+    ("objects=1&size=0.3&TEXT&writes=10&subscribers=5600", "threshold-watchers"),
+    ("objects=10000&size=1&TEXT&writes=250&managed=on", "threshold-writes"),
+    ("objects=2000&RECORDS&subscribers=40&memory=4GiB", "watch-storm"),
+    ("objects=500&RECORDS&subscribers=80&memory=1.5GiB", "watch-storm"),
+    ("objects=5000&RECORDS&subscribers=100&memory=4GiB", "watch-storm"),
+    ("objects=5000&RECORDS&subscribers=100&memory=4GiB&streamed=on", "watch-storm"),
+    ("objects=9000&RECORDS&memory=2GiB", "memory-crash-loop"),
+    // `update-rate-limit`
+    ("objects=10&size=1&TEXT&writes=90&quota=8MiB", "etcd-quota-brownout"),
+    // From reports/budgets.md.
+    (
+        "objects=6000&size=5.485&fields=362&structure=124-4-54&writes=2&subscribers=3&memory=1.3",
+        "memory-crash-loop",
+    ),
+    ("objects=2000&size=3&TEXT&writes=40&subscribers=10&quota=55MB", "etcd-quota-brownout"),
+    (
+        "objects=12000&size=0.88&fields=47&structure=19-4-54&writes=5&subscribers=30&memory=3",
+        "watch-storm",
+    ),
+];
+
+/// A field, a typed text, and what the form shows below it.
+const TYPED: &[(&str, &str, &str)] = &[
+    ("size", "0,6", "= 600 bytes"),
+    ("size", "600 B", "= 600 bytes"),
+    ("size", "2MB", "= 2 MB"),
+    ("size", "1.234", "= 1.234 kB"),
+    ("size", "1,500", "Do you mean 1500 or 1.5? Write one of these."),
+    ("size", "2 pages", "Write a size such as 600 B, 2 kB or 4 GiB."),
+    ("size", "0", "Write a size of at least 1 byte."),
+    ("objects", "8k", "= 8,000"),
+    ("objects", "8,000", ""),
+    ("objects", "8.000", "= 8,000"),
+    ("objects", " 1 200 000 ", "= 1,200,000"),
+    ("objects", "1,2M", "= 1,200,000"),
+    ("objects", "1e5", "= 100,000"),
+    ("objects", "1.5", "Write a whole number from 1."),
+    ("objects", "5-10", "Write a number such as 8000 or 8k."),
+    ("writes", "30/min", "= 0.5 per second"),
+    ("writes", "1.2.3", "Write the number with at most one decimal point."),
+    ("writes", "-1", "Write a number that is not negative."),
+    ("growth", "10 per hour", "= 240 per day"),
+    ("memory", "512Mi", "= 536.9 MB"),
+    ("memory", "512", "Add the unit, as in 512 MB."),
+    ("quota", "8", "= 8.59 GB"),
 ];
 
 #[needs(chromium)]
@@ -38,14 +115,20 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     let chromium = chromium();
     let sample = json!({"apiVersion": "a/v1", "metadata": {"name": "x", "labels": {"a": "b"}},
         "spec": {"secret": "ä & ö", "items": [{"count": 2}, {"count": null}]}});
+    let expanded = |query: &str| query.replace("RECORDS", RECORDS).replace("TEXT", TEXT);
+    let cases: Vec<_> = CASES.iter().map(|case| expanded(case.0)).collect();
+    let unlimited =
+        |(query, _): &(&str, &str)| expanded(&format!("writes=0&subscribers=0&memory=24&{query}"));
     let probe = include_str!("your_case.html")
-        .replace("CASES", &json!(CASES.map(|case| case.0)).to_string())
+        .replace("CASES", &json!(cases).to_string())
+        .replace("FAILURES", &json!(FAILURES.iter().map(unlimited).collect::<Vec<_>>()).to_string())
+        .replace("TYPED", &json!(TYPED).to_string())
         .replace("SAMPLE", &sample.to_string());
     let (seen, console): (Value, _) = run_probe(&chromium, &probe, Path::new(FRONT_PAGE));
     let text = |name: &str| seen[name].as_str().unwrap();
     assert_eq!(console, Vec::<String>::new());
 
-    assert_eq!(text("atStart"), "");
+    assert_eq!(text("atStart"), "4 GB2 GiB");
     let changes = seen["changes"].as_object().unwrap();
     assert!(changes.len() > 15 && changes.values().all(|changed| changed == true), "{changes:#?}");
     assert_eq!(text("url"), "?need=unique&objects=3000&size=2&writes=5&subscribers=10&shared=on");
@@ -53,18 +136,23 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     assert!(text("sampleUrl").contains("structure=") && !text("sampleUrl").contains("secret"));
     assert!(text("badSample").starts_with("Cannot read the sample"));
     assert!(text("onManaged").contains("does not allow the remedy"));
-    assert!(!text("typed").contains("a compaction can stall"));
     assert!(text("badNumber").starts_with("Writes per second:"));
 
-    for (index, (input, verdict, reason)) in CASES.into_iter().enumerate() {
+    for (index, (input, verdict, reason)) in CASES.iter().enumerate() {
         let result = seen["cases"][index].as_str().unwrap();
         assert!(result.starts_with(verdict) && result.contains(reason), "{input}: {result}");
-    }
-    for result in [text("typed"), seen["cases"][9].as_str().unwrap()] {
         let sets: Vec<_> = result.trim().split(" --set ").skip(1).map(str::to_owned).collect();
-        assert!(sets.len() >= 4, "{result}");
-        kab_scenario::Plan::new(&kab_scenario::load("workload", &sets).unwrap(), 1).unwrap();
+        assert!(sets.len() >= 7 || !verdict.starts_with("Yes"), "{result}");
+        kab_scenario::Plan::new(&kab_scenario::load("budgets", &sets).unwrap(), 1).unwrap();
     }
+    for (index, (input, run)) in FAILURES.iter().enumerate() {
+        let [result, links] = [0, 1].map(|part| seen["failures"][index][part].as_str().unwrap());
+        assert!(
+            result.starts_with("No") && links.contains(&format!("{run}/report.html")),
+            "{input}: {result} {links}"
+        );
+    }
+    assert_eq!(seen["readings"], json!(TYPED));
 
     // The cost model in JavaScript must agree with the one in Rust.
     assert_eq!(from_value::<Shape>(seen["shape"].clone()).unwrap(), Shape::of(&sample));
@@ -76,8 +164,18 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     {
         let (rust, browser) = (json!(model.predict(workload)), &seen["predictions"][index]);
         assert_eq!(rust["extrapolated"], browser["extrapolated"]);
-        for name in ["etcd", "etcdVersions", "heap", "resident", "cores"] {
-            let ratio = rust[name].as_f64().unwrap() / browser[name].as_f64().unwrap();
+        for name in [
+            "/etcd",
+            "/etcdVersions",
+            "/heap",
+            "/resident",
+            "/cores",
+            "/restart/cpu",
+            "/restart/lists",
+            "/restart/queuedLists",
+        ] {
+            let number = |prediction: &Value| prediction.pointer(name).unwrap().as_f64().unwrap();
+            let ratio = number(&rust) / number(browser);
             assert!((ratio - 1.0).abs() < 1e-9, "{name}: {rust} and {browser}");
         }
     }

@@ -9,6 +9,7 @@
 //! | `retention` | how etcd and the watch cache keep versions, from their source code |
 //! | `objects` | bytes per object, from `cost-of-objects` |
 //! | `requests` | CPU time per request, from `cost-of-requests` |
+//! | `restart` | memory and CPU time when all watchers list again |
 //! | `model` | predictions for a workload |
 //! | `workload` | predictions beside the measurements of `workload` |
 
@@ -17,13 +18,15 @@ mod least_squares;
 mod model;
 mod objects;
 mod requests;
+mod restart;
 mod retention;
 mod shape;
 mod workload;
 
 pub use crate::measure::resources::{Cost, ProcessCost};
-pub use model::{CostModel, Prediction, Ranges, Workload};
+pub use model::{CostModel, Prediction, Ranges, SAFE_SHARE, Workload};
 pub use objects::{Footprint, HeapCosts, ObjectCosts, ObjectSample};
 pub use requests::{RequestCosts, RequestSample, UnitCost};
+pub use restart::Restart;
 pub use shape::{Shape, Structure};
 pub use workload::WorkloadCheck;

@@ -5,8 +5,15 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::retention::{ETCD_SECONDS, cached_versions};
-use super::{ObjectCosts, ObjectSample, RequestCosts, RequestSample, Shape, Structure};
+use super::{ObjectCosts, ObjectSample, RequestCosts, RequestSample, Restart, Shape, Structure};
 use crate::findings::results::RunResults;
+
+/// A prediction of memory can be wrong by a factor of 1.5, so only this share of a limit counts as safe.
+pub const SAFE_SHARE: f64 = 2.0 / 3.0;
+
+/// Bytes of heap that a recent write uses beside its object: its event, its snapshot of the cache, and garbage that
+/// survives a collection under load. Fitted to the four runs of the recommended design that last 15 minutes.
+const WRITE_HEAP: f64 = 15_000.0;
 
 /// The costs per unit, and the measurements that they are fitted to and tested with.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -71,8 +78,12 @@ pub struct Prediction {
     pub etcd: f64,
     /// The whole live heap of one API server.
     pub heap: f64,
-    /// Its peak memory (RSS).
+    /// Its peak memory (RSS) without a restart.
     pub resident: f64,
+    /// The part of that peak which lasts only while the API server compares its cache with etcd.
+    pub comparison: f64,
+    /// What a restart adds.
+    pub restart: Restart,
     /// CPU cores used by the API server and etcd.
     pub cores: f64,
     /// Names of the inputs that are higher than any that was measured.
@@ -139,6 +150,7 @@ impl CostModel {
         let heap = empty.heap
             + (objects + in_cache) * each.heap
             + subscribers * requests.watcher.of(&shape);
+        let comparison = self.objects.comparison(objects, each.heap);
         let per_write = requests.write.of(&shape) + subscribers * requests.event.of(&shape);
         let inputs = [
             ("objects", objects > ranges.objects),
@@ -154,7 +166,15 @@ impl CostModel {
             etcd_versions: in_etcd * each.etcd,
             etcd: empty.etcd + (objects + in_etcd) * each.etcd,
             heap,
-            resident: self.objects.resident(heap),
+            resident: self.objects.resident(heap + in_cache * WRITE_HEAP) + comparison,
+            comparison,
+            restart: Restart::of(
+                objects,
+                subscribers,
+                bytes,
+                each.heap,
+                requests.listed.of(&shape),
+            ),
             cores: requests.idle_cores + writes * per_write,
             extrapolated: above.map(|(name, _)| name.to_owned()).collect(),
         }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::Shape;
 use super::cells::{self, Cell};
 use super::least_squares::{fit, rounded, total, typical};
-use super::retention::paged;
+use super::retention::{MAX_COMPARED, paged};
 use crate::CellMeasurements;
 
 /// Go collects garbage when the heap has doubled (GOGC=100). A fitted factor would be too low, because a large heap
@@ -125,7 +125,12 @@ impl ObjectCosts {
         }
     }
 
-    /// Predicts the peak memory (RSS) of an API server with this live `heap`.
+    /// Predicts what the periodic comparison with etcd adds to the peak memory, for `objects` with `heap` bytes each.
+    pub fn comparison(&self, objects: f64, heap: f64) -> f64 {
+        self.resident_per_heap * objects.min(MAX_COMPARED) * heap
+    }
+
+    /// Predicts the peak memory (RSS) of an API server with this live `heap`, without that comparison.
     pub fn resident(&self, heap: f64) -> f64 {
         self.resident_base + self.resident_per_heap * heap
     }

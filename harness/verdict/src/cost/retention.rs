@@ -1,5 +1,5 @@
 //! How etcd and the watch cache keep versions, with default settings. These numbers are from the source code of
-//! bbolt (`node.go`) and k8s.io/apiserver (`watch_cache_history.go`, `compact.go`), and are not fitted.
+//! bbolt (`node.go`) and k8s.io/apiserver (`watch_cache_history.go`, `compact.go`, `checker.go`), and are not fitted.
 
 const PAGE: f64 = 4096.0;
 const PAGE_HEADER: f64 = 16.0;
@@ -17,6 +17,9 @@ const CACHE_SECONDS: f64 = 75.0;
 const MIN_CACHED: f64 = 100.0;
 /// The most versions that the watch cache keeps for one resource.
 pub(super) const MAX_CACHED: f64 = 102_400.0;
+
+/// Every 5 to 7.5 minutes, the API server compares its cache with etcd, and decodes this many objects at a time.
+pub(super) const MAX_COMPARED: f64 = 10_000.0;
 
 /// Returns the bytes of etcd pages that a value of `bytes` occupies. A leaf has at least two
 /// entries, and uses whole pages.

@@ -30,11 +30,11 @@ fn the_hardened_system_has_no_finding() {
 fn the_faults_cause_a_finding_of_every_check() {
     let broken = &story().broken;
     broken.assert_exit(1);
-    assert!(
-        broken.list("checks").iter().all(|check| check["status"] == "found"),
-        "{}",
-        broken.text
-    );
+    // These have a cluster of their own, in `memory.rs`.
+    let others = ["api-server-memory", "watch-storm"];
+    let mut checks =
+        broken.list("checks").iter().filter(|check| others.iter().all(|id| check["id"] != *id));
+    assert!(checks.all(|check| check["status"] == "found"), "{}", broken.text);
     assert!(broken.files["junit.xml"].contains("<failure"));
 }
 

@@ -65,6 +65,17 @@ impl Plane {
         (status, serde_json::from_slice(&body).unwrap_or_default())
     }
 
+    /// Starts a watch, which lasts until the result is dropped.
+    pub async fn open(&self, path: &str) -> kube::client::Body {
+        let response = self
+            .client
+            .send(hyper::Request::get(path).body(Vec::new().into()).unwrap())
+            .await
+            .unwrap();
+        assert_eq!(response.status(), 200);
+        response.into_body()
+    }
+
     /// Sends a request that must succeed. A PATCH is a merge patch.
     pub async fn request(&self, method: &str, path: &str, body: Value) -> Value {
         let (status, body) = self.send(method, path, media_type(method), &body).await;

@@ -1,6 +1,7 @@
 //! Each check with a snapshot in which it must fire, and one in which it must not.
 
 mod access;
+mod memory;
 mod objects;
 mod schemas;
 mod storage;
@@ -62,12 +63,16 @@ fn cluster_with(crd: Crd) -> Snapshot {
             observe: Duration::from_secs(10),
             stuck_after: Duration::from_secs(300),
             etcd_quota: None,
+            memory_limit: None,
         },
         taken: NOW.parse().unwrap(),
         apis: ServedApis { served: vec![built_in("", "pods")], unavailable: Vec::new(), minor: 37 },
         kinds: vec![Kind::of_crd(&crd).unwrap()],
         crds: Ok(vec![crd]),
         metrics: Ok(metrics),
+        memory_limit: None,
+        flow_schemas: Ok(Vec::new()),
+        priority_levels: Ok(Vec::new()),
         webhooks: Webhooks {
             admission: [Ok(Vec::new()), Ok(Vec::new())],
             services: BTreeMap::new(),
@@ -130,7 +135,7 @@ fn a_check_without_input_does_not_count_as_passed() {
     };
     assert!(is_empty(&snapshot));
     let text = crate::output::terminal(&inspect(&snapshot));
-    assert!(text.ends_with("4 checks passed, 15 checks had nothing to look at."), "{text}");
+    assert!(text.ends_with("4 checks passed, 17 checks had nothing to look at."), "{text}");
     add_object(&mut snapshot.kinds[0], "a", "", 0);
     assert!(!is_empty(&snapshot));
 }

@@ -1,0 +1,110 @@
+# For `promtool test rules`: the alerts with their real windows, a quota of 2 GiB, 4 GB of memory, and a scrape every 30 s.
+rule_files: [../../../../scenarios/design-monitoring/alerts.yaml]
+evaluation_interval: 30s
+tests:
+  - name: etcd fills within 3 hours
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_storage_size_bytes{job="apiserver", instance="a"}', values: 0+6000000x360 }
+    promql_expr_test:
+      - { expr: &firing 'group by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
+      - { expr: *firing, eval_time: 95m, exp_samples: [{ labels: '{alertname="EtcdHalfFull"}', value: 1 }] }
+      - { expr: *firing, eval_time: 155m, exp_samples: [{ labels: '{alertname="EtcdHalfFull"}', value: 1 }, { labels: '{alertname="EtcdFillingFast"}', value: 1 }] }
+  - name: etcd fills within 10 minutes
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_storage_size_bytes{job="apiserver", instance="a"}', values: 1e7x20 10000000+107000000x20 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 12m, exp_samples: [] }
+      - { expr: *firing, eval_time: 14m, exp_samples: [{ labels: '{alertname="EtcdFillingFast"}', value: 1 }] }
+  - name: etcd is full after a minute, which is too fast
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_storage_size_bytes{job="apiserver", instance="a"}', values: 1e7x20 1.1e9 2.15e9x10 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 11m, exp_samples: [] }
+      - { expr: *firing, eval_time: 12m, exp_samples: [{ labels: '{alertname="EtcdFillingFast"}', value: 1 }] }
+  - name: a kind grows, and then stops
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_resource_size_estimate_bytes{job="apiserver", instance="a", group="shop.example.com", resource="orders"}', values: 0+200000x240 48000000x160 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 95m, exp_samples: [] }
+      - { expr: *firing, eval_time: 105m, exp_samples: [{ labels: '{alertname="CustomResourceGrowing"}', value: 1 }] }
+      - { expr: *firing, eval_time: 160m, exp_samples: [] }
+  - name: memory fills within an hour, and another process does not count
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_storage_size_bytes{job="apiserver", instance="a"}', values: 1e8x400 }
+      - { series: 'process_resident_memory_bytes{job="apiserver", instance="a"}', values: 400000000+30000000x120 }
+      - { series: 'process_resident_memory_bytes{job="other", instance="b"}', values: 9e9x120 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 35m, exp_samples: [] }
+      - { expr: *firing, eval_time: 41m, exp_samples: [{ labels: '{alertname="ApiServerMemoryHigh"}', value: 1 }] }
+  - name: a storm gets the server killed within a minute, which is too fast
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_storage_size_bytes{job="apiserver", instance="a"}', values: 1e8x400 }
+      - { series: 'process_resident_memory_bytes{job="apiserver", instance="a"}', values: 1e9x20 3.9e9 3e8 3.9e9 3e8 1e9x10 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 11m, exp_samples: [] }
+      - { expr: *firing, eval_time: 12m, exp_samples: [] }
+      - { expr: *firing, eval_time: 14m, exp_samples: [] }
+  - name: the watchers of a storm, until they get a priority level
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_resource_size_estimate_bytes{job="apiserver", instance="a", group="shop.example.com", resource="orders"}', values: 2e7x80 }
+      - { series: 'apiserver_longrunning_requests{job="apiserver", instance="a", group="shop.example.com", resource="orders", verb="WATCH", scope="cluster"}', values: 2x20 40x60 }
+      - { series: 'apiserver_flowcontrol_nominal_limit_seats{job="apiserver", instance="a", priority_level="shop-lists"}', values: _x40 3x40 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 17m, exp_samples: [{ labels: '{alertname="TooManyWatchers"}', value: 1 }] }
+      - { expr: *firing, eval_time: 22m, exp_samples: [] }
+  - name: so many watchers that a priority level does not help
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_resource_size_estimate_bytes{job="apiserver", instance="a", group="shop.example.com", resource="orders"}', values: 2e7x40 }
+      - { series: 'apiserver_longrunning_requests{job="apiserver", instance="a", group="shop.example.com", resource="orders", verb="WATCH", scope="cluster"}', values: 300x40 }
+      - { series: 'apiserver_flowcontrol_nominal_limit_seats{job="apiserver", instance="a", priority_level="shop-lists"}', values: 3x40 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 6m, exp_samples: [{ labels: '{alertname="TooManyWatchers"}', value: 1 }] }
+  - name: most objects are deleted
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_storage_size_bytes{job="apiserver", instance="a"}', values: 1e8x400 }
+      - { series: 'apiserver_resource_objects{job="apiserver", instance="a", group="shop.example.com", resource="orders"}', values: 1000x20 600x20 100x40 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 20m, exp_samples: [] }
+      - { expr: *firing, eval_time: 25m, exp_samples: [{ labels: '{alertname="MassDeletion"}', value: 1 }] }
+  - name: the CRD is deleted
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_storage_size_bytes{job="apiserver", instance="a"}', values: 1e8x400 }
+      - { series: 'apiserver_resource_objects{job="apiserver", instance="a", group="shop.example.com", resource="orders"}', values: 1000x20 stale }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 10m, exp_samples: [] }
+      - { expr: *firing, eval_time: 15m, exp_samples: [{ labels: '{alertname="MassDeletion"}', value: 1 }] }
+  - name: the API server is down, and then cannot count
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_storage_size_bytes{job="apiserver", instance="a"}', values: 1e8x20 stale _x19 1e8x40 }
+      - { series: 'apiserver_resource_objects{job="apiserver", instance="a", group="shop.example.com", resource="orders"}', values: 1000x20 stale _x21 -1x10 1000x20 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 18m, exp_samples: [] }
+      - { expr: *firing, eval_time: 25m, exp_samples: [] }
+  - name: a tenth of the updates conflict, and then half
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_request_total{job="apiserver", instance="a", group="shop.example.com", resource="orders", verb="PUT", code="200"}', values: 0+300x100 }
+      - { series: 'apiserver_request_total{job="apiserver", instance="a", group="shop.example.com", resource="orders", verb="PUT", code="409"}', values: 0+30x40 1200+300x59 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 20m, exp_samples: [] }
+      - { expr: *firing, eval_time: 35m, exp_samples: [{ labels: '{alertname="UpdatesConflict"}', value: 1 }] }
+  - name: a webhook fails once, and later all the time
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_admission_webhook_fail_open_count{job="apiserver", instance="a", name="a"}', values: 0x10 1x40 1+5x40 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 9m, exp_samples: [] }
+      - { expr: *firing, eval_time: 12m, exp_samples: [] }
+      - { expr: *firing, eval_time: 33m, exp_samples: [{ labels: '{alertname="WebhookFailing"}', value: 1 }] }

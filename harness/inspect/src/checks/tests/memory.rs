@@ -1,0 +1,81 @@
+use super::*;
+use crate::inspection::{CheckStatus, Outcome};
+use crate::read::memory::{Limit, skip_what_may_not_fit};
+use crate::read::metrics::Watches;
+
+const GIB: u64 = 1 << 30;
+
+/// The objects of `watch-storm` and `memory-crash-loop`: 10 kB in 250 records.
+fn with_shipments(count: u64, watches: u64, limit: Option<u64>) -> Snapshot {
+    let mut snapshot = cluster();
+    let records = vec![json!({ "sku": "12345678", "count": 10, "bin": "12" }); 250];
+    let object = json!({ "apiVersion": "v1", "metadata": { "name": "a", "namespace": "a" }, "spec": { "records": records } });
+    let Kind { objects, resource, .. } = &mut snapshot.kinds[0];
+    objects.add(resource, &object.to_string(), NOW.parse().unwrap()).unwrap();
+    objects.sample_shape(&object.to_string()).unwrap();
+    objects.unread = count - 1;
+    let watches = Watches { of_cluster: watches, of_namespace: 0 };
+    snapshot.metrics.as_mut().unwrap().watches.insert(ORDERS.to_owned(), watches);
+    snapshot.memory_limit = limit.map(|bytes| Limit { bytes, origin: String::new() });
+    snapshot
+}
+
+#[test]
+fn the_sizes_that_ended_in_a_crash_loop_get_a_warning() {
+    let warns = |count, limit| {
+        finding(&with_shipments(count, 0, Some(limit)), "api-server-memory").is_some()
+    };
+    assert_eq!(
+        [warns(9000, 2 * GIB), warns(2000, 2 * GIB), warns(9000, 16 * GIB)],
+        [true, false, false]
+    );
+}
+
+#[test]
+fn the_proposed_priority_level_ends_the_warning_of_a_storm() {
+    assert!(finding(&with_shipments(2000, 2, Some(4 * GIB)), "watch-storm").is_none());
+    let mut storm = with_shipments(2000, 50, Some(4 * GIB));
+    let manifest = finding(&storm, "watch-storm").unwrap().manifest.unwrap().text;
+    let (level, schema) = manifest.split_once("---\n").unwrap();
+    storm.priority_levels = Ok(vec![parse(level)]);
+    storm.flow_schemas =
+        Ok(vec![parse(&schema.replace("- shop.example.com", "- other.example.com"))]);
+    assert!(finding(&storm, "watch-storm").is_some());
+    storm.flow_schemas = Ok(vec![parse(schema)]);
+    assert!(finding(&storm, "watch-storm").is_none());
+
+    // A queue saves no CPU time.
+    storm.metrics.as_mut().unwrap().watches.get_mut(ORDERS).unwrap().of_cluster = 500;
+    assert!(finding(&storm, "watch-storm").unwrap().manifest.is_none());
+}
+
+#[test]
+fn without_a_limit_the_estimates_are_notes_without_a_tick() {
+    let inspection = inspect(&with_shipments(2000, 50, None));
+    let incomplete =
+        inspection.checks.iter().filter(|check| check.status == CheckStatus::Incomplete);
+    assert_eq!(
+        incomplete.map(|check| check.id).collect::<Vec<_>>(),
+        ["api-server-memory", "watch-storm"]
+    );
+    assert_eq!(inspection.notes.iter().filter(|note| note.contains(ORDERS)).count(), 2);
+    assert_eq!(inspection.outcome(), Outcome::NoProblem);
+}
+
+#[test]
+fn only_a_kind_that_is_not_loaded_and_may_not_fit_is_skipped() {
+    let is_skipped = |file: u64, size: Option<u64>, is_cached: bool| {
+        let (mut kinds, mut metrics) = (cluster().kinds, Metrics::default());
+        (metrics.file_bytes, metrics.resident) = (Some(file << 20), Some(GIB));
+        metrics.sizes.extend(size.map(|size| (ORDERS.to_owned(), size << 20)));
+        metrics.cached.extend(is_cached.then(|| ORDERS.to_owned()));
+        skip_what_may_not_fit(&mut kinds, &metrics, 2 * GIB);
+        kinds[0].gap.is_some()
+    };
+    assert!(is_skipped(100, None, false) && is_skipped(100, Some(90), false));
+    assert!(
+        !is_skipped(10, None, false)
+            && !is_skipped(100, Some(10), false)
+            && !is_skipped(100, Some(90), true)
+    );
+}

@@ -1,0 +1,74 @@
+//! Finds the API server's memory limit, and keeps kab's own reads within it.
+
+use kab_report::display::numbers::byte_size;
+use serde_json::Value;
+
+use super::kinds::Kind;
+use super::list::encoded;
+use super::metrics::Metrics;
+use super::{Cluster, quantity};
+use crate::seen::Unseen;
+
+/// kubeadm and kind run the API servers as these pods. A managed cluster has none.
+const PODS: &str = "/api/v1/namespaces/kube-system/pods?labelSelector=component%3Dkube-apiserver";
+
+/// Peak memory for each byte of JSON in objects with many small records, the most expensive usual shape.
+const WORST_MEMORY_PER_BYTE: u64 = 20;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Limit {
+    pub bytes: u64,
+    /// Where it is from, as a sentence.
+    pub origin: String,
+}
+
+/// Returns the user's limit, or else the lowest of the API servers that run as pods.
+pub async fn limit(cluster: &Cluster) -> Option<Limit> {
+    if let Some(bytes) = cluster.settings.memory_limit {
+        return Some(Limit { bytes, origin: format!("The API server has {}.", byte_size(bytes)) });
+    }
+    let mut limits = Vec::new();
+    for pod in cluster.list_all::<Value>(PODS).await.ok()? {
+        limits.push(limit_of(cluster, &pod).await?);
+    }
+    limits.into_iter().min_by_key(|limit| limit.bytes)
+}
+
+async fn limit_of(cluster: &Cluster, pod: &Value) -> Option<Limit> {
+    let memory = |resources: &Value| quantity::parse(resources["memory"].as_str()?);
+    let mut containers = pod["spec"]["containers"].as_array()?.iter();
+    let server = containers.find(|container| container["name"] == "kube-apiserver")?;
+    if let Some(bytes) = memory(&server["resources"]["limits"]) {
+        let origin = format!("The API server's container has a limit of {}.", byte_size(bytes));
+        return Some(Limit { bytes, origin });
+    }
+    let node = pod["spec"]["nodeName"].as_str()?;
+    let path = format!("/api/v1/nodes?fieldSelector=metadata.name%3D{}", encoded(node));
+    let bytes =
+        memory(&cluster.list_all::<Value>(&path).await.ok()?.first()?["status"]["allocatable"])?;
+    let origin = format!(
+        "The API server has no limit, so kab assumes the {} of its node, which it shares with etcd and others; \
+         set less with `--memory-limit`.",
+        byte_size(bytes)
+    );
+    Some(Limit { bytes, origin })
+}
+
+/// Skips each custom resource that the API server has not loaded yet, if loading it could exceed `limit`.
+pub fn skip_what_may_not_fit(kinds: &mut [Kind], metrics: &Metrics, limit: u64) {
+    // The API server knows no size of a kind that it has never served, so any of these can have the rest of etcd's file.
+    let unexplained = metrics.file_bytes.unwrap_or(0).saturating_sub(metrics.sizes.values().sum());
+    let mut free = limit.saturating_sub(metrics.resident.unwrap_or(0)) / WORST_MEMORY_PER_BYTE;
+    let is_unloaded =
+        |kind: &&mut Kind| kind.custom.is_some() && !metrics.cached.contains(&kind.name);
+    for kind in kinds.iter_mut().filter(is_unloaded) {
+        let known = metrics.sizes.get(&kind.name).copied();
+        if known.unwrap_or(unexplained) <= free {
+            free -= known.unwrap_or(0);
+            continue;
+        }
+        let why = "the API server has not loaded these objects yet, and they may not fit into its memory; \
+            if you know that they do, read one with kubectl, and inspect again";
+        kind.skip(Unseen::new(&kind.name, why));
+    }
+}

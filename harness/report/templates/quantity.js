@@ -1,0 +1,56 @@
+// Reads typed numbers as people write them. Where a text has two meanings, it asks instead of guessing.
+
+const GIB = 2 ** 30, DAY = 86400;
+const PREFIXES = { '': 1, k: 1e3, m: 1e6, g: 1e9, t: 1e12, ki: 2 ** 10, mi: 2 ** 20, gi: GIB, ti: 2 ** 40 };
+const PERIODS = { s: 1, sec: 1, second: 1, m: 60, min: 60, minute: 60, h: 3600, hour: 3600, d: DAY, day: DAY };
+
+const amount = (number, digits = 2) => number.toLocaleString('en', { maximumSignificantDigits: digits });
+
+function inUnits(number, units, digits) {
+  const [unit, name] = units.find(([unit]) => number >= unit) ?? units.at(-1);
+  return `${amount(number / unit, digits)} ${name}`;
+}
+
+const size = (bytes, digits) => inUnits(bytes, [[1e12, 'TB'], [1e9, 'GB'], [1e6, 'MB'], [1e3, 'kB'], [1, 'bytes']], digits);
+const duration = (seconds) => inUnits(seconds, [[365 * DAY, 'years'], [DAY, 'days'], [3600, 'hours'], [60, 'min'], [1, 's']]);
+
+// Returns the number at the start of `text`, and the rest in lower case. In a count, "8.000" cannot mean 8.
+function splitNumber(text, isCount) {
+  const [, typed, rest] = text.trim().toLowerCase().match(/^([.,]?\d(?:[\d.,]|[\s'’_]\d{3}(?!\d))*(?:e[+-]?\d+)?)\s*(.*)$/s) ?? [];
+  if (typed === undefined) throw new Error('Write a number that is not negative.');
+  let digits = typed.replace(/[\s'’_]/g, '');
+  const [, mark, more] = digits.match(/^[1-9]\d{0,2}([.,])\d{3}((?:\1\d{3})*)$/) ?? [];
+  if (more || (mark && isCount && !/^[km]/.test(rest))) digits = digits.replaceAll(mark, '');
+  else if (mark === ',') throw new Error(`Do you mean ${digits.replace(',', '')} or ${Number(digits.replace(',', '.'))}? Write one of these.`);
+  const number = Number(digits.replace(',', '.'));
+  if (!Number.isFinite(number)) throw new Error('Write the number with at most one decimal point.');
+  return [number, rest];
+}
+
+// `readCount`, `readRate` and `readBytes` return the value and how they have read it, or throw a question.
+function readCount(text, { min }) {
+  const [number, rest] = splitNumber(text, true);
+  if (!/^[km]?$/.test(rest)) throw new Error('Write a number such as 8000 or 8k.');
+  const value = Number((number * PREFIXES[rest]).toPrecision(12));
+  if (!Number.isInteger(value) || value < min) throw new Error(`Write a whole number from ${min}.`);
+  return [value, amount(value, 12)];
+}
+
+function readRate(text, { per }) {
+  const [number, rest] = splitNumber(text, per === 'day');
+  const [, prefix, period = per] = rest.match(/^(k?)\s*(?:(?:\/|per)\s*([a-z]+))?$/) ?? [];
+  if (prefix === undefined || !Object.hasOwn(PERIODS, period)) throw new Error('Write a rate such as 5, 0.5 or 30/min.');
+  const value = number * PREFIXES[prefix] * PERIODS[per] / PERIODS[period];
+  return [value, `${amount(value, 4)} per ${per}`];
+}
+
+// A number without a unit is in `unit`, unless it is above `maxPlain`.
+function readBytes(text, { unit, maxPlain = Infinity }) {
+  const [number, rest] = splitNumber(text, false);
+  if (!rest && number > maxPlain) throw new Error(`Add the unit, as in ${number} MB.`);
+  const [, prefix] = (rest || unit.toLowerCase()).match(/^((?:[kmgt]i?)?)(?:b|bytes?)?$/) ?? [];
+  if (prefix === undefined) throw new Error('Write a size such as 600 B, 2 kB or 4 GiB.');
+  const value = Math.round(number * PREFIXES[prefix]);
+  if (value < 1) throw new Error('Write a size of at least 1 byte.');
+  return [value, size(value, 4)];
+}

@@ -1,0 +1,125 @@
+# Prometheus rules for a cluster that stores application data in custom resources. They need only the API server's
+# metrics. docs/monitoring.md explains how to install them, and what they cannot see.
+groups:
+  - name: custom-resources
+    rules:
+      # Set these two for your cluster, because the API server exposes neither. Both are in bytes.
+      - { record: "control_plane:etcd_quota:bytes", expr: 2 * 1024 ^ 3 }
+      - { record: "control_plane:apiserver_memory_limit:bytes", expr: 4e9 }
+
+      # Built-in kinds are in groups without a dot, or directly below k8s.io. -1 means that the size is unknown.
+      - record: group_resource:custom_resource_size:bytes
+        expr: max by (group, resource) (apiserver_resource_size_estimate_bytes{group=~".+[.].+", group!~".+[.]k8s[.]io"} >= 0)
+      # What the watchers get again after a restart, if each watches all objects.
+      - record: group_resource:custom_resource_relist:bytes
+        expr: >-
+          group_resource:custom_resource_size:bytes
+          * sum by (group, resource) (apiserver_longrunning_requests{verb="WATCH", scope!="resource"})
+
+      - alert: EtcdHalfFull
+        expr: max(apiserver_storage_size_bytes) / max(control_plane:etcd_quota:bytes) > 0.5
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: etcd's file has reached {{ $value | humanizePercentage }} of its quota.
+          description: >-
+            At the quota, etcd rejects the writes of the whole cluster. Find the largest kinds and the fastest writers with
+            `kab inspect`, and delete what you no longer need. The file shrinks only when etcd is defragmented.
+
+      - alert: EtcdFillingFast
+        expr: >-
+          max(predict_linear(apiserver_storage_size_bytes[5m], 30 * 60)) > max(control_plane:etcd_quota:bytes)
+          and max(apiserver_storage_size_bytes) > max(control_plane:etcd_quota:bytes) / 4
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: If its file keeps growing, etcd is full within half an hour.
+          description: >-
+            Stop the client that writes the most. Updates count, too, because etcd keeps old versions for up to ten minutes.
+            `apiserver_request_total` shows the kind, and `kab inspect` the objects.
+
+      # Objects with many small records need up to 40 times their size in memory.
+      - alert: CustomResourceGrowing
+        expr: >-
+          group_resource:custom_resource_size:bytes > scalar(max(control_plane:apiserver_memory_limit:bytes)) / 100
+          and group_resource:custom_resource_size:bytes > 1.05 * group_resource:custom_resource_size:bytes offset 30m
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.resource }}.{{ $labels.group }} has {{ $value | humanize }}B, and grew by more than 5 % in half an hour."
+          description: >-
+            The API server keeps all these objects in memory. Find the client that creates them, delete what has expired, and
+            limit their number with a ResourceQuota. `kab inspect` estimates their memory.
+
+      - alert: ApiServerMemoryHigh
+        expr: >-
+          (process_resident_memory_bytes and on (job, instance) apiserver_storage_size_bytes)
+          / scalar(max(control_plane:apiserver_memory_limit:bytes)) > 2 / 3
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: The API server {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory.
+          description: >-
+            Delete objects or add memory now, because a kind that no longer fits cannot be deleted through the API server.
+            `kab inspect` names the largest kinds.
+
+      # LISTs of objects with many small records need 15 times their size. A priority level `shop-lists` is taken to protect
+      # the group `shop.example.com`, but it saves no CPU time: two cores need about five minutes for 5 GB.
+      - alert: TooManyWatchers
+        expr: >-
+          group_resource:custom_resource_relist:bytes > 5e9
+          or on (group, resource) (
+            label_replace(group_resource:custom_resource_relist:bytes, "priority_level", "$1-lists", "group", "([^.]+).*")
+            > scalar(max(control_plane:apiserver_memory_limit:bytes)) / 2 / 15
+            unless on (priority_level) apiserver_flowcontrol_nominal_limit_seats
+          )
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: After a restart, the watchers of {{ $labels.resource }}.{{ $labels.group }} list up to {{ $value | humanize }}B at once.
+          description: >-
+            That can kill the API server, or keep it busy for minutes; so can a change of the CRD. Run `kab inspect`, and apply
+            the priority level that it writes. Let each watcher select only its share of the objects.
+
+      # The count also disappears with its CRD. The last condition keeps the rule silent while no API server responds.
+      - alert: MassDeletion
+        expr: >-
+          max by (group, resource) (max_over_time(apiserver_resource_objects{group=~".+[.].+", group!~".+[.]k8s[.]io"}[20m])) >= 100
+          unless on (group, resource) (
+            2 * apiserver_resource_objects > max_over_time(apiserver_resource_objects[20m]) or apiserver_resource_objects < 0
+          )
+          and on () apiserver_storage_size_bytes
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: At least half of the {{ $value }} objects of {{ $labels.resource }}.{{ $labels.group }} were deleted.
+          description: >-
+            If that was not intended, stop the client, and keep the last backup from being replaced. The audit log shows who
+            deleted the objects, their namespace or their CRD. The guards of the recommended design reject such requests.
+
+      - alert: UpdatesConflict
+        expr: >-
+          sum by (group, resource) (rate(apiserver_request_total{verb=~"PUT|PATCH|APPLY", code="409", group=~".+[.].+"}[5m]))
+          / (sum by (group, resource) (rate(apiserver_request_total{verb=~"PUT|PATCH|APPLY"}[5m])) > 1) > 0.25
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the updates of {{ $labels.resource }}.{{ $labels.group }} fail with a conflict."
+          description: >-
+            Several clients write the same objects, or a client writes from a stale cache. Give each object one writer, and
+            let clients read again and wait before they retry.
+
+      - alert: WebhookFailing
+        expr: >-
+          sum by (name) (rate(apiserver_admission_webhook_rejection_count{error_type="calling_webhook_error"}[5m])) > 0
+          or sum by (name) (rate(apiserver_admission_webhook_fail_open_count[5m])) > 0
+          or sum by (name) (label_replace(
+            rate(apiserver_crd_conversion_webhook_duration_seconds_count{succeeded="false"}[5m]), "name", "$1", "crd_name", "(.+)"
+          )) > 0
+        for: 6m
+        labels: { severity: critical }
+        annotations:
+          summary: Calls of the webhook {{ $labels.name }} keep failing.
+          description: >-
+            Requests now fail, or with `failurePolicy: Ignore`, objects are stored without validation. For a conversion webhook, the name
+            is that of its CRD. Check the webhook's pods, Service and certificate; `kab inspect` does that.

@@ -7,9 +7,11 @@ groups:
       - { record: "control_plane:etcd_quota:bytes", expr: 2 * 1024 ^ 3 }
       - { record: "control_plane:apiserver_memory_limit:bytes", expr: 4e9 }
 
-      # Built-in kinds are in groups without a dot, or directly below k8s.io. -1 means that the size is unknown.
+      # Built-in kinds are in groups without a dot, or directly below k8s.io. -1 means unknown.
       - record: group_resource:custom_resource_size:bytes
         expr: max by (group, resource) (apiserver_resource_size_estimate_bytes{group=~".+[.].+", group!~".+[.]k8s[.]io"} >= 0)
+      - record: group_resource:custom_resource_objects:count
+        expr: max by (group, resource) (apiserver_resource_objects{group=~".+[.].+", group!~".+[.]k8s[.]io"})
       # What the watchers get again after a restart, if each watches all objects.
       - record: group_resource:custom_resource_relist:bytes
         expr: >-
@@ -79,14 +81,17 @@ groups:
           summary: After a restart, the watchers of {{ $labels.resource }}.{{ $labels.group }} list up to {{ $value | humanize }}B at once.
           description: >-
             That can kill the API server, or keep it busy for minutes; so can a change of the CRD. Run `kab inspect`, and apply
-            the priority level that it writes. Let each watcher select only its share of the objects.
+            the priority level that it writes. Let each watcher select only its share of the objects. If `kab inspect` finds no storm,
+            for example because each client watches only its own namespace, silence this alert for the kind.
 
-      # The count also disappears with its CRD. The last condition keeps the rule silent while no API server responds.
+      # A kind that was large for only a few minutes does not count. The count also disappears with its CRD.
+      # The last condition keeps the rule silent while no API server responds.
       - alert: MassDeletion
         expr: >-
-          max by (group, resource) (max_over_time(apiserver_resource_objects{group=~".+[.].+", group!~".+[.]k8s[.]io"}[20m])) >= 100
-          unless on (group, resource) (
-            2 * apiserver_resource_objects > max_over_time(apiserver_resource_objects[20m]) or apiserver_resource_objects < 0
+          min_over_time(group_resource:custom_resource_objects:count[20m] offset 10m) >= 100
+          unless (
+            2 * group_resource:custom_resource_objects:count > min_over_time(group_resource:custom_resource_objects:count[20m] offset 10m)
+            or group_resource:custom_resource_objects:count < 0
           )
           and on () apiserver_storage_size_bytes
         for: 3m
@@ -111,11 +116,11 @@ groups:
 
       - alert: WebhookFailing
         expr: >-
-          sum by (name) (rate(apiserver_admission_webhook_rejection_count{error_type="calling_webhook_error"}[5m])) > 0
-          or sum by (name) (rate(apiserver_admission_webhook_fail_open_count[5m])) > 0
+          sum by (name) (increase(apiserver_admission_webhook_rejection_count{error_type="calling_webhook_error"}[5m])) >= 5
+          or sum by (name) (increase(apiserver_admission_webhook_fail_open_count[5m])) >= 5
           or sum by (name) (label_replace(
-            rate(apiserver_crd_conversion_webhook_duration_seconds_count{succeeded="false"}[5m]), "name", "$1", "crd_name", "(.+)"
-          )) > 0
+            increase(apiserver_crd_conversion_webhook_duration_seconds_count{succeeded="false"}[5m]), "name", "$1", "crd_name", "(.+)"
+          )) >= 5
         for: 6m
         labels: { severity: critical }
         annotations:

@@ -5,6 +5,8 @@
   const { needs, model, reports } = JSON.parse(form.dataset.results);
   const MARKS = { no: ['bad', '✗'], over: ['bad', '✗'], unknown: ['neutral', '?'], remedy: ['remedy', '!'], yes: ['good', '✓'], note: ['neutral', '•'] };
   const BYTES_PER_FIELD = 40;
+  // In links of earlier versions, these are missing where they meant zero.
+  const ONCE_OPTIONAL = ['writes', 'subscribers'];
   // How to read each field, and what to ask for while it is empty.
   const NUMBERS = {
     objects: { read: readCount, min: 1, missing: 'the number of objects' },
@@ -99,7 +101,8 @@
 
   const update = () => {
     const isTyped = ([name, value]) => name in NUMBERS ? value !== fields[name].defaultValue : value;
-    const query = String(new URLSearchParams([...new FormData(form)].filter(isTyped)));
+    const isAsked = ([name]) => ONCE_OPTIONAL.includes(name) && fields.objects.value;
+    const query = String(new URLSearchParams([...new FormData(form)].filter((entry) => isTyped(entry) || isAsked(entry))));
     const input = readInput();
     byId('input-error').textContent = input.question;
     byId('result').hidden = !query || Boolean(input.question);
@@ -110,7 +113,7 @@
   const saved = new URLSearchParams(location.search);
   for (const field of form.querySelectorAll('input')) {
     if (field.type === 'checkbox') field.checked = saved.getAll(field.name).includes(field.value);
-    else field.value = saved.get(field.name) ?? field.defaultValue;
+    else field.value = saved.get(field.name) ?? (ONCE_OPTIONAL.includes(field.name) && saved.has('objects') ? '0' : field.defaultValue);
   }
   form.addEventListener('input', ({ target }) => {
     if (target.id === 'sample') readSample();

@@ -1,7 +1,7 @@
 // Decides "Your case" from the table of needs and the budgets. docs/results.md explains the rules.
 
 const MAX_RECORD = 1.5 * 2 ** 20;
-const SCENARIO_LIMITS = { objects: 1e6, bytes: 2 ** 20, subscribers: 20000, minWrites: 0.1 };
+const SCENARIO_LIMITS = { objects: 1e6, bytes: 2 ** 20, subscribers: 20000 };
 // One of `payload.records`.
 const RECORD = { bytes: 41, fields: 3 };
 // The worst first.
@@ -34,19 +34,23 @@ function pointsOfNeeds(needs, input) {
   return points;
 }
 
-// Returns a run of the scenario `budgets`, whose objects have as many records as give them the heap of the estimate.
+// Returns a run of the scenario `budgets`, whose objects have as many records as give them the heap of the estimate,
+// or as fit into their size.
 // It is empty if the scenario cannot run these numbers.
-function command(model, { objects, heapPerObject, etcdObjects }, input, { queued, isShort }) {
+function command(model, { objects, heapPerObject, etcdObjects }, input, { queued, isShort, keepsSize }) {
   const [plain] = extremes(input.bytes, 1), { map, field } = model.objects.heap;
   const structured = heapPerObject - predict(model, { ...input, ...plain }).heapPerObject;
-  const records = Math.max(Math.round(structured / (map + RECORD.fields * field)), 0);
+  const forHeap = Math.max(Math.round(structured / (map + RECORD.fields * field)), 0);
+  const records = keepsSize ? Math.min(forHeap, Math.floor(input.bytes / RECORD.bytes)) : forHeap;
   const text = Math.max(input.bytes - records * RECORD.bytes, 1), bytes = text + records * RECORD.bytes;
   const most = SCENARIO_LIMITS;
   if (etcdObjects > input.quota || objects > most.objects || bytes > most.bytes || input.subscribers > most.subscribers) return '';
+  // The scenario needs 30 writes to evaluate their response time.
+  const minWrites = isShort ? 1 : 0.1;
   const limit = (bytes) => bytes % 2 ** 20 ? `${Math.ceil(bytes / 1e6)}MB` : `${bytes / 2 ** 20}MiB`;
   const sets = [
     `objects=${objects}`, `size=${text}B`, `records=${records}`,
-    `writes=${Number(Math.max(input.writes, most.minWrites).toPrecision(3))}/s`, `watchers=${Math.max(input.subscribers, 1)}`,
+    `writes=${Number(Math.max(input.writes, minWrites).toPrecision(3))}/s`, `watchers=${Math.max(input.subscribers, 1)}`,
     `memory=${limit(input.memory)}`, `quota=${limit(input.shared ? input.quota / 2 : input.quota)}`,
     input.streamed && 'relist=stream', queued && 'noPriorityLevel=false', isShort && 'before=30s',
   ];
@@ -72,7 +76,7 @@ function decide(needs, model, input) {
     budget = decidingBudget(result.budgets);
     result.extrapolated = high.extrapolated.map((name) => `${name} (fitted up to ${model.ranges[name].toLocaleString('en')})`);
     const isShort = budget === recovery && result.budgets.slice(0, 2).every(({ kind }) => kind === 'yes');
-    result.command = command(model, high, input, { queued: recovery.queued, isShort });
+    result.command = command(model, high, input, { queued: recovery.queued, isShort, keepsSize: budget === result.budgets[0] });
   }
   if (input.managed) points.push({ kind: 'note', title: 'Managed cluster', text: "kab did not test your provider's own limits for size and request rate." });
   points.sort((a, b) => rank(a) - rank(b));

@@ -16,12 +16,14 @@ const duration = (seconds) => inUnits(seconds, [[365 * DAY, 'years'], [DAY, 'day
 
 // Returns the number at the start of `text`, and the rest in lower case. In a count, "8.000" cannot mean 8.
 function splitNumber(text, isCount) {
+  // Old links have sizes such as 1.234, but "1.500 B" and "1.500/h" can hardly mean one and a half.
+  const hasSmallUnit = /\d\s*(b|bytes?|(\/|per)\s*[mhd]\w*)\s*$/i.test(text);
   const [, typed, rest] = text.trim().toLowerCase().match(/^([.,]?\d(?:[\d.,]|[\s'’_]\d{3}(?!\d))*(?:e[+-]?\d+)?)\s*(.*)$/s) ?? [];
   if (typed === undefined) throw new Error('Write a number that is not negative.');
   let digits = typed.replace(/[\s'’_]/g, '');
   const [, mark, more] = digits.match(/^[1-9]\d{0,2}([.,])\d{3}((?:\1\d{3})*)$/) ?? [];
   if (more || (mark && isCount && !/^[km]/.test(rest))) digits = digits.replaceAll(mark, '');
-  else if (mark === ',') throw new Error(`Do you mean ${digits.replace(',', '')} or ${Number(digits.replace(',', '.'))}? Write one of these.`);
+  else if (mark === ',' || (mark && hasSmallUnit)) throw new Error(`Do you mean ${digits.replace(mark, '')} or ${Number(digits.replace(',', '.'))}? Write one of these.`);
   const number = Number(digits.replace(',', '.'));
   if (!Number.isFinite(number)) throw new Error('Write the number with at most one decimal point.');
   return [number, rest];
@@ -32,7 +34,7 @@ function readCount(text, { min }) {
   const [number, rest] = splitNumber(text, true);
   if (!/^[km]?$/.test(rest)) throw new Error('Write a number such as 8000 or 8k.');
   const value = Number((number * PREFIXES[rest]).toPrecision(12));
-  if (!Number.isInteger(value) || value < min) throw new Error(`Write a whole number from ${min}.`);
+  if (!Number.isInteger(value) || /\d{4}[.,]\d{3}\s*$|[.,]\d{4,}\s*$/.test(text) || value < min) throw new Error(`Write a whole number from ${min}.`);
   return [value, amount(value, 12)];
 }
 
@@ -50,6 +52,7 @@ function readBytes(text, { unit, maxPlain = Infinity }) {
   if (!rest && number > maxPlain) throw new Error(`Add the unit, as in ${number} MB.`);
   const [, prefix] = (rest || unit.toLowerCase()).match(/^((?:[kmgt]i?)?)(?:b|bytes?)?$/) ?? [];
   if (prefix === undefined) throw new Error('Write a size such as 600 B, 2 kB or 4 GiB.');
+  if (!prefix && !Number.isInteger(number)) throw new Error('Write a whole number of bytes.');
   const value = Math.round(number * PREFIXES[prefix]);
   if (value < 1) throw new Error('Write a size of at least 1 byte.');
   return [value, size(value, 4)];

@@ -72,10 +72,18 @@ tests:
     interval: 30s
     input_series:
       - { series: 'apiserver_storage_size_bytes{job="apiserver", instance="a"}', values: 1e8x400 }
-      - { series: 'apiserver_resource_objects{job="apiserver", instance="a", group="shop.example.com", resource="orders"}', values: 1000x20 600x20 100x40 }
+      - { series: 'apiserver_resource_objects{job="apiserver", instance="a", group="shop.example.com", resource="orders"}', values: 1000x20 700x60 100x40 }
     promql_expr_test:
       - { expr: *firing, eval_time: 20m, exp_samples: [] }
-      - { expr: *firing, eval_time: 25m, exp_samples: [{ labels: '{alertname="MassDeletion"}', value: 1 }] }
+      - { expr: *firing, eval_time: 45m, exp_samples: [{ labels: '{alertname="MassDeletion"}', value: 1 }] }
+  - name: short-lived objects come and go
+    interval: 30s
+    input_series:
+      - { series: 'apiserver_storage_size_bytes{job="apiserver", instance="a"}', values: 1e8x400 }
+      - { series: 'apiserver_resource_objects{job="apiserver", instance="a", group="shop.example.com", resource="orders"}', values: 5x60 120x4 5x60 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 38m, exp_samples: [] }
+      - { expr: *firing, eval_time: 46m, exp_samples: [] }
   - name: the CRD is deleted
     interval: 30s
     input_series:
@@ -100,10 +108,10 @@ tests:
     promql_expr_test:
       - { expr: *firing, eval_time: 20m, exp_samples: [] }
       - { expr: *firing, eval_time: 35m, exp_samples: [{ labels: '{alertname="UpdatesConflict"}', value: 1 }] }
-  - name: a webhook fails once, and later all the time
+  - name: a webhook fails twice, and later all the time
     interval: 30s
     input_series:
-      - { series: 'apiserver_admission_webhook_fail_open_count{job="apiserver", instance="a", name="a"}', values: 0x10 1x40 1+5x40 }
+      - { series: 'apiserver_admission_webhook_fail_open_count{job="apiserver", instance="a", name="a"}', values: 0x10 1x4 2x35 2+5x40 }
     promql_expr_test:
       - { expr: *firing, eval_time: 9m, exp_samples: [] }
       - { expr: *firing, eval_time: 12m, exp_samples: [] }

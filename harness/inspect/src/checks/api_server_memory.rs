@@ -14,7 +14,7 @@ pub const ABOUT: About = About {
     evidence: evidence::MEMORY_CRASH_LOOP,
 };
 
-/// Beside the largest kind, kab names each that uses this share of the limit.
+/// Custom resources are a cause if they use this share of the limit. kab then names the largest, and each of that size.
 const LARGE_SHARE: f64 = 0.1;
 
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
@@ -31,6 +31,14 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     };
     if is_safe(peak, limit) {
         return;
+    }
+    let custom: f64 = kinds.iter().map(|one| one.memory).sum();
+    if custom < LARGE_SHARE * limit.bytes as f64 {
+        let (peak, custom) = (size(peak), size(custom));
+        return out.note(format!(
+            "The API server needs about {peak} of memory, which is near its limit, but custom resources use only {custom} of that. {}",
+            limit.origin
+        ));
     }
     let large = kinds.iter().filter(|one| one.memory >= LARGE_SHARE * limit.bytes as f64).count();
     for one in &kinds[..large.max(1)] {

@@ -47,9 +47,10 @@ impl<'a> Forecast<'a> {
                 writes: writes.map_or(0.0, |writes| writes.per_second()),
                 subscribers: watches.of_cluster as f64 + watches.of_namespace as f64 / namespaces,
             });
-            let memory = predicted.resident - empty;
-            // The API server compares each kind with etcd at another time.
-            lasting += memory - predicted.comparison;
+            // The API server compares each cache with etcd at another time.
+            let cached = kind.caches() as f64 * (predicted.resident - empty - predicted.comparison);
+            let memory = cached + predicted.comparison;
+            lasting += cached;
             comparison = comparison.max(predicted.comparison);
             let watches = watches.of_cluster + watches.of_namespace;
             all.push(KindForecast { kind, memory, watches, restart: predicted.restart });

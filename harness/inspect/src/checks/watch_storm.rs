@@ -42,11 +42,11 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         if is_queued(one) { one.restart.queued_lists } else { one.restart.lists }
     };
     let watched = || kinds.iter().filter(|one| one.watches > 0);
+    let storm = peak + watched().map(lists).sum::<f64>();
+    let limit = snapshot.memory_limit.as_ref();
     for one in watched() {
-        let limit = snapshot.memory_limit.as_ref();
-        // Where the objects alone do not fit, `api-server-memory` warns, and a small kind is not the cause.
-        let exceeded =
-            limit.filter(|limit| !is_safe(peak + lists(one), limit) && lists(one) > peak / 10.0);
+        // The watchers of all kinds list at once, but a small kind is not the cause.
+        let exceeded = limit.filter(|limit| !is_safe(storm, limit) && lists(one) > storm / 10.0);
         if exceeded.is_none() && one.restart.cpu <= MAX_CPU_SECONDS {
             continue;
         }
@@ -55,7 +55,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
             name,
             format!("After a restart, the watchers of {name} can overload the API server"),
         );
-        finding.detail(cost(one, peak + lists(one)));
+        finding.detail(cost(one, storm));
         finding.details.extend(limit.map(|limit| limit.origin.clone()));
         finding.detail("A change of the CRD has the same effect.").detail(UNSEEN);
         if is_queued(one) {
@@ -68,23 +68,24 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         finding.manifest(&format!("priority-{group}"), &priority_level(group)).remedy(format!(
             "Apply the priority level, with which the API server needs about {}. The watchers then wait in a queue. \
              To save CPU time, too, let each select only its share of the objects.",
-            size(peak + one.restart.queued_lists)
+            size(storm - lists(one) + one.restart.queued_lists)
         ));
     }
     let largest = watched().max_by(|a, b| lists(a).total_cmp(&lists(b)));
-    if let (None, Some(one)) = (&snapshot.memory_limit, largest) {
+    if let (None, Some(one)) = (limit, largest) {
         out.leave_incomplete();
-        out.note(format!("{} {UNSEEN}", cost(one, peak + lists(one))));
+        out.note(format!("{} {UNSEEN}", cost(one, storm)));
     }
 }
 
 fn cost(one: &KindForecast<'_>, peak: f64) -> String {
     format!(
-        "After a restart, the watches of {} ({} now) start with a list. The API server then needs about {} of memory, and {} of CPU time.",
+        "After a restart, the watches of {} ({} now) start with a list, which needs {} of CPU time. With the lists of other kinds, \
+         the API server then needs about {} of memory.",
         one.kind.name,
         one.watches,
-        size(peak),
         roughly(whole(one.restart.cpu).max(1)),
+        size(peak),
     )
 }
 

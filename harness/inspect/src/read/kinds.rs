@@ -84,6 +84,11 @@ impl Kind {
         Some(kind)
     }
 
+    /// Returns the number of watch caches of a custom resource: each served version has its own, with all objects.
+    pub fn caches(&self) -> u64 {
+        self.custom.as_ref().map_or(1, |custom| custom.versions.len().max(1) as u64)
+    }
+
     pub fn skip(&mut self, why: Unseen) {
         if let Some(custom) = &mut self.custom {
             custom.versions.clear();

@@ -13,7 +13,7 @@ use crate::seen::Unseen;
 const PODS: &str = "/api/v1/namespaces/kube-system/pods?labelSelector=component%3Dkube-apiserver";
 
 /// Peak memory for each byte of JSON in objects with many small records, the most expensive usual shape.
-const WORST_MEMORY_PER_BYTE: u64 = 20;
+const WORST_MEMORY_PER_BYTE: u64 = 40;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limit {
@@ -63,8 +63,8 @@ pub fn skip_what_may_not_fit(kinds: &mut [Kind], metrics: &Metrics, limit: u64) 
         |kind: &&mut Kind| kind.custom.is_some() && !metrics.cached.contains(&kind.name);
     for kind in kinds.iter_mut().filter(is_unloaded) {
         let known = metrics.sizes.get(&kind.name).copied();
-        if known.unwrap_or(unexplained) <= free {
-            free -= known.unwrap_or(0);
+        if known.unwrap_or(unexplained) * kind.caches() <= free {
+            free -= known.unwrap_or(0) * kind.caches();
             continue;
         }
         let why = "the API server has not loaded these objects yet, and they may not fit into its memory; \

@@ -33,10 +33,15 @@ const CASES: &[(&str, &str, &str)] = &[
     ("objects=10000&size=100&TEXT&memory=64&shared=on", OVER, "a cluster of its own"),
     ("TEXT&quota=55 MB", "Yes,", "of the 55 MB of your quota"),
     ("TEXT&quota=30 MB", UNKNOWN, "too close to the limit"),
-    ("writes=200&subscribers=100000", "No:", "cannot check so large a case"),
+    ("writes=200&subscribers=100000", "No:", "cannot check this case"),
     // Typed numbers give a range. The same numbers decide once a sample has given their structure.
     ("objects=10000&size=4&fields=200", UNKNOWN, "Paste a sample object"),
     ("objects=10000&size=4&fields=200&structure=6-5-74", "Yes,", "--set records=1"),
+    (
+        "objects=5000&size=4&writes=10&subscribers=1&memory=16&quota=120MB",
+        UNKNOWN,
+        "size=23B --set records=97 ",
+    ),
     // DNS records, shopping carts and scan reports.
     ("objects=8000&size=0.6&subscribers=60", "Yes,", "noPriorityLevel=false"),
     ("objects=20000&size=4&writes=300&subscribers=0", UNKNOWN, "What decides: Size of etcd"),
@@ -90,6 +95,10 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("size", "2MB", "= 2 MB"),
     ("size", "1.234", "= 1.234 kB"),
     ("size", "1,500", "Do you mean 1500 or 1.5? Write one of these."),
+    ("size", "1.500 B", "Do you mean 1500 or 1.5? Write one of these."),
+    ("size", "2.5 B", "Write a whole number of bytes."),
+    ("writes", "10.000/h", "Do you mean 10000 or 10? Write one of these."),
+    ("objects", "1000,000", "Write a whole number from 1."),
     ("size", "2 pages", "Write a size such as 600 B, 2 kB or 4 GiB."),
     ("size", "0", "Write a size of at least 1 byte."),
     ("objects", "8k", "= 8,000"),
@@ -133,6 +142,7 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     assert!(changes.len() > 15 && changes.values().all(|changed| changed == true), "{changes:#?}");
     assert_eq!(text("url"), "?need=unique&objects=3000&size=2&writes=5&subscribers=10&shared=on");
     assert_eq!(text("fromUrl"), text("typed"));
+    assert!(text("oldLink").starts_with("Yes,") && text("oldLink").contains("Without watchers"));
     assert!(text("sampleUrl").contains("structure=") && !text("sampleUrl").contains("secret"));
     assert!(text("badSample").starts_with("Cannot read the sample"));
     assert!(text("onManaged").contains("does not allow the remedy"));

@@ -79,3 +79,22 @@ fn only_a_kind_that_is_not_loaded_and_may_not_fit_is_skipped() {
             && !is_skipped(100, Some(90), true)
     );
 }
+
+#[test]
+fn served_versions_and_kinds_add_up_but_built_in_kinds_are_not_blamed_on_a_small_one() {
+    let mut versions = with_shipments(2000, 0, Some(2 * GIB));
+    let served = &mut versions.kinds[0].custom.as_mut().unwrap().versions;
+    served.extend(["v2", "v3"].map(|name| (name.to_owned(), Ok(()))));
+    assert!(finding(&versions, "api-server-memory").is_some());
+
+    let one = || with_shipments(1000, 8, Some(4 * GIB));
+    let mut two = one();
+    assert!(finding(&two, "watch-storm").is_none());
+    two.kinds.append(&mut one().kinds);
+    assert!(finding(&two, "watch-storm").is_some());
+
+    let mut pods = with_shipments(1, 2, Some(4 * GIB));
+    pods.metrics.as_mut().unwrap().resident = Some(3 * GIB);
+    let inspection = inspect(&pods);
+    assert!(inspection.findings.is_empty() && inspection.notes[0].contains("near its limit"));
+}

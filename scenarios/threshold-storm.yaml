@@ -9,8 +9,8 @@ metadata:
   summary: With how many watchers does the API server still recover from a crash within five minutes?
 spec:
   question: >-
-    As in `watch-storm`, clients watch 2,000 objects with 250 small records each, and send a LIST after the only API server
-    has crashed. It has two cores and 4 GiB, and starts again within 2 s of each kill. Up to how many watchers are all of
+    As in `watch-storm`, clients watch 2,000 objects with 250 small records each, and get them all again after the only API
+    server has crashed, by default with a LIST. It has two cores and 4 GiB, and starts again within 2 s of each kill. Up to how many watchers are all of
     them current again within five minutes? The backoff of the clients is random, so the limit varies between runs.
   tier: nightly
   systems: [bare]
@@ -44,6 +44,7 @@ spec:
       statement: Within five minutes of the crash, all watchers are current again.
       otherwise: Five minutes after the crash, some watchers are still not current.
       problem: refuted
+      oneOutcome: The search can reach its highest value without a failure. With LISTs, it finds one.
       needs: [watch.openedWatchers == watch.watchers]
       confirmed: current.missing == 0 && watch.relists >= watch.watchers
       refuted: current.missing > 0

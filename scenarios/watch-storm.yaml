@@ -43,7 +43,9 @@ spec:
       overhead: &recovery { what: time until all watchers are current after the crash, value: afterCrash.watchers.took }
     - name: streamed-lists
       what: Use streamed lists, as client-go does by default since 1.35.
-      cost: Every client must do it. The API server still needs the CPU time for each list.
+      cost: >-
+        Every client must do it, and the API server still needs the CPU time for each list. Clients can fall back to a LIST
+        while the server starts; with 120 watchers, `threshold-storm-streamed` had one kill.
       managed: true
       set:
         steps.listen.subscribe.relist: stream

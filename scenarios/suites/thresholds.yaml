@@ -50,6 +50,8 @@ spec:
     - title: Watch storms
       run:
         - { scenario: threshold-storm }
-        - scenario: budgets
-          as: storm-streamed-large
-          set: [objects=5000, size=10B, records=250, watchers=100, writes=1/s, memory=4GiB, before=30s, relist=stream]
+        - scenario: threshold-storm
+          as: threshold-storm-streamed
+          set:
+            - steps.listen.subscribe.relist=stream
+            - 'matrix.watchers.search={from: 120, upTo: 120, precision: 1.0, claim: it-ends-by-itself, what: watchers that each get 20 MB as a streamed list}'

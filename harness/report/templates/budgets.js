@@ -6,7 +6,7 @@ const SAFE_SHARE = 2 / 3;
 // Up to this share of the memory, the priority level is only a precaution: no run of the fit needed a quarter more than predicted.
 const PRECAUTION_SHARE = 0.8;
 // What passed on two cores. `cores` is the prediction for the proven size of the design.
-const TESTED = { etcd: 0.5e9, cores: 1.1, listSeconds: 5, recoverySeconds: 300, machineCores: 2 };
+const TESTED = { etcd: 0.5e9, cores: 1.1, listSeconds: 5, recoverySeconds: 300, machineCores: 2, streamedLists: 50 };
 const LARGE_MACHINE_CORES = 32;
 // The share of the fitted CPU time that a write can cost at high rates. docs/costs.md has the measurement.
 const BUSY_WRITE_SHARE = 1 / 3;
@@ -102,6 +102,9 @@ function recoveryBudget(ends, input) {
     }
     if (seconds(end) > SAFE_SHARE * TESTED.recoverySeconds) {
       return { kind: 'unknown', advice: 'Watchers can stay behind for more than five minutes. Let each watch only its share, or test it with more cores.', run };
+    }
+    if (input.streamed && !queued && input.subscribers > TESTED.streamedLists && end.resident + end.restart.lists > input.memory) {
+      return { kind: 'unknown', advice: `Clients can fall back to a LIST, and 120 of them killed the API server in threshold-storm-streamed. ${install}`, run };
     }
     if (peak(end, queued) > safe) return { kind: 'unknown', advice: levelSuffices ? install : TOO_CLOSE, run };
     if (isRemedy) return { kind: 'remedy', advice: 'You need the priority level of the recommended design, and the bar assumes it.', run };

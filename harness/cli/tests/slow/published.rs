@@ -130,6 +130,13 @@ fn each_page_says_that_the_machine_was_too_small_only_where_it_was() {
     assert!(!says("design-size/report.md"));
 }
 
+#[test]
+fn the_memory_at_a_limit_includes_the_servers_that_were_killed() {
+    assert!(
+        read("reports/thresholds/README.md").contains("**16** (30 failed)<br>API server memory 4.")
+    );
+}
+
 /// `needs.yaml` cites the first two results, which its own suite does not have.
 /// The third is the limit that `watch-fan-out` refers to.
 #[test]

@@ -73,6 +73,7 @@ const FAILURES: &[(&str, &str)] = &[
     ("objects=500&RECORDS&subscribers=80&memory=1.5GiB", "watch-storm"),
     ("objects=5000&RECORDS&subscribers=100&memory=4GiB", "watch-storm"),
     ("objects=5000&RECORDS&subscribers=100&memory=4GiB&streamed=on", "watch-storm"),
+    ("objects=2000&RECORDS&subscribers=120&memory=4GiB&streamed=on", "watch-storm"),
     ("objects=9000&RECORDS&memory=2GiB", "memory-crash-loop"),
     // `update-rate-limit`
     ("objects=10&size=1&TEXT&writes=90&quota=8MiB", "etcd-quota-brownout"),

@@ -108,11 +108,15 @@ fn fsync(cell: &CellRecord, record: &RunRecord) -> Option<bool> {
     Some(cell.settings.get("etcd fsync")? == "on" && conditions.host.file_system != "tmpfs")
 }
 
-/// Peak memory of the API server. If it restarted, only single steps have a measurement.
+/// Peak memory of the API server. If it restarted, only single steps have a measurement, unless it had a memory limit.
 fn peak_memory(of: &CellMeasurements) -> Option<u64> {
     let steps = of.steps.iter().map(|step| &step.servers);
     let all = steps.chain(of.metered.iter().map(|step| &step.servers)).chain([&of.servers]);
-    all.filter_map(|servers| Some(servers.as_ref()?.apiserver.as_ref()?.resident_peak)).max()
+    let peaks = all.flatten().flat_map(|servers| {
+        let limited = servers.memory.as_ref().map(|memory| memory.peak);
+        limited.into_iter().chain(servers.apiserver.as_ref().map(|server| server.resident_peak))
+    });
+    peaks.max()
 }
 
 /// One tested value with its verdict.

@@ -119,9 +119,9 @@ impl Drop for Prometheus {
 
 /// Turns the minutes of `rules` into seconds.
 fn shortened(rules: &str) -> String {
-    let words = rules.split_inclusive([' ', '\n', '[', ']']).map(|word| {
+    let words = rules.split_inclusive([' ', '\n', '[', ']', ')']).map(|word| {
         let rest = word.trim_start_matches(|c: char| c.is_ascii_digit());
-        match rest.len() < word.len() && ["m ", "m\n", "m]"].contains(&rest) {
+        match rest.len() < word.len() && ["m ", "m\n", "m]", "m)"].contains(&rest) {
             true => word.replace('m', "s"),
             false => word.to_owned(),
         }

@@ -73,6 +73,8 @@ pub(crate) fn run_probe<T: DeserializeOwned>(
         "--disable-background-networking",
         "--disable-component-update",
         "--disable-sync",
+        // A probe changes the URL hundreds of times within seconds.
+        "--disable-ipc-flooding-protection",
         "--allow-file-access-from-files",
         "--enable-logging=stderr",
         "--dump-dom",

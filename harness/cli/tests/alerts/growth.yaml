@@ -15,6 +15,6 @@ spec:
         note: "{text}"
         records: [{ "{repeat:250..250}": { sku: "{digits:10000000..99999999}", count: "{number:10..99}", bin: "{digits:10..99}" } }]
   steps:
-    - { name: growing, load: { arrivals: { closed: { clients: 2, think: 50ms, until: { operations: 3000 } } } } }
+    - { name: growing, load: { arrivals: { closed: { clients: 2, think: 50ms, until: { operations: 8000 } } } } }
   claims:
     - { id: killed, statement: It is killed., confirmed: server.memory.kills > 0, refuted: server.memory.kills == 0 }

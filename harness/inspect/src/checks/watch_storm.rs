@@ -44,9 +44,13 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     let watched = || kinds.iter().filter(|one| one.watches > 0);
     let storm = peak + watched().map(lists).sum::<f64>();
     let limit = snapshot.memory_limit.as_ref();
+    let largest = watched().max_by(|a, b| lists(a).total_cmp(&lists(b)));
+    // The watchers of all kinds list at once, but of many small kinds only the largest is named.
+    let most = largest.map_or(0.0, lists);
     for one in watched() {
-        // The watchers of all kinds list at once, but a small kind is not the cause.
-        let exceeded = limit.filter(|limit| !is_safe(storm, limit) && lists(one) > storm / 10.0);
+        let is_cause =
+            |limit| lists(one) > storm / 10.0 || is_safe(peak, limit) && lists(one) >= most;
+        let exceeded = limit.filter(|limit| !is_safe(storm, limit) && is_cause(limit));
         if exceeded.is_none() && one.restart.cpu <= MAX_CPU_SECONDS {
             continue;
         }
@@ -71,7 +75,6 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
             size(storm - lists(one) + one.restart.queued_lists)
         ));
     }
-    let largest = watched().max_by(|a, b| lists(a).total_cmp(&lists(b)));
     if let (None, Some(one)) = (limit, largest) {
         out.leave_incomplete();
         out.note(format!("{} {UNSEEN}", cost(one, storm)));

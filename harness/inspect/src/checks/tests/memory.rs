@@ -98,3 +98,13 @@ fn served_versions_and_kinds_add_up_but_built_in_kinds_are_not_blamed_on_a_small
     let inspection = inspect(&pods);
     assert!(inspection.findings.is_empty() && inspection.notes[0].contains("near its limit"));
 }
+
+#[test]
+fn a_storm_of_many_small_kinds_gets_a_warning() {
+    let warns = |kinds: usize| {
+        let mut snapshot = with_shipments(50, 20, Some(4 * GIB));
+        snapshot.kinds.extend((1..kinds).flat_map(|_| with_shipments(50, 20, None).kinds));
+        inspect(&snapshot).findings.iter().any(|finding| finding.check == "watch-storm")
+    };
+    assert_eq!([warns(5), warns(30)], [false, true]);
+}

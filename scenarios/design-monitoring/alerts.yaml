@@ -114,10 +114,13 @@ groups:
             Several clients write the same objects, or a client writes from a stale cache. Give each object one writer, and
             let clients read again and wait before they retry.
 
+      # Kubernetes 1.38 renames two of these counters from `_count` to `_total`.
       - alert: WebhookFailing
         expr: >-
           sum by (name) (increase(apiserver_admission_webhook_rejection_count{error_type="calling_webhook_error"}[5m])) >= 5
           or sum by (name) (increase(apiserver_admission_webhook_fail_open_count[5m])) >= 5
+          or sum by (name) (increase(apiserver_admission_webhook_rejection_total{error_type="calling_webhook_error"}[5m])) >= 5
+          or sum by (name) (increase(apiserver_admission_webhook_fail_open_total[5m])) >= 5
           or sum by (name) (label_replace(
             increase(apiserver_crd_conversion_webhook_duration_seconds_count{succeeded="false"}[5m]), "name", "$1", "crd_name", "(.+)"
           )) >= 5

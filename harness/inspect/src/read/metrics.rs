@@ -37,6 +37,8 @@ pub struct Metrics {
     /// By resource.
     pub watches: BTreeMap<String, Watches>,
     calls: CallsByWebhook,
+    /// The last word of the name under which a renamed counter was read.
+    endings: BTreeMap<String, String>,
     /// The bits of its start time, which differ between the API servers behind a load balancer.
     server: u64,
 }
@@ -123,6 +125,15 @@ impl Metrics {
         read.map(|()| metrics).map_err(unseen)
     }
 
+    /// 1.38 renames two counters of webhooks from `_count` to `_total`, and serves both names. The first one counts.
+    fn is_second_name(&mut self, name: &str) -> bool {
+        let Some((counter, ending)) = name.rsplit_once('_') else { return false };
+        ["apiserver_admission_webhook_rejection", "apiserver_admission_webhook_fail_open"]
+            .contains(&counter)
+            && *self.endings.entry(counter.to_owned()).or_insert_with(|| ending.to_owned())
+                != ending
+    }
+
     fn add(&mut self, Sample { name, labels, value, .. }: Sample<'_>) {
         if name == "process_start_time_seconds" {
             self.server = value.to_bits();
@@ -137,6 +148,9 @@ impl Metrics {
                 label("name"),
             )
         };
+        if self.is_second_name(name) {
+            return;
+        }
         match name {
             "apiserver_storage_size_bytes" => self.file_bytes = self.file_bytes.max(Some(value)),
             "apiserver_resource_objects" => self.counts.extend([(resource(), value)]),
@@ -156,15 +170,14 @@ impl Metrics {
             "apiserver_admission_webhook_request_total" if label("code") == "200" => {
                 self.calls.entry(webhook()).or_default().responded += value;
             }
-            "apiserver_admission_webhook_rejection_count" if label("error_type") == "no_error" => {
-                self.calls.entry(webhook()).or_default().responded += value;
-            }
-            "apiserver_admission_webhook_fail_open_count" => {
-                self.calls.entry(webhook()).or_default().failed += value;
-            }
             "apiserver_admission_webhook_rejection_count"
-                if label("error_type") == "calling_webhook_error" =>
-            {
+            | "apiserver_admission_webhook_rejection_total" => match &*label("error_type") {
+                "no_error" => self.calls.entry(webhook()).or_default().responded += value,
+                "calling_webhook_error" => self.calls.entry(webhook()).or_default().failed += value,
+                _ => {}
+            },
+            "apiserver_admission_webhook_fail_open_count"
+            | "apiserver_admission_webhook_fail_open_total" => {
                 self.calls.entry(webhook()).or_default().failed += value;
             }
             _ => {}
@@ -198,6 +211,21 @@ mod tests {
             r#"request_total{code="400",name="a"} 2"#,
         ];
         assert_eq!(calls(&allowed_and_denied), (7, 0));
+    }
+
+    #[test]
+    fn a_renamed_counter_counts_once() {
+        let old = [
+            r#"fail_open_count{name="a"} 3"#,
+            r#"rejection_count{error_type="no_error",name="a"} 2"#,
+        ];
+        let new = [
+            r#"fail_open_total{name="a"} 3"#,
+            r#"rejection_total{error_type="no_error",name="a"} 2"#,
+        ];
+        for lines in [&old[..], &new, &[old, new].concat()] {
+            assert_eq!(calls(lines), (2, 3), "{lines:?}");
+        }
     }
 
     #[test]

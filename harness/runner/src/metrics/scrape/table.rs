@@ -76,6 +76,9 @@ pub const APISERVER: &[Metric] = &[
     histogram("apiserver_admission_webhook_admission_duration_seconds", &["name", "operation"]),
     plain("apiserver_admission_webhook_rejection_count", &["name", "error_type", "rejection_code"]),
     plain("apiserver_admission_webhook_fail_open_count", &["name"]),
+    // The same two since 1.38.
+    plain("apiserver_admission_webhook_rejection_total", &["name", "error_type", "rejection_code"]),
+    plain("apiserver_admission_webhook_fail_open_total", &["name"]),
     plain("apiserver_admission_webhook_request_total", &["name", "code", "rejected"]),
     // The process: garbage and leaked goroutines.
     plain("go_goroutines", &[]),

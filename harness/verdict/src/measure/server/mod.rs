@@ -302,12 +302,18 @@ fn requests(all: &SeriesStore, span: Span) -> Option<Requests> {
 fn webhook(all: &SeriesStore, span: Span) -> Option<Webhook> {
     let name = |what: &str| format!("apiserver_admission_webhook_{what}");
     let any = |_: &Labels| true;
-    let growth = |what: &str| all.growth(APISERVER, &name(what), span, any).map_or(0, to_count);
+    // 1.38 renames `_count` to `_total`, and serves both.
+    let growth = |what: &str| {
+        let named = |end| {
+            all.growth(APISERVER, &name(&format!("{what}_{end}")), span, any).map_or(0, to_count)
+        };
+        named("total").max(named("count"))
+    };
     let duration = observed(all, APISERVER, &name("admission_duration_seconds"), span, any)?;
     Some(Webhook {
         duration: Some(duration).filter(|duration| duration.count > 0)?,
-        rejected: growth("rejection_count"),
-        failed_open: growth("fail_open_count"),
+        rejected: growth("rejection"),
+        failed_open: growth("fail_open"),
     })
 }
 

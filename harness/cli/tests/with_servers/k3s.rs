@@ -29,7 +29,8 @@ fn k3s_runs_a_scenario_without_root() {
     let ended = kab.wait();
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
     assert_eq!(sandbox.record().conditions.provider, "k3s");
-    sandbox.pid_of("kube-apiserver");
+    // In the official image, the API server is a part of the process `k3s`.
+    sandbox.pid_of(if engine.has_image(STAND_IN) { "kube-apiserver" } else { "k3s" });
     assert_eq!(engine_resources(&engine), before);
     assert!(sandbox.lab_files().is_empty());
 }

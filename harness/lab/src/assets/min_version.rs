@@ -93,6 +93,18 @@ impl Component {
         }
     }
 
+    /// Rejects an etcd without reliable progress requests.
+    pub(super) fn check_for_measurements(self, version: &str) -> Result<(), Unusable> {
+        let minimum = match (self, numbers(version)) {
+            (Self::Etcd, [3, 4, _]) => [3, 4, 31],
+            (Self::Etcd, _) => [3, 5, 13],
+            _ => return Ok(()),
+        };
+        let limitation =
+            "with older versions, the API server serves no consistent LIST from its cache";
+        MinVersion { version: minimum, limitation }.check(version)
+    }
+
     /// Rejects a version that is too old to start, or to support `features`.
     pub(super) fn check(self, version: &str, features: &[Feature]) -> Result<(), Unusable> {
         let of_features = features.iter().map(|feature| feature.minimum());

@@ -119,6 +119,11 @@ impl Program for Postgres {
         }
         self.check_support_files(&initdb)
     }
+
+    fn tested_instead_of(&self, version: &str) -> Option<&str> {
+        let is_tested = ["15.", "18."].iter().any(|major| version.starts_with(major));
+        (!is_tested).then_some("15 and 18")
+    }
 }
 
 impl Postgres {
@@ -160,6 +165,15 @@ mod tests {
         let line = "postgres (PostgreSQL) 15.18 (Debian 15.18-0+deb12u1)";
         assert_eq!(parse(line).unwrap(), "15.18");
         assert_eq!(parse("nats-server: v2.15.2"), None);
+    }
+
+    #[test]
+    fn only_an_untested_major_version_gets_a_warning() {
+        let warns = |version| Postgres { account: None }.tested_instead_of(version).is_some();
+        assert_eq!(
+            ["15.18", POSTGRES_VERSION, "16.4", "19beta1"].map(warns),
+            [false, false, true, true]
+        );
     }
 
     fn finder(cache: &Path, postgres_bin: Option<PathBuf>) -> ServerFinder {

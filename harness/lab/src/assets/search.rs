@@ -17,6 +17,8 @@ use super::{Asset, AssetError, Missing};
 use crate::host::ARCH;
 use crate::progress::Progress;
 
+const ON_PATH: &str = "found on PATH";
+
 /// Recognises a usable binary of one program.
 pub(super) trait Program {
     /// The file name of the binary.
@@ -33,6 +35,11 @@ pub(super) trait Program {
 
     /// Rejects a binary that kab cannot work with.
     fn check(&self, file: &Path, version: &str) -> Result<(), Unusable>;
+
+    /// Rejects a binary that works, but would distort the results. kab uses it only if the user names it.
+    fn check_on_path(&self, _version: &str) -> Result<(), Unusable> {
+        Ok(())
+    }
 
     /// Returns the version that kab is tested with, if the user should know that `version` differs.
     fn tested_instead_of(&self, _version: &str) -> Option<&str> {
@@ -131,11 +138,11 @@ impl<P: Program> Search<'_, P> {
 
     fn installed(&self) -> Option<Asset> {
         let kubebuilder =
-            self.kubebuilder_assets.map(|folder| (folder.into(), "KUBEBUILDER_ASSETS"));
-        let path = std::env::split_paths(self.search_path).map(|folder| (folder, "PATH"));
-        kubebuilder.into_iter().chain(path).find_map(|(folder, place)| {
+            self.kubebuilder_assets.map(|folder| (folder.into(), "found on KUBEBUILDER_ASSETS"));
+        let path = std::env::split_paths(self.search_path).map(|folder| (folder, ON_PATH));
+        kubebuilder.into_iter().chain(path).find_map(|(folder, origin)| {
             let file = Some(folder.join(self.program.name())).filter(|file| file.is_file())?;
-            self.if_usable(&file.into(), &format!("found on {place}"))
+            self.if_usable(&file.into(), origin)
         })
     }
 
@@ -214,6 +221,9 @@ impl<P: Program> Search<'_, P> {
             file_info.version(&binary.file, name, probe)?
         };
         self.program.check(&binary.file, &version)?;
+        if origin == ON_PATH {
+            self.program.check_on_path(&version)?;
+        }
         let Binary { file: program, leading_args } = binary;
         let sha256 = file_info.sha256(&program)?;
         self.progress.status(&format!("{name} {version}: {origin}, {}", program.display()));

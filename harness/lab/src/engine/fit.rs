@@ -17,7 +17,8 @@ const IN_THE_VM: &str = "docker run --rm --pid=host --network=host \
 pub enum Unfit {
     #[error(
         "{0} is rootless, so kab cannot connect to its containers; use an engine that runs as root \
-         (for Docker, join the group `docker`), or the provider `local`"
+         (for Docker, join the group `docker`; for Podman, run kab with sudo, or set CONTAINER_HOST to \
+         root's socket), or the provider `local`"
     )]
     Rootless(EngineKind),
     #[error(

@@ -181,6 +181,10 @@ impl Program for Wanted<'_> {
         }
     }
 
+    fn check_on_path(&self, version: &str) -> Result<(), Unusable> {
+        self.component.check_for_measurements(version)
+    }
+
     fn tested_instead_of(&self, version: &str) -> Option<&str> {
         (minor_version(version) != minor_version(self.tested)).then_some(self.tested)
     }

@@ -96,7 +96,7 @@ fn a_shim_of_a_version_manager_keeps_its_name_and_is_asked_each_time() {
     let manager = fixture.script("manager", r#"[ "${0##*/}" = etcd ] && . "$0.version""#);
     let shim = fixture.root.path().join("path/etcd");
     std::os::unix::fs::symlink(manager, &shim).unwrap();
-    for version in ["3.6.8", "3.5.1"] {
+    for version in ["3.6.8", "3.5.21"] {
         fixture.script("path/etcd.version", &format!("echo 'etcd Version: {version}'"));
         let found = fixture.find(&Silent).unwrap();
         assert_eq!((found.program, found.version), (shim.clone(), format!("v{version}")));
@@ -186,9 +186,9 @@ fn rejects_old_go_before_building() {
 #[test]
 fn uses_untested_version_with_notice() {
     let fixture = Fixture::new();
-    fixture.script("path/etcd", "echo 'etcd Version: 3.5.1'");
+    fixture.script("path/etcd", "echo 'etcd Version: 3.5.21'");
     let progress = Collected::default();
-    assert_eq!(fixture.find(&progress).unwrap().version, "v3.5.1");
+    assert_eq!(fixture.find(&progress).unwrap().version, "v3.5.21");
     assert!(progress.messages()[1].contains("tested with v3.6.8"), "{progress:?}");
     fixture.script("path/etcd", "echo 'etcd Version: 3.6.1'");
     let progress = Collected::default();
@@ -197,6 +197,19 @@ fn uses_untested_version_with_notice() {
         !progress.messages().concat().contains("tested with"),
         "a patch is no other version: {progress:?}"
     );
+}
+
+#[test]
+fn an_etcd_without_progress_requests_is_skipped_unless_the_user_names_it() {
+    for version in ["3.4.30", "3.5.12"] {
+        let mut fixture = Fixture::new();
+        fixture.script("path/etcd", &format!("echo 'etcd Version: {version}'"));
+        let progress = Collected::default();
+        assert!(fixture.find(&progress).is_err());
+        assert!(progress.messages()[0].contains("no consistent LIST"), "{progress:?}");
+        fixture.finder.given = std::env::split_paths(&fixture.finder.search_path).collect();
+        assert_eq!(fixture.find(&Silent).unwrap().version, format!("v{version}"));
+    }
 }
 
 #[test]

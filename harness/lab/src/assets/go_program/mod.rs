@@ -183,6 +183,11 @@ impl Program for &GoProgram {
         })
     }
 
+    fn tested_instead_of(&self, version: &str) -> Option<&str> {
+        (super::probe::minor_version(version) != super::probe::minor_version(&self.version))
+            .then_some(&self.version)
+    }
+
     fn check(&self, _: &Path, version: &str) -> Result<(), Unusable> {
         match self.minimum {
             Some(minimum) => minimum.check(version),

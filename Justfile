@@ -1,6 +1,6 @@
 # Thin names for cargo commands; `just` itself is optional.
 
-# Run a scenario of scenarios/ and write its report under reports/.
+# Run a scenario, or a family such as suite:rbac, and write its report under reports/.
 run-scenario NAME *ARGS:
     cargo kab run {{NAME}} {{ARGS}}
 

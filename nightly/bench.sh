@@ -1,39 +1,50 @@
 #!/usr/bin/env bash
-# Runs kab's own benchmarks, and compares kab's ratio to each peer with that of an earlier night.
+# Runs kab's own benchmarks, and compares kab's ratio to each peer with that of the reference.
 # usage: nightly/bench.sh OUT [EARLIER_OUT]
 #
-# OUT/bench.json   the results of `kab bench`
-# OUT/summary.md   the same as tables, and how each ratio changed
-# OUT/criterion    the results of `cargo bench`
+# OUT/bench.json        the results of `kab bench`
+# OUT/summary.md        the same as tables, and how each ratio changed
+# OUT/criterion         the results of `cargo bench`
+# OUT/kept/bench.json   the reference: the first result without a failure, until KAB_ACCEPT=bench replaces it
 #
-# Ends with 1 if a ratio is worse than in EARLIER_OUT, or if a benchmark did not run to its end.
+# Ends with 1 if a ratio is worse, if kab's worker failed, or if a benchmark did not run to its end.
+# KAB names a kab binary; by default, it is built.
 set -euo pipefail
-cd "$(dirname "$0")/.."
 
-out=$(realpath -m "$1")
-mkdir -p "$out"
-summary=$out/summary.md
+out=$(realpath -m "${1:?usage: nightly/bench.sh OUT [EARLIER_OUT]}")
+earlier=$(realpath -m "${2:-/nonexistent}")
+kab=${KAB:+$(realpath "$KAB")}
+cd "$(dirname "$0")/.."
+mkdir -p "$out/kept"
+reference=$out/kept/bench.json
+echo "# The benchmarks did not run to their end" > "$out/summary.md"
+
+# Former versions of this script had no folder `kept`.
+[ ! -d "$earlier/kept" ] || earlier+=/kept
+[ -f "$reference" ] || [ ! -f "$earlier/bench.json" ] || cp "$earlier/bench.json" "$reference"
 against=()
-if [ -f "${2:-/nonexistent}/bench.json" ]; then
-    against=(--against "$2/bench.json")
+[ ! -f "$reference" ] || [[ ,${KAB_ACCEPT:-}, =~ ,\ *(bench|all)\ *, ]] || against=(--against "$reference")
+
+if [ -z "$kab" ]; then
+    cargo build --release --locked --package kab
+    kab=${CARGO_TARGET_DIR:-target}/release/kab
 fi
 
-cargo build --release --locked --package kab
-kab=${CARGO_TARGET_DIR:-target}/release/kab
-
-status=0
-code=0
-"$kab" bench --rounds 5 --out "$out/bench.json" "${against[@]}" > "$summary" || code=$?
+code=0 problems=""
+tables=$("$kab" bench --rounds 5 --out "$out/bench.json" "${against[@]}") || code=$?
 case $code in
-    0) ;;
-    1) printf '\n**A ratio to a peer is worse than in the earlier night.**\n' && status=1 ;;
-    3) printf '\n**Some ratios could not be compared.**\n' ;;
-    *) printf '\n**kab bench did not run to its end (exit code %s).**\n' "$code" && status=1 ;;
-esac >> "$summary"
+    0 | 3) ;;
+    1) problems+=$'\n- A ratio to a peer is worse than in the reference. To accept that, run the script with `KAB_ACCEPT=bench`.' ;;
+    *) problems+=$'\n'"- kab bench did not run to its end (exit code $code)." ;;
+esac
+if [[ $tables = *"**kab's own worker failed.**"* ]]; then
+    problems+=$'\n'"- kab's own worker failed; \`said\` in bench.json has its output."
+fi
+[ -n "$problems" ] || [ ${#against[@]} -gt 0 ] || cp "$out/bench.json" "$reference"
 
 if ! CRITERION_HOME=$out/criterion cargo bench --locked --package kab-benches; then
-    printf '\n**The criterion benchmarks did not run to their end.**\n' >> "$summary"
-    status=1
+    problems+=$'\n- The criterion benchmarks did not run to their end.'
 fi
-cat "$summary"
-exit "$status"
+printf '# The benchmarks are %s\n%s\n%s\n' "$([ -z "$problems" ] && echo green || echo red)" "$problems" "$tables" |
+    tee "$out/summary.md"
+[ -z "$problems" ]

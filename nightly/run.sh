@@ -1,48 +1,132 @@
 #!/usr/bin/env bash
-# Runs the nightly suites, and compares them with those of an earlier night.
-# usage: nightly/run.sh OUT [EARLIER_OUT]
+# Runs the nightly suites, and ends with 1 only if a person must look at one. docs/nightly-ci.md has the rules.
+# usage: nightly/run.sh OUT [EARLIER_OUT]     (a second call with the same OUT continues the night)
 #
-# OUT/local, OUT/kind   the suites, with all evidence; kind only as root with docker or podman
-# OUT/consistency       suite:consistency, with its histories
-# OUT/pages             the pages to publish; those of kind and consistency in folders of their own
-# OUT/summary.md        what to look at in the morning
+# OUT/summary.md                          what to look at in the morning
+# OUT/local, OUT/consistency, OUT/kind    the suites, with all evidence; kind only as root with docker or podman
+# OUT/pages, OUT/logs                     the pages to publish, and the output of each suite
+# OUT/kept                                all that the next night needs: the accepted runs, and the trends
 #
-# Ends with 1 if a claim has another result than its scenario expects, or if anything is worse
-# than in EARLIER_OUT. Inconclusive claims are in the summary, and do not fail the night.
+# KAB_ACCEPT names scenarios whose change is intended. KAB names a kab binary; by default, it is built.
 set -euo pipefail
+
+out=$(realpath -m "${1:?usage: nightly/run.sh OUT [EARLIER_OUT]}")
+earlier=${2:+$(realpath -m "$2")}
+kab=${KAB:+$(realpath "$KAB")}
 cd "$(dirname "$0")/.."
+mkdir -p "$out"/{pages,logs}
+names=(local consistency kind)
+red="" green="" links=""
 
-out=$(realpath -m "$1")
-earlier=${2:+$(realpath "$2")}
-mkdir -p "$out"
-summary=$out/summary.md
-: > "$summary"
+# Writes the summary as it is so far, so that a killed night has one, too.
+summarise() {
+    printf '# %s\n%s%s' "$1" "$red" "$green" > "$out/summary.md"
+}
+fail() {
+    red+=$'\n'"## $1"$'\n'
+}
 
-cargo build --release --locked --package kab
-kab=${CARGO_TARGET_DIR:-target}/release/kab
+summarise "This night did not run to its end"
+if [ ! -d "$out/kept" ]; then
+    rm -rf "$out/kept.new"
+    if [ -d "${earlier:-/nonexistent}/kept" ]; then cp -r "$earlier/kept" "$out/kept.new"; else mkdir "$out/kept.new"; fi
+    mv "$out/kept.new" "$out/kept"
+fi
 
-status=0
-# Runs a suite: its folder in OUT, its name, and the folder of its pages.
-night() {
-    local code=0
-    "$kab" run -v "suite:$2" --out "$out/$1" || code=$?
-    case $code in
-        0) echo "**$1**: all claims have the expected result." ;;
-        1) echo "**$1**: a claim has another result than its scenario expects." && status=1 ;;
-        3) echo "**$1**: some claims are inconclusive." ;;
-        *) echo "**$1**: the suite did not run to its end (exit code $code)." && status=1 ;;
-    esac >> "$summary"
-    "$kab" publish "$out/$1" "$out/pages$3"
-    if [ -f "$earlier/$1/suite.json" ]; then
-        "$kab" compare "$earlier/$1" "$out/$1" --fail-on regression >> "$summary" || status=1
+if [ -z "$kab" ]; then
+    kab=$(realpath -m "${CARGO_TARGET_DIR:-target}")/release/kab
+    if ! cargo build --release --locked --package kab 2>&1 | tee "$out/logs/build.log"; then
+        summarise "This night is red, because kab did not compile; see logs/build.log"
+        exit 1
+    fi
+fi
+
+# Former versions of this script kept whole suites instead.
+for name in "${names[@]}"; do
+    if [ ! -d "${earlier:-/nonexistent}/kept" ] && [ -f "${earlier:-/nonexistent}/$name/suite.json" ] && [ ! -d "$out/kept/$name" ]; then
+        "$kab" publish "$earlier/$name" "$out/kept/$name" > /dev/null || fail "kab could not read the earlier night's folder \`$name\`."
+    fi
+done
+
+IFS=', ' read -ra accepted <<< "${KAB_ACCEPT:-}"
+for scenario in "${accepted[@]}"; do
+    case $scenario in
+        all) rm -rf "$out"/kept/*/ ;;
+        # That is for bench.sh, which gets the same value in the workflow.
+        bench) ;;
+        *)
+            found=""
+            for folder in "$out"/kept/*/*/; do
+                if [ "$scenario" = "$(basename "$folder")" ]; then rm -r "$folder" && found=yes; fi
+            done
+            [ -n "$found" ] || green+=$'\n'"KAB_ACCEPT names \`$scenario\`, which had no reference."$'\n' ;;
+    esac
+done
+
+# Publishes the pages of the suite in OUT/$1, and adds it to its trends.
+publish() (
+    cd "$out"
+    past=()
+    [ ! -f "kept/$1.json" ] || past=("kept/$1.json")
+    "$kab" publish "$1" "pages/$1" &&
+        "$kab" history "${past[@]}" "pages/$1" --json > "kept/$1.new" &&
+        mv "kept/$1.new" "kept/$1.json" &&
+        "$kab" history "kept/$1.json" --out "pages/$1-trends.html"
+)
+
+# Runs or continues the suite $2 in OUT/$1.
+run_suite() {
+    local code=0 command=(run "suite:$2" --out "$out/$1") result=red
+    [ ! -f "$out/$1/suite.json" ] || command=(resume "$out/$1" --force)
+    if [ -f "$out/logs/$1.suite" ] && [ "$(< "$out/logs/$1.suite")" != "$2" ]; then
+        fail "The folder \`$1\` has another suite than suite:$2; name a new folder for this night."
+        return
+    fi
+    echo "$2" > "$out/logs/$1.suite"
+    rm -f "$out/$1/summary.md"
+    # tee outlives Ctrl+C, because kab still writes its reports then.
+    "$kab" -v "${command[@]}" --reference "$out/kept/$1" 2>&1 | tee -ai "$out/logs/$1.log" || code=$?
+    if [ "$code" = 0 ]; then
+        green+=$'\n'$(< "$out/$1/summary.md")$'\n' result=green
+    elif [ "$code" = 1 ] && [ -f "$out/$1/summary.md" ]; then
+        red+=$'\n'$(< "$out/$1/summary.md")$'\n\nTo accept a change here, run the script again with `KAB_ACCEPT=SCENARIO`.\n'
+    else
+        fail "suite:$2 did not run to its end (exit code $code); see logs/$1.log."
+    fi
+    summarise "This night did not run to its end"
+    [ "$code" != 130 ] || exit 130
+    [ -f "$out/$1/suite.json" ] || return 0
+    if publish "$1" >> "$out/logs/$1.log" 2>&1; then
+        links+="<li><a href=\"$1/index.html\">$1</a> is $result (<a href=\"$1-trends.html\">trends</a>)</li>"
+    else
+        fail "kab could not publish the pages of suite:$2; see logs/$1.log."
     fi
 }
 
-night local "${KAB_SUITE:-nightly}" ""
+run_suite local "${KAB_SUITE:-nightly}"
 # Each run draws a new seed, so each night tests other orders of faults.
-night consistency "${KAB_CONSISTENCY_SUITE:-consistency}" /consistency
-if [ "$(id -u)" = 0 ] && { command -v docker || command -v podman; } > /dev/null; then
-    night kind "${KAB_NODES_SUITE:-nodes}" /kind
+run_suite consistency "${KAB_CONSISTENCY_SUITE:-consistency}"
+if [ -f "$out/kind/suite.json" ] || { [ "$(id -u)" = 0 ] && { command -v docker || command -v podman; } > /dev/null; }; then
+    run_suite kind "${KAB_NODES_SUITE:-nodes}"
+elif compgen -G "$out/kept/kind/*/" > /dev/null; then
+    fail "The suite on kind no longer runs, because it needs root, and Docker or Podman."
+else
+    green+=$'\nThe suite on kind did not run, because it needs root, and Docker or Podman.\n'
 fi
-cat "$summary"
-exit "$status"
+
+title="This night is $([ -z "$red" ] && echo green || echo red)"
+summarise "$title"
+cat > "$out/pages/index.html" << EOF
+<!DOCTYPE html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<title>kab: nightly results</title>
+<body style="font: 1.1rem/1.6 system-ui, sans-serif; max-width: 40rem; margin: 2rem auto; padding: 0 1rem">
+<h1>$title</h1>
+<p>It ended on $(date -u +'%F at %H:%M') UTC. Green means that nothing became worse. The pages still show the risks that kab found.</p>
+<ul>$links</ul>
+EOF
+cat "$out/summary.md"
+[ -z "$red" ]

@@ -57,6 +57,7 @@ spec:
       statement: Some responses contradict each other.
       otherwise: A correct database could have returned all responses.
       problem: confirmed
+      chance: true
       needs: [calm.violated || record.violated || (calm.ops.writes >= 100 && record.ops.writes >= 100)]
       confirmed: calm.violated || record.violated
       refuted: calm.valid && record.valid
@@ -66,6 +67,7 @@ spec:
       statement: Some responses contradict each other without any fault.
       otherwise: Without faults, a correct database could have returned all responses.
       problem: confirmed
+      chance: true
       needs: [calm.violated || calm.ops.writes >= 100]
       confirmed: calm.violated
       refuted: calm.valid

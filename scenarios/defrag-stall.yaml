@@ -14,7 +14,8 @@ spec:
     and how much longer with 300 MB?
     PostgreSQL gets the command that also rewrites its file, `VACUUM FULL`; its outbox is off while
     kab stores the 100 MB. `VACUUM FULL` blocks one table, but defragmentation blocks all kinds. Neither
-    database starts this by itself. In the remedies, the three members share one disk.
+    database starts this by itself. PostgreSQL's headline is for its routine maintenance, a plain `VACUUM`, which runs
+    afterwards on the rewritten table, and does not shrink the file. In the remedies, the three members share one disk.
   evidence:
     - says: Defragmentation blocks the member, by design
       url: https://github.com/etcd-io/etcd/issues/9222
@@ -28,8 +29,9 @@ spec:
   impact: delay
   affects: { when: you or your provider defragment a large etcd database }
   headline:
-    what: longest response time of a write while the database rewrites 100 MB (PostgreSQL with VACUUM FULL)
+    what: longest response time of a write during the maintenance of 100 MB (defragmentation, or VACUUM in PostgreSQL)
     value: during.response.max
+    for: { conventional: duringVacuum.response.max }
   remedies:
     - name: unused-member
       what: Run three members, and leave the one that you defragment out of `--etcd-servers`.
@@ -48,15 +50,14 @@ spec:
       managed: provider
       set: { cluster.etcd.members: 3 }
   picture:
-    shows: Each dot is a write, while the database rewrites its file of 100 MB. A blocked write waits until the end, so later ones wait less.
+    shows: Each dot is a write, while etcd rewrites its file of 100 MB. A blocked write waits until the end, so later ones wait less.
     setups:
       - { label: One etcd member }
       - { label: "Three members, and the API server uses all", in: three-members }
       - { label: "Three members, and the API server uses the other two", in: unused-member }
-      - { label: PostgreSQL, in: conventional }
     timeline:
       during: [during]
-      shade: [{ label: defragmentation, steps: [defragment] }, { label: VACUUM FULL, steps: [vacuumFull] }]
+      shade: [{ label: defragmentation, steps: [defragment] }]
       rows: [{ latency: [during] }]
   tier: nightly
   systems: [hardened, conventional]
@@ -145,30 +146,30 @@ spec:
       threshold: Half, because the first blocked write starts after the defragmentation has begun.
       expect: { hardened: confirmed }
 
-    - id: writes-wait-for-vacuum-full
-      systems: [conventional]
-      statement: A write waits for at least half of `VACUUM FULL`.
-      otherwise: Every write takes less than half of the time of `VACUUM FULL`.
-      problem: confirmed
-      needs: [during.ops.ok > 0, vacuumFull.ok, vacuumFull.took > duration("100ms")]
-      confirmed: during.response.max + during.response.max >= vacuumFull.took
-      refuted: during.response.max + during.response.max < vacuumFull.took
-      threshold: Half, as for etcd.
-      expect: { conventional: confirmed }
-
     - id: writes-wait-for-plain-vacuum
       systems: [conventional]
-      baselineVariant: with plain VACUUM, which does not shrink the file
       statement: During a plain `VACUUM`, a write takes at least half as long as `VACUUM FULL` did.
       otherwise: During a plain `VACUUM`, every write takes less than half as long as `VACUUM FULL` did.
       problem: confirmed
       needs: [duringVacuum.ops.ok > 0, vacuum.ok, vacuumFull.took > duration("100ms")]
       confirmed: duringVacuum.response.max + duringVacuum.response.max >= vacuumFull.took
       refuted: duringVacuum.response.max + duringVacuum.response.max < vacuumFull.took
-      shows: { what: longest response time of a write, value: duringVacuum.response.max }
       threshold: >-
-        The same time as before. Plain `VACUUM` only makes space reusable, as etcd's compaction does. Tools that shrink a
+        Half, as for etcd. Plain `VACUUM` only makes space reusable, as etcd's compaction does. Tools that shrink a
         table without blocking it, such as pg_repack, are not tested.
+
+    - id: writes-wait-for-vacuum-full
+      systems: [conventional]
+      baselineVariant: with VACUUM FULL, which also shrinks the file, but is not routine
+      statement: A write waits for at least half of `VACUUM FULL`.
+      otherwise: Every write takes less than half of the time of `VACUUM FULL`.
+      problem: confirmed
+      needs: [during.ops.ok > 0, vacuumFull.ok, vacuumFull.took > duration("100ms")]
+      confirmed: during.response.max + during.response.max >= vacuumFull.took
+      refuted: during.response.max + during.response.max < vacuumFull.took
+      shows: { what: longest response time of a write, value: during.response.max }
+      threshold: Half, as for etcd.
+      expect: { conventional: confirmed }
 
     - id: longer-with-more-data
       arms: [problem]

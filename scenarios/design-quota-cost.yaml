@@ -6,6 +6,7 @@ metadata:
   title: With two API servers, the quota makes clients retry creates
   summary: What does the quota of the recommended design cost for each create?
 spec:
+  partOf: quota-write-cost
   question: >-
     The recommended design runs on three etcd members and two API servers. Clients create 25 and then 50 orders per
     second through both API servers, for 30 s each: first without the quota, and then with it. How many creates need a
@@ -73,6 +74,7 @@ spec:
       otherwise: At a steady 25 or 50 creates per second, the quota makes no client retry.
       problem: confirmed
       oneOutcome: The control check shows the other outcome, without the quota.
+      chance: true
       needs: [counted.found, quota50.ops.ok > 0]
       confirmed: quota25.retried + quota50.retried > 0
       refuted: quota25.retried + quota50.retried == 0

@@ -6,6 +6,7 @@ metadata:
   title: The remedies of the recommended design work together
   summary: Does each remedy still work when all the others are in force?
 spec:
+  partOf: quota-write-cost
   question: >-
     kab applies the recommended design to one cluster with three etcd members and two API servers, and
     stores 19,400 of the 20,000 orders that the quota allows. It then provokes each problem for which the table of
@@ -465,6 +466,7 @@ spec:
       statement: Without the optional guards, a tenant can patch without a resourceVersion, and a DELETE can ignore a new finalizer.
       otherwise: Even without the optional guards, a patch is rejected, or no DELETE ignores a finalizer.
       problem: confirmed
+      chance: true
       needs: [defaultFinalizers.ops.writes >= 200]
       confirmed: defaultPatch.status == 200 && defaultFinalizers.anomalies.ignoredFinalizer > 0
       refuted: defaultPatch.status != 200 || defaultFinalizers.anomalies.ignoredFinalizer == 0
@@ -475,6 +477,7 @@ spec:
       statement: If other clients write to a deleted order while its last finalizer is removed, some responses contradict each other.
       otherwise: With several writers of finalizers, a correct database could have returned all responses.
       problem: confirmed
+      chance: true
       needs: [finalizers.ops.writes >= 200]
       confirmed: finalizers.violated
       refuted: finalizers.valid

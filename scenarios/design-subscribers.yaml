@@ -110,6 +110,7 @@ spec:
       problem: refuted
       capacity: true
       oneOutcome: The scenario runs one load. In `watch-fan-out`, 3,000 watchers miss the same objective.
+      chance: true
       needs: [watch.openedWatchers == 500, watch.coverage >= 0.99, host.backgroundCores < 0.3, host.steal < 0.1]
       # Events that have not arrived have no latency, so no percentile includes them.
       confirmed: >-
@@ -126,6 +127,7 @@ spec:
       statement: Each watcher receives every change once and in order.
       otherwise: A watcher misses a change, or receives one twice or out of order.
       problem: refuted
+      chance: true
       needs: [watch.openedWatchers == 500, watch.coverage >= 0.99]
       confirmed: watch.delivered == watch.expected && watch.violations == 0
       refuted: watch.violations > 0 || watch.coalesced + watch.relisted > 0

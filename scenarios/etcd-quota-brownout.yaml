@@ -454,6 +454,7 @@ spec:
       statement: etcd stores some writes that it rejected because it was full.
       otherwise: etcd stores none of the writes that it rejected because it was full.
       problem: confirmed
+      chance: true
       needs: [more.ops.ok < more.ops.sent, more.stored.expected > 0]
       confirmed: more.stored.failedPresent > 0 || more.stored.indeterminatePresent > 0
       refuted: more.stored.failedPresent == 0 && more.stored.indeterminatePresent == 0

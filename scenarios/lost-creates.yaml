@@ -52,6 +52,7 @@ spec:
       statement: An object does not exist although its create was acknowledged.
       otherwise: Every acknowledged create is stored, and the history is valid.
       problem: confirmed
+      chance: true
       needs: [record.ops.writes >= 200]
       confirmed: record.anomalies.lostWrite > 0
       refuted: record.valid

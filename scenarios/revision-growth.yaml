@@ -14,7 +14,8 @@ spec:
     file grow when 20 objects of 20 kB get 600 updates within one such interval?
     kab lowers the quota from 2 GiB to 18 MiB: do 240 more updates fill etcd? PostgreSQL gets the same
     600 updates, and stores each twice: in its table and its outbox. It has no quota. The updates run once without VACUUM, and
-    once with autovacuum and a pruned outbox, both every two seconds. Write-ahead logs do not count.
+    once with autovacuum and a pruned outbox, both every two seconds. Between the two, kab empties the outbox and runs VACUUM FULL.
+    Write-ahead logs do not count.
   evidence:
     - says: About 24 GB per day are written to etcd
       url: https://github.com/deckhouse/deckhouse/issues/22175
@@ -23,15 +24,14 @@ spec:
   mitigation: >-
     A shorter `--etcd-compaction-interval` limits the growth. Each compaction keeps the versions of
     the last interval, so etcd's quota must hold the writes of two intervals. A ResourceQuota does not
-    limit updates. Not tested, for managed clusters: limit the update rate in your gateway, or move fields
-    that change often into a small object.
+    limit updates. On a managed cluster, limit the update rate in your clients or with a policy, as
+    `update-rate-limit` does, and move fields that change often into a small object.
   impact: outage
   affects: { when: the updates of ten minutes can reach etcd's quota (2 GiB by default) }
   headline:
-    what: growth of the database files during 600 updates of 20 kB (PostgreSQL with its outbox, and without VACUUM or a quota)
-    value: after.after.size - before.after.size
-    unit: bytes
-    for: { conventional: databaseAfter.number - databaseBefore.number }
+    what: failed updates of 20 kB, out of 840 with a lowered quota of etcd, and 1,200 in PostgreSQL
+    value: update.ops.sent + more.ops.sent - update.ops.ok - more.ops.ok
+    for: { conventional: update.ops.sent + updateVacuumed.ops.sent - update.ops.ok - updateVacuumed.ops.ok }
   remedies:
     - name: frequent-compaction
       demonstration: true
@@ -148,6 +148,27 @@ spec:
       etcd: compact
 
   claims:
+    - id: updates-fill-etcd
+      systems: [naive, hardened, hardenedPolicy]
+      statement: Updates of 20 objects fill etcd, and then a Lease renewal fails.
+      otherwise: The updates do not fill etcd, and a Lease renewal succeeds.
+      problem: confirmed
+      needs: [more.ops.sent == 240]
+      confirmed: full.alarms > 0 && renewed.status >= 500
+      refuted: full.alarms == 0 && renewed.status == 200 && more.ops.ok >= 220
+      threshold: One renewal decides. This cluster has no nodes; kab renews a Lease in their place.
+      expect: { hardened: confirmed }
+
+    - id: updates-fail
+      systems: [conventional]
+      statement: Some of 1,200 such updates fail in PostgreSQL.
+      otherwise: All 1,200 such updates succeed in PostgreSQL.
+      problem: confirmed
+      needs: [update.ops.sent + updateVacuumed.ops.sent == 1200]
+      confirmed: update.ops.ok + updateVacuumed.ops.ok < 1200
+      refuted: update.ops.ok + updateVacuumed.ops.ok == 1200
+      threshold: PostgreSQL's files grow, too, but only its disk limits them.
+
     - id: every-state-takes-room
       systems: [naive, hardened, hardenedPolicy]
       statement: The database file grows by about the total size of all updates, or more.
@@ -156,6 +177,7 @@ spec:
       needs: [update.ops.ok >= 500]
       confirmed: after.after.size - before.after.size >= update.ops.ok * 18000
       refuted: after.after.size - before.after.size < update.ops.ok * 10000
+      shows: { what: growth of the database file, value: after.after.size - before.after.size, unit: bytes }
       threshold: 90 % of the total size of all updates. The latest versions alone have 400 kB.
       expect: { hardened: confirmed }
 
@@ -167,6 +189,7 @@ spec:
       needs: [update.ops.ok >= 500]
       confirmed: databaseAfter.number - databaseBefore.number >= double(update.ops.ok) * 18000.0
       refuted: databaseAfter.number - databaseBefore.number < double(update.ops.ok) * 10000.0
+      shows: { what: growth of the database, value: databaseAfter.number - databaseBefore.number, unit: bytes }
       threshold: >-
         As for etcd. The outbox keeps a copy of each version, as etcd's history does, and this
         application never deletes it. PostgreSQL's limit is its disk, which `full-disk` tests.
@@ -179,7 +202,6 @@ spec:
       needs: [update.ops.ok >= 500]
       confirmed: tableAfter.number - tableBefore.number >= double(update.ops.ok) * 10000.0
       refuted: tableAfter.number - tableBefore.number < double(update.ops.ok) * 10000.0
-      baselineVariant: without the outbox
       shows: { what: growth of the table, value: tableAfter.number - tableBefore.number, unit: bytes }
       threshold: >-
         Old row versions stay until pruning or VACUUM removes them. By default, autovacuum checks a
@@ -193,20 +215,8 @@ spec:
       needs: [updateVacuumed.ops.ok >= 500, autovacuum.ok, pruned.repeated > 0]
       confirmed: databaseVacuumed.number - databaseRewritten.number >= double(updateVacuumed.ops.ok) * 20000.0
       refuted: databaseVacuumed.number - databaseRewritten.number < double(updateVacuumed.ops.ok) * 20000.0
-      baselineVariant: with autovacuum and pruning every 2 s
       shows: { what: growth of the database, value: databaseVacuumed.number - databaseRewritten.number, unit: bytes }
       threshold: Half, as for etcd. PostgreSQL stores each update twice, in its table and its outbox.
-
-    - id: updates-fill-etcd
-      systems: [naive, hardened, hardenedPolicy]
-      statement: Updates of 20 objects fill etcd, and then a Lease renewal fails.
-      otherwise: The updates do not fill etcd, and a Lease renewal succeeds.
-      problem: confirmed
-      needs: [more.ops.sent == 240]
-      confirmed: full.alarms > 0 && renewed.status >= 500
-      refuted: full.alarms == 0 && renewed.status == 200 && more.ops.ok >= 220
-      threshold: One renewal decides. This cluster has no nodes; kab renews a Lease in their place.
-      expect: { hardened: confirmed }
 
     - id: only-defragmentation-frees-the-disk
       systems: [naive, hardened, hardenedPolicy]

@@ -114,6 +114,7 @@ spec:
       statement: During the upgrade, some writes fail.
       otherwise: During this upgrade, no write fails.
       problem: confirmed
+      chance: true
       needs: [upgraded.ops.ok >= 300]
       confirmed: upgraded.ops.failed + upgraded.ops.indeterminate > 0
       refuted: upgraded.ops.failed + upgraded.ops.indeterminate == 0

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: slow-consumer-eviction
-  title: The API server disconnects watchers that stop reading
+  title: Up to Kubernetes 1.37, the API server disconnects watchers that stop reading
   summary: What happens to watchers that stop reading, and do healthy ones notice?
 spec:
   risk: slow-consumer-eviction
@@ -20,8 +20,9 @@ spec:
         server down
       url: https://github.com/kubernetes/kubernetes/issues/116903
   mitigation: >-
-    Alert on `apiserver_terminated_watchers_total`. Not tested: read each watch in a task that does
-    nothing else, with a queue behind it.
+    Alert on `apiserver_terminated_watchers_total`. This result and that alert hold up to Kubernetes 1.37; the
+    source code of 1.38 pauses such watchers instead, which kab has not tested. Read each watch in a task that does
+    nothing else, with a queue behind it; kab has not tested that either.
   impact: delay
   affects: { when: watchers can hang or become too slow }
   picture:

@@ -25,15 +25,15 @@ spec:
   impact: delay
   affects: { when: tenants share a control plane and can send LISTs without a rate limit }
   headline:
-    what: response time of the quiet tenant while 32 clients list 5,000 objects without a pause, median
-    value: crowded.response.p50
+    what: response time of the quiet tenant while 32 clients list 5,000 objects without a pause, mean
+    value: crowded.response.mean
   picture:
     shows: Each dot is a request of the quiet tenant, before and during another tenant's flood of LISTs.
     note: The sign ✗ means that the flood adds more than 25 ms to the median.
     setups:
-      - { label: Kubernetes, says: "the median rises from {alone.response.p50} to {headline}" }
-      - { label: With a small priority level for LISTs, in: small-priority-level, says: "from {alone.response.p50} to {headline}" }
-      - { label: PostgreSQL, in: conventional, says: "from {alone.response.p50} to {headline}" }
+      - { label: Kubernetes, says: "the median rises from {alone.response.p50} to {crowded.response.p50}" }
+      - { label: With a small priority level for LISTs, in: small-priority-level, says: "from {alone.response.p50} to {crowded.response.p50}" }
+      - { label: PostgreSQL, in: conventional, says: "from {alone.response.p50} to {crowded.response.p50}" }
     timeline:
       during: [alone, crowded]
       shade: [{ label: the other tenant lists, steps: [flood, floodRows] }]
@@ -184,6 +184,7 @@ spec:
       statement: P99 response time of the quiet tenant is more than 1 s, or some of its requests fail.
       otherwise: Every request of the quiet tenant succeeds, and P99 response time is at most 1 s.
       problem: confirmed
+      chance: true
       needs: [crowded.ops.sent >= 150, host.backgroundCores < 0.3, host.steal < 0.1]
       confirmed: crowded.response.p99 > duration("1s") || crowded.ops.ok < crowded.ops.scheduled
       refuted: crowded.response.p99 <= duration("1s") && crowded.ops.ok == crowded.ops.scheduled
@@ -200,7 +201,7 @@ spec:
       needs: [floodPooled.repeated >= 32, crowdedPooled.ops.sent >= 150, host.backgroundCores < 0.3, host.steal < 0.1]
       confirmed: crowdedPooled.response.p50 > alone.response.p50 + duration("25ms")
       refuted: crowdedPooled.response.p50 <= alone.response.p50 + duration("25ms")
-      shows: { what: "response time of the quiet tenant, median", value: crowdedPooled.response.p50 }
+      shows: { what: "response time of the quiet tenant, mean", value: crowdedPooled.response.mean }
 
     - id: the-lists-are-served
       statement: The API server serves the LISTs of the noisy tenant.

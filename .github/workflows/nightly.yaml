@@ -3,55 +3,92 @@ name: Nightly
 on:
   schedule: [{ cron: "17 1 * * *" }]
   workflow_dispatch:
-permissions: { contents: read }
+    inputs:
+      accept:
+        description: Scenarios whose change is intended, separated by commas; also `bench` and `all`.
+permissions: { contents: read, issues: write }
 concurrency: { group: nightly }
+env:
+  KAB_ACCEPT: ${{ inputs.accept }}
 jobs:
   suites:
     runs-on: ubuntu-24.04
-    timeout-minutes: 330
-    permissions: { contents: read, issues: write, pages: write, id-token: write }
-    environment: { name: github-pages, url: "${{ steps.pages.outputs.page_url }}" }
+    timeout-minutes: 355
+    permissions: { contents: read, issues: write, pages: read }
+    outputs: { has-pages: "${{ steps.pages.outcome == 'success' }}" }
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with: { go-version: "1.26", cache: false }
-      - name: Get the results of the night before
+      # The evidence needs the space, and GitHub promises only 14 GB.
+      - run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
+      - name: Get the accepted runs and the trends
         uses: actions/cache/restore@v5
-        with: { path: earlier, key: night-, restore-keys: night- }
+        with: { path: night/kept, key: kept-, restore-keys: kept- }
+      # The timeout of the job would cancel it, and nothing would report that.
       - name: Run the suites
-        id: run
-        run: mkdir -p earlier && sudo --preserve-env=PATH,HOME nightly/run.sh night earlier
+        run: sudo --preserve-env=PATH,HOME,KAB_ACCEPT timeout --signal=INT --kill-after=5m 325m nightly/run.sh night
+      - name: Show the summary
+        if: always()
+        run: |
+          sudo chown -R "$USER" night
+          cat night/summary.md >> "$GITHUB_STEP_SUMMARY"
+      # A red scenario never changes this folder.
+      - uses: actions/cache/save@v5
+        if: always() && hashFiles('night/kept/**') != ''
+        with: { path: night/kept, key: "kept-${{ github.run_id }}-${{ github.run_attempt }}" }
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with:
+          name: suites
+          retention-days: 14
+          path: |
+            night
+            !night/kept
+            !night/**/ops*.jsonl
+            !night/**/series.jsonl
+            !night/**/spans
+            !night/**/watch
       # With Go, kab would build what it cannot download, and a wrong digest would go unnoticed.
       - name: Download each control plane without Go
         if: always()
         run: |
+          trap 'sed -i "1i # kab could not download a control plane; see the log of the job" night/summary.md' ERR
           for module in harness/lab/controlplane/*/go.mod; do
             minor=$(basename "$(dirname "$module")")
             env PATH=/nonexistent KAB_CACHE="$RUNNER_TEMP/empty" target/release/kab assets --kubernetes "$minor"
           done
-      - name: Open an issue with the summary
-        if: failure() && steps.run.outcome == 'failure'
-        env: { GH_TOKEN: "${{ github.token }}" }
-        run: gh issue create --title "Nightly run $(date -I)" --body-file night/summary.md
-      - name: Keep the results for the next night
-        if: always()
-        run: |
-          sudo chown -R "$USER" night
-          rm -rf earlier && mv night earlier
-      - uses: actions/cache/save@v5
-        if: always()
-        with: { path: earlier, key: "night-${{ github.run_id }}" }
-      - uses: actions/upload-pages-artifact@v5
-        if: always()
-        with: { path: earlier/pages }
-      - uses: actions/deploy-pages@v5
+      - name: Check whether the repository has Pages
         id: pages
-        if: always()
+        if: always() && hashFiles('night/pages/index.html') != ''
+        continue-on-error: true
+        env: { GH_TOKEN: "${{ github.token }}" }
+        run: test "$(gh api "repos/$GITHUB_REPOSITORY/pages" --jq .build_type)" = workflow
+      - uses: actions/upload-pages-artifact@v5
+        if: always() && steps.pages.outcome == 'success'
+        with: { path: night/pages }
+      - if: failure()
+        env: { GH_TOKEN: "${{ github.token }}" }
+        run: nightly/comment.sh suites night/summary.md
+
+  pages:
+    needs: suites
+    if: always() && needs.suites.outputs.has-pages == 'true'
+    runs-on: ubuntu-24.04
+    permissions: { contents: read, issues: write, pages: write, id-token: write }
+    environment: { name: github-pages, url: "${{ steps.deploy.outputs.page_url }}" }
+    steps:
+      - uses: actions/deploy-pages@v5
+        id: deploy
+      - uses: actions/checkout@v5
+        if: failure()
+      - if: failure()
+        env: { GH_TOKEN: "${{ github.token }}" }
+        run: nightly/comment.sh pages
 
   benchmarks:
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
-    permissions: { contents: read, issues: write }
+    timeout-minutes: 170
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
@@ -61,28 +98,24 @@ jobs:
           sudo apt-get update -qq
           sudo apt-get install -qq -y nghttp2-client wrk
           cargo install --locked oha@1.17.0
-      - name: Get the results of the night before
+      - name: Get the reference
         uses: actions/cache/restore@v5
-        with: { path: earlier/bench.json, key: bench-, restore-keys: bench- }
+        with: { path: night/kept, key: bench-kept-, restore-keys: bench-kept- }
       - name: Run the benchmarks
-        id: run
-        run: nightly/bench.sh night earlier
-      - name: Open an issue with the summary
-        if: failure() && steps.run.outcome == 'failure'
-        env: { GH_TOKEN: "${{ github.token }}" }
-        run: gh issue create --title "Nightly benchmarks $(date -I)" --body-file night/summary.md
+        timeout-minutes: 130
+        run: nightly/bench.sh night
+      - name: Show the summary
+        if: always()
+        run: cat night/summary.md >> "$GITHUB_STEP_SUMMARY"
+      - uses: actions/cache/save@v5
+        if: always() && hashFiles('night/kept/bench.json') != ''
+        with: { path: night/kept, key: "bench-kept-${{ github.run_id }}-${{ github.run_attempt }}" }
       - uses: actions/upload-artifact@v7
         if: always()
         with: { name: benchmarks, path: night }
-      - name: Keep the results for the next night
-        id: keep
-        if: always() && hashFiles('night/bench.json') != ''
-        run: |
-          cat night/summary.md >> "$GITHUB_STEP_SUMMARY"
-          mkdir -p earlier && cp night/bench.json earlier/
-      - uses: actions/cache/save@v5
-        if: always() && steps.keep.outcome == 'success'
-        with: { path: earlier/bench.json, key: "bench-${{ github.run_id }}" }
+      - if: failure()
+        env: { GH_TOKEN: "${{ github.token }}" }
+        run: nightly/comment.sh benchmarks night/summary.md
 
   operators:
     runs-on: ubuntu-24.04
@@ -94,6 +127,7 @@ jobs:
       - uses: actions/setup-java@v5
         with: { distribution: temurin, java-version: "17" }
       - run: nightly/operators.sh night
+        timeout-minutes: 80
       - uses: actions/upload-artifact@v7
         if: failure()
         with:
@@ -101,12 +135,19 @@ jobs:
           path: |
             night
             !night/build
+      - if: failure()
+        env: { GH_TOKEN: "${{ github.token }}" }
+        run: nightly/comment.sh operators
 
   tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with: { go-version: "1.26", cache: false }
       - run: sudo --preserve-env=PATH,HOME,CI,GITHUB_ACTIONS bash .ci/run nightly
+        timeout-minutes: 230
+      - if: failure()
+        env: { GH_TOKEN: "${{ github.token }}" }
+        run: nightly/comment.sh tests

@@ -14,64 +14,16 @@ spec:
         - { scenario: own-crd }
         - { scenario: workload }
         - { scenario: budgets, set: [before=30s, after=1m] }
-    - title: Load
-      run:
-        - { scenario: write-throughput }
-        - { scenario: write-anatomy }
-        - { scenario: read-mix }
-        - { scenario: no-index-no-join }
-        - { scenario: list-memory-blowup }
-        - { scenario: noisy-neighbour }
-        - { scenario: tenant-against-tenant }
-        - { scenario: quota-write-cost }
-        - { scenario: client-throttling }
-    - title: Size
-      run:
-        - { scenario: object-size-ceiling }
-        - { scenario: etcd-quota-brownout }
-        - { scenario: full-disk }
-        - { scenario: write-amplification }
-        - { scenario: revision-growth }
-        - { scenario: update-rate-limit }
-        - { scenario: defrag-stall }
-        - { scenario: crd-count-cost }
-        - { scenario: entity-count-cost }
-        - { scenario: memory-crash-loop }
-        - { scenario: postgresql-limits }
+    - { title: Load, suite: load }
+    - { title: Size, suite: etcd }
     - title: Costs
       run:
         - { scenario: cost-of-objects }
         - { scenario: cost-of-requests }
         - { scenario: cost-of-writes }
-    - title: Watches and events
-      run:
-        - { scenario: watch-storm }
-        - { scenario: watch-fan-out }
-        - { scenario: slow-consumer-eviction }
-        - { scenario: restart-thundering-herd }
-        - { scenario: schema-change-drops-subscribers }
-        - { scenario: watch-is-not-a-log }
-        - { scenario: watch-resume }
-        - { scenario: no-consumer-semantics }
-        - { scenario: no-cross-resource-order }
-        - { scenario: stale-reads }
-        - { scenario: stale-cache-delete }
-        - { scenario: poison-object }
-    - title: Permissions and data protection
-      run:
-        - { scenario: rbac-leak }
-        - { scenario: cluster-admin-operator }
-        - { scenario: revocation-latency }
-        - { scenario: data-exposure }
-    - title: Consistency
-      run:
-        - { scenario: conflict-rate }
-        - { scenario: uniqueness-race }
-        - { scenario: no-transactions }
-        - { scenario: finalizer-race }
-        - { scenario: consistency }
-        - { scenario: generate-name-collision }
-        - { scenario: pagination-expiry }
+    - { title: Watches and events, suite: watches }
+    - { title: Permissions and data protection, suite: rbac }
+    - { title: Consistency, suite: conflicts }
     - title: Outages and administration
       run:
         - { scenario: admission-outage }
@@ -112,5 +64,3 @@ spec:
         - { scenario: design-quota-cost }
         - { scenario: design-remedies }
         - { scenario: design-faults }
-        - { scenario: design-writes }
-        - { scenario: design-subscribers }

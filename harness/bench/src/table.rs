@@ -8,6 +8,9 @@ use crate::measure::Measurement;
 use crate::task::Task;
 use crate::tool::Tool;
 
+/// `nightly/bench.sh` searches for this line.
+const OWN_FAILURE: &str = "**kab's own worker failed.**";
+
 /// All runs of one tool at one task.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -118,5 +121,26 @@ pub fn render(rows: &[Row]) -> String {
             show(row.range(|run| Some(run.other_cpu_seconds)), 1),
         );
     }
+    if rows.iter().any(|row| row.is_kab() && row.runs.iter().any(|run| row.done(run).is_none())) {
+        let _ = writeln!(text, "\n{OWN_FAILURE}");
+    }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_nightly_script_finds_a_failure_of_kab_but_none_of_a_peer() {
+        let table = |tool, failed: Option<&str>| {
+            let mut row = Row::new(tool, Task::NullGet { count: 1_000, in_flight: 32 });
+            row.runs
+                .push(Measurement { failed: failed.map(str::to_owned), ..Measurement::default() });
+            render(&[row]).contains(OWN_FAILURE)
+        };
+        assert!(table(Tool::Kab, Some("exit status 4")));
+        assert!(!table(Tool::Kab, None) && !table(Tool::Hyper, Some("exit status 4")));
+        assert!(include_str!("../../../nightly/bench.sh").contains(OWN_FAILURE));
+    }
 }

@@ -31,7 +31,7 @@ fn resolves(page: &Path, target: &str) -> bool {
     file.exists() && (!names_heading || prose(&file).lines().any(is_heading))
 }
 
-fn broken(page: &Path) -> Vec<String> {
+pub(crate) fn broken(page: &Path) -> Vec<String> {
     let text = prose(page);
     let targets = LINKS.into_iter().flat_map(|(before, after)| {
         text.split(before).skip(1).filter_map(move |rest| rest.split(after).next())
@@ -44,7 +44,16 @@ fn broken(page: &Path) -> Vec<String> {
 
 #[test]
 fn all_links_resolve() {
-    let top = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md"].map(str::to_owned);
+    let top = [
+        "README.md",
+        "ARCHITECTURE.md",
+        "CONTRIBUTING.md",
+        "benches/README.md",
+        "scenarios/README.md",
+        "reports/README.md",
+        "reports/how-the-answer-is-decided.md",
+    ]
+    .map(str::to_owned);
     let all = pages().into_iter().map(|page| format!("docs/{page}")).chain(top);
     let mut wrong = Vec::new();
     for page in all {

@@ -27,5 +27,7 @@ mod with_downloads {
 mod with_servers;
 mod slow {
     pub mod manual;
+    mod nightly;
     mod published;
+    mod quoted;
 }

@@ -7,7 +7,7 @@ use kab_evidence::suite::SuiteRecord;
 use kab_verdict::number::{Number, Unit};
 use kab_verdict::results::RunResults;
 use kab_verdict::tone::Tone;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::display::labels::{self, Status};
 use crate::ordered;
@@ -17,7 +17,7 @@ use crate::plot::{Curve, CurveLine, Drawing, Point};
 const MAX_POINTS: usize = 3_200;
 
 /// Past suites, and the headline number of each of their scenarios.
-#[derive(Debug, Clone, Default, PartialEq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct History {
     /// The suites, the oldest first.
@@ -26,7 +26,7 @@ pub struct History {
 }
 
 /// One run of a suite.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PastSuite {
     pub began: jiff::Timestamp,
@@ -39,7 +39,7 @@ pub struct PastSuite {
 }
 
 /// The headline number of one scenario.
-#[derive(Debug, Clone, PartialEq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Scenario {
     pub name: String,
@@ -51,7 +51,7 @@ pub struct Scenario {
 }
 
 /// The number of one matrix cell over time.
-#[derive(Debug, Clone, PartialEq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Series {
     pub system: String,
@@ -61,7 +61,7 @@ pub struct Series {
 }
 
 /// The number in one suite.
-#[derive(Debug, Clone, PartialEq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PastNumber {
     /// An index into [`History::suites`].
@@ -94,6 +94,20 @@ impl History {
             kab_version: record.kab_version.clone(),
             versions,
         });
+    }
+
+    /// Removes the suites that began at `time` or later.
+    pub fn truncate(&mut self, time: jiff::Timestamp) {
+        let count = self.suites.iter().take_while(|suite| suite.began < time).count();
+        self.suites.truncate(count);
+        for scenario in &mut self.scenarios {
+            scenario
+                .series
+                .iter_mut()
+                .for_each(|series| series.points.retain(|point| point.suite < count));
+            scenario.series.retain(|series| !series.points.is_empty());
+        }
+        self.scenarios.retain(|scenario| !scenario.series.is_empty());
     }
 
     /// Finds or inserts a scenario. A headline with a different unit gets a separate entry.

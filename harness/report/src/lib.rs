@@ -17,6 +17,7 @@
 //! | | [`output`] | HTML, Markdown, JSON and terminal text |
 //! | many runs | [`past`] | loads the results of stored runs |
 //! | | [`needs`] | which application needs Kubernetes meets |
+//! | | [`register`] | the worst risks, with warning signs and remedies |
 //! | | [`matrix`] | the front page of a suite |
 //! | | [`changes`], [`history`], [`export`], [`publish`] | `kab compare`, `history`, `export` and `publish` |
 
@@ -35,6 +36,7 @@ pub mod past;
 pub mod picture;
 pub mod plot;
 pub mod publish;
+pub mod register;
 
 use std::path::PathBuf;
 
@@ -85,12 +87,13 @@ pub fn render(folder: &RunFolder, evaluation: Evaluation) -> Result<Rendered, Re
         replace(&folder.path().join(name), svg.as_bytes())?;
     }
     Ok(Rendered {
-        json: write_file("json", &document::json(&evaluation)?)?,
         markdown: write_file("md", &markdown::markdown(&page))?,
         verdicts: terminal::verdicts(&page),
         brief: terminal::Brief::of(&page, &evaluation.claims),
         side_by_side: terminal::side_by_side(&page),
         html: write_file("html", &html::html(&page)?)?,
+        // Last, because `past::reported` takes it as the sign of a complete report.
+        json: write_file("json", &document::json(&evaluation)?)?,
         evaluation,
     })
 }

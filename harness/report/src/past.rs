@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use kab_evidence::folder::RunFolder;
+use kab_evidence::record::RunRecord;
 use kab_evidence::suite::{SuiteFolder, SuiteRecord};
 use kab_verdict::results::RunResults;
 
@@ -37,6 +38,12 @@ pub(crate) fn report(folder: &Path) -> Result<Option<Document<'static>>, PastErr
         return Err(unreadable(format!("a newer kab wrote version {}", document.schema_version)));
     }
     Ok(Some(document))
+}
+
+/// Returns the record with its verdicts, if the report shows the run as it is now.
+pub fn reported(folder: &RunFolder) -> Option<RunRecord> {
+    let (now, reported) = (folder.read_record().ok()?, report(folder.path()).ok()??.record);
+    ((&now.state, now.ended) == (&reported.state, reported.ended)).then(|| reported.into_owned())
 }
 
 /// Loads the results of one run. Returns `None` if it has no report.

@@ -1,4 +1,4 @@
-// The three budgets of "Your case", and the limits that kab has measured. docs/results.md explains the rules.
+// The three budgets of "Your case", and the limits that kab has measured. reports/how-the-answer-is-decided.md has the rules.
 
 const MAX_QUOTA = 8 * GIB, PLANNED_DAYS = 730;
 // The same as in harness/verdict/src/cost/model.rs.

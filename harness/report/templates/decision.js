@@ -1,4 +1,4 @@
-// Decides "Your case" from the table of needs and the budgets. docs/results.md explains the rules.
+// Decides "Your case" from the table of needs and the budgets. reports/how-the-answer-is-decided.md has the rules.
 
 const MAX_RECORD = 1.5 * 2 ** 20;
 const SCENARIO_LIMITS = { objects: 1e6, bytes: 2 ** 20, subscribers: 20000 };

@@ -48,8 +48,8 @@ fn page(read: Response, settled: bool) -> Page {
         ..HistoryResults::default()
     };
     let stored = serde_json::to_string(&CheckedHistory::new("h", &results, &operations)).unwrap();
-    let folder =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports/published/no-transactions");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("tests/fixtures/frozen/published/no-transactions");
     let mut evaluation =
         RunData::read(&folder).unwrap().unwrap().evaluated_by(kab_verdict::reevaluate);
     evaluation.cells[0].histories.push(serde_json::from_str(&stored).unwrap());

@@ -23,6 +23,7 @@ mod slow {
     mod arms;
     pub mod browser;
     mod costs;
+    pub mod frozen;
     mod hostile;
     pub mod suite;
     mod your_case;

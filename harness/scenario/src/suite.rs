@@ -59,54 +59,37 @@ pub fn load_suite(
     sets: &[String],
     systems: &[String],
 ) -> Result<LoadedSuite, Problems> {
-    let (file_name, text) = find(path_or_name)?;
-    let source = Source::new(&file_name, &text);
-    let (root, mut problems) = yaml::parse(&source);
-    let root = root.unwrap_or_else(|| Node {
-        place: Place::new(&source, 0..source.text().len()).first_line(),
-        data: Data::Null,
-    });
-    problems.extend(schema::problems(&root, schema::Document::Suite));
-    Problems::check(problems)?;
-    let suite: Suite = serde_json::from_value(root.to_json())
-        .map_err(|why| root.problem(format!("this is not a suite: {why}")))?;
+    let file = SuiteFile::read(path_or_name)?;
     let (mut runs, mut problems) = (Vec::<SuiteRun>::new(), Vec::new());
     let mut left_out = Vec::<Problem>::new();
-    for (part, node) in suite.spec.parts.iter().zip(root.items_at("/spec/parts")) {
-        for (item, node) in part.run.iter().zip(node.items_at("/run")) {
-            let place = || node.get("scenario").unwrap_or(node).place.first_line();
-            let name = item.name.clone().unwrap_or_else(|| stem(&item.scenario));
-            if runs.iter().any(|run| run.name == name) {
-                let message = format!("this suite already contains `{name}`");
-                problems.push(
-                    Problem::new(place(), message).help("give one of them another name with `as`"),
-                );
-                continue;
+    for Listed { part, name, scenario, sets, place, .. } in file.list(sets, systems)? {
+        if runs.iter().any(|run| run.name == name) {
+            let message = format!("this suite already contains `{name}`");
+            problems
+                .push(Problem::new(place, message).help("give one of them another name with `as`"));
+            continue;
+        }
+        match load(&scenario, &sets) {
+            Ok(loaded) => {
+                let unsupported = loaded.warnings.iter().filter(|one| one.is_unsupported());
+                // A scenario can be in the suite twice.
+                let new: Vec<_> =
+                    unsupported.filter(|one| !left_out.contains(one)).cloned().collect();
+                left_out.extend(new);
+                runs.push(SuiteRun { part, name, loaded });
             }
-            match load(
-                &resolve_scenario(&file_name, &item.scenario),
-                &all_sets(&suite, item, sets, systems),
-            ) {
-                Ok(loaded) => {
-                    let unsupported = loaded.warnings.iter().filter(|one| one.is_unsupported());
-                    // A scenario can be in the suite twice.
-                    let new: Vec<_> =
-                        unsupported.filter(|one| !left_out.contains(one)).cloned().collect();
-                    left_out.extend(new);
-                    runs.push(SuiteRun { part: part.title.clone(), name, loaded });
-                }
-                Err(errors) if errors.iter().all(Problem::is_unsupported) => {
-                    // One reason is enough.
-                    let unsupported = errors.iter().take(1).cloned();
-                    left_out.extend(unsupported.map(|one| one.leaves_out(format!("`{name}`"))));
-                }
-                Err(errors) => {
-                    problems.push(Problem::new(place(), "this scenario is invalid"));
-                    problems.extend(errors.iter().cloned());
-                }
+            Err(errors) if errors.iter().all(Problem::is_unsupported) => {
+                // One reason is enough.
+                let unsupported = errors.iter().take(1).cloned();
+                left_out.extend(unsupported.map(|one| one.leaves_out(format!("`{name}`"))));
+            }
+            Err(errors) => {
+                problems.push(Problem::new(place, "this scenario is invalid"));
+                problems.extend(errors.iter().cloned());
             }
         }
     }
+    let SuiteFile { suite, root, .. } = file;
     if runs.is_empty() && !left_out.is_empty() {
         let message = "this provider can run none of the scenarios";
         problems.push(root.problem(message));
@@ -114,6 +97,85 @@ pub fn load_suite(
     }
     Problems::check(problems)?;
     Ok(LoadedSuite { suite, runs, left_out })
+}
+
+/// Returns the runs of a suite without loading their scenarios, which is much quicker.
+///
+/// # Errors
+/// Returns the problems in the suite's own file, and in those that it includes.
+pub fn list_suite(path_or_name: &str) -> Result<Vec<Listed>, Problems> {
+    SuiteFile::read(path_or_name)?.list(&[], &[])
+}
+
+/// A run as its suite names it.
+#[derive(Debug, Clone)]
+pub struct Listed {
+    /// Title of the part that contains the run.
+    pub part: String,
+    pub name: String,
+    /// Name or path of the scenario.
+    pub scenario: String,
+    sets: Vec<String>,
+    place: Place,
+}
+
+struct SuiteFile {
+    name: String,
+    root: Node,
+    suite: Suite,
+}
+
+impl SuiteFile {
+    fn read(path_or_name: &str) -> Result<Self, Problems> {
+        let (name, text) = find(path_or_name)?;
+        let source = Source::new(&name, &text);
+        let (root, mut problems) = yaml::parse(&source);
+        let root = root.unwrap_or_else(|| Node {
+            place: Place::new(&source, 0..source.text().len()).first_line(),
+            data: Data::Null,
+        });
+        problems.extend(schema::problems(&root, schema::Document::Suite));
+        Problems::check(problems)?;
+        let suite = serde_json::from_value(root.to_json())
+            .map_err(|why| root.problem(format!("this is not a suite: {why}")))?;
+        Ok(Self { name, root, suite })
+    }
+
+    fn list(&self, sets: &[String], systems: &[String]) -> Result<Vec<Listed>, Problems> {
+        let mut all = Vec::new();
+        for (part, node) in self.suite.spec.parts.iter().zip(self.root.items_at("/spec/parts")) {
+            if let Some(name) = &part.suite {
+                let included = Self::read(&resolve_scenario(&self.name, name))?;
+                if included.suite.spec.parts.iter().any(|part| part.suite.is_some()) {
+                    let problem = node.problem(format!("`{name}` includes a suite itself"));
+                    return Err(problem.help("include that one here instead").into());
+                }
+                let runs = included.list(&[&self.suite.spec.set, sets].concat(), systems)?;
+                all.extend(runs.into_iter().map(|run| Listed { part: part.title.clone(), ..run }));
+            } else if part.run.is_empty() {
+                return Err(node
+                    .problem("this part has no scenario")
+                    .help("add `run` or `suite`")
+                    .into());
+            }
+            all.extend(part.run.iter().zip(node.items_at("/run")).map(|(item, node)| Listed {
+                part: part.title.clone(),
+                name: item.name.clone().unwrap_or_else(|| stem(&item.scenario)),
+                scenario: resolve_scenario(&self.name, &item.scenario),
+                sets: all_sets(&self.suite, item, sets, systems),
+                place: node.get("scenario").unwrap_or(node).place.first_line(),
+            }));
+        }
+        Ok(all)
+    }
+}
+
+/// Suggests the suite that one word of an unknown name stands for, as `etcd-size` does for `suite:etcd`.
+pub(crate) fn suggest_suite(unknown: &str) -> Option<String> {
+    let (names, unknown) = (suites(Path::new(FOLDER)), unknown.to_lowercase());
+    let words = unknown.split(['-', '_', ' ']).filter(|word| word.len() >= 4);
+    let found = words.filter_map(|word| names.iter().find(|name| name.starts_with(word))).next()?;
+    Some(format!("did you mean `{PREFIX}{found}`?"))
 }
 
 /// Resolves a scenario path relative to the suite `file`. Plain names are unchanged.
@@ -160,5 +222,8 @@ fn find(path_or_name: &str) -> Result<(String, String), Problem> {
     let names = suites(Path::new(catalogue::FOLDER));
     let source = Source::new("SUITE", path_or_name);
     Err(Problem::new(Place::new(&source, 0..path_or_name.len()), "this suite does not exist")
-        .maybe_help(suggestion(path_or_name, names.iter().map(String::as_str))))
+        .maybe_help(
+            suggest_suite(path_or_name)
+                .or_else(|| suggestion(path_or_name, names.iter().map(String::as_str))),
+        ))
 }

@@ -19,14 +19,21 @@ fn names(folder: &Path) -> BTreeSet<String> {
 fn every_risk_has_its_evidence_its_arms_and_a_control() {
     // Scenarios that need containers or an operator, take hours, or compare databases have their
     // own suites.
-    let suites =
-        ["nightly", "nodes", "operator", "thresholds", "datastores", "consistency", "quick"].map(
-            |name| {
-                load_suite(name, &[], &[]).unwrap_or_else(|errors| {
-                    panic!("{}", errors.render(kab_scenario::Style::Plain));
-                })
-            },
-        );
+    let suites = [
+        "nightly",
+        "nodes",
+        "operator",
+        "thresholds",
+        "datastores",
+        "consistency",
+        "quick",
+        "large-machine",
+    ]
+    .map(|name| {
+        load_suite(name, &[], &[]).unwrap_or_else(|errors| {
+            panic!("{}", errors.render(kab_scenario::Style::Plain));
+        })
+    });
     let runs = || suites.iter().flat_map(|suite| &suite.runs);
     let mut errors = Vec::new();
     for run in runs() {
@@ -157,8 +164,6 @@ fn kind_runs_every_nightly_scenario_with_one_etcd_and_one_api_server() {
         "design-quota-cost",
         "design-remedies",
         "design-size-replicated",
-        "design-subscribers",
-        "design-writes",
         "no-multi-region",
         "quota-write-cost",
         "stale-cache-delete",
@@ -166,4 +171,41 @@ fn kind_runs_every_nightly_scenario_with_one_etcd_and_one_api_server() {
     ];
     let only_local: Vec<_> = local.difference(&kind).collect();
     assert!(only_local.iter().all(|name| several.contains(&name.as_str())), "{only_local:?}");
+}
+
+#[test]
+fn the_nightly_suite_includes_the_five_families() {
+    let nightly = load_suite("nightly", &[], &[]).unwrap();
+    for family in ["load", "etcd", "watches", "rbac", "conflicts"] {
+        let runs = kab_scenario::suite::list_suite(family).unwrap();
+        let part = nightly.runs.iter().filter(|run| run.part == runs[0].part);
+        assert!(part.map(|run| &run.name).eq(runs.iter().map(|run| &run.name)), "{family}");
+    }
+}
+
+#[test]
+fn a_part_needs_scenarios_and_includes_only_one_level() {
+    for (part, reason) in
+        [("{title: c}", "no scenario"), ("{title: c, suite: nightly}", "includes a suite itself")]
+    {
+        let file = tempfile::NamedTempFile::with_suffix(".yaml").unwrap();
+        let head = "apiVersion: kab.dev/v1alpha1\nkind: Suite\nmetadata: {name: a, summary: b}";
+        std::fs::write(&file, format!("{head}\nspec: {{parts: [{part}]}}")).unwrap();
+        let error = load_suite(file.path().to_str().unwrap(), &[], &[]).unwrap_err();
+        let error = error.render(kab_scenario::Style::Plain);
+        assert!(error.contains(reason), "{error}");
+    }
+}
+
+#[test]
+fn an_unknown_name_suggests_its_family() {
+    for (name, meant) in [
+        ("rbac", "`suite:rbac`"),
+        ("etcd-size", "`suite:etcd`"),
+        ("conflict", "`suite:conflicts`"),
+        ("watch-storms", "`watch-storm`"),
+    ] {
+        let error = kab_scenario::load(name, &[]).unwrap_err().render(kab_scenario::Style::Plain);
+        assert!(error.contains(&format!("did you mean {meant}?")), "{error}");
+    }
 }

@@ -23,7 +23,7 @@ pub mod values;
 // Short paths, so that other crates do not depend on the folder layout.
 pub use claims::{claim, unfinished, validity};
 pub use compare::{Comparison, compare};
-pub use differences::{change, conditions, latencies, side_by_side};
+pub use differences::{alarm, change, conditions, latencies, side_by_side};
 pub use evaluation::{Evaluation, RunOutcome, StoredRun, evaluate, evaluate_claims, reevaluate};
 pub use findings::{experiment, extent, results, risk, threshold, tone};
 pub use measure::measurements::{self, CellMeasurements, StepMeasurements};

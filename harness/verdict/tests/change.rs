@@ -10,7 +10,7 @@ use kab_verdict::threshold::{Tested, Threshold};
 
 use crate::support::*;
 
-fn run(mut synthetic: Synthetic) -> RunResults {
+pub(crate) fn run(mut synthetic: Synthetic) -> RunResults {
     let dir = tempfile::tempdir().unwrap();
     synthetic.add_scenario();
     let folder = synthetic.save(dir.path());
@@ -139,4 +139,34 @@ fn other_cores_are_a_difference_of_the_machine() {
     let mut larger = Synthetic::flawless(50);
     larger.record.conditions.host.cores += 2;
     assert_eq!(changed(Synthetic::flawless(50), larger).conditions[0].cause, Cause::Machine);
+}
+
+/// Returns a run on the CPU `model`, whose writes take these microseconds more on Kubernetes and on PostgreSQL.
+fn beside_postgresql(model: &str, [kubernetes, postgresql]: [u64; 2]) -> RunResults {
+    let (mut both, mut control) =
+        (run(Synthetic::noisy(2_000, kubernetes)), run(Synthetic::noisy(2_000, postgresql)));
+    let (record, cell) = (&mut control.record.cells[0], &mut control.cells[0]);
+    for name in [&mut record.id, &mut record.system, &mut cell.cell, &mut cell.system] {
+        "conventional".clone_into(name);
+    }
+    both.record.cells.append(&mut control.record.cells);
+    both.cells.append(&mut control.cells);
+    model.clone_into(&mut both.record.conditions.host.cpu);
+    both
+}
+
+#[test]
+fn another_cpu_model_neither_excuses_nor_fakes_a_slowdown() {
+    let reference = [beside_postgresql("a", [200_000, 200_000])];
+    for (model, delays, is_regression) in [
+        ("b", [800_000, 800_000], false),
+        ("b", [800_000, 200_000], true),
+        // The faster CPU hides it from the absolute time.
+        ("b", [200_000, 30_000], true),
+        ("a", [400_000, 400_000], true),
+        ("a", [200_000, 30_000], false),
+    ] {
+        let found = changes(&reference, &[beside_postgresql(model, delays)]).unwrap();
+        assert_eq!(found.regression, is_regression, "{model} {delays:?}: {:#?}", found.numbers);
+    }
 }

@@ -35,7 +35,8 @@ pub struct Publish {
 #[command(
     after_help = "A and B are two runs or two suites. Without --fail-on, the exit code is 0 whatever changed. With \
                   it, a verdict that went from good to bad, or a number that became worse beyond noise, ends kab \
-                  with 1. A number that is worse on another, busier or slower machine does not count.\n\nIf a single \
+                  with 1. On another or a slower machine, a time counts only as its ratio to PostgreSQL, or to another matrix cell \
+                  of the same run. On a busier machine, only CPU time does.\n\nIf a single \
                   run is not valid, kab compares nothing, and the exit code is 3.\n\nExamples:\n  \
                   kab compare reports/before reports/after\n  \
                   kab compare reports/main reports/pull-request --fail-on regression > comment.md"
@@ -74,7 +75,7 @@ pub enum FailOn {
     after_help = "The last line of stdout is the path of the page.\n\nExample:\n  kab history reports"
 )]
 pub struct History {
-    /// Folders of suites, or folders that contain them.
+    /// Folders of suites or of published pages, or folders that contain them; also an earlier output of --json, to continue it.
     #[arg(value_name = "DIR", required = true)]
     pub dirs: Vec<PathBuf>,
     /// Write the page to this file.
@@ -88,7 +89,7 @@ pub struct History {
 /// Arguments of `kab export`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "docs/results.md describes all columns, with examples in SQL. The last line of stdout is the path \
+    after_help = "docs/data.md describes all columns, with examples in SQL. The last line of stdout is the path \
                   of the tables.\n\nExamples:\n  kab export reports/fast\n  \
                   kab export reports/nightly --prometheus > /var/lib/node_exporter/kab.prom"
 )]

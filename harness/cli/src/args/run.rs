@@ -90,6 +90,10 @@ pub struct Run {
     /// Write the run to this new folder [default: reports/NAME-TIME]
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
+    /// Compare a suite with the accepted runs in this folder, repeat what looks worse, and end with 1 only for an
+    /// alarm. kab adds the runs that the folder lacks.
+    #[arg(long, value_name = "DIR")]
+    pub reference: Option<PathBuf>,
     /// Selects the cluster.
     #[command(flatten)]
     pub cluster: ClusterArgs,
@@ -102,7 +106,7 @@ pub struct Run {
 }
 
 /// Arguments of `kab resume`.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 #[command(
     after_help = "kab keeps finished matrix cells. It runs an unfinished cell again from the start, and moves \
                   its old files to set-aside/ in the run folder."
@@ -113,6 +117,9 @@ pub struct Resume {
     /// Resume even if another version of kab started the run; the report mentions it.
     #[arg(long)]
     pub force: bool,
+    /// Continue a suite as `kab run --reference` does.
+    #[arg(long, value_name = "DIR")]
+    pub reference: Option<PathBuf>,
     /// Selects the binaries of the control plane.
     #[command(flatten)]
     pub assets: AssetArgs,

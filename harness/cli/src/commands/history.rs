@@ -3,29 +3,40 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use anyhow::Context;
 use kab_evidence::error::with_causes;
 use kab_evidence::folder::replace;
 use kab_evidence::suite::{SuiteFolder, SuiteRecord};
 use kab_report::history::History;
 use kab_report::past;
+use kab_report::publish::Publication;
+use kab_verdict::results::RunResults;
 
 use super::print;
 use crate::args::History as Args;
 use crate::exit::{Exit, Failure, OrExit};
 
 /// Keyed by start time and path, which sorts the suites and removes duplicates.
-type Suites = BTreeMap<(i128, PathBuf), (SuiteFolder, SuiteRecord)>;
+type Suites = BTreeMap<(i128, PathBuf), SuiteRecord>;
 
 pub fn run(args: &Args) -> Result<Exit, Failure> {
+    let (files, dirs): (Vec<_>, Vec<_>) = args.dirs.iter().partition(|path| path.is_file());
+    let mut history = match files[..] {
+        [] => History::default(),
+        [file] => read_earlier(file).or_exit(Exit::Usage)?,
+        _ => return Err(Failure::usage("kab can continue only one history; name one JSON file")),
+    };
     let mut suites = Suites::new();
-    for dir in &args.dirs {
+    for dir in dirs {
         collect_suites(dir, &mut suites)?;
     }
-    let mut history = History::default();
-    for (folder, record) in suites.values() {
-        match past::runs(folder, record) {
-            Ok(runs) => history.add(folder.path().display().to_string(), record, &runs),
-            Err(error) => warn_skipped(folder.path(), &with_causes(&error)),
+    if let Some(first) = suites.values().next() {
+        history.truncate(first.began.wall);
+    }
+    for ((_, path), record) in &suites {
+        match results(path) {
+            Ok(runs) => history.add(path.display().to_string(), record, &runs),
+            Err(error) => warn_skipped(path, &with_causes(&*error)),
         }
     }
     if history.suites.is_empty() {
@@ -43,6 +54,24 @@ pub fn run(args: &Args) -> Result<Exit, Failure> {
         print(&args.out.display().to_string())?;
     }
     Ok(Exit::AsExpected)
+}
+
+fn read_earlier(file: &Path) -> anyhow::Result<History> {
+    let name = file.display();
+    let json = std::fs::read(file).with_context(|| format!("cannot read {name}"))?;
+    serde_json::from_slice(&json).with_context(|| {
+        format!("{name} is neither a folder nor the output of `kab history --json`")
+    })
+}
+
+fn results(path: &Path) -> anyhow::Result<Vec<RunResults>> {
+    if SuiteFolder::exists(path) {
+        let (folder, record) = SuiteFolder::open(path)?;
+        return Ok(past::runs(&folder, &record)?);
+    }
+    Ok(Publication::read(path)?
+        .map(|pages| pages.results(kab_verdict::reevaluate))
+        .unwrap_or_default())
 }
 
 fn warn_skipped(path: &Path, why: &str) {
@@ -67,17 +96,17 @@ fn collect_suites(dir: &Path, suites: &mut Suites) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Returns true if `path` is a suite folder. Adds the suite, or warns if it is unreadable.
+/// Returns true if `path` has a suite or published pages. Adds the suite, or warns if it is unreadable.
 fn add(path: &Path, suites: &mut Suites) -> bool {
-    let is_suite = SuiteFolder::exists(path);
-    if is_suite {
-        match SuiteFolder::open(path) {
-            Ok((folder, record)) => {
-                let key = (record.began.wall.as_nanosecond(), folder.path().to_owned());
-                suites.insert(key, (folder, record));
-            }
-            Err(error) => warn_skipped(path, &with_causes(&error)),
+    match Publication::read_record(path) {
+        Ok(Some(record)) => {
+            // Published pages must not name the folders of this machine.
+            let full = path.canonicalize().ok().filter(|_| SuiteFolder::exists(path));
+            let path = full.unwrap_or_else(|| path.to_owned());
+            suites.insert((record.began.wall.as_nanosecond(), path), record);
         }
+        Ok(None) => return false,
+        Err(error) => warn_skipped(path, &with_causes(&error)),
     }
-    is_suite
+    true
 }

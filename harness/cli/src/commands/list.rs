@@ -1,10 +1,12 @@
 //! `kab list`: prints the built-in and local scenarios. Exits with a usage error if one is invalid.
 
+use std::io::IsTerminal;
 use std::path::Path;
 
 use kab_scenario::Entry;
 use serde_json::json;
 
+use super::families::{Family, Member, families};
 use super::print;
 use crate::args::List;
 use crate::exit::{Exit, Failure};
@@ -12,17 +14,36 @@ use crate::exit::{Exit, Failure};
 pub fn run(args: &List) -> Result<Exit, Failure> {
     let folder = args.scenarios.as_deref().unwrap_or(Path::new(kab_scenario::catalogue::FOLDER));
     let entries = kab_scenario::catalogue(folder);
+    let widest = entries.iter().map(|entry| entry.name.len()).max().unwrap_or(0);
     if args.json {
         let entries: Vec<_> = entries.iter().map(as_json).collect();
         print(&format!("{:#}", serde_json::Value::from(entries)))?;
+    } else if std::io::stdout().is_terminal() {
+        print_families(folder, &entries, widest)?;
     } else {
-        let widest = entries.iter().map(|entry| entry.name.len()).max().unwrap_or(0);
         for entry in &entries {
             print(&format!("{:widest$}  {}", entry.name, summary_line(entry)))?;
         }
     }
     let any_invalid = entries.iter().any(|entry| entry.about.is_err());
     Ok(if any_invalid { Exit::Usage } else { Exit::AsExpected })
+}
+
+fn print_families(folder: &Path, entries: &[Entry], widest: usize) -> Result<(), Failure> {
+    for Family { heading, members } in families(folder, entries) {
+        print(&format!("\n{heading}"))?;
+        for Member { entry, duration, suites } in members {
+            let summary = entry
+                .about
+                .as_ref()
+                .map_or_else(|_| summary_line(entry), |about| about.summary.clone());
+            print(format!("  {:widest$} {duration:>7}  {suites}", entry.name).trim_end())?;
+            print(&format!("      {summary}"))?;
+        }
+    }
+    print(
+        "\nRun one with `kab run NAME`, or a family with `kab run suite:NAME`. The durations are for two cores.",
+    )
 }
 
 fn summary_line(entry: &Entry) -> String {

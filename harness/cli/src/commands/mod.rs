@@ -1,5 +1,6 @@
 //! One module per subcommand, and helpers for output. The private modules hold what several commands share.
 
+mod alarms;
 pub mod app;
 pub mod assets;
 pub mod bench;
@@ -8,7 +9,9 @@ pub mod clean;
 mod cluster_args;
 pub mod compare;
 pub mod completions;
+mod durations;
 pub mod export;
+mod families;
 pub mod history;
 pub mod init;
 pub mod inspect;

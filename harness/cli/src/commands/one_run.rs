@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use kab_evidence::clock::{ClockAnchor, Mono};
 use kab_evidence::folder::{FolderError, RunFolder};
-use kab_evidence::record::RunState;
+use kab_evidence::record::{RunRecord, RunState};
 use kab_lab::state::Labs;
 use kab_report::Rendered;
 use kab_runner::{PendingCleanup, Reopened, Request, RunError, SharedCluster};
@@ -220,7 +220,11 @@ pub fn print_summary(rendered: &Rendered) -> Exit {
         anstream::eprintln!("\n{}", rendered.side_by_side);
     }
     anstream::eprintln!("report: {}", rendered.html.display());
-    match RunOutcome::of(&rendered.evaluation.record) {
+    exit_of(&rendered.evaluation.record)
+}
+
+pub fn exit_of(record: &RunRecord) -> Exit {
+    match RunOutcome::of(record) {
         RunOutcome::AsExpected => Exit::AsExpected,
         RunOutcome::Unexpected => Exit::Unexpected,
         RunOutcome::Inconclusive => Exit::Inconclusive,

@@ -3,7 +3,7 @@
 use kab_evidence::suite::SuiteFolder;
 
 use super::one_run::{Reuse, resume_run, suggest_resume};
-use super::suite;
+use super::{alarms, suite};
 use crate::args::Resume;
 use crate::exit::{Exit, Failure};
 
@@ -11,6 +11,7 @@ pub fn run(args: &Resume) -> Result<Exit, Failure> {
     if SuiteFolder::exists(&args.run) {
         return suite::resume(args);
     }
+    alarms::reject_for_single_run(args.reference.as_deref())?;
     let outcome = resume_run(args, &Reuse::default(), None);
     suggest_resume(&outcome, &args.run);
     outcome

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::one_run::{Reuse, default_out, start_run, suggest_resume};
 use super::requirements::Requirements;
 use super::scenario_args::{load, seed};
-use super::{print, print_problems, problem_style, suite};
+use super::{alarms, print, print_problems, problem_style, suite};
 use crate::args::Run;
 use crate::exit::{Exit, Failure, OrExit};
 
@@ -36,6 +36,7 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     if let Some(suite) = args.scenario.strip_prefix(PREFIX) {
         return suite::run(suite, args);
     }
+    alarms::reject_for_single_run(args.reference.as_deref())?;
     let started = ClockAnchor::now();
     let Some((loaded, plan)) = load_and_plan(args)? else { return Ok(Exit::Usage) };
     let name = &loaded.scenario.metadata.name;

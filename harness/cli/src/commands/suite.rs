@@ -17,14 +17,15 @@ use kab_scenario::describe::counted;
 use kab_scenario::model::System;
 use kab_scenario::{LoadedSuite, Plan, Problems, SuiteRun, load_suite};
 
+use super::alarms::{self, Reviewed};
 use super::assets::finder;
 use super::one_run::{
-    InSuite, Reuse, default_out, report_run, resume_run, start_run, suggest_resume,
+    InSuite, Reuse, default_out, exit_of, report_run, resume_run, start_run, suggest_resume,
 };
 use super::requirements::Requirements;
 use super::run::with_operator_credentials;
 use super::scenario_args::{seed, source, with_workers};
-use super::{print, print_problems};
+use super::{durations, print, print_problems};
 use crate::args::{AssetArgs, Resume, Run};
 use crate::exit::{Exit, Failure, OrExit};
 use crate::progress::{StderrProgress, is_verbose};
@@ -53,6 +54,9 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     for line in suite.left_out_lines() {
         anstream::eprintln!("{line}");
     }
+    if let Some(reference) = &args.reference {
+        alarms::check_reference(reference, &suite.suite.metadata.name)?;
+    }
     let planned = plan(suite, args)?;
     let (metadata, runs) = (&planned.suite.suite.metadata, &planned.suite.runs);
     let names = runs.iter().map(|run| &run.name);
@@ -64,12 +68,44 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         return Ok(Exit::AsExpected);
     }
     anstream::eprintln!("suite:{}: {}", metadata.name, metadata.summary);
+    if let Some(duration) = durations::of_suite(runs.iter().map(|run| run.name.as_str())) {
+        anstream::eprintln!("{duration}");
+    }
     requirements.announce();
     let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &started));
     let mut record = planned.record(started, &requirements);
     let folder = SuiteFolder::create(&out, &record).or_exit(Exit::Usage)?;
-    let exits = run_all(planned, &folder, &mut record, args)?;
-    finish(&folder, &record, &exits)
+    let mut exits = run_all(planned, &folder, &mut record, args)?;
+    let again = Resume {
+        run: out,
+        force: false,
+        reference: args.reference.clone(),
+        assets: args.assets.clone(),
+    };
+    let reviewed = review(&folder, &record, &mut exits, args.cluster.lab()?, &again)?;
+    finish(&folder, &record, &exits, reviewed)
+}
+
+/// With `--reference`, repeats the runs that look worse, and decides the exit code.
+fn review(
+    folder: &SuiteFolder,
+    record: &SuiteRecord,
+    exits: &mut Vec<Exit>,
+    lab: Option<String>,
+    args: &Resume,
+) -> Result<Option<Reviewed>, Failure> {
+    let Some(reference) = args.reference.as_ref().filter(|_| !exits.contains(&Exit::Interrupted))
+    else {
+        return Ok(None);
+    };
+    let reuse = Reuse::for_suite(lab);
+    let reviewed = alarms::review(folder, record, reference, |entry, path| {
+        let outcome =
+            resume_entry(path, &mut entry.clone(), announce(0, 1, &entry.name), &reuse, args);
+        record_exit(&entry.name, outcome, &mut Vec::new())
+    })?;
+    exits.extend(reviewed.is_none().then_some(Exit::Interrupted));
+    Ok(reviewed)
 }
 
 fn plan(mut suite: LoadedSuite, args: &Run) -> Result<PlannedSuite, Failure> {
@@ -209,6 +245,7 @@ pub(super) fn record(suite: &LoadedSuite, began: ClockAnchor, seed: u64) -> Suit
         summary: suite.suite.metadata.summary.clone(),
         began,
         lacks_baseline: false,
+        without_needs: suite.suite.spec.without_needs,
         runs: suite.runs.iter().map(|run| entry(run, seed)).collect(),
     }
 }
@@ -252,8 +289,13 @@ fn record_exit(name: &str, outcome: Result<Exit, Failure>, exits: &mut Vec<Exit>
     exit != Exit::Interrupted
 }
 
-/// Writes the front page, prints the overall answer, and returns the worst exit code.
-fn finish(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Result<Exit, Failure> {
+/// Writes the front page, prints the overall answer, and returns the exit code of the review, or else the worst one.
+fn finish(
+    folder: &SuiteFolder,
+    record: &SuiteRecord,
+    exits: &[Exit],
+    reviewed: Option<Reviewed>,
+) -> Result<Exit, Failure> {
     let RenderedMatrix { matrix, html } =
         render_matrix(folder, record).or_exit(Exit::Environment)?;
     anstream::eprintln!();
@@ -290,8 +332,11 @@ fn finish(folder: &SuiteFolder, record: &SuiteRecord, exits: &[Exit]) -> Result<
     if let Some(page) = matrix.published.and(folder.path().parent()) {
         anstream::eprintln!("your case: {}#case", page.join("published/index.html").display());
     }
+    if let Some(reviewed) = &reviewed {
+        anstream::eprintln!("\n{}", reviewed.message);
+    }
     print(&folder.path().display().to_string())?;
-    let outcome = Ok(exit);
+    let outcome = Ok(reviewed.map_or(exit, |reviewed| reviewed.exit));
     suggest_resume(&outcome, folder.path());
     outcome
 }
@@ -326,18 +371,27 @@ pub fn report(path: &Path) -> Result<Exit, Failure> {
             exits.push(report_run(&run)?);
         }
     }
-    finish(&folder, &record, &exits)
+    finish(&folder, &record, &exits, None)
 }
 
 /// Continues an unfinished suite, and keeps its completed runs.
 pub fn resume(args: &Resume) -> Result<Exit, Failure> {
     let (folder, mut record) = SuiteFolder::open(&args.run).or_exit(Exit::Usage)?;
+    if let Some(reference) = &args.reference {
+        alarms::check_reference(reference, &record.suite)?;
+    }
     let mut exits = Vec::new();
     let (count, reuse) = (record.runs.len(), Reuse::for_suite(None));
     for index in 0..count {
         let entry = &mut record.runs[index];
         let name = entry.name.clone();
-        let outcome = resume_entry(&folder, entry, announce(index, count, &name), &reuse, args);
+        if let Some(exit) = earlier_exit(&folder.run(&name), args) {
+            anstream::eprintln!("{} of {count}: {name} has run already", index + 1);
+            exits.push(exit);
+            continue;
+        }
+        let outcome =
+            resume_entry(&folder.run(&name), entry, announce(index, count, &name), &reuse, args);
         let continues = record_exit(&entry.name, outcome, &mut exits);
         folder.write_record(&record).or_exit(Exit::Environment)?;
         if !continues {
@@ -346,19 +400,33 @@ pub fn resume(args: &Resume) -> Result<Exit, Failure> {
         render_matrix(&folder, &record).or_exit(Exit::Environment)?;
     }
     drop(reuse);
-    finish(&folder, &record, &exits)
+    let reviewed = review(&folder, &record, &mut exits, None, args)?;
+    finish(&folder, &record, &exits, reviewed)
+}
+
+/// Returns the exit code of a run that has ended and has its report. With `--reference`, that includes a run that
+/// failed, because continuing it would hide the crash.
+fn earlier_exit(path: &Path, args: &Resume) -> Option<Exit> {
+    let record = past::reported(&RunFolder::open(path).ok()?)?;
+    match record.state {
+        RunState::Complete => Some(exit_of(&record)),
+        RunState::Failed { .. } if args.reference.is_some() => Some(Exit::Environment),
+        _ => None,
+    }
 }
 
 fn resume_entry(
-    folder: &SuiteFolder,
+    path: &Path,
     entry: &mut SuiteEntry,
     place: InSuite<'_>,
     reuse: &Reuse,
     args: &Resume,
 ) -> Result<Exit, Failure> {
-    let path = folder.run(&entry.name);
-    let Ok(run) = RunFolder::open(&path) else {
-        return start_entry(entry, place, &path, reuse, &args.assets);
+    if let Some(exit) = earlier_exit(path, args) {
+        return Ok(exit);
+    }
+    let Ok(run) = RunFolder::open(path) else {
+        return start_entry(entry, place, path, reuse, &args.assets);
     };
     let record = run.read_record().or_exit(Exit::Usage)?;
     if record.state == RunState::Complete {
@@ -367,11 +435,7 @@ fn resume_entry(
         }
         return report_run(&run);
     }
-    resume_run(
-        &Resume { run: path, force: args.force, assets: args.assets.clone() },
-        reuse,
-        Some(place),
-    )
+    resume_run(&Resume { run: path.to_owned(), ..args.clone() }, reuse, Some(place))
 }
 
 /// Starts a run that the suite had not reached, or could not run.

@@ -53,6 +53,10 @@ const USERS: Variables = &[
     ("KAB_SUITE", "First suite of `nightly/run.sh` [default: nightly]"),
     ("KAB_CONSISTENCY_SUITE", "Its suite of histories [default: consistency]"),
     ("KAB_NODES_SUITE", "Its suite on kind [default: nodes]"),
+    (
+        "KAB_ACCEPT",
+        "Scenarios whose change it accepts, separated by commas; also `bench` and `all`",
+    ),
     ("KUBEBUILDER_ASSETS", "Folder with `etcd` and `kube-apiserver`, as for envtest"),
     ("KUBECONFIG", "The kubeconfig for `--provider existing`"),
     ("HTTPS_PROXY", "Proxy for that cluster, if its kubeconfig has no `proxy-url`"),

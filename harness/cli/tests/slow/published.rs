@@ -59,32 +59,20 @@ fn folder(name: &str) -> PathBuf {
     Path::new(ROOT).join("reports").join(name)
 }
 
-/// Lists the needs that custom resources do not meet, and sums up the others.
-fn needs_text(needs: &[Value]) -> String {
-    let text = |need: &Value, name: &str| need[name].as_str().unwrap().to_owned();
-    let with = |support: &'static str| needs.iter().filter(move |need| need["support"] == support);
+/// Lists the needs that only PostgreSQL and NATS meet.
+fn needs_table(needs: &[Value]) -> String {
     let row = |need: &Value| {
-        let [name, run, sentence, baseline] =
-            ["need", "run", "result", "baselineText"].map(|name| text(need, name));
-        format!("| [{name}](reports/published/{run}/report.md) | {sentence} | {baseline} |\n")
+        let [name, run, result] =
+            ["need", "run", "result"].map(|name| need[name].as_str().unwrap());
+        format!("| [{name}](reports/published/{run}/report.md) | {result} |\n")
     };
-    let rows: String = with("no").filter(|need| need["baseline"] != "no").map(row).collect();
-    let need = |id: &str| needs.iter().find(|need| need["id"] == id).unwrap();
-    for id in ["mass-delete", "unique", "consistency"] {
-        assert_eq!(need(id)["support"], "withRemedy", "rewrite the README's sentence about {id}");
-    }
-    assert!(text(need("consistency"), "result").starts_with("On etcd, 0 violations"));
-    assert_eq!(need("durability")["support"], "yes");
-    assert_eq!([&need("erasure")["support"], &need("erasure")["baseline"]], ["no", "no"]);
+    let rows: String = needs
+        .iter()
+        .filter(|need| need["support"] == "no" && need["baseline"] != "no")
+        .map(row)
+        .collect();
     format!(
-        "| Use a database if you need | Custom resources | PostgreSQL and NATS |\n|---|---|---|\n{rows}\n\
-         Custom resources met {} more needs only with a remedy, such as unique values and protection from mass \
-         deletion. [The recommended design](docs/design.md) has the files to apply, and the rules that your clients must \
-         follow. With etcd, process crashes lost no acknowledged write and caused no wrong response, but finalizers have \
-         [two races](reports/finalizer-races.md), and only one has a remedy. Neither system erased deleted data from disk at \
-         once, and {} needs are still open.\n",
-        with("withRemedy").count(),
-        with("notTested").count(),
+        "| Use a database if you need | What happened with custom resources |\n|---|---|\n{rows}"
     )
 }
 
@@ -96,15 +84,19 @@ fn example_text() -> String {
     let (objects, writes, subscribers) = (5_000.0, 20.0, 50.0);
     let structure = Some(structure);
     let cost = model.predict(&Workload { objects, bytes, fields, writes, subscribers, structure });
+    assert!(
+        cost.resident + cost.restart.queued_lists < 4e9 * 2.0 / 3.0,
+        "the README's example no longer fits"
+    );
     format!(
-        "For example, 5,000 orders with {:.0} kB of JSON in {fields} fields, {writes} updates/s and {subscribers} watchers need \
-         about {:.0} MB in etcd, and {:.1} GB of memory in each API server. When all watchers list again after a restart, that \
-         becomes **{:.1} GB, or {:.1} GB with the design's priority level**.\n",
+        "For example, 5,000 orders of {:.0} kB in {fields} fields, with {writes} updates/s and {subscribers} watchers, need about \
+         {:.0} MB in etcd, and {:.1} GB in each API server. **With the design's priority level, which you tick in the calculator, \
+         4 GB survive a restart**: it needs {:.1} GB, instead of {:.1} GB without the level.\n",
         bytes / 1000.0,
         cost.etcd / 1e6,
         cost.resident / 1e9,
-        (cost.resident + cost.restart.lists) / 1e9,
         (cost.resident + cost.restart.queued_lists) / 1e9,
+        (cost.resident + cost.restart.lists) / 1e9,
     )
 }
 
@@ -115,45 +107,12 @@ fn the_readme_shows_what_is_published() {
     // The table of the README has the list that follows.
     let answer = answer.split(" Use a database if").next().unwrap();
     let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
-    shows("answer", &format!("{answer}\n\n{}\n", matrix["provenSize"].as_str().unwrap()));
-    shows("needs", &needs_text(matrix["needs"].as_array().unwrap()));
+    shows("answer", &format!("{answer}\n"));
+    shows("size", &format!("{}\n", matrix["provenSize"].as_str().unwrap()));
+    shows("needs", &needs_table(matrix["needs"].as_array().unwrap()));
     shows("example", &example_text());
     let readme = read("README.md");
     assert!(readme.lines().count() <= 120 && readme.len() <= 7000, "{} bytes", readme.len());
-}
-
-#[test]
-fn each_page_says_that_the_machine_was_too_small_only_where_it_was() {
-    let says =
-        |page: &str| read(&format!("reports/published/{page}")).contains("machine was too small");
-    assert!(["README.md", "index.html", "design-writes/report.md"].into_iter().all(says));
-    assert!(!says("design-size/report.md"));
-}
-
-#[test]
-fn the_memory_at_a_limit_includes_the_servers_that_were_killed() {
-    assert!(
-        read("reports/thresholds/README.md").contains("**16** (30 failed)<br>API server memory 4.")
-    );
-}
-
-/// `needs.yaml` cites the first two results, which its own suite does not have.
-/// The third is the limit that `watch-fan-out` refers to.
-#[test]
-fn results_that_the_front_page_cites_from_other_suites_still_hold() {
-    for (page, result) in [
-        ("consistency/consistency-kine/report.md", "**✗ Problem found**"),
-        (
-            "thresholds/threshold-bytes/report.md",
-            "a problem from 16,000 objects on; none at 10,000",
-        ),
-        (
-            "thresholds/threshold-watchers/report.md",
-            "10/s: a problem from 5,600 watchers on; none at 4,600",
-        ),
-    ] {
-        assert!(read(&format!("reports/{page}")).contains(result), "{page}: {result}");
-    }
 }
 
 #[test]
@@ -182,7 +141,10 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
         };
         let matrix = publication.write(&pages, kab_verdict::reevaluate).unwrap();
         let runs = matrix.rows().map(|row| format!("{}/report.md", row.name));
-        for page in runs.chain(["README.md".to_owned(), "index.html".to_owned()]) {
+        let register = ["findings.md", "risks.html"].iter().filter(|_| suite == "nightly");
+        for page in runs.chain(
+            ["README.md", "index.html"].iter().chain(register).map(|page| (*page).to_owned()),
+        ) {
             assert!(
                 fs::read_to_string(pages.join(&page)).unwrap()
                     == read(&format!("reports/{name}/{page}")),
@@ -213,7 +175,8 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
         assert_eq!(matrix.needs.is_empty(), suite != "nightly");
         assert!(
             matrix.needs.iter().all(|need| need.support != Support::NotTested
-                || [SATURATED, OPEN].contains(&need.label)),
+                || need.label == SATURATED
+                || need.label.starts_with(OPEN)),
             "{:#?}",
             matrix.needs
         );

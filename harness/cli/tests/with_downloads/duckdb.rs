@@ -1,4 +1,4 @@
-//! Runs the SQL queries of `docs/results.md` on the tables of `kab export`.
+//! Runs the SQL queries of `docs/data.md` on the tables of `kab export`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,7 +10,7 @@ use crate::common::{Sandbox, assert_exit};
 
 const RUN: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../report/tests/fixtures/version-2/quickstart");
-const MANUAL: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/results.md");
+const MANUAL: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/data.md");
 const DUCKDB: &str = "duckdb==2.0.1";
 
 /// Prints the rows of each query in the manual, as a line of JSON.

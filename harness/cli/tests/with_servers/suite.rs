@@ -119,6 +119,18 @@ fn only_a_request_that_accompanies_other_steps_ends_with_them() {
 }
 
 #[test]
+fn with_a_reference_only_what_looks_worse_runs_again() {
+    let sandbox = Sandbox::new();
+    let (good, bad) = (scenario(&sandbox, "good", 200, ""), scenario(&sandbox, "bad", 201, ""));
+    let (out, reference) = (sandbox.out(), sandbox.path().join("reference"));
+    let mut kab = sandbox.kab(&["run", &suite(&sandbox, &[&good, &bad])]);
+    let output = kab.arg("--out").arg(&out).arg("--reference").arg(&reference).output().unwrap();
+    assert!(assert_exit(&output, 1).contains("suite:all is red. Look at: bad."));
+    let exists = |folder: &Path| ["good", "bad"].map(|name| folder.join(name).exists());
+    assert_eq!([exists(&out.join("_repeats")), exists(&reference)], [[false, true], [true, false]]);
+}
+
+#[test]
 fn an_interrupted_suite_keeps_finished_runs_and_resumes() {
     let sandbox = Sandbox::new();
     let first = scenario(&sandbox, "first", 200, "");

@@ -31,6 +31,9 @@ pub struct SuiteRecord {
     /// Whether it ran without PostgreSQL and NATS, because kab could not get them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_baseline: bool,
+    /// Whether its front page leaves out the table of needs.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub without_needs: bool,
     /// Its runs, in order.
     pub runs: Vec<SuiteEntry>,
 }

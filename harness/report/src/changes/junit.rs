@@ -1,6 +1,5 @@
 //! Changes as JUnit XML: a test case for each run and system, which fails if anything became worse.
 
-use kab_verdict::change::Trend;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::Compared;
@@ -15,7 +14,7 @@ pub(super) fn junit(compared: &Compared) -> Result<String, quick_junit::Serializ
         let numbers = compared.changes.numbers.iter();
         let numbers = numbers.filter(|c| c.run == pair.run && c.system == pair.system);
         let changes: Vec<(bool, String)> = verdicts
-            .map(|change| (change.trend == Trend::Worse, verdict(change)))
+            .map(|change| (change.is_regression(), verdict(change)))
             .chain(numbers.map(|change| (change.is_regression(), number(change))))
             .collect();
         let worse: Vec<_> = changes.iter().filter(|(worse, _)| *worse).collect();

@@ -52,8 +52,8 @@ fn write(out: &mut String, compared: &Compared) -> std::fmt::Result {
         RULES.iter().try_for_each(|rule| writeln!(out, "- {rule}"))?;
         writeln!(
             out,
-            "\nA verdict is worse if it was good and is bad. If it is or was inconclusive, it only \
-             changed.\n\nCompared: {}.",
+            "\nA verdict is worse if it was good and is bad. If it is or was inconclusive, or if chance \
+             decides it, it only changed.\n\nCompared: {}.",
             totals(changes)
         )
     })?;
@@ -77,7 +77,7 @@ pub(super) fn collapsed(
 }
 
 /// Counts everything that was compared: `30 verdicts and 120 numbers`.
-fn totals(changes: &Changes) -> String {
+pub(super) fn totals(changes: &Changes) -> String {
     let verdicts = changes.compared.iter().map(|pair| pair.verdicts).sum();
     let numbers = changes.compared.iter().map(|pair| pair.numbers).sum();
     format!("{} and {}", counted(verdicts, "verdict"), counted(numbers, "number"))
@@ -86,7 +86,8 @@ fn totals(changes: &Changes) -> String {
 /// Returns the first paragraph, which counts what became worse and better.
 fn summary(changes: &Changes) -> String {
     let with = |trend: Trend| {
-        let verdicts = changes.verdicts.iter().filter(|change| change.trend == trend).count();
+        let verdicts =
+            changes.verdicts.iter().filter(|c| c.trend == trend && c.machine.is_none()).count();
         let numbers = changes.numbers.iter().filter(|c| c.trend == trend && c.machine.is_none());
         format_counts(verdicts, numbers.count())
     };
@@ -104,7 +105,8 @@ fn summary(changes: &Changes) -> String {
         sentences += &format!(" Neither better nor worse: {changed}.");
     }
     let slower = changes.numbers.iter().filter(|change| change.machine.is_some()).count();
-    if let Some(slower) = format_counts(0, slower) {
+    let verdicts = changes.verdicts.iter().filter(|change| change.machine.is_some()).count();
+    if let Some(slower) = format_counts(verdicts, slower) {
         sentences += &format!(" Changed, but so did the machine: {slower}.");
     }
     sentences + &setup(changes)
@@ -134,12 +136,12 @@ fn setup(changes: &Changes) -> String {
 type Row = [String; 6];
 
 /// Returns a row per change, the worst first. A latency gets one row, even if several of its statistics changed.
-fn rows(changes: &Changes) -> Vec<Row> {
+pub(super) fn rows(changes: &Changes) -> Vec<Row> {
     let mut rows = Vec::new();
     for change in &changes.verdicts {
         let [a, b] = [change.a, change.b].map(|verdict| verdict.to_string());
         let place = (&change.run, &change.system, &change.cell);
-        let sign = sign(change.trend, None);
+        let sign = sign(change.trend, change.machine.as_deref());
         rows.push((change.trend, row(sign, place, escape(&change.statement), a, b)));
     }
     let mut seen = Vec::new();
@@ -152,12 +154,20 @@ fn rows(changes: &Changes) -> Vec<Row> {
         seen.push(key);
         let place = (&change.run, &change.system, &change.cell);
         let sign = sign(change.trend, change.machine.as_deref());
-        let b = format!("{}{}", change.b.text, ratio_suffix(change.ratio));
+        let b = with_ratios(change);
         let (what, a) = (escape_prose(&prose(&change.what)), escape(&change.a.text));
         rows.push((change.trend, row(sign, place, what, a, escape(&b))));
     }
     rows.sort_by_key(|(trend, _)| *trend);
     rows.into_iter().map(|(_, row)| row).collect()
+}
+
+/// Formats B with its change, and with that of the control if it decided.
+fn with_ratios(change: &NumberChange) -> String {
+    let control = change
+        .control_ratio
+        .map(|ratio| format!(", against the control{}", ratio_suffix(Some(ratio))));
+    format!("{}{}{}", change.b.text, ratio_suffix(change.ratio), control.unwrap_or_default())
 }
 
 fn row(
@@ -180,7 +190,7 @@ fn sign(trend: Trend, machine: Option<&str>) -> String {
     }
 }
 
-fn table(out: &mut String, rows: &[Row]) -> std::fmt::Result {
+pub(super) fn table(out: &mut String, rows: &[Row]) -> std::fmt::Result {
     if rows.is_empty() {
         return Ok(());
     }

@@ -7,6 +7,7 @@
 //!                                                                  └─ junit
 //! ```
 
+pub mod alarms;
 mod all;
 mod junit;
 pub mod latencies;

@@ -1,5 +1,5 @@
 //! The output of `kab export`: a run's evidence as CSV, and its headline numbers as Prometheus text.
-//! `docs/results.md` describes both.
+//! `docs/data.md` describes both.
 
 mod csv;
 pub mod prometheus;

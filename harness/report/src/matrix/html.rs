@@ -49,7 +49,7 @@ impl FrontPage<'_> {
 
 /// Returns the link to each report that the form can cite, by the name of its run.
 fn reports(matrix: &Matrix) -> BTreeMap<&str, String> {
-    let own = matrix.rows().filter(|row| !row.cells.is_empty()).map(|row| row.name.as_str());
+    let own = matrix.reported_runs().into_iter();
     let folders = own.chain(matrix.single_limits.iter().map(|limit| limit.folder.as_str()));
     folders
         .map(|folder| {

@@ -48,7 +48,15 @@ pub(super) fn overview(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     let Answer { verdict, reason } = matrix.answer();
     writeln!(out, "{}\n", format!("**{}** {}", escape(&verdict), escape(&reason)).trim_end())?;
     if !matrix.needs.is_empty() {
-        writeln!(out, "To check your own needs and numbers, open `index.html` in a browser.\n")?;
+        let register = if matrix.has_register {
+            "[The risk register](findings.md) ranks the risks. "
+        } else {
+            ""
+        };
+        writeln!(
+            out,
+            "{register}To check your own needs and numbers, open `index.html` in a browser.\n"
+        )?;
     }
     if !matrix.proven_size.is_empty() || !matrix.single_limits.is_empty() {
         writeln!(out, "## How far it goes\n\n{}\n", escape(&matrix.proven_size))?;

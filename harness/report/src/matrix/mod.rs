@@ -44,7 +44,7 @@ pub use versions::{ComparedAxis, VersionChange, VersionComparison};
 
 use crate::display::labels;
 use crate::needs::{self, NeedResult};
-use crate::{ReportError, ordered, past};
+use crate::{ReportError, ordered, past, register};
 
 /// The results of a suite. Serialized as `matrix.json`.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -71,6 +71,9 @@ pub struct Matrix {
     related: Vec<related::RelatedSuite>,
     #[serde(skip)]
     pages: Vec<related::RelatedPage>,
+    /// Whether the risk register is beside the page.
+    #[serde(skip)]
+    has_register: bool,
     #[serde(skip)]
     single_limits: Vec<limits::SingleLimit>,
     /// The link to the published results, if they are beside this suite.
@@ -160,7 +163,10 @@ impl Matrix {
         let was_tested = |system: &String| rows().any(|row| row.cell(system).is_some());
         // Risks without a severity are older than the table of needs, and had other steps.
         let is_current = |run: &&RunResults| {
-            rows().any(|row| row.name == run.name && (row.severity.is_some() || row.risk.is_none()))
+            !record.without_needs
+                && rows().any(|row| {
+                    row.name == run.name && (row.severity.is_some() || row.risk.is_none())
+                })
         };
         Self {
             needs: needs::evaluate(&runs.iter().filter(is_current).collect::<Vec<_>>()),
@@ -168,6 +174,7 @@ impl Matrix {
             costs: CostModel::fit(runs),
             related: Vec::new(),
             pages: Vec::new(),
+            has_register: false,
             single_limits: Vec::new(),
             published: None,
             suite: record.suite.clone(),
@@ -196,14 +203,23 @@ impl Matrix {
         (self.related, self.pages) = (related::suites(to, &self.suite), related::pages(to));
         if !self.needs.is_empty() {
             self.single_limits = limits::single_limits(to, &self.related);
+            self.has_register = true;
         }
         let mut files = vec![
             ("method.md", markdown::method(self)),
             ("index.html", html::html(self)?),
             ("matrix.json", self.json()?),
         ];
+        if self.has_register {
+            files.push((register::FILE, register::html(&self.reported_runs())?));
+        }
         files.extend(readme::files(self));
         Ok(files)
+    }
+
+    /// Returns the names of the runs that have a report.
+    fn reported_runs(&self) -> Vec<&str> {
+        self.rows().filter(|row| !row.cells.is_empty()).map(|row| row.name.as_str()).collect()
     }
 
     /// Returns the comparisons of Kubernetes versions and of databases, if any.

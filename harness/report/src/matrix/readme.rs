@@ -16,10 +16,13 @@ use crate::display::markdown::{escape, escape_prose, render, table};
 use crate::display::numbers::rough;
 use crate::display::prose::prose;
 use crate::finding::arms::{self, ArmRow};
-use crate::{costs, plot};
+use crate::{costs, plot, register};
 
 /// `kab publish` recognizes its own folders by this heading.
 pub(crate) const README_HEADING: &str = "# Findings of kab, suite ";
+
+const COST_DETAILS: &str = "The costs per unit and the errors of the fit are in [cost-of-objects](cost-of-objects/report.md) \
+    and [cost-of-requests](cost-of-requests/report.md).";
 
 const MEMORY_CHART: &str = "memory.svg";
 
@@ -42,7 +45,10 @@ pub(super) fn files(matrix: &Matrix) -> Vec<(&'static str, String)> {
     if has_pages {
         files.push((
             "findings.md",
-            render(|out| writeln!(out, "# All findings\n").and_then(|()| findings(out, matrix))),
+            render(|out| {
+                register::markdown(out, &matrix.reported_runs())
+                    .and_then(|()| findings(out, matrix))
+            }),
         ));
     }
     let readme = render(|out| {
@@ -66,8 +72,8 @@ pub(super) fn files(matrix: &Matrix) -> Vec<(&'static str, String)> {
 
 fn costs_page(out: &mut String, model: &CostModel) -> std::fmt::Result {
     writeln!(out, "# What it costs\n\n![API server memory per object]({MEMORY_CHART})")?;
-    costs::tables(model).iter().take(3).try_for_each(|costs| table(out, costs))?;
-    writeln!(out, "\n{}", costs::LIMITS)
+    costs::tables(model).iter().take(1).try_for_each(|costs| table(out, costs))?;
+    writeln!(out, "\n{}\n\n{COST_DETAILS}", costs::LIMITS)
 }
 
 fn findings(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
@@ -77,7 +83,12 @@ fn findings(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
     let is_comparison = matrix.comparisons().next().is_some();
     if !problems.is_empty() && !is_comparison {
         let rows: String = problems.iter().copied().map(finding).collect();
-        writeln!(out, "## Problems, the worst first\n\n{TABLE_HEAD}{rows}")?;
+        let heading = if matrix.has_register {
+            "All findings, by severity"
+        } else {
+            "Problems, the worst first"
+        };
+        writeln!(out, "## {heading}\n\n{TABLE_HEAD}{rows}")?;
         writeln!(out, "{LEGEND}\n")?;
         for (name, meaning, count) in matrix.classes() {
             writeln!(out, "- *{name}* ({count}): {meaning}")?;
@@ -101,8 +112,20 @@ fn findings(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
         writeln!(out, "- {}: `{}`", row.status().1, row.name)?;
     }
     let merged = matrix.findings().into_iter().flat_map(|row| matrix.merged_into(row));
-    for row in merged.chain(others).filter(|row| row.thresholds.is_empty() && !row.cells.is_empty())
-    {
+    let rest =
+        merged.chain(others).filter(|row| row.thresholds.is_empty() && !row.cells.is_empty());
+    let (passed, rest): (Vec<_>, Vec<_>) =
+        rest.partition(|row| matrix.has_register && row.tone == Tone::Good);
+    if !passed.is_empty() {
+        let links: Vec<_> =
+            passed.iter().map(|row| format!("[{0}]({0}/report.md)", row.name)).collect();
+        writeln!(
+            out,
+            "- ✓ No problem found, within the limits that each report states: {}",
+            links.join(", ")
+        )?;
+    }
+    for row in rest {
         let (status, verdict) = row.status();
         writeln!(
             out,

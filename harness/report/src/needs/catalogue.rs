@@ -102,8 +102,7 @@ pub(super) struct Need {
     pub no: String,
     /// A shorter `yes` for the front page.
     pub brief: Option<String>,
-    /// Why the verdicts of this need do not count, in one sentence for the front page and in all detail.
-    pub open: Option<[String; 2]>,
+    pub open: Option<Open>,
     pub remedy: Option<Remedy>,
     pub baseline: Option<Baseline>,
     /// Replaces "not tested" if the need does not apply to PostgreSQL and NATS.
@@ -113,6 +112,17 @@ pub(super) struct Need {
     pub design: Vec<DesignTest>,
     #[serde(default)]
     pub notes: Vec<Note>,
+}
+
+/// Why the verdicts of a need do not decide it.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Open {
+    pub label: String,
+    /// The result on the front page.
+    pub brief: String,
+    /// Follows the sentences of the need.
+    pub says: String,
 }
 
 /// A test of the need with the whole recommended design. If it fails, the need is not met, whatever its remedy did alone.
@@ -126,6 +136,8 @@ pub(super) struct DesignTest {
     pub brief: Option<String>,
     /// The result on the front page if the machine was too small.
     pub saturated: Option<String>,
+    /// The result if the suite lacks this run, which leaves the need open.
+    pub missing: Option<String>,
 }
 
 /// A limit that another claim or scenario found. If its test passes, `says` follows the sentence of the need.

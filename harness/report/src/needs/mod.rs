@@ -18,8 +18,10 @@ use evidence::Evidence;
 /// The label of a need that failed a test of capacity on a saturated machine.
 pub const SATURATED: &str = "Inconclusive: the machine was too small";
 
-/// The label of a need whose verdict differs between runs.
-pub const OPEN: &str = "Open: runs disagree";
+/// The start of the label of a need that the runs cannot decide.
+pub const OPEN: &str = "Open: ";
+
+const NEEDS_LARGER_MACHINE: &str = "Open: its test needs a larger machine";
 
 /// Whether a system meets a need, the worst first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -231,6 +233,11 @@ impl Need {
                     result = failure.clone().unwrap_or_else(|| format!("{label}."));
                     failure
                 }
+                None if design.missing.is_some() && evidence.run(&design.test).is_none() => {
+                    (support, label) = (Support::NotTested, NEEDS_LARGER_MACHINE);
+                    result = design.missing.clone().unwrap_or_default();
+                    continue;
+                }
                 None => continue,
             };
             sentences.extend(sentence);
@@ -262,10 +269,15 @@ impl Need {
         let (mut baseline, baseline_text) = self
             .on_baseline(evidence, has_remedy)
             .unwrap_or((Support::NotTested, no_baseline.to_owned()));
-        if let Some([brief, why]) = self.open.as_ref().filter(|_| is_decided) {
-            (support, label, baseline) = (Support::NotTested, OPEN, Support::NotTested);
-            sentences.push(why.clone());
-            result.clone_from(brief);
+        if label == NEEDS_LARGER_MACHINE {
+            // PostgreSQL has passed only the same short test.
+            baseline = Support::NotTested;
+        }
+        if let Some(open) = self.open.as_ref().filter(|_| is_decided) {
+            (support, label, baseline) =
+                (Support::NotTested, open.label.as_str(), Support::NotTested);
+            sentences.push(open.says.clone());
+            result = self.fill(&open.brief, evidence).unwrap_or_else(|| format!("{label}."));
         }
         let remedy = self.remedy.as_ref().filter(|_| support == Support::WithRemedy);
         NeedResult {

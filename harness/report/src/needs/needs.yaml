@@ -38,7 +38,7 @@ size:
     yes: >-
       In one run of 15 minutes, the recommended design (a CRD with quotas and admission policies) carried
       {test:open.ops.ok + cancelled.ops.ok} objects of 1 kB, {test:write.rate.intended + cancel.rate.intended} writes/s and
-      {test:watch.watchers} watchers together. One etcd member, one API server and the clients used {cores}.
+      {test:watch.watchers} watchers together, with a p99 of {test:write.response.p99} for writes. One etcd member, one API server and the clients used {cores}.
     no: >-
       On one etcd member and one API server, the recommended design failed at
       {test:write.rate.intended + cancel.rate.intended} writes/s with {test:watch.watchers} watchers, although it used only {cores}.
@@ -47,14 +47,14 @@ size:
     no: After a crash of that server, it did not recover within five minutes.
   - test: { run: design-size-replicated, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
     yes: >-
-      With three members and two API servers, it passed a test at
-      {test:write.rate.intended + cancel.rate.intended} writes/s.
+      With three members and two API servers, it carried
+      {test:write.rate.intended + cancel.rate.intended} writes/s, in a run without a restart.
     no: >-
       With three members and two API servers, it failed at
       {test:write.rate.intended + cancel.rate.intended} writes/s.
   - test: { run: postgresql-size, cell: conventional, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
     yes: >-
-      PostgreSQL and NATS carried {test:write.rate.intended + cancel.rate.intended} writes/s with {cores}, but without
+      PostgreSQL and NATS carried {test:write.rate.intended + cancel.rate.intended} writes/s with a p99 of {test:write.response.p99} and {cores}, but without
       TLS and with smaller events.
     no: PostgreSQL and NATS failed at {test:write.rate.intended + cancel.rate.intended} writes/s.
 
@@ -97,16 +97,16 @@ needs:
       no: "{baseline} transfers half done"
 
   - id: queries
-    need: Queries with ranges, sorting or joins
+    need: Queries with sorting, joins or indexes
     short: queries
     harm: major
     run: no-index-no-join
     plain: { cell: hardened, metIf: { no-ranges: refuted } }
-    yes: A selector accepted a range of dates. Sorting and joins were not tested.
-    no: The API server rejected a query for a range of dates.
+    yes: A field selector accepted a range of dates. Sorting and joins were not tested.
+    no: The API has no sorting, joins or indexes. It rejected a range on a field; ranges work only on integer labels, by a scan.
     baseline:
       test: { cell: conventional, metIf: { ranges-in-sql: confirmed, finding-grows-with-the-others: refuted } }
-      yes: returned the rows in that range
+      yes: returned a sorted range of rows
       no: did not return the range, or scanned all rows for an exact value
     notes:
       - test: { cell: hardened, metIf: { finding-grows-with-the-others: confirmed } }
@@ -152,6 +152,10 @@ needs:
     concerns: sharedCluster
     harm: critical
     run: etcd-quota-brownout
+    open:
+      label: "Open: no quota limits updates"
+      brief: "After the application filled etcd, {plain} node heartbeats failed. A quota stops creates, but updates can still fill etcd."
+      says: The optional policy update-interval.yaml limits the updates of each object, but not those of all objects together.
     plain: { cell: hardened, metIf: { business-data-stop-the-cluster: refuted } }
     yes: After too many creates, {plain} Lease renewals (node heartbeats) failed.
     no: Even with limits, {remedy} Lease renewals (node heartbeats) failed.
@@ -263,12 +267,9 @@ needs:
         Plain patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} increments. With the version,
         none was lost, but 16 writers without backoff had {remedy} conflicts.
     baseline:
-      test: { cell: conventional, metIf: { a-database-conflicts-as-well: refuted } }
-      yes: "{baseline} conflicts with a version column"
-      no: "{baseline} conflicts with a version column"
-      remedy:
-        test: { cell: conventional, metIf: { adding-conflicts: refuted, who-looks-loses-nothing: confirmed } }
-        says: "{baseline:increment.with.w16.conflictRate} conflicts with an atomic increment, {baseline} with a version column"
+      test: { cell: conventional, metIf: { adding-conflicts: refuted, who-looks-loses-nothing: confirmed } }
+      yes: "{baseline:increment.with.w16.conflictRate} conflicts with the usual atomic increment, {baseline} with a version column"
+      no: conflicts or lost updates, even with an atomic increment
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { no-update-is-lost: confirmed } }
         yes: The recommended design lost none of {test:counter.acknowledged}, and its optional role allows no patch.
@@ -380,11 +381,12 @@ needs:
     harm: minor
     run: tenant-against-tenant
     open:
-      - One tenant's LISTs slowed down another in every run. With a priority level, its p99 stayed within 1 s; without one, and on PostgreSQL, runs disagree.
-      - >-
+      label: "Open: runs disagree"
+      brief: One tenant's LISTs slowed down another in every run. With a priority level, its p99 stayed within 1 s; without one, and on PostgreSQL, runs disagree.
+      says: >-
         But outside the design, the two slowest of 160 requests decide the p99. Without the remedy, Kubernetes missed the
-        objective in one run and met it in another, on kind, where PostgreSQL missed it. The finding and its class are
-        about the median, which rose in every run.
+        objective in one run and met it in another, on kind, where PostgreSQL missed it. The finding is about the
+        median, which rose in every run, and its class about the mean.
     plain: { cell: hardened, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
     yes: Beside a flood of LISTs, another tenant's requests took {plain:crowded.response.p99} (p99).
     no: Even with a priority level, another tenant's requests failed or took {remedy:crowded.response.p99} (p99).
@@ -394,10 +396,10 @@ needs:
       brief: "A priority level for LISTs: the other tenant's p99 was {plain:crowded.response.p99} without, {remedy:crowded.response.p99} with it."
       says: >-
         The objective is a p99 of 1 s. A tenant's 32 parallel LISTs delayed another to {plain:crowded.response.p99};
-        with the remedy, to {remedy:crowded.response.p99}. Even then, the median rose from {remedy:alone.response.p50} to {remedy}.
+        with the remedy, to {remedy:crowded.response.p99}. Even then, the median rose from {remedy:alone.response.p50} to {remedy:crowded.response.p50}.
     baseline:
       test: { cell: conventional, metIf: { the-quiet-tenant-misses-the-objective: refuted } }
-      yes: "p99 {baseline:crowded.response.p99} without a remedy; the median rose from {baseline:alone.response.p50} to {baseline}"
+      yes: "p99 {baseline:crowded.response.p99} without a remedy; the median rose from {baseline:alone.response.p50} to {baseline:crowded.response.p50}"
       no: "p99 {baseline:crowded.response.p99}"
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { the-quiet-tenant-meets-the-objective: confirmed } }
@@ -491,8 +493,8 @@ needs:
           {test:write.ops.scheduled + cancel.ops.scheduled - write.ops.ok - cancel.ops.ok} of
           {test:write.ops.scheduled + cancel.ops.scheduled} writes did not succeed.
         saturated: >-
-          Single servers passed, and PostgreSQL was tested only that way. Replicated servers missed the objective, with a
-          p99 of {test}, but this machine was too small for them.
+          Replicated servers missed the objective, with a p99 of {test}, but this machine was too small for them.
+        missing: One API server reached this rate. Two cores are too few to test it on replicated servers.
 
   - id: subscribers
     need: 500 subscribers at 50 changes per second
@@ -523,6 +525,7 @@ needs:
         no: >-
           The recommended design did not serve them for 15 minutes: the p99 was {test}.
         saturated: One API server served them for 10 s; NATS was tested no longer. For 15 minutes on replicated servers, this machine was too small.
+        missing: One API server served them for 10 s. Two cores are too few to test that for 15 minutes on replicated servers.
 
 withoutDesign: A test with the whole recommended design is missing.
 saturated: >-
@@ -542,11 +545,6 @@ background:
   - title: What Kubernetes advises
     text: “Avoid using a Custom Resource as data storage for application, end user, or monitoring data.”
     url: https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/
-  - title: Between yes and no
-    text: >-
-      A separate control plane that you run yourself keeps the application away from other workloads, and lets you set
-      server flags. An aggregated API server with its own database avoids etcd's limits. A read model in SQL
-      adds queries. kab measured none of these.
   - title: How large etcd can be
     text: >-
       etcd advises 8 GiB at most, but it can be slow long before. In kab's published `suite:thresholds`, one compaction
@@ -558,6 +556,12 @@ background:
       All objects are in the cluster's etcd, so deleting or replacing the cluster deletes them. A snapshot restores the
       whole cluster to the time of that snapshot, and needs access to etcd, which a managed cluster does not give you.
     url: https://kubernetes.io/docs/tasks/administer-cluster/configure-upgrade-etcd/#backing-up-an-etcd-cluster
+  - title: Recovery from a disaster, and the way out (not tested)
+    text: >-
+      kab restored only 21 objects of an application. It has not measured a consistent export of several kinds under load,
+      the time to restore thousands of objects through the quota, or a migration to SQL. PostgreSQL offers point-in-time
+      recovery, which kab has not tested either.
+    url: https://www.postgresql.org/docs/current/continuous-archiving.html
   - title: One schema for all tenants and stages (not tested)
     text: >-
       A CRD belongs to no namespace, so all tenants and stages in a cluster share its schema and migrate together.

@@ -1,4 +1,4 @@
-//! Tests the table of needs by changing the verdicts of the published runs, so that every outcome occurs.
+//! Tests the table of needs by changing the verdicts of stored runs, so that every outcome occurs.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -10,8 +10,8 @@ use super::catalogue::Test;
 use super::*;
 use crate::publish::RunData;
 
-static PUBLISHED: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports/published");
+static FROZEN: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/frozen/published");
     let others = CATALOGUE.needs.iter().flat_map(|need| {
         let notes = need.notes.iter().map(|note| &note.test);
         let design = need.design.iter().map(|design| &design.test);
@@ -44,9 +44,9 @@ fn set_verdicts(runs: &mut [RunResults], name: &str, test: &Test, met: Option<bo
     }
 }
 
-/// Returns the published runs, changed so that no note applies and the recommended design passes.
+/// Returns the stored runs, changed so that no note applies and the recommended design passes.
 fn without_notes() -> Vec<RunResults> {
-    let mut runs = PUBLISHED.clone();
+    let mut runs = FROZEN.clone();
     for need in &CATALOGUE.needs {
         for note in &need.notes {
             set_verdicts(&mut runs, &need.run, &note.test, Some(false));
@@ -103,7 +103,7 @@ fn each_row_follows_its_verdicts_and_each_sentence_finds_its_numbers() {
 
 #[test]
 fn postgresql_does_not_fail_where_only_kubernetes_got_a_remedy() {
-    let (need, mut runs) = (need("mass-delete"), PUBLISHED.clone());
+    let (need, mut runs) = (need("mass-delete"), FROZEN.clone());
     let own_remedy = &need.baseline.as_ref().unwrap().remedy.as_ref().unwrap().test;
     set_verdicts(&mut runs, &need.run, own_remedy, None);
     let NeedResult { baseline, baseline_text, .. } = row(need, &runs);
@@ -149,14 +149,26 @@ fn a_test_of_capacity_that_fails_on_a_saturated_machine_decides_nothing() {
 }
 
 #[test]
+fn a_load_that_the_design_has_not_carried_is_open() {
+    let mut runs = without_notes();
+    assert_eq!(row(need("subscribers"), &runs).support, Support::Yes);
+    runs.retain(|run| run.name != "design-subscribers");
+    let NeedResult { label, baseline, .. } = row(need("subscribers"), &runs);
+    assert_eq!((label, baseline), (NEEDS_LARGER_MACHINE, Support::NotTested));
+}
+
+#[test]
 fn an_open_need_has_no_verdict_for_either_system() {
-    let NeedResult { support, label, baseline, .. } = row(need("tenant-load"), &PUBLISHED);
-    assert_eq!((support, label, baseline), (Support::NotTested, OPEN, Support::NotTested));
+    let NeedResult { support, label, baseline, .. } = row(need("tenant-load"), &FROZEN);
+    assert_eq!(
+        (support, label, baseline),
+        (Support::NotTested, "Open: runs disagree", Support::NotTested)
+    );
 }
 
 #[test]
 fn the_proven_size_follows_the_verdicts() {
-    let mut runs = PUBLISHED.clone();
+    let mut runs = FROZEN.clone();
     let [proven, failed, undecided] = [Some(true), Some(false), None].map(|met| {
         CATALOGUE.size.iter().for_each(|size| set_verdicts(&mut runs, "", &size.test, met));
         proven_size(&runs.iter().collect::<Vec<_>>())
@@ -183,7 +195,7 @@ fn a_note_appears_only_if_its_test_passes() {
 #[test]
 fn a_history_that_avoids_the_finalizer_race_is_no_yes_until_that_race_is_ruled_out() {
     let need = need("consistency");
-    assert_eq!(row(need, &PUBLISHED).support, Support::WithRemedy);
+    assert_eq!(row(need, &FROZEN).support, Support::WithRemedy);
     let mut runs = without_notes();
     assert_eq!(row(need, &runs).support, Support::Yes);
     runs.retain(|run| run.name != "finalizer-race");
@@ -192,7 +204,7 @@ fn a_history_that_avoids_the_finalizer_race_is_no_yes_until_that_race_is_ruled_o
 
 #[test]
 fn the_answer_names_a_remedy_that_a_managed_cluster_lacks() {
-    let mut results = table(&PUBLISHED);
+    let mut results = table(&FROZEN);
     assert!(!answer(&results).reason.contains("managed cluster"));
     results.iter_mut().find(|result| result.id == "unique").unwrap().managed = false;
     assert!(answer(&results).reason.ends_with("use a database if you need unique values."));
@@ -207,7 +219,7 @@ fn the_answer_follows_the_verdicts_up_to_no() {
     let mut with = |id: &str, met| {
         set_verdicts(&mut runs, &need(id).run, &need(id).plain, met);
         let mut decided = table(&runs);
-        decided.retain(|need| need.label != OPEN);
+        decided.retain(|need| !need.label.starts_with(OPEN));
         let Answer { verdict, reason } = answer(&decided);
         (verdict, reason, table(&runs)[0].id)
     };
@@ -229,7 +241,7 @@ fn the_answer_follows_the_verdicts_up_to_no() {
 #[test]
 fn a_changed_or_unfinished_run_decides_nothing() {
     let rows = |change: fn(&mut RunResults)| {
-        let mut run = PUBLISHED.iter().find(|run| run.name == "no-transactions").unwrap().clone();
+        let mut run = FROZEN.iter().find(|run| run.name == "no-transactions").unwrap().clone();
         change(&mut run);
         table(&[run]).len()
     };

@@ -181,6 +181,13 @@ pub(crate) fn picture(out: &mut String, picture: &Picture, file: &str) -> std::f
 
 /// Writes whom the finding concerns, what to do, the remedies beside PostgreSQL, and how far to trust it.
 fn advice(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
+    if let Some(severity) = page.severity {
+        let sign = page
+            .warning_sign
+            .as_ref()
+            .map(|sign| format!(" **Warning sign:** {}", escape_prose(sign)));
+        writeln!(out, "\n**Severity if it occurs:** {severity}.{}", sign.unwrap_or_default())?;
+    }
     found
         .concerns()
         .iter()

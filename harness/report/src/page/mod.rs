@@ -46,6 +46,7 @@ use crate::finding::{Finding, caveats};
 use crate::needs::NeedResult;
 use crate::picture::Picture;
 use crate::plot;
+use crate::register;
 
 /// The file of a timeline or a curve that leads the report.
 pub(crate) const PICTURE_FILE: &str = "finding.svg";
@@ -61,6 +62,10 @@ pub struct Page {
     /// A one-sentence summary of all verdicts, and whether it is good, bad or neither.
     pub answer: (Prose, Tone),
     pub picture: Option<Picture>,
+    /// The severity of the scenario's risk.
+    pub severity: Option<&'static str>,
+    /// How you see that risk coming. Only built-in scenarios have it.
+    pub warning_sign: Option<Prose>,
     /// The rows of the table of needs that this run decides, with all their limits. Only published pages have them.
     pub needs: Vec<NeedResult>,
     /// Sentences about the reliability of the finding.
@@ -171,6 +176,12 @@ impl Page {
             question: record.scenario.question.clone(),
             answer: answer(evaluation, &claims),
             picture: Picture::of(evaluation),
+            severity: evaluation
+                .risk
+                .as_ref()
+                .and_then(|risk| risk.severity)
+                .map(register::severity_name),
+            warning_sign: register::warning(&record.scenario.name),
             needs: Vec::new(),
             finding,
             certainty: evaluation.risk.as_ref().map(caveats::certainty).unwrap_or_default(),

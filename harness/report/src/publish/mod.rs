@@ -84,17 +84,29 @@ impl Publication {
         folder.join(PUBLISHED_RECORD).exists()
     }
 
-    /// Reads a suite folder or published pages. Returns `None` if `folder` is neither.
-    pub fn read(folder: &Path) -> Result<Option<Self>, PublishError> {
+    /// Fails if `folder` contains files that kab did not publish.
+    pub fn check_replaceable(folder: &Path) -> Result<(), PublishError> {
+        folder::check_replaceable(folder)
+    }
+
+    /// Reads only the list of runs. Returns `None` if `folder` has neither a suite nor published pages.
+    pub fn read_record(folder: &Path) -> Result<Option<SuiteRecord>, PublishError> {
         let path = folder.join(PUBLISHED_RECORD);
-        let mut publication = Self::new(if SuiteFolder::exists(folder) {
-            SuiteFolder::open(folder)?.1
+        Ok(if SuiteFolder::exists(folder) {
+            Some(SuiteFolder::open(folder)?.1)
         } else if Self::is_in(folder) {
             let record = fs::read(&path).and_then(|json| Ok(serde_json::from_slice(&json)?));
-            record.map_err(io_error("reading", &path))?
+            Some(record.map_err(io_error("reading", &path))?)
         } else {
+            None
+        })
+    }
+
+    /// Reads a suite folder or published pages. Returns `None` if `folder` is neither.
+    pub fn read(folder: &Path) -> Result<Option<Self>, PublishError> {
+        let Some(mut publication) = Self::read_record(folder)?.map(Self::new) else {
             return Ok(None);
-        });
+        };
         for entry in &publication.record.runs {
             let data = RunData::read(&folder.join(&entry.name))?;
             publication.runs.extend(data.map(|data| (entry.name.clone(), data)));

@@ -13,8 +13,7 @@ use crate::history::history;
 use crate::slow::suite::suite;
 
 /// A test of the CLI keeps this file up to date.
-pub(crate) const FRONT_PAGE: &str =
-    concat!(env!("CARGO_MANIFEST_DIR"), "/../../reports/published/index.html");
+const FRONT_PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../reports/published/index.html");
 
 /// Loads a page in a phone-sized frame, expands all details, and prints a [`Layout`] as JSON.
 const PROBE: &str = r#"<!DOCTYPE html><meta charset="utf-8"><iframe width="390" height="844" src="PAGE"></iframe><pre></pre>
@@ -104,7 +103,14 @@ fn pages_fit_a_phone_and_load_no_external_resources() {
     let past = copy_fixture("version-2/suite");
     let page = history(&[past.path(), past.path()]).html().unwrap();
     std::fs::write(dir.path().join("history.html"), page).unwrap();
-    for name in ["index.html", "late/report.html", "lost/report.html", "history.html", FRONT_PAGE] {
+    for name in [
+        "index.html",
+        "late/report.html",
+        "lost/report.html",
+        "history.html",
+        FRONT_PAGE,
+        &FRONT_PAGE.replace("index.html", "risks.html"),
+    ] {
         let page = dir.path().join(name);
         let (result, console) = inspect(&chromium, &page);
         assert_eq!(console, Vec::<String>::new(), "{name}");

@@ -11,16 +11,24 @@ use kab_verdict::cost::{CostModel, Shape, Workload};
 use kab_verdict::number::Number;
 use kab_verdict::results::RunResults;
 
-fn published(name: &str) -> RunData {
-    RunData::read(&Path::new("../../reports/published").join(name)).unwrap().expect(name)
+fn frozen(name: &str) -> RunData {
+    RunData::read(&Path::new(super::frozen::DATA).join("published").join(name))
+        .unwrap()
+        .expect(name)
+}
+
+fn cost_runs(read: impl Fn(&str) -> RunData) -> [RunResults; 3] {
+    ["cost-of-objects", "cost-of-requests", "crd-count-cost"].map(|name| {
+        let data = read(name);
+        let evaluation = data.evaluated_by(kab_verdict::reevaluate);
+        RunResults::with_scenario(name, Some(data.scenario), evaluation.record, evaluation.cells)
+    })
 }
 
 #[test]
 fn the_embedded_model_is_the_fit_of_the_published_runs_and_needs_valid_ones() {
-    let mut runs = ["cost-of-objects", "cost-of-requests", "crd-count-cost"].map(|name| {
-        let data = published(name);
-        let evaluation = data.evaluated_by(kab_verdict::reevaluate);
-        RunResults::with_scenario(name, Some(data.scenario), evaluation.record, evaluation.cells)
+    let mut runs = cost_runs(|name| {
+        RunData::read(&Path::new("../../reports/published").join(name)).unwrap().expect(name)
     });
     let model = CostModel::fit(&runs).unwrap();
     if std::env::var_os("UPDATE").is_some() {
@@ -43,6 +51,7 @@ fn the_peak_memory_of_the_long_runs_is_predicted_within_a_quarter() {
         "spec": { "number": "x".repeat(16), "customer": "ann", "quantity": 12, "note": "x".repeat(800), "address": address },
     });
     let Shape { bytes, fields, structure } = Shape::of(&order);
+    let model = CostModel::fit(&cost_runs(frozen)).unwrap();
     // The orders at the end of the run.
     for (name, objects, writes, subscribers) in [
         ("design-size", 15_000.0, 100.0, 100.0),
@@ -50,12 +59,12 @@ fn the_peak_memory_of_the_long_runs_is_predicted_within_a_quarter() {
         ("design-writes", 14_500.0, 100.0, 10.0),
         ("design-subscribers", 5_500.0, 50.0, 500.0),
     ] {
-        let cells = published(name).evaluated_by(kab_verdict::reevaluate).cells;
+        let cells = frozen(name).evaluated_by(kab_verdict::reevaluate).cells;
         let measured =
             Number::at("server.apiserver.residentPeak", &cells[0]).unwrap().value.unwrap();
         let workload =
             Workload { objects, bytes, fields, writes, subscribers, structure: Some(structure) };
-        let ratio = CostModel::published().predict(&workload).resident / measured;
+        let ratio = model.predict(&workload).resident / measured;
         assert!((0.75..1.25).contains(&ratio), "{name}: {ratio}");
     }
 }
@@ -67,13 +76,11 @@ fn only_runs_that_fit_or_check_the_model_show_costs() {
         ("cost-of-requests", "CPU time per listed object"),
         ("workload", "Predicted after 10 min"),
     ] {
-        let page = Page::of(&published(name).evaluated_by(kab_verdict::reevaluate));
+        let page = Page::of(&frozen(name).evaluated_by(kab_verdict::reevaluate));
         assert!(markdown(&page).contains(text) && html(&page).unwrap().contains(text), "{name}");
     }
     assert!(
-        Page::of(&published("crd-count-cost").evaluated_by(kab_verdict::reevaluate))
-            .costs
-            .is_empty()
+        Page::of(&frozen("crd-count-cost").evaluated_by(kab_verdict::reevaluate)).costs.is_empty()
     );
 }
 

@@ -115,6 +115,7 @@ pub(crate) fn record(runs: &[&str]) -> SuiteRecord {
     };
     SuiteRecord {
         lacks_baseline: false,
+        without_needs: false,
         schema_version: SchemaVersion(1),
         kab_version: "0.1.0".into(),
         suite: "test".into(),

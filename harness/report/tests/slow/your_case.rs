@@ -1,12 +1,11 @@
-//! Tests the form "Your case" of the published front page in Chromium. `your_case.html` fills it in.
-
-use std::path::Path;
+//! Tests the form "Your case" in Chromium, with the frozen cost model. `your_case.html` fills it in.
 
 use kab_test_needs::needs;
 use kab_verdict::cost::{CostModel, Shape, Workload};
 use serde_json::{Value, from_value, json};
 
-use crate::slow::browser::{FRONT_PAGE, chromium, run_probe};
+use crate::slow::browser::{chromium, run_probe};
+use crate::slow::frozen::PAGES;
 
 /// An object with 250 records of three fields, and one with a single text, as the form keeps a pasted sample.
 const RECORDS: &str = "size=10.325&fields=752&structure=254-4-54";
@@ -134,7 +133,8 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
         .replace("FAILURES", &json!(FAILURES.iter().map(unlimited).collect::<Vec<_>>()).to_string())
         .replace("TYPED", &json!(TYPED).to_string())
         .replace("SAMPLE", &sample.to_string());
-    let (seen, console): (Value, _) = run_probe(&chromium, &probe, Path::new(FRONT_PAGE));
+    let (seen, console): (Value, _) =
+        run_probe(&chromium, &probe, &PAGES.join("published/index.html"));
     let text = |name: &str| seen[name].as_str().unwrap();
     assert_eq!(console, Vec::<String>::new());
 

@@ -329,6 +329,10 @@ pub struct Claim {
     /// cores are busy, it is inconclusive. It has no effect in a search for a limit.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub capacity: bool,
+    /// Says that chance decides the verdict, as in a rare race. A change since an earlier run is then no regression,
+    /// but `expect` still counts.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub chance: bool,
     /// Systems to which the claim applies [default: all].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub systems: Vec<System>,

@@ -47,6 +47,9 @@ pub struct SuiteSpec {
     /// Runs without the conventional system if PostgreSQL or NATS cannot be had, and says so.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub baseline_is_optional: bool,
+    /// Leaves out the table of needs, because the suite tests only a few of them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub without_needs: bool,
     /// Groups of scenarios, each with a title in the report.
     #[schemars(length(min = 1, max = 50))]
     pub parts: Vec<Part>,
@@ -58,7 +61,12 @@ pub struct SuiteSpec {
 pub struct Part {
     /// The title.
     pub title: String,
+    /// Another suite, by name or path, whose scenarios run first in this part. It cannot include a third one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub suite: Option<String>,
     /// The scenarios, in this order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(min = 1, max = 200))]
     pub run: Vec<Item>,
 }

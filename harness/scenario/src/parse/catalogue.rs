@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
-use crate::diagnostic::suggest::suggestion;
+use crate::diagnostic::suggest::{nearest, suggestion};
 use crate::parse::built_in;
 use crate::parse::read::yaml_files;
 
@@ -60,8 +60,10 @@ pub(crate) fn find(path_or_name: &str) -> Result<Origin, Problem> {
         let mut names: Vec<_> = names.collect();
         names.sort_unstable();
         names.dedup();
+        let is_typo = nearest(path_or_name, names.iter().copied()).is_some();
+        let suite = crate::suite::suggest_suite(path_or_name).filter(|_| !is_typo);
         Problem::new(place, format!("no scenario is named `{path_or_name}`"))
-            .maybe_help(suggestion(path_or_name, names))
+            .maybe_help(suite.or_else(|| suggestion(path_or_name, names)))
     } else {
         let folder = given.parent().filter(|p| !p.as_os_str().is_empty()).unwrap_or(Path::new("."));
         let files = yaml_files(folder);

@@ -24,8 +24,8 @@ pub(crate) fn apply_controls(verdicts: &mut [VerdictRecord], claims: &[Claim]) {
         let control = failed.iter().find(|control| control.system == verdict.system);
         if let Some(control) = control.filter(|_| verdict.verdict != Verdict::Inconclusive) {
             let cause = format!(
-                "A control check failed, so this verdict ({}) does not count: `{}` is {} instead of {}.",
-                verdict.verdict,
+                "{} `{}` is {} instead of {}.",
+                withdrawal(verdict.verdict),
                 control.claim,
                 control.verdict,
                 control.expected.unwrap_or(Verdict::Confirmed)
@@ -36,6 +36,16 @@ pub(crate) fn apply_controls(verdicts: &mut [VerdictRecord], claims: &[Claim]) {
             verdict.verdict = Verdict::Inconclusive;
         }
     }
+}
+
+fn withdrawal(verdict: Verdict) -> String {
+    format!("A control check failed, so this verdict ({verdict}) does not count:")
+}
+
+/// Returns the verdict that the measurements gave, even if a failed control check has made it inconclusive.
+pub(crate) fn before_controls(record: &VerdictRecord) -> Verdict {
+    let was = |verdict: &Verdict| record.reason.starts_with(&withdrawal(*verdict));
+    [Verdict::Confirmed, Verdict::Refuted].into_iter().find(was).unwrap_or(record.verdict)
 }
 
 #[cfg(test)]

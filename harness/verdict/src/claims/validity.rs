@@ -23,6 +23,9 @@ const MAX_SEND_DELAY: Nanos = Nanos(500_000_000);
 /// The end of the problem that a send delay above the limit causes. Tests recognise it by this.
 pub const LATE_LOAD: &str = "so it did not keep the schedule.";
 
+/// A part of the problem that the crash of a process causes.
+pub(crate) const UNEXPECTED_EXIT: &str = "exited unexpectedly";
+
 /// Adds `reasons` to `validity` without duplicates, because a run can be evaluated again.
 pub fn add_problems(validity: &mut Validity, reasons: impl IntoIterator<Item = String>) {
     for reason in reasons {
@@ -276,5 +279,5 @@ fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<
 
 fn exit_problem(event: &Event) -> Option<String> {
     let EventKind::ChildDied { name, how, .. } = &event.what else { return None };
-    Some(format!("Process {name} exited unexpectedly: {how}."))
+    Some(format!("Process {name} {UNEXPECTED_EXIT}: {how}."))
 }

@@ -123,6 +123,11 @@ impl RunResults {
         self.thresholds.iter().any(|of| of.objective == verdict.statement)
     }
 
+    /// Returns the measurements of the cell `id`, with the record of the run.
+    pub(crate) fn cell(&self, id: &str) -> Option<(&RunRecord, &CellMeasurements)> {
+        Some((&self.record, self.cells.iter().find(|cell| cell.cell == id)?))
+    }
+
     /// Returns true if the run and its cell `id` are both valid.
     pub fn is_valid(&self, id: &str) -> bool {
         let cell = self.record.cells.iter().find(|cell| cell.id == id);

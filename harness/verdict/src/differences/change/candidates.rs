@@ -1,6 +1,7 @@
 //! Selects the numbers to compare between two runs: the headline number, and each load's latencies,
 //! losses and cost per request.
 
+use super::control::{CPU_PER_REQUEST, Control, margin};
 use super::machine::{RunCell, Slowdown, cpu_slowdown, explanation, slowdowns};
 use super::noise::{NumberKind, RUN_VARIATION, Share, changed, differ_by_factor};
 use super::{NumberChange, Trend};
@@ -32,6 +33,9 @@ const MIN_REQUESTS: u64 = 50;
 /// CPU time per request needs this total, because the kernel counts in steps of 10 ms.
 const MIN_CPU: Nanos = Nanos(1_000_000_000);
 
+/// One hiccup of the machine decides a maximum, so it must change by this many seconds.
+const MIN_CHANGE_OF_MAXIMUM: f64 = 0.1;
+
 /// Verbs whose results do not depend on time.
 const EXACT_VERBS: [&str; 2] = ["boundary", "access"];
 
@@ -52,6 +56,9 @@ pub(super) struct Candidate<'a> {
     b: Number,
     kind: NumberKind,
     slowdowns: Vec<Slowdown>,
+    control_ratio: Option<f64>,
+    /// Whether chance decides the number, as it decides the claim that it belongs to.
+    is_chance: bool,
 }
 
 impl Candidate<'_> {
@@ -61,19 +68,29 @@ impl Candidate<'_> {
     }
 
     /// Returns the change if it exceeds noise. `all` is the total number of comparisons.
-    pub fn change(self, all: usize) -> Option<NumberChange> {
-        if !changed(self.kind, &self.a, &self.b, all) {
-            return None;
-        }
+    pub fn change(mut self, all: usize) -> Option<NumberChange> {
         let (a, b) = (self.a.value?, self.b.value?);
-        // Ignore a change that matches the difference in CPU speed.
         if self.b.unit == Unit::Seconds
-            && let Some(longer) = cpu_slowdown(&self.slowdowns)
-            && !differ_by_factor(a * longer, b, RUN_VARIATION)
+            && self.path.rsplit('.').next() == Some("max")
+            && (a - b).abs() < MIN_CHANGE_OF_MAXIMUM
         {
             return None;
         }
-        let trend = trend(&self.path, a, b);
+        let has_changed = changed(self.kind, &self.a, &self.b, all);
+        // On the same machine, a control that became faster is no regression of this cell.
+        let control_ratio = self.control_ratio.filter(|ratio| {
+            (has_changed || self.slowdowns.iter().any(Slowdown::is_other_machine))
+                && self.is_worse_than_control(*ratio, all)
+        });
+        let trend = if control_ratio.is_some() {
+            let is_cpu_time = self.path.ends_with(CPU_PER_REQUEST);
+            self.slowdowns.retain(|slowdown| slowdown.causes_waiting() && !is_cpu_time);
+            Trend::Worse
+        } else if has_changed && !self.matches_cpu_speed(a, b) {
+            trend(&self.path, a, b)
+        } else {
+            return None;
+        };
         Some(NumberChange {
             run: self.run.to_owned(),
             system: self.of.system.clone(),
@@ -84,12 +101,33 @@ impl Candidate<'_> {
             a: self.a,
             b: self.b,
             ratio: (a > 0.0).then(|| b / a),
-            trend,
+            control_ratio,
+            trend: if self.is_chance { Trend::Changed } else { trend },
             machine: match self.kind {
                 NumberKind::Exact => None,
                 _ => explanation(&self.slowdowns, trend),
             },
         })
+    }
+
+    fn matches_cpu_speed(&self, a: f64, b: f64) -> bool {
+        let matches = |longer: f64| !differ_by_factor(a * longer, b, RUN_VARIATION);
+        self.b.unit == Unit::Seconds && cpu_slowdown(&self.slowdowns).is_some_and(matches)
+    }
+
+    /// Compares B with what it would be if it had changed by `ratio`, as the control did.
+    fn is_worse_than_control(&self, ratio: f64, all: usize) -> bool {
+        let expected = Number {
+            value: self.a.value.map(|value| value * ratio),
+            ends: self.a.ends.map(|(low, high)| (low * ratio, high * ratio)),
+            ..Number::default()
+        };
+        let is_worse = |(expected, b): (f64, f64)| {
+            trend(&self.path, expected, b) == Trend::Worse
+                && differ_by_factor(expected, b, margin(&self.path))
+        };
+        expected.value.zip(self.b.value).is_some_and(is_worse)
+            && changed(self.kind, &expected, &self.b, all)
     }
 }
 
@@ -110,7 +148,10 @@ pub(super) fn candidates<'a>(a: &'a RunResults, b: &'a RunResults) -> Vec<Candid
     for of_b in b.cells.iter().filter(|cell| b.is_valid(&cell.cell)) {
         let same = a.cells.iter().find(|cell| cell.cell == of_b.cell);
         if let Some(of_a) = same.filter(|cell| a.is_valid(&cell.cell)) {
-            all.extend(CellPair::new(b, (&a.record, of_a), (&b.record, of_b)).candidates());
+            let control = Control::of(&of_b.cell, a, b);
+            all.extend(
+                CellPair::new(b, (&a.record, of_a), (&b.record, of_b), control).candidates(),
+            );
         }
     }
     all
@@ -122,6 +163,7 @@ struct CellPair<'a> {
     a: Side<'a>,
     b: Side<'a>,
     slowdowns: Vec<Slowdown>,
+    control: Option<Control<'a>>,
 }
 
 struct Side<'a> {
@@ -169,9 +211,14 @@ fn independent(step: &StepMeasurements) -> f64 {
 }
 
 impl<'a> CellPair<'a> {
-    fn new(run: &'a RunResults, a: RunCell<'a>, b: RunCell<'a>) -> Self {
+    fn new(
+        run: &'a RunResults,
+        a: RunCell<'a>,
+        b: RunCell<'a>,
+        control: Option<Control<'a>>,
+    ) -> Self {
         let slowdowns = slowdowns(a, b);
-        Self { run, a: Side::new(a.1), b: Side::new(b.1), slowdowns }
+        Self { run, a: Side::new(a.1), b: Side::new(b.1), slowdowns, control }
     }
 
     fn candidates(&self) -> Vec<Candidate<'a>> {
@@ -244,7 +291,22 @@ impl<'a> CellPair<'a> {
         kind: NumberKind,
     ) -> Candidate<'a> {
         let (run, slowdowns) = (&self.run.name, self.slowdowns.clone());
-        Candidate { run, of: self.b.cell, path, what, headline, a, b, kind, slowdowns }
+        let control_ratio = self.control.as_ref().and_then(|control| control.ratio(&path));
+        let first_claim = self.run.claims.iter().find(|claim| !claim.control);
+        let is_chance = headline && first_claim.is_some_and(|claim| claim.chance);
+        Candidate {
+            run,
+            of: self.b.cell,
+            path,
+            what,
+            headline,
+            a,
+            b,
+            kind,
+            slowdowns,
+            control_ratio,
+            is_chance,
+        }
     }
 
     /// Pairs the costs per acknowledged request of `step`.
@@ -274,7 +336,7 @@ impl<'a> CellPair<'a> {
         };
         if cpu(&self.a) && cpu(&self.b) {
             let what = format!("CPU time per acknowledged request of step `{step}`");
-            all.extend(self.at(&format!("{step}.cost.cpuPerOp"), what, false));
+            all.extend(self.at(&format!("{step}.{CPU_PER_REQUEST}"), what, false));
         }
         all
     }

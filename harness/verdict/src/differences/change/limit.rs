@@ -88,6 +88,7 @@ impl Limit {
             a: self.a.clone(),
             b: self.b.clone(),
             ratio: Some(self.ratio),
+            control_ratio: None,
             trend,
             machine: explanation(&slowdowns.unwrap_or_default(), trend),
         })

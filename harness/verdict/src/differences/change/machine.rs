@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use kab_evidence::record::{CellRecord, Pressure, RunRecord};
+use kab_scenario::model::Claim;
 
 use super::Trend;
 use crate::measure::measurements::CellMeasurements;
@@ -38,7 +39,38 @@ pub(super) struct Slowdown {
     times: Option<f64>,
 }
 
+/// Returns true if a slower machine alone can change the verdict of `claim`.
+pub(crate) fn depends_on_speed(claim: &Claim) -> bool {
+    let reads = |part| claim.confirmed.contains(part) || claim.refuted.contains(part);
+    claim.capacity
+        || ["duration(", ".capacity.", ".cost.", ".lag.", ".response."].into_iter().any(reads)
+}
+
+/// Another kernel release is the same machine.
+pub(crate) fn is_other_machine(a: &RunRecord, b: &RunRecord) -> bool {
+    let [a, b] = [a, b].map(|record| {
+        let host = &record.conditions.host;
+        (host.cores, &host.cpu, host.memory_bytes >> 28, &host.file_system)
+    });
+    a != b
+}
+
+/// Returns true if other programs or the hypervisor took a part of the machine during any cell.
+pub(crate) fn was_busy(record: &RunRecord) -> bool {
+    let mut loads = record.cells.iter().filter_map(|cell| cell.pressure.as_ref());
+    loads.any(|load| load.background_cores() >= MIN_EXTRA_CORES || load.steal >= MIN_EXTRA_STEAL)
+}
+
 impl Slowdown {
+    pub(super) const fn is_other_machine(&self) -> bool {
+        self.amounts.is_none()
+    }
+
+    /// Returns true if this makes requests wait. Unlike a slower CPU, that can delay one system far more than another.
+    pub(super) const fn causes_waiting(&self) -> bool {
+        self.amounts.is_some() && self.times.is_none()
+    }
+
     /// Returns true if this can explain a change in the direction of `trend`.
     fn explains(&self, trend: Trend) -> bool {
         self.amounts.is_none_or(|[a, b]| match trend {
@@ -67,13 +99,8 @@ pub(super) type RunCell<'a> = (&'a RunRecord, &'a CellMeasurements);
 /// Finds the reasons why the same cell was slower in one of two runs.
 pub(super) fn slowdowns(a: RunCell<'_>, b: RunCell<'_>) -> Vec<Slowdown> {
     let (record_a, record_b) = (a.0, b.0);
-    let hosts = [record_a, record_b].map(|record| &record.conditions.host);
     let mut found = Vec::new();
-    // Another kernel release is the same machine.
-    let identity = |host: &kab_evidence::host::HostRecord| {
-        (host.cores, host.cpu.clone(), host.memory_bytes >> 28, host.file_system.clone())
-    };
-    if identity(hosts[0]) != identity(hosts[1]) {
+    if is_other_machine(record_a, record_b) {
         found.push(Slowdown { amounts: None, why: "another machine".to_owned(), times: None });
     }
     if let Some((a, b)) = pressure(a).zip(pressure(b)) {

@@ -4,11 +4,13 @@
 //! | module | purpose |
 //! |---|---|
 //! | `candidates` | which numbers are compared |
+//! | `control` | the ratio to another matrix cell of the same run |
 //! | `limit` | results of limit searches |
 //! | [`noise`] | when a number has changed |
 //! | `machine` | whether the machine explains a change |
 
 mod candidates;
+mod control;
 mod limit;
 mod machine;
 pub mod noise;
@@ -21,6 +23,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::limit::Limit;
 use self::limit::limits;
+pub(crate) use self::machine::{depends_on_speed, is_other_machine, was_busy};
 use crate::differences::conditions::{Cause, differing};
 use crate::findings::results::{RunResults, paired};
 use crate::findings::tone::Tone;
@@ -30,8 +33,8 @@ use crate::measure::query::number::Number;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Changes {
-    /// Whether a verdict went from good to bad, or a number became worse by more than noise and the
-    /// machine explain.
+    /// Whether a verdict went from good to bad, or a number became worse, and neither noise nor the
+    /// machine explains it.
     pub regression: bool,
     /// Conditions in which the runs differ.
     pub conditions: Vec<Condition>,
@@ -86,7 +89,7 @@ pub struct Condition {
 pub enum Trend {
     /// B is worse.
     Worse,
-    /// Neither or unknown, as when one verdict is inconclusive.
+    /// Neither or unknown, as when one verdict is inconclusive, or chance decides it.
     Changed,
     /// B is better.
     Better,
@@ -114,6 +117,9 @@ pub struct VerdictChange {
     pub trend: Trend,
     /// The reason of the verdict in B.
     pub reason: String,
+    /// A difference of the machines that can explain the change, which then is not a regression.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub machine: Option<String>,
 }
 
 /// A number that changed beyond noise.
@@ -139,6 +145,9 @@ pub struct NumberChange {
     /// B divided by A; none if A is 0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ratio: Option<f64>,
+    /// The same ratio in the control, another matrix cell of the run, if it decided that B is worse.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub control_ratio: Option<f64>,
     /// Whether the change is for the worse.
     pub trend: Trend,
     /// A difference of the machines that can explain the change, which then is not a regression.
@@ -169,11 +178,11 @@ pub fn changes(a: &[RunResults], b: &[RunResults]) -> Option<Changes> {
         for [verdict, other] in a.verdicts_beside(b).filter(|[verdict, _]| !a.is_searched(verdict))
         {
             counters(&mut compared, &b.name, &other.system).verdicts += 1;
-            verdicts.extend(verdict_change(b, verdict, other));
+            verdicts.extend(verdict_change([a, b], verdict, other));
         }
         candidates.extend(candidates::candidates(a, b));
     }
-    verdicts.sort_by_key(|change| change.trend);
+    verdicts.sort_by_key(|change| (change.trend, change.machine.is_some()));
     // The noise threshold rises with the number of comparisons.
     let all = candidates.len();
     for (run, system) in candidates.iter().map(candidates::Candidate::run_and_system) {
@@ -181,7 +190,7 @@ pub fn changes(a: &[RunResults], b: &[RunResults]) -> Option<Changes> {
     }
     numbers.extend(candidates.into_iter().filter_map(|one| one.change(all)));
     numbers.sort_by_key(|change| (change.trend, change.machine.is_some(), !change.headline));
-    let regression = verdicts.iter().any(|change| change.trend == Trend::Worse)
+    let regression = verdicts.iter().any(VerdictChange::is_regression)
         || numbers.iter().any(NumberChange::is_regression);
     Some(Changes {
         regression,
@@ -205,6 +214,13 @@ fn counters<'a>(all: &'a mut Vec<Compared>, run: &str, system: &str) -> &'a mut 
     &mut all[at]
 }
 
+impl VerdictChange {
+    /// Whether it became worse, and no slower machine accounts for that.
+    pub fn is_regression(&self) -> bool {
+        self.trend == Trend::Worse && self.machine.is_none()
+    }
+}
+
 impl NumberChange {
     /// Whether it became worse, and no slower machine accounts for that.
     pub fn is_regression(&self) -> bool {
@@ -214,7 +230,11 @@ impl NumberChange {
 
 /// Describes the change from `a` to `b`, if any. Control checks test the scenario, so they are
 /// never better or worse.
-fn verdict_change(run: &RunResults, a: &VerdictRecord, b: &VerdictRecord) -> Option<VerdictChange> {
+fn verdict_change(
+    [earlier, run]: [&RunResults; 2],
+    a: &VerdictRecord,
+    b: &VerdictRecord,
+) -> Option<VerdictChange> {
     // A change that saturates the machine is a regression, too.
     let [measured_a, measured_b] =
         [a, b].map(|one| one.on_saturated_machine.unwrap_or(one.verdict));
@@ -223,6 +243,17 @@ fn verdict_change(run: &RunResults, a: &VerdictRecord, b: &VerdictRecord) -> Opt
     }
     let claim = run.claims.iter().find(|claim| claim.id == b.claim);
     let tone = |verdict| claim.map_or(Tone::Neutral, |claim| Tone::as_assertion(claim, verdict));
+    let trend = match (tone(measured_a), tone(measured_b)) {
+        _ if claim.is_some_and(|claim| claim.chance) => Trend::Changed,
+        (Tone::Good, Tone::Bad) => Trend::Worse,
+        (Tone::Bad, Tone::Good) => Trend::Better,
+        _ => Trend::Changed,
+    };
+    let machine = || {
+        let slowdowns = machine::slowdowns(earlier.cell(&b.cell)?, run.cell(&b.cell)?);
+        machine::explanation(&slowdowns, trend)
+    };
+    let may_be_the_machine = trend != Trend::Changed && claim.is_some_and(depends_on_speed);
     Some(VerdictChange {
         run: run.name.clone(),
         system: b.system.clone(),
@@ -231,12 +262,9 @@ fn verdict_change(run: &RunResults, a: &VerdictRecord, b: &VerdictRecord) -> Opt
         statement: b.statement.clone(),
         a: a.verdict,
         b: b.verdict,
-        trend: match (tone(measured_a), tone(measured_b)) {
-            (Tone::Good, Tone::Bad) => Trend::Worse,
-            (Tone::Bad, Tone::Good) => Trend::Better,
-            _ => Trend::Changed,
-        },
+        trend,
         reason: b.reason.clone(),
+        machine: may_be_the_machine.then(machine).flatten(),
     })
 }
 

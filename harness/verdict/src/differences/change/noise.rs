@@ -23,7 +23,7 @@ pub const METHOD: &str = "A number has changed if the difference is larger than 
     numbers together, fewer than 1 of 100 comparisons of unchanged suites report any change by chance.";
 
 /// The rule for each kind of number, as reports print it.
-pub const RULES: [&str; 4] = [
+pub const RULES: [&str; 5] = [
     "Times (medians, means, p99): their 95 % intervals, from a block bootstrap within each run, are \
      widened for the number of comparisons. The change must then still be more than 25 %, because \
      runs of the same software differ, too.",
@@ -32,6 +32,8 @@ pub const RULES: [&str; 4] = [
     "Size limits and permission checks: more than 1 %.",
     "Everything else is read once in each run and has no interval, such as CPU time per request or \
      the result of a threshold search: more than 50 %.",
+    "On another or a slower machine, the ratio to a control counts instead: PostgreSQL in the same run, or else \
+     another matrix cell. It must rise by 70 % for the CPU time per request, and triple for other times.",
 ];
 
 /// How a number was obtained, which selects the test.

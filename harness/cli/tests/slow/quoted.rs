@@ -1,0 +1,194 @@
+//! Guards the results that hand-written sentences state. If a new publication fails here, rewrite the sentence.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use kab_evidence::record::Verdict::{self, Confirmed, Refuted};
+use kab_report::publish::{Publication, RunData};
+use kab_report::register::REGISTER;
+use serde_json::Value;
+
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+const NEEDS: &str = "harness/report/src/needs/needs.yaml";
+const RISKS: &str = "harness/report/src/register/register.yaml";
+
+/// A file, words in it, a published run, and a claim that must have this verdict in some cell.
+const VERDICTS: &[(&str, &str, &str, &str, Verdict)] = &[
+    (
+        NEEDS,
+        "updates can still fill etcd",
+        "published/etcd-quota-brownout",
+        "updates-bypass-the-limits",
+        Confirmed,
+    ),
+    (
+        NEEDS,
+        "A quota stops creates",
+        "published/etcd-quota-brownout",
+        "business-data-stop-the-cluster",
+        Refuted,
+    ),
+    (
+        NEEDS,
+        "Encryption at rest only hides it",
+        "published/data-exposure",
+        "encryption-helps",
+        Confirmed,
+    ),
+    (
+        NEEDS,
+        "slowed down another in every run",
+        "published/tenant-against-tenant",
+        "the-quiet-tenant-waits",
+        Confirmed,
+    ),
+    (
+        NEEDS,
+        "its p99 stayed within 1 s",
+        "published/design-remedies",
+        "the-quiet-tenant-meets-the-objective",
+        Confirmed,
+    ),
+    (
+        NEEDS,
+        "the other has no remedy",
+        "published/design-remedies",
+        "removing-finalizers-races",
+        Confirmed,
+    ),
+    (
+        NEEDS,
+        "a separate run found violations",
+        "consistency/consistency-kine",
+        "history-is-violated",
+        Confirmed,
+    ),
+    (
+        RISKS,
+        "kine on PostgreSQL lost acknowledged creates",
+        "consistency/lost-creates",
+        "creates-are-lost",
+        Confirmed,
+    ),
+    (
+        "README.md",
+        "crashes lost no acknowledged write",
+        "published/design-faults",
+        "no-write-is-lost",
+        Confirmed,
+    ),
+    (
+        "README.md",
+        "broke no consistency check",
+        "published/design-faults",
+        "responses-are-correct",
+        Confirmed,
+    ),
+];
+
+/// Limits that `needs.yaml`, the register, the calculator and `watch-fan-out` cite.
+const LIMITS: [(&str, &str); 4] = [
+    ("threshold-storm", "A problem from 30 watchers on; none at 16"),
+    ("threshold-bytes", "a problem from 16,000 objects on; none at 10,000"),
+    ("threshold-objects", "500,000"),
+    ("threshold-watchers", "10/s: a problem from 5,600 watchers on; none at 4,600"),
+];
+
+fn read(path: &str) -> String {
+    fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
+}
+
+fn run(folder: &str) -> RunData {
+    RunData::read(&Path::new(ROOT).join("reports").join(folder)).unwrap().expect(folder)
+}
+
+#[test]
+fn each_result_in_words_is_still_the_published_one() {
+    for (file, words, folder, claim, verdict) in VERDICTS {
+        assert!(read(file).contains(words), "{file} no longer says {words:?}; remove this guard");
+        let verdicts = run(folder).evaluated_by(kab_verdict::reevaluate).record.verdicts;
+        assert!(
+            verdicts.iter().any(|found| found.claim == *claim && found.verdict == *verdict),
+            "{file}: {words}"
+        );
+    }
+    for (name, result) in LIMITS {
+        assert!(
+            read(&format!("reports/thresholds/{name}/report.md")).contains(result),
+            "{name}: {result}"
+        );
+    }
+}
+
+#[test]
+fn each_row_of_the_register_has_the_problems_and_the_severity_of_its_runs() {
+    let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
+    let rows: Vec<_> = matrix["parts"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .flat_map(|part| part["rows"].as_array().unwrap())
+        .collect();
+    for risk in REGISTER.risks.iter().filter(|risk| !risk.runs.is_empty()) {
+        let runs = || {
+            risk.runs.iter().map(|name| rows.iter().find(|row| row["name"] == *name).expect(name))
+        };
+        assert!(runs().all(|row| row["tone"] == "bad"), "{:?}", risk.runs);
+        let worst =
+            runs().map(|row| serde_json::from_value(row["severity"].clone()).unwrap()).min();
+        assert_eq!(worst, Some(risk.severity), "{:?}", risk.runs);
+    }
+    assert!(REGISTER.risks.is_sorted_by_key(|risk| risk.severity));
+    for row in rows.iter().filter(|row| row["severity"] == "critical" && row["partOf"].is_null()) {
+        assert!(
+            REGISTER.risks.iter().flat_map(|risk| &risk.runs).any(|run| row["name"] == *run),
+            "{}",
+            row["name"]
+        );
+    }
+}
+
+#[test]
+fn each_warning_sign_exists() {
+    let (alerts, checks) =
+        (read("scenarios/design-monitoring/alerts.yaml"), read("docs/inspect.md"));
+    let warnings =
+        REGISTER.risks.iter().map(|risk| &risk.warning).chain(REGISTER.warnings.values());
+    for name in warnings
+        .flat_map(|warning| warning.split('`').skip(1).step_by(2))
+        .filter(|name| !name.starts_with("kab "))
+    {
+        assert!(
+            alerts.contains(&format!("alert: {name}\n"))
+                || checks.contains(&format!("\n| `{name}` |")),
+            "{name}"
+        );
+    }
+    assert!(REGISTER.warnings.keys().all(|name| kab_scenario::catalogue::is_built_in(name)));
+}
+
+#[test]
+fn the_durations_are_those_of_the_published_runs_and_a_night_fits_three_hours() {
+    let mut seconds = BTreeMap::new();
+    for suite in ["published", "nodes", "thresholds", "consistency"] {
+        let record = Publication::read_record(&Path::new(ROOT).join("reports").join(suite))
+            .unwrap()
+            .unwrap();
+        for entry in record.runs {
+            let record = run(&format!("{suite}/{}", entry.name)).report.record.into_owned();
+            let end = record.ended.unwrap().since(record.clock_of(record.last_part()).monotonic);
+            seconds.insert(entry.name, end.as_secs());
+        }
+    }
+    let file = "harness/cli/src/commands/durations.json";
+    let json = serde_json::to_string_pretty(&seconds).unwrap() + "\n";
+    if std::env::var_os("UPDATE").is_some() {
+        fs::write(Path::new(ROOT).join(file), &json).unwrap();
+    }
+    assert!(read(file) == json, "run with UPDATE=1, and then update the index of the scenarios");
+    let nightly = kab_scenario::suite::list_suite("nightly").unwrap();
+    // Five minutes for a scenario that has no published run.
+    let night: u64 = nightly.iter().map(|run| seconds.get(&run.name).unwrap_or(&300)).sum();
+    assert!(night < 3 * 3600, "{night} s");
+}

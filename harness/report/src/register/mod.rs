@@ -1,0 +1,150 @@
+//! The risk register: the worst risks of all findings, each with its warning sign and its remedy.
+//!
+//! `register.yaml` has the sentences. A test compares them with the published verdicts.
+
+use std::fmt::Write as _;
+use std::sync::LazyLock;
+
+use askama::Template;
+use kab_scenario::model::Severity;
+use serde::Deserialize;
+
+use crate::display::markdown::escape_prose;
+use crate::display::prose::{Prose, prose};
+
+/// The printable page of a published suite.
+pub(crate) const FILE: &str = "risks.html";
+
+const NO_WARNING: &str = "No warning.";
+
+#[allow(clippy::expect_used, reason = "the file is part of the source, and tests read it")]
+pub static REGISTER: LazyLock<Register> = LazyLock::new(|| {
+    let yaml = kab_scenario::parse_yaml("register.yaml", include_str!("register.yaml").to_owned());
+    serde_json::from_value(yaml.expect("register.yaml is YAML"))
+        .expect("register.yaml has this format")
+});
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Register {
+    introduction: String,
+    /// The worst first.
+    pub risks: Vec<Risk>,
+    caption: String,
+    alternatives: Vec<Alternative>,
+    /// The warning signs of single scenarios, if they differ from those of their row, or have none.
+    pub warnings: std::collections::BTreeMap<String, String>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Risk {
+    risk: String,
+    pub severity: Severity,
+    /// Who is harmed, and whether it ends by itself.
+    harm: String,
+    from: String,
+    pub warning: String,
+    remedy: String,
+    remains: String,
+    /// The scenarios that show it; empty if kab has not measured it.
+    pub runs: Vec<String>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Alternative {
+    name: String,
+    removes: String,
+    measured: String,
+}
+
+const RISK_HEADS: [&str; 4] = ["Concerns you", "Warning sign", "Remedy", "What remains"];
+const ALTERNATIVE_HEADS: [&str; 3] =
+    ["Alternative", "Risks that it removes", "Did kab measure that?"];
+
+pub(crate) const fn severity_name(severity: Severity) -> &'static str {
+    match severity {
+        Severity::Critical => "critical",
+        Severity::Major => "major",
+        Severity::Minor => "minor",
+    }
+}
+
+/// Returns how you see the problem of a built-in scenario coming.
+pub(crate) fn warning(scenario: &str) -> Option<Prose> {
+    let row = REGISTER.risks.iter().find(|risk| risk.runs.iter().any(|run| run == scenario));
+    let warning = REGISTER.warnings.get(scenario).or(row.map(|row| &row.warning));
+    kab_scenario::catalogue::is_built_in(scenario)
+        .then(|| prose(warning.map_or(NO_WARNING, String::as_str)))
+}
+
+impl Risk {
+    fn cells(&self) -> [Prose; 4] {
+        [&self.from, &self.warning, &self.remedy, &self.remains].map(|text| prose(text))
+    }
+
+    fn reports<'a>(&'a self, published: &[&str]) -> Vec<&'a String> {
+        self.runs.iter().filter(|run| published.contains(&run.as_str())).collect()
+    }
+}
+
+impl Alternative {
+    fn cells(&self) -> [Prose; 3] {
+        [&self.name, &self.removes, &self.measured].map(|text| prose(text))
+    }
+}
+
+#[derive(Template)]
+#[template(path = "register.html")]
+struct RegisterPage<'a> {
+    register: &'a Register,
+    published: &'a [&'a str],
+    style: &'static str,
+}
+
+/// Renders [`FILE`], with links to the `published` runs.
+pub(crate) fn html(published: &[&str]) -> askama::Result<String> {
+    RegisterPage {
+        register: &REGISTER,
+        published,
+        style: include_str!("../../templates/style.css"),
+    }
+    .render()
+}
+
+pub(crate) fn markdown(out: &mut String, published: &[&str]) -> std::fmt::Result {
+    let text = |text: &str| escape_prose(&prose(text));
+    let row = |cells: &[Prose]| {
+        cells.iter().map(|cell| escape_prose(cell)).collect::<Vec<_>>().join(" | ")
+    };
+    writeln!(out, "# Risk register\n\n{}\n", text(&REGISTER.introduction))?;
+    writeln!(
+        out,
+        "| | Risk | Severity | {} |\n|---|---|---|---|---|---|---|",
+        RISK_HEADS.join(" | ")
+    )?;
+    for (index, risk) in REGISTER.risks.iter().enumerate() {
+        let links: Vec<_> = risk
+            .reports(published)
+            .into_iter()
+            .map(|run| format!("[{run}]({run}/report.md)"))
+            .collect();
+        let links =
+            if risk.runs.is_empty() { "*Not measured*".to_owned() } else { links.join(", ") };
+        let (rank, severity, cells) = (index + 1, severity_name(risk.severity), row(&risk.cells()));
+        writeln!(
+            out,
+            "| {rank} | **{}**<br>{links} | **{severity}**<br>{} | {cells} |",
+            text(&risk.risk),
+            text(&risk.harm)
+        )?;
+    }
+    writeln!(out, "\n{}\n\n## What to do instead\n", text(&REGISTER.caption))?;
+    writeln!(out, "| {} |\n|---|---|---|", ALTERNATIVE_HEADS.join(" | "))?;
+    REGISTER
+        .alternatives
+        .iter()
+        .try_for_each(|alternative| writeln!(out, "| {} |", row(&alternative.cells())))?;
+    writeln!(out)
+}

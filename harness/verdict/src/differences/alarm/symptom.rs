@@ -1,0 +1,264 @@
+//! Finds what looks worse in one run.
+
+use kab_evidence::record::{RunState, Verdict, VerdictRecord};
+use kab_scenario::model::Claim;
+use serde::Serialize;
+
+use crate::claims::control::before_controls;
+use crate::claims::validity::UNEXPECTED_EXIT;
+use crate::differences::change::{Changes, NumberChange, depends_on_speed, was_busy};
+use crate::findings::results::RunResults;
+use crate::findings::tone::Tone;
+use crate::values::value::significant;
+
+/// One thing that looks worse.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Symptom {
+    pub kind: Kind,
+    /// The matrix cell; empty if it concerns the whole run.
+    pub cell: String,
+    /// The claim, or the step whose number is worse.
+    pub subject: String,
+    /// The evidence, in sentences.
+    pub detail: String,
+}
+
+/// The kinds of symptoms, the worst first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Kind {
+    /// An acknowledged write is missing, or responses contradict each other. A repeat could hardly reproduce that.
+    LostWrite,
+    /// The reference has a run or a system that did not run.
+    NoLongerRuns,
+    Crash,
+    FailedControl,
+    /// Every claim about a system is inconclusive, unlike in the reference.
+    NothingDecided,
+    /// A verdict differs from `expect`, or it was good in the reference and is bad.
+    WorseVerdict,
+    WorseNumber,
+}
+
+impl Symptom {
+    pub(super) fn of_run(kind: Kind, detail: &str) -> Self {
+        Self { kind, cell: String::new(), subject: String::new(), detail: detail.to_owned() }
+    }
+
+    pub(super) fn is_like(&self, other: &Self) -> bool {
+        (self.kind, &self.cell, &self.subject) == (other.kind, &other.cell, &other.subject)
+    }
+}
+
+/// Returns the symptoms of `run`, the worst first. `changes` compares it with the reference `earlier`.
+pub(super) fn all(
+    earlier: Option<&RunResults>,
+    run: Option<&RunResults>,
+    changes: Option<&Changes>,
+) -> Vec<Symptom> {
+    let Some(run) = run else {
+        return vec![Symptom::of_run(Kind::Crash, "The run left no report; see the log.")];
+    };
+    let mut all = crashes(run);
+    if all.is_empty() {
+        all.extend(earlier.and_then(|earlier| lost_coverage(earlier, run)));
+    }
+    for verdict in &run.record.verdicts {
+        let is_worse = changes.iter().flat_map(|changes| &changes.verdicts).any(|change| {
+            (&change.run, &change.cell, &change.claim) == (&run.name, &verdict.cell, &verdict.claim)
+                && change.is_regression()
+        });
+        all.extend(verdict_kind(run, verdict, is_worse, earlier.is_some()).map(|kind| Symptom {
+            kind,
+            cell: verdict.cell.clone(),
+            subject: verdict.claim.clone(),
+            detail: describe(verdict),
+        }));
+    }
+    let numbers = changes.iter().flat_map(|changes| &changes.numbers);
+    all.extend(
+        numbers.filter(|change| change.run == run.name && change.is_regression()).map(worse_number),
+    );
+    all.sort_by_key(|symptom| symptom.kind);
+    all
+}
+
+/// Returns true if `run` decided a claim besides its control checks, or has only measurements.
+pub(super) fn decides(run: &RunResults) -> bool {
+    match verdicts_on_systems(run).next() {
+        Some(_) => decided(run).next().is_some(),
+        None => run.record.state == RunState::Complete,
+    }
+}
+
+pub(super) fn decided(run: &RunResults) -> impl Iterator<Item = &VerdictRecord> {
+    verdicts_on_systems(run).filter(|verdict| verdict.verdict != Verdict::Inconclusive)
+}
+
+fn verdicts_on_systems(run: &RunResults) -> impl Iterator<Item = &VerdictRecord> {
+    run.record
+        .verdicts
+        .iter()
+        .filter(|verdict| !claim_of(run, verdict).is_some_and(|claim| claim.control))
+}
+
+pub(super) fn describe(verdict: &VerdictRecord) -> String {
+    let (claim, result) = (&verdict.claim, verdict.verdict);
+    format!("The claim `{claim}` is {result}: “{}” {}", verdict.statement, verdict.short_reason())
+}
+
+fn claim_of<'a>(run: &'a RunResults, verdict: &VerdictRecord) -> Option<&'a Claim> {
+    run.claims.iter().find(|claim| claim.id == verdict.claim)
+}
+
+fn crashes(run: &RunResults) -> Vec<Symptom> {
+    match &run.record.state {
+        RunState::Complete => {}
+        RunState::Failed { reason } => return vec![Symptom::of_run(Kind::Crash, reason)],
+        RunState::Running | RunState::Interrupted => {
+            return vec![Symptom::of_run(Kind::Crash, "The run did not end.")];
+        }
+    }
+    // A search for a limit raises the load until something breaks.
+    let cells = run.record.cells.iter().filter(|_| run.thresholds.is_empty());
+    let exits = cells.filter_map(|cell| {
+        let exit = cell
+            .validity
+            .invalid_because
+            .iter()
+            .find(|problem| problem.contains(UNEXPECTED_EXIT))?;
+        Some(Symptom { cell: cell.id.clone(), ..Symptom::of_run(Kind::Crash, exit) })
+    });
+    exits.collect()
+}
+
+/// Finds what the reference has tested, and `run` has not.
+fn lost_coverage(earlier: &RunResults, run: &RunResults) -> Option<Symptom> {
+    let ran = |system: &String| run.record.cells.iter().any(|cell| cell.system == *system);
+    if let Some(cell) = earlier.record.cells.iter().find(|cell| !ran(&cell.system)) {
+        let detail = format!("Only the reference has the system `{}`.", cell.system);
+        return Some(Symptom::of_run(Kind::NoLongerRuns, &detail));
+    }
+    let has_limit =
+        |run: &RunResults| run.thresholds.iter().filter(|limit| limit.passed.is_some()).count();
+    if has_limit(run) < has_limit(earlier) && !was_busy(&run.record) {
+        return Some(Symptom::of_run(
+            Kind::WorseNumber,
+            "A search for a limit found no value that passes.",
+        ));
+    }
+    let decides =
+        |run: &RunResults, system: &str| decided(run).any(|verdict| verdict.system == system);
+    let lost = verdicts_on_systems(run)
+        .find(|verdict| decides(earlier, &verdict.system) && !decides(run, &verdict.system))?;
+    let symptom = Symptom {
+        cell: lost.cell.clone(),
+        ..Symptom::of_run(Kind::NothingDecided, &describe(lost))
+    };
+    (!was_busy(&run.record)).then_some(symptom)
+}
+
+fn verdict_kind(
+    run: &RunResults,
+    verdict: &VerdictRecord,
+    is_worse: bool,
+    has_reference: bool,
+) -> Option<Kind> {
+    let claim = claim_of(run, verdict);
+    let is_decided = verdict.verdict != Verdict::Inconclusive;
+    // Background load makes preconditions fail, and times longer.
+    let is_excused = was_busy(&run.record) && (!is_decided || claim.is_some_and(depends_on_speed));
+    if claim.is_some_and(|claim| claim.control) {
+        return (!verdict.as_expected() && !is_excused).then_some(Kind::FailedControl);
+    }
+    if claim.is_some_and(|claim| is_lost_write(run, claim, verdict, is_worse)) {
+        return Some(Kind::LostWrite);
+    }
+    // Outside a test of a risk, a broken promise must not become the first reference.
+    let is_new_failure = !has_reference
+        && run.record.scenario.risk.is_none()
+        && run.thresholds.is_empty()
+        && claim.is_some_and(|claim| breaks_promise(claim, verdict, verdict.verdict));
+    let is_unexpected = is_decided && !verdict.as_expected() || is_new_failure;
+    (is_worse || is_unexpected && !is_excused).then_some(Kind::WorseVerdict)
+}
+
+/// Returns true if `result` refutes a claim such as "no write is lost", which needs no `expect` to be bad news.
+fn breaks_promise(claim: &Claim, verdict: &VerdictRecord, result: Verdict) -> bool {
+    result == Verdict::Refuted
+        && Tone::as_assertion(claim, result) == Tone::Bad
+        && verdict.expected.is_none()
+        && !claim.chance
+}
+
+/// A failed control check or a crash beside the loss does not hide it, although the verdict is then inconclusive.
+fn is_lost_write(run: &RunResults, claim: &Claim, verdict: &VerdictRecord, is_worse: bool) -> bool {
+    let tone = |result| Tone::as_assertion(claim, result);
+    let result = before_controls(verdict);
+    let has_crashed = || crashes(run).iter().any(|crash| crash.cell == verdict.cell);
+    let expects_none = verdict.expected.is_some_and(|expected| tone(expected) == Tone::Good);
+    let is_unexpected = match result {
+        Verdict::Inconclusive => expects_none && has_crashed(),
+        result => {
+            tone(result) == Tone::Bad
+                && (expects_none || is_worse || breaks_promise(claim, verdict, result))
+        }
+    };
+    is_unexpected && verdict.measurements.iter().any(|(path, value)| is_loss(path, value))
+}
+
+/// Returns true if this measurement shows a lost write, or a violation of consistency.
+fn is_loss(path: &str, value: &str) -> bool {
+    let is_positive = value.starts_with(|digit: char| ('1'..='9').contains(&digit));
+    let mut parts = path.rsplit('.');
+    match (parts.next().unwrap_or_default(), parts.next().unwrap_or_default()) {
+        // These may only be late.
+        ("lost", "delivery") => false,
+        ("lost", _) => is_positive && !path.contains(".phases."),
+        ("missing", "stored") | ("violations", _) | (_, "anomalies") => is_positive,
+        ("violated", _) => value == "true",
+        ("valid", step) => step != "run" && value == "false",
+        _ => false,
+    }
+}
+
+fn worse_number(change: &NumberChange) -> Symptom {
+    let (what, a, b) = (change.what.trim_end_matches(','), &change.a.text, &change.b.text);
+    let control = change
+        .control_ratio
+        .map(|ratio| format!(" In the control, it changed by a factor of {}.", significant(ratio)));
+    Symptom {
+        kind: Kind::WorseNumber,
+        cell: change.cell.clone(),
+        subject: change.measurement.split('.').next().unwrap_or_default().to_owned(),
+        detail: format!(
+            "The {what} was {a} in the reference, and is {b}.{}",
+            control.unwrap_or_default()
+        ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_late_notification_or_an_invalid_run_is_no_lost_write() {
+        for (path, value, expected) in [
+            ("write.stored.missing", "1", true),
+            ("write.stored.missing", "0", false),
+            ("write.stored.missing", "no data", false),
+            ("race.with.patch.lost", "1,200", true),
+            ("record.anomalies.lostWrite", "2", true),
+            ("record.violated", "true", true),
+            ("record.violated", "false", false),
+            ("kills.valid", "false", true),
+            ("run.valid", "false", false),
+            ("write.delivery.lost", "3", false),
+            ("write.phases.ready.lost", "3", false),
+        ] {
+            assert_eq!(is_loss(path, value), expected, "{path} = {value}");
+        }
+    }
+}

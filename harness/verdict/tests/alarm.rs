@@ -1,0 +1,164 @@
+//! Tests which runs of a suite raise an alarm, and which become the reference.
+
+use kab_evidence::record::{RunState, Verdict};
+use kab_evidence::suite::SuiteEntry;
+use kab_verdict::alarm::{Kind, Review, Status};
+use kab_verdict::results::RunResults;
+
+use crate::change::run;
+use crate::support::Synthetic;
+
+fn entry(name: &str) -> SuiteEntry {
+    let entry = serde_json::json!({ "part": "", "name": name, "question": "", "scenario": name, "seed": 1 });
+    serde_json::from_value(entry).unwrap()
+}
+
+fn good() -> RunResults {
+    run(Synthetic::noisy(2_000, 0))
+}
+
+fn slow() -> RunResults {
+    run(Synthetic::noisy(2_000, 5_000))
+}
+
+fn changed(mut run: RunResults, change: impl FnOnce(&mut RunResults)) -> RunResults {
+    change(&mut run);
+    run
+}
+
+fn busy(run: RunResults) -> RunResults {
+    changed(run, |run| run.record.cells[0].pressure.as_mut().unwrap().busy_cores += 1.0)
+}
+
+/// Returns a run whose claim is refuted by `measurement`, and has no `expect`.
+fn refuted(measurement: &str) -> RunResults {
+    changed(good(), |run| {
+        let verdict = &mut run.record.verdicts[0];
+        (verdict.verdict, verdict.expected) = (Verdict::Refuted, None);
+        verdict.measurements = [(measurement.to_owned(), "1".to_owned())].into();
+    })
+}
+
+fn first_run(reference: &[RunResults], run: RunResults) -> Review {
+    Review::of(&[entry("synthetic")], reference, &[run])
+}
+
+#[test]
+fn a_symptom_raises_an_alarm_only_if_the_repeat_has_it_too() {
+    let reference = [good()];
+    let crashed =
+        changed(good(), |run| run.record.state = RunState::Failed { reason: "etcd exited".into() });
+    let failed_control = changed(refuted("write.ops.failed"), |run| {
+        run.claims[0].control = true;
+        run.record.verdicts[0].expected = Some(Verdict::Confirmed);
+    });
+    let undecided = changed(good(), |run| run.record.verdicts[0].verdict = Verdict::Inconclusive);
+    for (worse, kind) in [
+        (slow(), Kind::WorseNumber),
+        (refuted("write.ops.failed"), Kind::WorseVerdict),
+        (crashed, Kind::Crash),
+        (failed_control, Kind::FailedControl),
+        (undecided, Kind::NothingDecided),
+    ] {
+        let suspect = first_run(&reference, worse.clone());
+        assert_eq!(suspect.next_suspect(), Some("synthetic"), "{kind:?}");
+        for (repeat, status) in [(&reference[0], Status::Cleared), (&worse, Status::Alarm)] {
+            let mut review = suspect.clone();
+            review.add_repeat("synthetic", &reference, Some(repeat));
+            let run = &review.runs[0];
+            assert_eq!(
+                (run.status, run.symptoms[0].kind, run.becomes_reference),
+                (status, kind, false)
+            );
+            assert_eq!(
+                (review.is_red(), review.next_suspect()),
+                (status == Status::Alarm, None),
+                "{kind:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn another_symptom_confirms_nothing_unless_one_run_broke() {
+    let reference = [good()];
+    for (repeat, is_red) in [(Some(refuted("write.ops.failed")), false), (None, true)] {
+        let mut review = first_run(&reference, slow());
+        review.add_repeat("synthetic", &reference, repeat.as_ref());
+        assert_eq!(review.is_red(), is_red);
+    }
+    let mut review = Review::of(&[entry("synthetic")], &reference, &[]);
+    review.add_repeat("synthetic", &reference, Some(&slow()));
+    assert_eq!(review.runs[0].status, Status::Alarm, "a worse repeat cleared a crash");
+}
+
+#[test]
+fn a_lost_write_is_red_at_once_even_in_the_first_night_on_a_busy_machine() {
+    let review = first_run(&[], busy(refuted("write.stored.missing")));
+    assert_eq!(
+        (review.runs[0].status, review.runs[0].symptoms[0].kind),
+        (Status::Alarm, Kind::LostWrite)
+    );
+    assert!(review.next_suspect().is_none() && !review.runs[0].becomes_reference);
+    let expected = changed(refuted("write.stored.missing"), |run| {
+        run.record.verdicts[0].expected = Some(Verdict::Refuted);
+    });
+    assert!(!first_run(&[], expected).is_red());
+}
+
+#[test]
+fn a_failed_control_check_does_not_hide_a_lost_write() {
+    let withdrawn = changed(refuted("write.stored.missing"), |run| {
+        let verdict = &mut run.record.verdicts[0];
+        verdict.verdict = Verdict::Inconclusive;
+        verdict.reason =
+            "A control check failed, so this verdict (refuted) does not count: `a`".into();
+    });
+    assert_eq!(first_run(&[good()], withdrawn).runs[0].symptoms[0].kind, Kind::LostWrite);
+}
+
+#[test]
+fn a_refuted_promise_does_not_become_the_first_reference() {
+    let review = first_run(&[], refuted("write.ops.failed"));
+    assert!(review.is_red() && !review.runs[0].becomes_reference);
+}
+
+#[test]
+fn chance_fails_a_night_only_against_expect() {
+    let by_chance = changed(refuted("write.ops.failed"), |run| run.claims[0].chance = true);
+    assert!(!first_run(&[good()], by_chance.clone()).is_red());
+    let unexpected =
+        changed(by_chance, |run| run.record.verdicts[0].expected = Some(Verdict::Confirmed));
+    assert!(first_run(&[good()], unexpected).is_red());
+}
+
+#[test]
+fn a_run_that_only_the_reference_has_is_red() {
+    let skipped =
+        [SuiteEntry { not_run: Some("It needs Go.".into()), ..entry("synthetic") }, entry("other")];
+    let other = [changed(good(), |run| run.name = "other".into())];
+    for planned in [&skipped[..], &skipped[1..]] {
+        let review = Review::of(planned, &[good()], &other);
+        assert_eq!(review.with(Status::Alarm).next().unwrap().symptoms[0].kind, Kind::NoLongerRuns);
+        assert!(!Review::of(planned, &[], &other).is_red());
+    }
+}
+
+#[test]
+fn a_busy_machine_excuses_times_but_no_night_that_decides_nothing() {
+    assert!(!first_run(&[good()], busy(slow())).is_red());
+    let undecided =
+        changed(busy(good()), |run| run.record.verdicts[0].verdict = Verdict::Inconclusive);
+    let review = first_run(&[], undecided);
+    assert!(review.is_red() && review.decided_nothing && !review.runs[0].becomes_reference);
+}
+
+#[test]
+fn only_a_missing_or_disturbed_reference_is_replaced() {
+    let replaces =
+        |reference: &[RunResults], run| first_run(reference, run).runs[0].becomes_reference;
+    assert!(replaces(&[], good()) && replaces(&[busy(good())], good()));
+    let undecided = changed(good(), |run| run.record.verdicts[0].verdict = Verdict::Inconclusive);
+    assert!(replaces(&[undecided], good()));
+    assert!(!replaces(&[good()], good()) && !replaces(&[busy(good())], busy(good())));
+}

@@ -48,6 +48,7 @@ spec:
       statement: A DELETE removes an object that has an acknowledged finalizer.
       otherwise: No DELETE ignores a finalizer, and the history is valid.
       problem: confirmed
+      chance: true
       confirmed: record.anomalies.ignoredFinalizer > 0
       refuted: record.valid
       threshold: One such delete is a problem.

@@ -266,6 +266,7 @@ spec:
       statement: The API server deletes some objects although it acknowledged their finalizer.
       otherwise: Every object with an acknowledged finalizer still exists.
       problem: confirmed
+      chance: true
       needs:
         - remove.outcomes.applied + remove.outcomes.conflict == made.attempts
         # Each PATCH succeeded, or came too late (404 or 409).

@@ -72,6 +72,7 @@ spec:
       statement: After a client crash, and before any repair, readers see a wrong total.
       otherwise: After a client crash, readers see correct totals without any repair.
       problem: confirmed
+      chance: true
       needs: [killed.interrupted >= 20]
       confirmed: killed.halfDone > 0
       refuted: killed.halfDone == 0

@@ -174,6 +174,7 @@ spec:
       statement: Of 100 concurrent creates with the same unique value, more than one is stored.
       otherwise: Of 100 concurrent creates with the same unique value, exactly one is stored.
       problem: confirmed
+      chance: true
       # The naive system has no uniqueness check: it accepts every duplicate.
       systems: [hardened, conventional]
       # At least one create succeeded each time, so the backend did respond.

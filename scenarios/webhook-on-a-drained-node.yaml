@@ -86,6 +86,7 @@ spec:
       statement: While you drain a node, some writes fail, or are stored without validation.
       otherwise: While you drain a node, every write succeeds and is validated.
       problem: confirmed
+      chance: true
       needs: [maintained.ops.ok >= 100, calm.ops.ok >= 90]
       # If the webhook does not respond, the API server returns a 500, which kab counts as an unknown outcome.
       confirmed: >-

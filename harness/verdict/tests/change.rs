@@ -141,6 +141,21 @@ fn other_cores_are_a_difference_of_the_machine() {
     assert_eq!(changed(Synthetic::flawless(50), larger).conditions[0].cause, Cause::Machine);
 }
 
+#[test]
+fn a_headline_that_chance_decides_is_no_regression() {
+    for chance in [false, true] {
+        let [a, b] = [0, 5_000].map(|delay| {
+            let mut run = run(Synthetic::noisy(2_000, delay));
+            let headline = serde_json::json!({ "what": "median", "value": "write.response.p50" });
+            (run.headline, run.claims[0].chance) =
+                (serde_json::from_value(headline).unwrap(), chance);
+            run
+        });
+        let found = changes(&[a], &[b]).unwrap().numbers;
+        assert_eq!(found.iter().find(|number| number.headline).unwrap().is_regression(), !chance);
+    }
+}
+
 /// Returns a run on the CPU `model`, whose writes take these microseconds more on Kubernetes and on PostgreSQL.
 fn beside_postgresql(model: &str, [kubernetes, postgresql]: [u64; 2]) -> RunResults {
     let (mut both, mut control) =

@@ -9,9 +9,9 @@ use kab_scenario::suite::{Listed, PREFIX, list_suite, suites};
 
 use super::durations::minutes;
 
-const NIGHTLY: &str = "nightly";
+pub(super) const NIGHTLY: &str = "nightly";
 /// These suites come first, in this order.
-const FAMILIES: [&str; 5] = ["load", "etcd", "watches", "rbac", "conflicts"];
+pub(super) const FAMILIES: [&str; 5] = ["load", "etcd", "watches", "rbac", "conflicts"];
 
 pub(super) struct Family<'a> {
     /// Its title, and the suite that runs it, with the duration of that.
@@ -36,7 +36,7 @@ pub(super) fn families<'a>(folder: &Path, entries: &'a [Entry]) -> Vec<Family<'a
         FAMILIES.iter().chain(&[NIGHTLY]).position(|first| first == name).unwrap_or(usize::MAX)
     });
     let mut families: Vec<Family<'a>> = Vec::new();
-    let mut add = |heading: String, entry: &'a Entry| {
+    let mut add = |heading: String, duration: Option<u64>, entry: &'a Entry| {
         if families
             .iter()
             .flat_map(|family| &family.members)
@@ -48,9 +48,7 @@ pub(super) fn families<'a>(folder: &Path, entries: &'a [Entry]) -> Vec<Family<'a
             all.iter().filter(|(_, runs)| runs.iter().any(|run| run.scenario == entry.name));
         let member = Member {
             entry,
-            duration: minutes([entry.name.as_str()])
-                .map(|minutes| format!("{minutes} min"))
-                .unwrap_or_default(),
+            duration: duration.map(|minutes| format!("{minutes} min")).unwrap_or_default(),
             suites: containing.map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", "),
         };
         match families.iter_mut().find(|family| family.heading == heading) {
@@ -59,7 +57,7 @@ pub(super) fn families<'a>(folder: &Path, entries: &'a [Entry]) -> Vec<Family<'a
         }
     };
     for (suite, runs) in &all {
-        let duration = minutes(runs.iter().map(|run| run.name.as_str()));
+        let duration = minutes(suite, runs.iter().map(|run| run.name.as_str()));
         let duration = duration.map(|minutes| format!(", {minutes} min")).unwrap_or_default();
         for run in runs {
             let heading = match suite.as_str() {
@@ -70,12 +68,12 @@ pub(super) fn families<'a>(folder: &Path, entries: &'a [Entry]) -> Vec<Family<'a
                 _ => format!("{PREFIX}{suite}{duration}"),
             };
             if let Some(entry) = entries.iter().find(|entry| entry.name == run.scenario) {
-                add(heading, entry);
+                add(heading, minutes(suite, [run.name.as_str()]), entry);
             }
         }
     }
     for entry in entries {
-        add("In no suite".to_owned(), entry);
+        add("In no suite".to_owned(), None, entry);
     }
     families
 }

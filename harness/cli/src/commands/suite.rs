@@ -14,7 +14,7 @@ use kab_report::output::terminal;
 use kab_report::past;
 use kab_scenario::cost::Cost;
 use kab_scenario::describe::counted;
-use kab_scenario::model::System;
+use kab_scenario::model::{Provider, System};
 use kab_scenario::{LoadedSuite, Plan, Problems, SuiteRun, load_suite};
 
 use super::alarms::{self, Reviewed};
@@ -32,6 +32,8 @@ use crate::progress::{StderrProgress, is_verbose};
 
 const NO_BASELINE: &str =
     "The comparison with PostgreSQL and NATS is left out, because kab could not get them.";
+
+const SLOWER_ON_KIND: &str = " On kind, expect up to twice as long.";
 
 const AS_EXPECTED: &str = "All verdicts are as expected, and all control checks passed.\n\
     kab provoked each fault once, so the numbers show what can happen, not how often.";
@@ -68,8 +70,9 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         return Ok(Exit::AsExpected);
     }
     anstream::eprintln!("suite:{}: {}", metadata.name, metadata.summary);
-    if let Some(duration) = durations::of_suite(runs.iter().map(|run| run.name.as_str())) {
-        anstream::eprintln!("{duration}");
+    if let Some(duration) = durations::of_suite(name, runs.iter().map(|run| run.name.as_str())) {
+        let is_slower = args.cluster.provider == Some(Provider::Kind);
+        anstream::eprintln!("{duration}{}", if is_slower { SLOWER_ON_KIND } else { "" });
     }
     requirements.announce();
     let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &started));

@@ -170,15 +170,16 @@ fn each_warning_sign_exists() {
 
 #[test]
 fn the_durations_are_those_of_the_published_runs_and_a_night_fits_three_hours() {
-    let mut seconds = BTreeMap::new();
-    for suite in ["published", "nodes", "thresholds", "consistency"] {
+    let mut seconds = BTreeMap::<_, BTreeMap<_, _>>::new();
+    for suite in ["published", "nodes", "thresholds", "consistency", "datastores", "upgrade"] {
         let record = Publication::read_record(&Path::new(ROOT).join("reports").join(suite))
             .unwrap()
             .unwrap();
+        let of_suite = seconds.entry(record.suite).or_default();
         for entry in record.runs {
             let record = run(&format!("{suite}/{}", entry.name)).report.record.into_owned();
             let end = record.ended.unwrap().since(record.clock_of(record.last_part()).monotonic);
-            seconds.insert(entry.name, end.as_secs());
+            of_suite.insert(entry.name, end.as_secs());
         }
     }
     let file = "harness/cli/src/commands/durations.json";
@@ -189,6 +190,7 @@ fn the_durations_are_those_of_the_published_runs_and_a_night_fits_three_hours() 
     assert!(read(file) == json, "run with UPDATE=1, and then update the index of the scenarios");
     let nightly = kab_scenario::suite::list_suite("nightly").unwrap();
     // Five minutes for a scenario that has no published run.
-    let night: u64 = nightly.iter().map(|run| seconds.get(&run.name).unwrap_or(&300)).sum();
+    let night: u64 =
+        nightly.iter().map(|run| seconds["nightly"].get(&run.name).unwrap_or(&300)).sum();
     assert!(night < 3 * 3600, "{night} s");
 }

@@ -5,7 +5,7 @@
 
 mod symptom;
 
-use kab_evidence::record::Verdict;
+use kab_evidence::record::{RunState, Verdict};
 use kab_evidence::suite::SuiteEntry;
 use serde::Serialize;
 
@@ -172,7 +172,7 @@ impl RunReview {
             has_reference: earlier.is_some(),
             was_busy: is_busy,
             on_other_machine: earlier
-                .zip(run)
+                .zip(run.filter(|run| run.record.state == RunState::Complete))
                 .is_some_and(|(a, b)| is_other_machine(&a.record, &b.record)),
             becomes_reference: is_needed
                 && status == Status::Passed

@@ -9,6 +9,7 @@ use crate::claims::validity::UNEXPECTED_EXIT;
 use crate::differences::change::{Changes, NumberChange, depends_on_speed, was_busy};
 use crate::findings::results::RunResults;
 use crate::findings::tone::Tone;
+use crate::values::axes::sentence;
 use crate::values::value::significant;
 
 /// One thing that looks worse.
@@ -224,7 +225,7 @@ fn is_loss(path: &str, value: &str) -> bool {
 }
 
 fn worse_number(change: &NumberChange) -> Symptom {
-    let (what, a, b) = (change.what.trim_end_matches(','), &change.a.text, &change.b.text);
+    let (what, a, b) = (sentence(&change.what), &change.a.text, &change.b.text);
     let control = change
         .control_ratio
         .map(|ratio| format!(" In the control, it changed by a factor of {}.", significant(ratio)));
@@ -232,10 +233,7 @@ fn worse_number(change: &NumberChange) -> Symptom {
         kind: Kind::WorseNumber,
         cell: change.cell.clone(),
         subject: change.measurement.split('.').next().unwrap_or_default().to_owned(),
-        detail: format!(
-            "The {what} was {a} in the reference, and is {b}.{}",
-            control.unwrap_or_default()
-        ),
+        detail: format!("{what}: {a} in the reference, {b} now.{}", control.unwrap_or_default()),
     }
 }
 

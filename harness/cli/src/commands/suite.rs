@@ -33,7 +33,7 @@ use crate::progress::{StderrProgress, is_verbose};
 const NO_BASELINE: &str =
     "The comparison with PostgreSQL and NATS is left out, because kab could not get them.";
 
-const SLOWER_ON_KIND: &str = " On kind, expect up to twice as long.";
+const SLOWER_ON_KIND: &str = " On kind, expect a few minutes more for each scenario.";
 
 const AS_EXPECTED: &str = "All verdicts are as expected, and all control checks passed.\n\
     kab provoked each fault once, so the numbers show what can happen, not how often.";

@@ -118,6 +118,20 @@ fn a_failed_control_check_does_not_hide_a_lost_write() {
 }
 
 #[test]
+fn a_crashed_process_does_not_hide_a_lost_write() {
+    for (missing, kind) in [("1", Kind::LostWrite), ("0", Kind::Crash)] {
+        let mut synthetic = Synthetic::noisy(2_000, 0);
+        synthetic.died("gateway", 1_000);
+        let crashed = changed(run(synthetic), |run| {
+            let verdict = &mut run.record.verdicts[0];
+            assert_eq!(verdict.verdict, Verdict::Inconclusive);
+            verdict.measurements = [("write.stored.missing".to_owned(), missing.to_owned())].into();
+        });
+        assert_eq!(first_run(&[good()], crashed).runs[0].symptoms[0].kind, kind);
+    }
+}
+
+#[test]
 fn a_refuted_promise_does_not_become_the_first_reference() {
     let review = first_run(&[], refuted("write.ops.failed"));
     assert!(review.is_red() && !review.runs[0].becomes_reference);

@@ -66,6 +66,19 @@ fn limits_are_compared_and_not_the_values_tested_on_the_way() {
 }
 
 #[test]
+fn a_search_in_which_no_value_passes_is_a_regression_but_an_undecided_one_is_not() {
+    for has_failed in [true, false] {
+        let mut b = searched(100);
+        let lowest = b.thresholds[0].passed.take();
+        b.thresholds[0].failed = lowest.filter(|_| has_failed);
+        let found = changes(&[searched(1_000)], std::slice::from_ref(&b)).unwrap();
+        assert_eq!(found.regression, has_failed);
+        assert_eq!(found.limits.first().map(|limit| &*limit.b.text), has_failed.then_some("none"));
+        assert!(!changes(&[b], &[searched(1_000)]).unwrap().regression);
+    }
+}
+
+#[test]
 fn only_an_added_delay_is_a_regression() {
     let slow = || Synthetic::noisy(2_000, 5_000);
     let fast = || Synthetic::noisy(2_000, 0);

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use anyhow::Context;
 use kab_bench::change::{self, MIN_ROUNDS, Trend};
 use kab_bench::table::{Row, render};
 use kab_bench::worker::{WorkerConfig, work, work_with_hyper};
@@ -11,7 +10,7 @@ use kab_evidence::folder::replace;
 use kab_lab::state::Labs;
 
 use super::assets::finder;
-use super::{block_on, print};
+use super::{block_on, print, read_json};
 use crate::args::Bench;
 use crate::exit::{Exit, Failure, OrExit};
 use crate::progress::StderrProgress;
@@ -19,8 +18,7 @@ use crate::signals;
 
 /// `kab bench-worker`: runs one task in a separate process, as the other tools do, and prints JSON.
 pub fn worker(config: &Path) -> Result<Exit, Failure> {
-    let config: WorkerConfig =
-        read_json(config, "a task of `kab bench`", |json| serde_json::from_slice(json))?;
+    let config: WorkerConfig = read_json(config, "a task of `kab bench`")?;
     let report = if config.hyper {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let ok = runtime.or_exit(Exit::Environment)?.block_on(work_with_hyper(&config));
@@ -30,18 +28,6 @@ pub fn worker(config: &Path) -> Result<Exit, Failure> {
     };
     print(&report.to_string())?;
     Ok(Exit::AsExpected)
-}
-
-/// Reads a JSON file. `what` names the expected content in an error.
-fn read_json<T>(
-    file: &Path,
-    what: &str,
-    parse: fn(&[u8]) -> serde_json::Result<T>,
-) -> Result<T, Failure> {
-    let name = file.display();
-    let text = std::fs::read(file).with_context(|| format!("cannot read {name}"));
-    let parsed = parse(&text.or_exit(Exit::Usage)?);
-    parsed.with_context(|| format!("{name} is not {what}")).or_exit(Exit::Usage)
 }
 
 /// Rejects arguments that would otherwise fail only after all tasks have run.
@@ -67,11 +53,7 @@ fn check(args: &Bench) -> Result<(), Failure> {
 /// Runs the selected tasks with each installed tool, and prints one table per task.
 pub fn run(args: &Bench) -> Result<Exit, Failure> {
     check(args)?;
-    let read = |file| {
-        read_json::<Vec<Vec<Row>>>(file, "a result of `kab bench --out`", |json| {
-            serde_json::from_slice(json)
-        })
-    };
+    let read = |file| read_json::<Vec<Vec<Row>>>(file, "a result of `kab bench --out`");
     let earlier = args.against.as_deref().map(read).transpose()?;
     let progress = StderrProgress::new();
     let assets = finder(&args.assets)?.find(false, &progress).or_exit(Exit::Environment)?;

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
 use kab_evidence::error::with_causes;
 use kab_evidence::folder::replace;
 use kab_evidence::suite::{SuiteFolder, SuiteRecord};
@@ -12,7 +11,7 @@ use kab_report::past;
 use kab_report::publish::Publication;
 use kab_verdict::results::RunResults;
 
-use super::print;
+use super::{print, read_json};
 use crate::args::History as Args;
 use crate::exit::{Exit, Failure, OrExit};
 
@@ -23,7 +22,7 @@ pub fn run(args: &Args) -> Result<Exit, Failure> {
     let (files, dirs): (Vec<_>, Vec<_>) = args.dirs.iter().partition(|path| path.is_file());
     let mut history = match files[..] {
         [] => History::default(),
-        [file] => read_earlier(file).or_exit(Exit::Usage)?,
+        [file] => read_json(file, "a folder or the output of `kab history --json`")?,
         _ => return Err(Failure::usage("kab can continue only one history; name one JSON file")),
     };
     let mut suites = Suites::new();
@@ -54,14 +53,6 @@ pub fn run(args: &Args) -> Result<Exit, Failure> {
         print(&args.out.display().to_string())?;
     }
     Ok(Exit::AsExpected)
-}
-
-fn read_earlier(file: &Path) -> anyhow::Result<History> {
-    let name = file.display();
-    let json = std::fs::read(file).with_context(|| format!("cannot read {name}"))?;
-    serde_json::from_slice(&json).with_context(|| {
-        format!("{name} is neither a folder nor the output of `kab history --json`")
-    })
 }
 
 fn results(path: &Path) -> anyhow::Result<Vec<RunResults>> {

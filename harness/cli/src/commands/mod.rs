@@ -34,6 +34,9 @@ use std::io::{IsTerminal, Write};
 use std::path::Path;
 use std::time::Duration;
 
+use anyhow::Context;
+use serde::de::DeserializeOwned;
+
 use crate::exit::{Exit, Failure, OrExit};
 
 /// Runs `future` on a new runtime. Does not wait for blocking tasks afterwards, such as an abandoned download.
@@ -66,6 +69,14 @@ fn read_user_file(file: &Path) -> Result<String, Failure> {
     let problems = |problem| kab_scenario::Problems::from(problem).render(problem_style());
     let text = kab_scenario::read(file).map_err(|problem| anyhow::anyhow!("{}", problems(problem)));
     text.or_exit(Exit::Usage)
+}
+
+/// Reads a JSON file. `what` names the expected content in an error.
+fn read_json<T: DeserializeOwned>(file: &Path, what: &str) -> Result<T, Failure> {
+    let name = file.display();
+    let text = std::fs::read(file).with_context(|| format!("cannot read {name}"));
+    let parsed = serde_json::from_slice(&text.or_exit(Exit::Usage)?);
+    parsed.with_context(|| format!("{name} is not {what}")).or_exit(Exit::Usage)
 }
 
 /// Prints a line to stdout. Fails on errors such as a full disk, but ignores a closed pipe (`| head`).

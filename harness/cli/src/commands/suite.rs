@@ -103,6 +103,9 @@ fn review(
     };
     let reuse = Reuse::for_suite(lab);
     let reviewed = alarms::review(folder, record, reference, |entry, path| {
+        if earlier_exit(path, args).is_some() {
+            return true;
+        }
         let outcome =
             resume_entry(path, &mut entry.clone(), announce(0, 1, &entry.name), &reuse, args);
         record_exit(&entry.name, outcome, &mut Vec::new())
@@ -425,9 +428,6 @@ fn resume_entry(
     reuse: &Reuse,
     args: &Resume,
 ) -> Result<Exit, Failure> {
-    if let Some(exit) = earlier_exit(path, args) {
-        return Ok(exit);
-    }
     let Ok(run) = RunFolder::open(path) else {
         return start_entry(entry, place, path, reuse, &args.assets);
     };

@@ -141,14 +141,6 @@ fn lost_coverage(earlier: &RunResults, run: &RunResults) -> Option<Symptom> {
         let detail = format!("Only the reference has the system `{}`.", cell.system);
         return Some(Symptom::of_run(Kind::NoLongerRuns, &detail));
     }
-    let has_limit =
-        |run: &RunResults| run.thresholds.iter().filter(|limit| limit.passed.is_some()).count();
-    if has_limit(run) < has_limit(earlier) && !was_busy(&run.record) {
-        return Some(Symptom::of_run(
-            Kind::WorseNumber,
-            "A search for a limit found no value that passes.",
-        ));
-    }
     let decides =
         |run: &RunResults, system: &str| decided(run).any(|verdict| verdict.system == system);
     let lost = verdicts_on_systems(run)

@@ -35,7 +35,7 @@ pub struct Limit {
     pub ratio: f64,
 }
 
-/// Returns each limit that both runs found.
+/// Returns each limit that `a` found, and that `b` found or failed at its lowest value.
 pub(super) fn limits(a: &RunResults, b: &RunResults) -> Vec<Limit> {
     let both = b.thresholds.iter().filter_map(|of_b| {
         let same = |of_a: &&Threshold| {
@@ -48,7 +48,7 @@ pub(super) fn limits(a: &RunResults, b: &RunResults) -> Vec<Limit> {
             axis: of_b.axis.clone(),
             others: of_b.others.clone(),
             what: of_b.what.clone(),
-            ratio: in_b.value? / of_a.value?,
+            ratio: in_b.value? / of_a.value.filter(|value| *value > 0.0)?,
             a: of_a,
             b: in_b,
         })
@@ -57,8 +57,12 @@ pub(super) fn limits(a: &RunResults, b: &RunResults) -> Vec<Limit> {
 }
 
 fn highest(of: &Threshold) -> Option<Number> {
-    let value = &of.passed.as_ref()?.value;
-    Some(Number { text: plain(value), value: amount(value), ..Number::default() })
+    let (text, value) = match (&of.passed, &of.failed) {
+        (Some(passed), _) => (plain(&passed.value), amount(&passed.value)),
+        (None, Some(_)) => ("none".to_owned(), Some(0.0)),
+        (None, None) => return None,
+    };
+    Some(Number { text, value, ..Number::default() })
 }
 
 impl Limit {

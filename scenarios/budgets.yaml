@@ -109,6 +109,7 @@ spec:
       statement: Before the crash, the API server stays below its memory limit.
       otherwise: Even before the crash, the API server runs out of memory.
       problem: refuted
+      oneOutcome: The scenario runs one workload. In `reports/budgets.md`, workload 2 refuted this claim.
       confirmed: fill.server.memory.kills + write.server.memory.kills == 0 && write.ops.ok > 0
       refuted: fill.server.memory.kills + write.server.memory.kills > 0
       shows: { what: peak memory, value: write.server.memory.peak }

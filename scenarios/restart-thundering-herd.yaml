@@ -10,8 +10,9 @@ spec:
   severity: minor
   partOf: watch-is-not-a-log
   question: >-
-    Hundreds of clients watch objects that change all the time, while another kind changes, too. The only
-    API server restarts: kab sends SIGTERM, and SIGKILL after 10 s. How many clients must list again, and
+    Hundreds of clients watch objects that change often, while another kind changes, too. The only
+    API server restarts: kab sends SIGTERM, and SIGKILL after 10 s. The last write before that is of the other kind, as is
+    likely in a real cluster; otherwise the watchers can resume. How many clients must list again, and
     which changes do they never receive? With 100 objects, this counts the LISTs, but does not test an
     overload. etcd runs without fsync.
   evidence:
@@ -76,9 +77,10 @@ spec:
     # Control check: without a restart, watchers stay connected.
     - name: calm
       load: { rate: 20/s, duration: 3s, via: apiserver, mix: { patch: 1 }, keys: { of: fill } }
+    # This ends before the restart, because watchers can resume if the cluster's last write was one that they received.
     - name: storm
       load:
-        { rate: 20/s, duration: 3s, via: apiserver, mix: { patch: 1 }, keys: { of: fill }, deadline: 5s }
+        { rate: 20/s, duration: 1500ms, via: apiserver, mix: { patch: 1 }, keys: { of: fill }, deadline: 5s }
     # In a real cluster, other kinds change all the time. Each write increases the resourceVersion
     # at which the API server's cache begins after the restart.
     - name: others
@@ -102,10 +104,10 @@ spec:
       otherwise: After the restart, at most half of the watchers fail to resume.
       problem: confirmed
       needs: [storm.ops.ok >= 20, later.ops.ok >= 20, watch.opened >= watch.watchers * 2]
-      confirmed: watch.expired * 2 > watch.watchers
-      refuted: watch.expired * 2 <= watch.watchers
+      confirmed: watch.relists * 2 > watch.watchers
+      refuted: watch.relists * 2 <= watch.watchers
       threshold: >-
-        The API server rejects the resourceVersion of more than half of the watchers as too old.
+        More than half of the watchers list again, because their resourceVersion is too old, or because their request to resume fails.
 
     - id: all-are-thrown-out
       statement: A restart of the only API server disconnects every watcher.

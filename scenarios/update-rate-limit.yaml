@@ -54,6 +54,20 @@ spec:
   steps:
     - { name: lease, apply: { manifests: [crds/controller-lease.yaml] } }
     - { name: limited, arms: [update-interval], apply: { manifests: [design-optional/update-interval.yaml] } }
+    # The API server needs about a second to load a policy.
+    - name: probe
+      arms: [update-interval]
+      request:
+        method: POST
+        path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders"
+        body: { apiVersion: shop.example.com/v1, kind: Order, metadata: { name: probe }, spec: { number: probe, customer: ann, quantity: 1 } }
+    - name: inForce
+      arms: [update-interval]
+      request:
+        method: PATCH
+        path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/probe?dryRun=All"
+        body: { spec: { quantity: 2 } }
+        until: { status: 403, atMost: 4s }
     - { name: few, seed: { count: 10, payload: { size: 800B } } }
     - name: update
       load:

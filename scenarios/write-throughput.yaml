@@ -14,8 +14,8 @@ spec:
     also fails if it needs more than kab's 1,000 requests in flight, so PostgreSQL's limit can be
     higher. `threshold-writes` finds another limit, in a separate run: it has no gateway, webhook or
     quota, and holds each rate for 20 s. Here a rate lasts 6 s, so a queue can hide a small overload.
-    Near the limit, both searches vary. Their difference is therefore not the cost of the gateway,
-    webhook and quota.
+    Unchanged runs of this search differ by up to a factor of two, so the difference between the two
+    searches does not show the cost of the gateway, webhook and quota.
   evidence:
     - says: Tens of requests/s, sustained, are a sign that an API should not be a custom resource
       url: https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/

@@ -6,7 +6,9 @@ const SAFE_SHARE = 2 / 3;
 // Up to this share of the memory, the priority level is only a precaution: no run of the fit needed a quarter more than predicted.
 const PRECAUTION_SHARE = 0.8;
 // What passed on two cores. `cores` is the prediction for the proven size of the design.
-const TESTED = { etcd: 0.5e9, cores: 1.1, listSeconds: 5, recoverySeconds: 300, machineCores: 2, streamedLists: 50 };
+const TESTED = { etcd: 0.5e9, cores: 1.2, listSeconds: 5, recoverySeconds: 300, machineCores: 2 };
+// In `watch-storm`, streamed lists passed with this many watchers, whose LISTs would need almost this many times the memory.
+const TESTED_STREAMED = { watchers: 50, listsPerMemory: 3 };
 const LARGE_MACHINE_CORES = 32;
 // The share of the fitted CPU time that a write can cost at high rates. docs/costs.md has the measurement.
 const BUSY_WRITE_SHARE = 1 / 3;
@@ -43,28 +45,28 @@ const TOO_CLOSE = 'That is too close to the limit for a prediction, so test it.'
 function etcdBudget(ends, input) {
   const { quota } = input, room = input.shared ? quota / 2 : quota;
   const rule = ({ etcd }) => {
-    if (etcd > Math.max(quota, MAX_QUOTA)) return { kind: 'no', advice: 'etcd advises 8 GiB at most.' };
+    if (etcd > MAX_QUOTA) return { kind: 'no', advice: 'etcd advises 8 GiB at most.' };
     const full = (advice) => ({ kind: 'over', advice, run: 'etcd-quota-brownout' });
     if (etcd > quota && input.managed) return full("You cannot raise the quota. If your provider's quota is higher, enter it.");
     if (etcd > quota) return full("Store less, or raise etcd's quota (--quota-backend-bytes) and enter it.");
     if (etcd > room) return full('That leaves too little for other workloads, so the application needs a cluster of its own.');
     if (etcd > TESTED.etcd) {
-      return { kind: 'unknown', advice: 'With 800 MB of large objects, a compaction stalled requests for seconds. Use a database, or test it first.', run: 'threshold-bytes' };
+      return { kind: 'unknown', advice: 'With 800 MB of large objects, a compaction stalled requests for seconds, although 500,000 objects of 1 kB passed. Use a database, or test it first.', run: 'threshold-bytes' };
     }
     return etcd > SAFE_SHARE * room ? { kind: 'unknown', advice: TOO_CLOSE } : { kind: 'yes', advice: '' };
   };
   const limit = Math.min(room, TESTED.etcd);
-  const whose = room > TESTED.etcd ? 'that passed our tests' : input.shared ? 'that are half of your quota' : 'of your quota';
+  const whose = room > TESTED.etcd ? 'the most that passed our tests' : input.shared ? 'half of your quota' : 'your quota';
   const days = ({ today }) => Math.max(limit - today.etcd, 0) / (input.growth * today.etcdPerObject);
   const [low, high] = ends;
   const when = input.growth && days(high) > 0 && high.etcd > limit
-    ? ` You reach that limit in ${range(duration, [high, low], (end) => days(end) * DAY)}.` : '';
+    ? ` You reach it in ${range(duration, [high, low], (end) => days(end) * DAY)}.` : '';
   return {
     ...agreed(rule, ends, input),
     title: 'Size of etcd',
     hasNoMargin: SAFE_SHARE * room > TESTED.etcd,
     shares: ends.map(({ etcd }) => etcd / limit),
-    text: `You need ${range(size, ends, (end) => end.etcd)} of the ${size(limit)} ${whose}. Old versions are ${range(size, ends, (end) => end.etcdVersions)} of that.${when}`,
+    text: `You need ${range(size, ends, (end) => end.etcd)}, including ${range(size, ends, (end) => end.etcdVersions)} of old versions. The limit is ${size(limit)}, which is ${whose}.${when}`,
   };
 }
 
@@ -73,7 +75,7 @@ const enoughMemory = (peak) => size(peak / SAFE_SHARE);
 function memoryBudget(ends, input) {
   const rule = ({ resident }) => {
     if (resident > input.memory) {
-      return { kind: 'over', advice: `The API server would be killed again and again. Store fewer objects or fields, or give it ${enoughMemory(resident)}.`, run: 'memory-crash-loop' };
+      return { kind: 'over', advice: `The API server would be killed again and again. Store fewer objects or fields, write less often, or give it ${enoughMemory(resident)}.`, run: 'memory-crash-loop' };
     }
     return resident > SAFE_SHARE * input.memory ? { kind: 'unknown', advice: TOO_CLOSE } : { kind: 'yes', advice: '' };
   };
@@ -81,12 +83,13 @@ function memoryBudget(ends, input) {
     ...agreed(rule, ends, input),
     title: 'Memory of the API server',
     shares: ends.map(({ resident }) => resident / input.memory),
-    text: `You need ${range(size, ends, (end) => end.resident)} of your ${size(input.memory)}, in each API server.`,
+    text: `You need ${range(size, ends, (end) => end.resident)} in each API server, and have ${size(input.memory)}.`,
   };
 }
 
 function recoveryBudget(ends, input) {
-  const peak = ({ resident, restart }, queued) => resident + (input.streamed ? 0 : queued ? restart.queuedLists : restart.lists);
+  const withLists = ({ resident, restart }, queued) => resident + (queued ? restart.queuedLists : restart.lists);
+  const peak = (end, queued) => input.streamed ? end.resident : withLists(end, queued);
   // Beyond the tested load, the point about CPU cores answers.
   const seconds = ({ restart, cores }) => restart.cpu / (TESTED.machineCores - Math.min(cores, TESTED.cores));
   const [low, high] = ends, safe = SAFE_SHARE * input.memory, run = 'watch-storm';
@@ -94,26 +97,33 @@ function recoveryBudget(ends, input) {
   const isRemedy = levelSuffices && peak(low, false) <= PRECAUTION_SHARE * input.memory, queued = input.queued || isRemedy;
   const install = 'Install the priority level of the recommended design, and tick its box above.';
   const rule = (end) => {
-    if (end.resident > input.memory) return { kind: 'over', advice: 'The objects alone do not fit.' };
+    if (end.resident > input.memory) return { kind: 'over', advice: 'The memory is too small even without a restart.' };
     if (peak(end, queued) > input.memory) {
       const remedy = levelSuffices ? install
         : `Use fewer watchers or streamed lists, or the priority level and ${enoughMemory(peak(end, true))} of memory.`;
       return { kind: 'over', advice: `The storm would kill the API server. ${remedy}`, run };
     }
     if (seconds(end) > SAFE_SHARE * TESTED.recoverySeconds) {
-      return { kind: 'unknown', advice: 'Watchers can stay behind for more than five minutes. Let each watch only its share, or test it with more cores.', run };
+      const advice = input.subscribers ? 'Watchers can stay behind for more than five minutes. Let each watch only its share, or test it with more cores.'
+        : 'The API server can need more than five minutes to load the objects. Store fewer, or test it with more cores.';
+      return { kind: 'unknown', advice, run };
     }
-    if (input.streamed && !queued && input.subscribers > TESTED.streamedLists && end.resident + end.restart.lists > input.memory) {
-      return { kind: 'unknown', advice: `Clients can fall back to a LIST, and 120 of them killed the API server in threshold-storm-streamed. ${install}`, run };
+    const isTested = input.subscribers <= TESTED_STREAMED.watchers && withLists(end, false) <= TESTED_STREAMED.listsPerMemory * input.memory;
+    const fallbackKills = input.streamed && withLists(end, queued) > input.memory;
+    if (fallbackKills && !isTested) {
+      const remedy = queued ? 'Give it more memory, or test it.' : install;
+      return { kind: 'unknown', advice: `In threshold-storm-streamed, 120 clients with streamed lists killed the API server. ${remedy}`, run };
     }
     if (peak(end, queued) > safe) return { kind: 'unknown', advice: levelSuffices ? install : TOO_CLOSE, run };
     if (isRemedy) return { kind: 'remedy', advice: 'You need the priority level of the recommended design, and the bar assumes it.', run };
+    if (fallbackKills) return { kind: 'yes', advice: 'One run with a similar load passed, but the priority level and more memory are safer.', run };
     return { kind: 'yes', advice: '' };
   };
-  const memory = (withLevel) => range(size, ends, (end) => peak(end, withLevel));
-  const needs = input.streamed ? `With streamed lists, this watch storm needs no more than the ${memory(false)} above.`
-    : `This watch storm needs ${memory(false)} of your ${size(input.memory)}, or ${memory(true)} with the priority level.`;
-  const time = `It uses ${range(duration, ends, (end) => end.restart.cpu)} of CPU time, so on two cores it lasts ${range(duration, ends, seconds)} of the 5 min that we allow.`;
+  const memory = (withLevel) => range(size, ends, (end) => withLists(end, withLevel));
+  const needs = input.streamed ? `Streamed lists add no memory, but if the clients fall back to a LIST, this watch storm needs up to ${memory(queued)}.`
+    : queued ? `With the priority level, this watch storm needs ${memory(true)}; without it, ${memory(false)}.`
+    : `This watch storm needs ${memory(false)}, or ${memory(true)} with the priority level.`;
+  const time = `It uses ${range(duration, ends, (end) => end.restart.cpu)} of CPU time, so on two cores it lasts ${range(duration, ends, seconds)}; we allow 5 min.`;
   return {
     ...agreed(rule, ends, input),
     title: 'Recovery after a restart',

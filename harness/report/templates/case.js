@@ -4,7 +4,7 @@
   const form = byId('case-form'), fields = form.elements;
   const { needs, model, reports } = JSON.parse(form.dataset.results);
   const MARKS = { no: ['bad', '✗'], over: ['bad', '✗'], unknown: ['neutral', '?'], remedy: ['remedy', '!'], yes: ['good', '✓'], note: ['neutral', '•'] };
-  const BYTES_PER_FIELD = 40;
+  const BYTES_PER_FIELD = 40, MAX_ANNOTATIONS = 256 * 1024;
   // In links of earlier versions, these are missing where they meant zero.
   const ONCE_OPTIONAL = ['writes', 'subscribers'];
   // How to read each field, and what to ask for while it is empty.
@@ -31,8 +31,9 @@
     if (!byId('sample').value.trim()) return;
     try {
       const [first] = jsyaml.loadAll(byId('sample').value, null, { schema: jsyaml.CORE_SCHEMA }).filter(Boolean);
-      const sample = String(first?.kind).endsWith('List') && first.items ? first.items[0] : first;
-      if (typeof sample !== 'object') throw new Error('it contains no object');
+      const [sample] = [String(first?.kind).endsWith('List') && first.items ? first.items : first].flat();
+      if (!sample || typeof sample !== 'object') throw new Error('it contains no object');
+      if (shapeOf(sample.metadata?.annotations ?? {}).bytes > MAX_ANNOTATIONS) throw new Error("its annotations exceed Kubernetes' limit of 256 KiB");
       const { bytes, fields: count, structure: { maps, managedKeys, managedBytes } } = shapeOf(sample);
       fields.size.value = `${bytes} B`;
       fields.fields.value = Math.max(count, 1);

@@ -1,6 +1,7 @@
 // Decides "Your case" from the table of needs and the budgets. reports/how-the-answer-is-decided.md has the rules.
 
-const MAX_RECORD = 1.5 * 2 ** 20;
+// etcd's limit also counts the metadata.
+const MAX_RECORD = 1.5 * 2 ** 20 - 1024;
 const SCENARIO_LIMITS = { objects: 1e6, bytes: 2 ** 20, subscribers: 20000 };
 // One of `payload.records`.
 const RECORD = { bytes: 41, fields: 3 };
@@ -82,7 +83,7 @@ function decide(needs, model, input) {
   points.sort((a, b) => rank(a) - rank(b));
   const [worst] = [budget ?? [], points].flat().sort((a, b) => rank(a) - rank(b));
   const fits = budget && rank(worst) >= rank({ kind: 'remedy' });
-  const reason = !fits ? `What decides: ${worst.title}.` : `The budget that decides: ${budget.title}, ${range(amount, budget.shares, (share) => 100 * share)} % full.`;
+  const reason = !fits ? `What decides: ${worst.title}.` : `The fullest budget: ${budget.title}, ${range(amount, budget.shares, (share) => 100 * share)} % full.`;
   const when = input.growth && budget ? ' The numbers are for the objects of two years.' : '';
   return { ...result, points, kind: worst.kind, verdict: VERDICTS[worst.kind], reason: reason + when };
 }

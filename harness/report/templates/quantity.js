@@ -26,6 +26,7 @@ function splitNumber(text, isCount) {
   else if (mark === ',' || (mark && hasSmallUnit)) throw new Error(`Do you mean ${digits.replace(mark, '')} or ${Number(digits.replace(',', '.'))}? Write one of these.`);
   const number = Number(digits.replace(',', '.'));
   if (!Number.isFinite(number)) throw new Error('Write the number with at most one decimal point.');
+  if (number > 1e15) throw new Error('Write a smaller number.');
   return [number, rest];
 }
 
@@ -40,8 +41,9 @@ function readCount(text, { min }) {
 
 function readRate(text, { per }) {
   const [number, rest] = splitNumber(text, per === 'day');
-  const [, prefix, period = per] = rest.match(/^(k?)\s*(?:(?:\/|per)\s*([a-z]+))?$/) ?? [];
-  if (prefix === undefined || !Object.hasOwn(PERIODS, period)) throw new Error('Write a rate such as 5, 0.5 or 30/min.');
+  const [, prefix, period = per] = rest.match(/^([km]?)\s*(?:(?:\/|per)\s*([a-z]+))?$/) ?? [];
+  // Beside a rate per second, "5m" could mean minutes or thousandths.
+  if (prefix === undefined || (prefix === 'm' && per !== 'day') || !Object.hasOwn(PERIODS, period)) throw new Error('Write a rate such as 5, 0.5 or 30/min.');
   const value = number * PREFIXES[prefix] * PERIODS[per] / PERIODS[period];
   return [value, `${amount(value, 4)} per ${per}`];
 }
@@ -49,7 +51,7 @@ function readRate(text, { per }) {
 // A number without a unit is in `unit`, unless it is above `maxPlain`.
 function readBytes(text, { unit, maxPlain = Infinity }) {
   const [number, rest] = splitNumber(text, false);
-  if (!rest && number > maxPlain) throw new Error(`Add the unit, as in ${number} MB.`);
+  if (!rest && number > maxPlain) throw new Error(`Add the unit, as in ${number} ${number > 1e6 ? 'B' : 'MB'}.`);
   const [, prefix] = (rest || unit.toLowerCase()).match(/^((?:[kmgt]i?)?)(?:b|bytes?)?$/) ?? [];
   if (prefix === undefined) throw new Error('Write a size such as 600 B, 2 kB or 4 GiB.');
   if (!prefix && !Number.isInteger(number)) throw new Error('Write a whole number of bytes.');

@@ -30,12 +30,7 @@ const SUITES: [(&str, &str); 6] = [
 
 /// The scenarios whose steps have changed since their published run. Until they run again, their pages show
 /// the scenario as it ran.
-const AWAITING_A_RUN: [&str; 4] = [
-    "entity-count-cost",
-    "restart-thundering-herd",
-    "restore-time-travel",
-    "schema-change-drops-subscribers",
-];
+const AWAITING_A_RUN: [&str; 0] = [];
 
 fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
@@ -85,13 +80,14 @@ fn example_text() -> String {
     let structure = Some(structure);
     let cost = model.predict(&Workload { objects, bytes, fields, writes, subscribers, structure });
     assert!(
-        cost.resident + cost.restart.queued_lists < 4e9 * 2.0 / 3.0,
+        cost.resident + cost.restart.queued_lists < 4e9 * 2.0 / 3.0
+            && cost.resident + cost.restart.lists > 4e9,
         "the README's example no longer fits"
     );
     format!(
-        "For example, 5,000 orders of {:.0} kB in {fields} fields, with {writes} updates/s and {subscribers} watchers, need about \
-         {:.0} MB in etcd, and {:.1} GB in each API server. **With the design's priority level, which you tick in the calculator, \
-         4 GB survive a restart**: it needs {:.1} GB, instead of {:.1} GB without the level.\n",
+        "For a pasted order of {:.0} kB with 20 lines, 5,000 objects, {writes} updates/s and {subscribers} watchers, it predicts \
+         {:.0} MB in etcd, and {:.1} GB in each API server. **A restart then fits into 4 GB only with the design's priority level**, \
+         which you tick there: it needs {:.1} GB, instead of {:.1} GB.\n",
         bytes / 1000.0,
         cost.etcd / 1e6,
         cost.resident / 1e9,

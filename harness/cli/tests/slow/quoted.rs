@@ -7,11 +7,13 @@ use std::path::Path;
 use kab_evidence::record::Verdict::{self, Confirmed, Refuted};
 use kab_report::publish::{Publication, RunData};
 use kab_report::register::REGISTER;
+use kab_verdict::cost::{CostModel, Workload};
 use serde_json::Value;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const NEEDS: &str = "harness/report/src/needs/needs.yaml";
 const RISKS: &str = "harness/report/src/register/register.yaml";
+const CALCULATOR: &str = "harness/report/templates/case.html";
 
 /// A file, words in it, a published run, and a claim that must have this verdict in some cell.
 const VERDICTS: &[(&str, &str, &str, &str, Verdict)] = &[
@@ -72,6 +74,20 @@ const VERDICTS: &[(&str, &str, &str, &str, Verdict)] = &[
         Confirmed,
     ),
     (
+        CALCULATOR,
+        "we have proven only 50 writes/s",
+        "published/design-size-replicated",
+        "the-load-is-carried",
+        Confirmed,
+    ),
+    (
+        CALCULATOR,
+        "a restart with 40 watchers",
+        "published/design-bad-day-rolling",
+        "it-recovers",
+        Confirmed,
+    ),
+    (
         "README.md",
         "crashes lost no acknowledged write",
         "published/design-faults",
@@ -92,7 +108,7 @@ const LIMITS: [(&str, &str); 4] = [
     ("threshold-storm", "A problem from 30 watchers on; none at 16"),
     ("threshold-bytes", "a problem from 16,000 objects on; none at 10,000"),
     ("threshold-objects", "500,000"),
-    ("threshold-watchers", "10/s: a problem from 5,600 watchers on; none at 4,600"),
+    ("threshold-watchers", "10/s: a problem from 6,800 watchers on; none at 5,600"),
 ];
 
 fn read(path: &str) -> String {
@@ -119,6 +135,21 @@ fn each_result_in_words_is_still_the_published_one() {
             "{name}: {result}"
         );
     }
+}
+
+#[test]
+fn the_calculator_allows_the_cpu_cores_of_the_proven_size_and_little_more() {
+    assert!(read("harness/report/templates/budgets.js").contains("cores: 1.2,"));
+    let proven = Workload {
+        objects: 10_000.0,
+        bytes: 989.0,
+        fields: 7.0,
+        writes: 100.0,
+        subscribers: 100.0,
+        structure: None,
+    };
+    let cores = CostModel::published().predict(&proven).cores;
+    assert!((1.1..=1.2).contains(&cores), "{cores}");
 }
 
 #[test]

@@ -113,7 +113,7 @@ pub(super) fn method(matrix: &Matrix) -> String {
         writeln!(out, "# Conditions and method\n")?;
         writeln!(
             out,
-            "Measured from {began} on, with {}. Each report gives its own date and machine.",
+            "Measured from {began} on, with {}. Each report gives its own date, versions and machine.",
             escape(&matrix.conditions)
         )?;
         METHOD.iter().try_for_each(|paragraph| writeln!(out, "\n{}", escape(paragraph)))?;

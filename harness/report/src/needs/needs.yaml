@@ -66,7 +66,7 @@ limits:
     - { run: threshold-objects, label: Objects of 1 kB, conditions: "one text field each; reads, writes and a compaction, p99 within 1 s" }
     - { run: threshold-bytes, label: Objects of 50 kB, conditions: "the same test; the budget for etcd comes from here" }
     - { run: threshold-list-many-fields, label: Objects in one LIST, conditions: "10 kB with 300 array items each; response within 5 s, without fsync" }
-    - { run: threshold-writes, label: Writes, conditions: "creates of 1 kB for 20 s, p99 within 1 s" }
+    - { run: threshold-writes, label: Writes, conditions: "creates of 1 kB for 20 s, no webhook or quota; p99 within 1 s" }
     - { run: threshold-watchers, label: Watchers, conditions: "10 changes/s, p99 within 1 s, without fsync" }
 
 needs:

@@ -17,9 +17,9 @@ risks:
     harm: The whole cluster rejects creates and updates, until an administrator frees space and disarms etcd's alarm.
     from: etcd holds 2 GiB by default, and keeps each update for up to ten minutes. Above 0.5 GB, its compactions can already stall requests.
     warning: Alerts `EtcdHalfFull` and `EtcdFillingFast`; checks `etcd-size`, `growth` and `old-versions`. No warning for the stalls.
-    remedy: A ResourceQuota, size limits in the CRD, and clients that limit their update rate.
-    remains: A ResourceQuota does not limit updates. A loop of them can fill etcd before an alert fires.
-    runs: [etcd-quota-brownout, revision-growth]
+    remedy: A ResourceQuota, size limits in the CRD, and a policy that limits each object's update rate.
+    remains: A loop of updates over thousands of objects can still fill etcd, and before an alert fires.
+    runs: [etcd-quota-brownout, revision-growth, update-rate-limit]
 
   - risk: One large kind keeps the API server in a crash loop
     severity: critical

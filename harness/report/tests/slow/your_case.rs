@@ -71,6 +71,7 @@ const FAILURES: &[(&str, &str)] = &[
     ("objects=190000&size=10&TEXT&quota=8", "threshold-bytes"),
     ("objects=8300&size=10&fields=602&structure=304-4-54", "threshold-list-many-fields"),
     ("objects=1&size=1&TEXT&writes=830", "threshold-writes"),
+    ("objects=1&size=0.3&TEXT&writes=10&subscribers=5600", "threshold-watchers"),
     ("objects=1&size=0.3&TEXT&writes=10&subscribers=6800", "threshold-watchers"),
     ("objects=10000&size=1&TEXT&writes=250&managed=on", "threshold-writes"),
     ("objects=2000&RECORDS&subscribers=40&memory=4GiB", "watch-storm"),

@@ -17,6 +17,8 @@ spec:
   evidence:
     - says: kine translates a part of etcd's API to SQLite, PostgreSQL, NATS and other databases
       url: https://github.com/k3s-io/kine
+    - says: etcd's client library, which the API server uses, can panic after a watch was cancelled
+      url: https://github.com/etcd-io/etcd/issues/21969
   mitigation: Use etcd if clients depend on the exact meaning of resourceVersion.
   noRemedy: >-
     Only etcd passed without a restriction, in the scenario consistency. kine on PostgreSQL and kine on NATS
@@ -29,6 +31,7 @@ spec:
   systems: [bare]
   cluster:
     apiserver: { replicas: 2 }
+  toleratedExits: [apiserver]
   matrix:
     database: { path: cluster.datastore, values: [sqlite, postgres, nats] }
   entity:
@@ -79,6 +82,15 @@ spec:
       needs: [record.faults.effective > 0]
       confirmed: record.faults.unrecovered == 0
       refuted: record.faults.unrecovered > 0
+
+    - id: the-api-server-crashes
+      statement: An API server crashes, although no fault killed it.
+      otherwise: In this run, no API server crashed by itself. With NATS, one did in two of our three runs, after a pause.
+      problem: confirmed
+      chance: true
+      needs: [record.faults.effective > 0]
+      confirmed: died.apiserver > 0
+      refuted: died.apiserver == 0
 
     - id: faults-take-effect
       statement: Every fault has a visible effect on its target.

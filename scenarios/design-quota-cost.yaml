@@ -71,9 +71,9 @@ spec:
   claims:
     - id: creates-need-retries
       statement: With the quota, some creates with a new name succeed only after a retry.
-      otherwise: At a steady 25 or 50 creates per second, the quota makes no client retry.
+      otherwise: In this run, the quota made no client retry at a steady 25 or 50 creates per second.
       problem: confirmed
-      oneOutcome: The control check shows the other outcome, without the quota.
+      oneOutcome: Such retries are rare at these rates. One of our runs had 2, and another had none.
       chance: true
       needs: [counted.found, quota50.ops.ok > 0]
       confirmed: quota25.retried + quota50.retried > 0

@@ -66,7 +66,7 @@ groups:
             `kab inspect` names the largest kinds.
 
       # LISTs of objects with many small records need 15 times their size. A priority level `shop-lists` is taken to protect
-      # the group `shop.example.com`, but it saves no CPU time: two cores need about five minutes for 5 GB.
+      # the group `shop.example.com`, but it saves no CPU time: two idle cores need about five minutes for 5 GB.
       - alert: TooManyWatchers
         expr: >-
           group_resource:custom_resource_relist:bytes > 5e9

@@ -24,7 +24,7 @@ use crate::controller::{
 };
 pub use crate::deploy::FIRST;
 use crate::deploy::process::start;
-use crate::deploy::{DeployError, DeploySpec, MANAGER, apply, apply_namespace};
+use crate::deploy::{DeployError, DeploySpec, MANAGER, apply, apply_namespace, labelled};
 use crate::kubernetes::admission::await_webhook_active;
 use crate::standin::{Container, StandIn};
 
@@ -139,10 +139,10 @@ pub(crate) async fn apply_spec(
     desired: &BackendSpec,
 ) -> Result<K8sAsBackend, DeployError> {
     let instances: Api<K8sAsBackend> = Api::namespaced(client.clone(), namespace);
-    let object = json!({
+    let object = labelled(&json!({
         "apiVersion": K8sAsBackend::api_version(&()), "kind": K8sAsBackend::kind(&()),
         "metadata": { "name": name }, "spec": desired,
-    });
+    }));
     let params = PatchParams::apply(MANAGER).force();
     let applied = instances.patch(name, &params, &Patch::Apply(&object)).await;
     applied.map_err(DeployError::api(format!("applying K8sAsBackend {namespace}/{name}")))

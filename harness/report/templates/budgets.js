@@ -5,8 +5,8 @@ const MAX_QUOTA = 8 * GIB, PLANNED_DAYS = 730;
 const SAFE_SHARE = 2 / 3;
 // Up to this share of the memory, the priority level is only a precaution: no run of the fit needed a quarter more than predicted.
 const PRECAUTION_SHARE = 0.8;
-// What passed on two cores. `cores` is the prediction for the proven size of the design.
-const TESTED = { etcd: 0.5e9, cores: 1.2, listSeconds: 5, recoverySeconds: 300, machineCores: 2 };
+// What passed on two cores. `cores` and `recoverySeconds` are predictions for runs that passed; see reports/budgets.md.
+const TESTED = { etcd: 0.5e9, cores: 1.2, listSeconds: 5, recoverySeconds: 100, machineCores: 2 };
 // In `watch-storm`, streamed lists passed with this many watchers, whose LISTs would need almost this many times the memory.
 const TESTED_STREAMED = { watchers: 50, listsPerMemory: 3 };
 const LARGE_MACHINE_CORES = 32;
@@ -103,9 +103,9 @@ function recoveryBudget(ends, input) {
         : `Use fewer watchers or streamed lists, or the priority level and ${enoughMemory(peak(end, true))} of memory.`;
       return { kind: 'over', advice: `The storm would kill the API server. ${remedy}`, run };
     }
-    if (seconds(end) > SAFE_SHARE * TESTED.recoverySeconds) {
-      const advice = input.subscribers ? 'Watchers can stay behind for more than five minutes. Let each watch only its share, or test it with more cores.'
-        : 'The API server can need more than five minutes to load the objects. Store fewer, or test it with more cores.';
+    if (seconds(end) > TESTED.recoverySeconds) {
+      const advice = input.subscribers ? 'Watchers can stay behind for many minutes. Let each watch only its share, or test it with more cores.'
+        : 'The API server can need minutes to load the objects. Store fewer, or test it with more cores.';
       return { kind: 'unknown', advice, run };
     }
     const isTested = input.subscribers <= TESTED_STREAMED.watchers && withLists(end, false) <= TESTED_STREAMED.listsPerMemory * input.memory;
@@ -123,12 +123,12 @@ function recoveryBudget(ends, input) {
   const needs = input.streamed ? `Streamed lists add no memory, but if the clients fall back to a LIST, this watch storm needs up to ${memory(queued)}.`
     : queued ? `With the priority level, this watch storm needs ${memory(true)}; without it, ${memory(false)}.`
     : `This watch storm needs ${memory(false)}, or ${memory(true)} with the priority level.`;
-  const time = `It uses ${range(duration, ends, (end) => end.restart.cpu)} of CPU time, so on two cores it lasts ${range(duration, ends, seconds)}; we allow 5 min.`;
+  const time = `It uses ${range(duration, ends, (end) => end.restart.cpu)} of CPU time, so on two cores it lasts ${range(duration, ends, seconds)}; we allow ${duration(TESTED.recoverySeconds)}, because longer storms did not always end.`;
   return {
     ...agreed(rule, ends, input),
     title: 'Recovery after a restart',
     queued,
-    shares: ends.map((end) => Math.max(peak(end, queued) / input.memory, seconds(end) / TESTED.recoverySeconds)),
+    shares: ends.map((end) => Math.max(peak(end, queued) / input.memory, SAFE_SHARE * seconds(end) / TESTED.recoverySeconds)),
     text: input.subscribers ? `Each watcher gets all objects again. ${needs} ${time}` : `Without watchers, the API server only loads the objects again. ${time}`,
   };
 }

@@ -74,6 +74,13 @@ const VERDICTS: &[(&str, &str, &str, &str, Verdict)] = &[
         Confirmed,
     ),
     (
+        "docs/design.md",
+        "With a crash, only 50 watchers are proven",
+        "published/design-bad-day",
+        "it-recovers",
+        Confirmed,
+    ),
+    (
         CALCULATOR,
         "we have proven only 50 writes/s",
         "published/design-size-replicated",

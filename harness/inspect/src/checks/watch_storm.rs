@@ -20,7 +20,7 @@ pub const ABOUT: About = About {
 
 const PRIORITY_LEVEL: &str = include_str!("../../../../scenarios/design/priority.yaml");
 
-/// Five minutes on two cores.
+/// Five minutes on two idle cores.
 const MAX_CPU_SECONDS: f64 = 600.0;
 
 /// The default FlowSchema for service accounts has this precedence.

@@ -55,9 +55,20 @@ const CASES: &[(&str, &str, &str)] = &[
     // Twice the data of that run.
     ("objects=4000&RECORDS&writes=0&subscribers=50&streamed=on", UNKNOWN, "tick its box"),
     ("objects=4000&RECORDS&writes=0&subscribers=50&streamed=on&queued=on", UNKNOWN, "more memory"),
-    // The proven size of the design.
+    // `design-bad-day` with 100 watchers, which did not always recover, and `design-bad-day-rolling`, which did.
     (
         "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=100&subscribers=100&queued=on",
+        UNKNOWN,
+        "What decides: Recovery after a restart.",
+    ),
+    (
+        "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=50&subscribers=40&queued=on",
+        "Yes,",
+        "--set watchers=40",
+    ),
+    // `design-bad-day` with its default of 50 watchers.
+    (
+        "objects=10000&size=0.989&fields=7&structure=8-10-148&writes=100&subscribers=50&queued=on",
         "Yes,",
         "Extrapolated: writes",
     ),

@@ -124,6 +124,8 @@ pub async fn size_and_version_are_rolled_out(runtime: PodRuntime) {
     let mut desired = instance_spec(&fixture.spec);
     desired.size = 3;
     let backend = deployed.apply_instance("rolled", FIRST, &desired).await.unwrap();
+    // Without it, the step `apply` would refuse to upgrade the instance in a shared cluster.
+    assert!(backend.labels().contains_key("kab.dev/lab"));
     let gateways = deployed.containers(&fixture, "gateway").await;
     assert_eq!(gateways.len(), 3);
     assert!(gateways.is_superset(&before));

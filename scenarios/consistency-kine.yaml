@@ -85,7 +85,7 @@ spec:
 
     - id: the-api-server-crashes
       statement: An API server crashes, although no fault killed it.
-      otherwise: In this run, no API server crashed by itself. With NATS, one did in two of our three runs, after a pause.
+      otherwise: In this run, no API server crashed by itself. With NATS, one did in two earlier runs, after a pause.
       problem: confirmed
       chance: true
       needs: [record.faults.effective > 0]

@@ -85,7 +85,7 @@ spec:
       statement: While the writes continue, all watchers are current again within five minutes, and the API server stays below its memory limit.
       otherwise: While the writes continue, some watchers are still behind after five minutes, or the API server runs out of memory.
       problem: refuted
-      oneOutcome: The scenario runs one load. With 100 watchers on two cores, it was refuted in two of three runs; see `reports/budgets.md`.
+      oneOutcome: The scenario runs one load. With 100 watchers on two cores, only one of our runs recovered, and it had one API server; see `reports/budgets.md`.
       needs: [watch.openedWatchers == watch.watchers, write.watched.relisted > 0 || current.missing > 0]
       confirmed: current.missing == 0 && server.memory.kills == 0
       refuted: current.missing > 0 || server.memory.kills > 0

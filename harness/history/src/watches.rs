@@ -30,6 +30,9 @@ pub(crate) fn check(index: &Index<'_>, violations: &mut Vec<Violation>) {
         }
         check_sequence(watch.id, after, events, &mut sequence_errors);
     }
+    // A watch that skipped a stored write does not show that another write was never stored.
+    let of_stored = skipped.iter().filter(|(position, _)| index.changes[**position].is_confirmed);
+    let unreliable: HashSet<u64> = of_stored.flat_map(|(_, watches)| watches).copied().collect();
     for (position, watches) in skipped {
         let change = &index.changes[position];
         let violation = |anomaly, operations: &[u64]| {
@@ -37,9 +40,9 @@ pub(crate) fn check(index: &Index<'_>, violations: &mut Vec<Violation>) {
                 .at(change.version.revision)
         };
         // If only one watch lacks a write, the fault may be the watch's.
-        if !change.is_confirmed && watches.len() > 1 {
-            violations
-                .push(violation(Anomaly::LostWrite, &[change.witness(), watches[0], watches[1]]));
+        let mut reliable = watches.iter().filter(|watch| !unreliable.contains(watch));
+        if let (Some(first), Some(second)) = (reliable.next(), reliable.next()) {
+            violations.push(violation(Anomaly::LostWrite, &[change.witness(), *first, *second]));
         } else {
             violations.extend(
                 watches

@@ -189,6 +189,19 @@ fn dropped_event() {
 }
 
 #[test]
+fn two_watches_show_a_lost_write_only_if_they_skipped_no_stored_one() {
+    let watch = (WATCH, events(0, &[(Added, version(1)), (Modified, version(3))]));
+    let steps = [CREATED, PATCHED, (PATCH, Object(version(3))), watch.clone(), watch];
+    assert_eq!(anomalies(&history(&steps)), [Anomaly::LostWrite]);
+
+    let watch = (WATCH, events(0, &[(Added, version(1)), (Modified, version(5))]));
+    let [third, fifth] = [3, 5].map(|write| (PATCH, Object(version(write))));
+    let read = (GET, Object(version(3)));
+    let steps = [CREATED, PATCHED, third, read, fifth, watch.clone(), watch];
+    assert_eq!(anomalies(&history(&steps)), [Anomaly::DroppedEvent; 2]);
+}
+
+#[test]
 fn wrong_event() {
     let (first, second) = ((Added, version(1)), (Modified, version(2)));
     for wrong in [[first, first], [second, first], [first, (Added, version(2))]] {

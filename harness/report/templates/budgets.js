@@ -123,7 +123,8 @@ function recoveryBudget(ends, input) {
   const needs = input.streamed ? `Streamed lists add no memory, but if the clients fall back to a LIST, this watch storm needs up to ${memory(queued)}.`
     : queued ? `With the priority level, this watch storm needs ${memory(true)}; without it, ${memory(false)}.`
     : `This watch storm needs ${memory(false)}, or ${memory(true)} with the priority level.`;
-  const time = `It uses ${range(duration, ends, (end) => end.restart.cpu)} of CPU time, so on two cores it lasts ${range(duration, ends, seconds)}; we allow ${duration(TESTED.recoverySeconds)}, because longer storms did not always end.`;
+  const inSeconds = (value) => (value < 2 * TESTED.recoverySeconds ? `${Math.ceil(value)} s` : duration(value));
+  const time = `It uses ${range(duration, ends, (end) => end.restart.cpu)} of CPU time, so we predict ${range(inSeconds, ends, seconds)} on two cores. Most of our runs took longer, and above a prediction of ${TESTED.recoverySeconds} s, some did not end.`;
   return {
     ...agreed(rule, ends, input),
     title: 'Recovery after a restart',

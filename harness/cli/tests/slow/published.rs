@@ -86,8 +86,8 @@ fn example_text() -> String {
     );
     format!(
         "For a pasted order of {:.0} kB with 20 lines, 5,000 objects, {writes} updates/s and {subscribers} watchers, it predicts \
-         {:.0} MB in etcd, and {:.1} GB in each API server. **A restart then fits into 4 GB only with the design's priority level**, \
-         which you tick there: it needs {:.1} GB, instead of {:.1} GB.\n",
+         {:.0} MB in etcd, and {:.1} GB in each API server. **A restart then fits into 4 GB only if the design's priority level queues the LISTs.** \
+         With it, the server needs {:.1} GB, and without it {:.1} GB.\n",
         bytes / 1000.0,
         cost.etcd / 1e6,
         cost.resident / 1e9,

@@ -43,7 +43,7 @@ size:
       On one etcd member and one API server, the recommended design failed at
       {test:write.rate.intended + cancel.rate.intended} writes/s with {test:watch.watchers} watchers, although it used only {cores}.
   - test: { run: design-bad-day, cell: bare, metIf: { it-recovers: confirmed, nothing-is-lost: confirmed } }
-    yes: After a crash of that server, {test:watch.watchers} watchers caught up in {test}. In our other runs, 100 did not always catch up within five minutes.
+    yes: In a crash test with that load but only {test:watch.watchers} watchers, all caught up in {test}; in our other runs, 100 did not always catch up within five minutes.
     no: After a crash of that server, it did not recover within five minutes.
   - test: { run: design-size-replicated, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
     yes: >-

@@ -33,7 +33,7 @@ risks:
   - risk: "Watch storm: all watchers list again, and exhaust the API server's memory"
     severity: critical
     harm: The whole cluster is down, and each restart starts the next storm.
-    from: Many clients watch all objects, and the server restarts or the CRD changes. With 20 MB of objects and 4 GiB, 16 watchers caused kills, and 30 did not recover.
+    from: Many clients watch all objects, and the server restarts or the CRD changes. With 20 MB of objects and 4 GiB, 16 watchers caused kills, and 30 a crash loop.
     warning: Alert `TooManyWatchers` and check `watch-storm`, in advance; both miss a storm that only saturates a few cores. The storm itself is too fast for an alert.
     remedy: Queue LISTs and watches in a small priority level (API Priority and Fairness). Also use label selectors, and streamed lists (WatchList).
     remains: After a restart, watchers are behind for minutes. On two busy cores, 100 watchers did not always catch up within five.

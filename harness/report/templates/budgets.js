@@ -103,16 +103,16 @@ function recoveryBudget(ends, input) {
         : `Use fewer watchers or streamed lists, or the priority level and ${enoughMemory(peak(end, true))} of memory.`;
       return { kind: 'over', advice: `The storm would kill the API server. ${remedy}`, run };
     }
-    if (seconds(end) > TESTED.recoverySeconds) {
-      const advice = input.subscribers ? 'Watchers can stay behind for many minutes. Let each watch only its share, or test it with more cores.'
-        : 'The API server can need minutes to load the objects. Store fewer, or test it with more cores.';
-      return { kind: 'unknown', advice, run };
-    }
     const isTested = input.subscribers <= TESTED_STREAMED.watchers && withLists(end, false) <= TESTED_STREAMED.listsPerMemory * input.memory;
     const fallbackKills = input.streamed && withLists(end, queued) > input.memory;
     if (fallbackKills && !isTested) {
       const remedy = queued ? 'Give it more memory, or test it.' : install;
       return { kind: 'unknown', advice: `In threshold-storm-streamed, 120 clients with streamed lists killed the API server. ${remedy}`, run };
+    }
+    if (seconds(end) > TESTED.recoverySeconds) {
+      const advice = input.subscribers ? 'Watchers can stay behind for many minutes. Let each watch only its share, or test it with more cores.'
+        : 'The API server can need minutes to load the objects. Store fewer, or test it with more cores.';
+      return { kind: 'unknown', advice, run };
     }
     if (peak(end, queued) > safe) return { kind: 'unknown', advice: levelSuffices ? install : TOO_CLOSE, run };
     if (isRemedy) return { kind: 'remedy', advice: 'You need the priority level of the recommended design, and the bar assumes it.', run };

@@ -30,9 +30,12 @@ pub(crate) fn check(index: &Index<'_>, violations: &mut Vec<Violation>) {
         }
         check_sequence(watch.id, after, events, &mut sequence_errors);
     }
-    // A watch that skipped a stored write does not show that another write was never stored.
-    let of_stored = skipped.iter().filter(|(position, _)| index.changes[**position].is_confirmed);
-    let unreliable: HashSet<u64> = of_stored.flat_map(|(_, watches)| watches).copied().collect();
+    // Watches that skipped the same stored write share a fault, so they may have skipped others together, too.
+    let unreliable: HashSet<u64> = skipped
+        .iter()
+        .filter(|(position, watches)| index.changes[**position].is_confirmed && watches.len() > 1)
+        .flat_map(|(_, watches)| watches.iter().copied())
+        .collect();
     for (position, watches) in skipped {
         let change = &index.changes[position];
         let violation = |anomaly, operations: &[u64]| {
@@ -41,7 +44,9 @@ pub(crate) fn check(index: &Index<'_>, violations: &mut Vec<Violation>) {
         };
         // If only one watch lacks a write, the fault may be the watch's.
         let mut reliable = watches.iter().filter(|watch| !unreliable.contains(watch));
-        if let (Some(first), Some(second)) = (reliable.next(), reliable.next()) {
+        if !change.is_confirmed
+            && let (Some(first), Some(second)) = (reliable.next(), reliable.next())
+        {
             violations.push(violation(Anomaly::LostWrite, &[change.witness(), *first, *second]));
         } else {
             violations.extend(

@@ -189,7 +189,7 @@ fn dropped_event() {
 }
 
 #[test]
-fn two_watches_show_a_lost_write_only_if_they_skipped_no_stored_one() {
+fn two_watches_show_a_lost_write_unless_both_skipped_a_stored_one() {
     let watch = (WATCH, events(0, &[(Added, version(1)), (Modified, version(3))]));
     let steps = [CREATED, PATCHED, (PATCH, Object(version(3))), watch.clone(), watch];
     assert_eq!(anomalies(&history(&steps)), [Anomaly::LostWrite]);
@@ -199,6 +199,16 @@ fn two_watches_show_a_lost_write_only_if_they_skipped_no_stored_one() {
     let read = (GET, Object(version(3)));
     let steps = [CREATED, PATCHED, third, read, fifth, watch.clone(), watch];
     assert_eq!(anomalies(&history(&steps)), [Anomaly::DroppedEvent; 2]);
+}
+
+#[test]
+fn an_event_that_one_watch_dropped_hides_no_lost_write() {
+    let (first, last) = ((Added, version(1)), (Modified, version(4)));
+    let dropping = (WATCH, events(0, &[first, last]));
+    let correct = (WATCH, events(0, &[first, (Modified, version(2)), last]));
+    let [lost, fourth] = [3, 4].map(|write| (PATCH, Object(version(write))));
+    let steps = [CREATED, PATCHED, lost, fourth, dropping, correct];
+    assert!(anomalies(&history(&steps)).contains(&Anomaly::LostWrite));
 }
 
 #[test]

@@ -17,7 +17,7 @@ spec:
   evidence:
     - says: kine translates a part of etcd's API to SQLite, PostgreSQL, NATS and other databases
       url: https://github.com/k3s-io/kine
-    - says: etcd's client library, which the API server uses, can panic after a watch was cancelled
+    - says: etcd's client library can panic after a watch was cancelled, as it did in two of our runs with NATS
       url: https://github.com/etcd-io/etcd/issues/21969
   mitigation: Use etcd if clients depend on the exact meaning of resourceVersion.
   noRemedy: >-
@@ -85,7 +85,7 @@ spec:
 
     - id: the-api-server-crashes
       statement: An API server crashes, although no fault killed it.
-      otherwise: In this run, no API server crashed by itself. With NATS, one did in two earlier runs, after a pause.
+      otherwise: In this run, no API server crashed by itself.
       problem: confirmed
       chance: true
       needs: [record.faults.effective > 0]

@@ -87,11 +87,22 @@ function memoryBudget(ends, input) {
   };
 }
 
+const withLists = ({ resident, restart }, queued) => resident + (queued ? restart.queuedLists : restart.lists);
+// Beyond the tested load, the point about CPU cores answers.
+const recoverySeconds = ({ restart, cores }) => restart.cpu / (TESTED.machineCores - Math.min(cores, TESTED.cores));
+
+function recoveryText(ends, input, queued) {
+  const memory = (withLevel) => range(size, ends, (end) => withLists(end, withLevel));
+  const needs = input.streamed ? `Streamed lists add no memory, but if the clients fall back to a LIST, this watch storm needs up to ${memory(queued)}.`
+    : queued ? `With the priority level, this watch storm needs ${memory(true)}; without it, ${memory(false)}.`
+    : `This watch storm needs ${memory(false)}, or ${memory(true)} with the priority level.`;
+  const inSeconds = (value) => (value < 2 * TESTED.recoverySeconds ? `${Math.ceil(value)} s` : duration(value));
+  const time = `It uses ${range(duration, ends, (end) => end.restart.cpu)} of CPU time, so we predict ${range(inSeconds, ends, recoverySeconds)} on two cores. Most of our runs took longer, and above a prediction of ${TESTED.recoverySeconds} s, some did not end.`;
+  return input.subscribers ? `Each watcher gets all objects again. ${needs} ${time}` : `Without watchers, the API server only loads the objects again. ${time}`;
+}
+
 function recoveryBudget(ends, input) {
-  const withLists = ({ resident, restart }, queued) => resident + (queued ? restart.queuedLists : restart.lists);
   const peak = (end, queued) => input.streamed ? end.resident : withLists(end, queued);
-  // Beyond the tested load, the point about CPU cores answers.
-  const seconds = ({ restart, cores }) => restart.cpu / (TESTED.machineCores - Math.min(cores, TESTED.cores));
   const [low, high] = ends, safe = SAFE_SHARE * input.memory, run = 'watch-storm';
   const levelSuffices = !input.queued && peak(high, false) > safe && peak(high, true) <= safe;
   const isRemedy = levelSuffices && peak(low, false) <= PRECAUTION_SHARE * input.memory, queued = input.queued || isRemedy;
@@ -109,7 +120,7 @@ function recoveryBudget(ends, input) {
       const remedy = queued ? 'Give it more memory, or test it.' : install;
       return { kind: 'unknown', advice: `In threshold-storm-streamed, 120 clients with streamed lists killed the API server. ${remedy}`, run };
     }
-    if (seconds(end) > TESTED.recoverySeconds) {
+    if (recoverySeconds(end) > TESTED.recoverySeconds) {
       const advice = input.subscribers ? 'Watchers can stay behind for many minutes. Let each watch only its share, or test it with more cores.'
         : 'The API server can need minutes to load the objects. Store fewer, or test it with more cores.';
       return { kind: 'unknown', advice, run };
@@ -119,18 +130,12 @@ function recoveryBudget(ends, input) {
     if (fallbackKills) return { kind: 'yes', advice: 'One run with a similar load passed, but the priority level and more memory are safer.', run };
     return { kind: 'yes', advice: '' };
   };
-  const memory = (withLevel) => range(size, ends, (end) => withLists(end, withLevel));
-  const needs = input.streamed ? `Streamed lists add no memory, but if the clients fall back to a LIST, this watch storm needs up to ${memory(queued)}.`
-    : queued ? `With the priority level, this watch storm needs ${memory(true)}; without it, ${memory(false)}.`
-    : `This watch storm needs ${memory(false)}, or ${memory(true)} with the priority level.`;
-  const inSeconds = (value) => (value < 2 * TESTED.recoverySeconds ? `${Math.ceil(value)} s` : duration(value));
-  const time = `It uses ${range(duration, ends, (end) => end.restart.cpu)} of CPU time, so we predict ${range(inSeconds, ends, seconds)} on two cores. Most of our runs took longer, and above a prediction of ${TESTED.recoverySeconds} s, some did not end.`;
   return {
     ...agreed(rule, ends, input),
     title: 'Recovery after a restart',
     queued,
-    shares: ends.map((end) => Math.max(peak(end, queued) / input.memory, SAFE_SHARE * seconds(end) / TESTED.recoverySeconds)),
-    text: input.subscribers ? `Each watcher gets all objects again. ${needs} ${time}` : `Without watchers, the API server only loads the objects again. ${time}`,
+    shares: ends.map((end) => Math.max(peak(end, queued) / input.memory, SAFE_SHARE * recoverySeconds(end) / TESTED.recoverySeconds)),
+    text: recoveryText(ends, input, queued),
   };
 }
 

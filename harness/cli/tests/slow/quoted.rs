@@ -145,8 +145,9 @@ fn each_result_in_words_is_still_the_published_one() {
 }
 
 #[test]
-fn the_calculator_allows_the_cpu_cores_of_the_proven_size_and_little_more() {
-    assert!(read("harness/report/templates/budgets.js").contains("cores: 1.2,"));
+fn the_calculator_allows_the_cpu_cores_and_the_recovery_of_the_proven_size_and_little_more() {
+    let script = read("harness/report/templates/budgets.js");
+    assert!(script.contains("cores: 1.2,") && script.contains("recoverySeconds: 100,"));
     let proven = Workload {
         objects: 10_000.0,
         bytes: 989.0,
@@ -157,6 +158,19 @@ fn the_calculator_allows_the_cpu_cores_of_the_proven_size_and_little_more() {
     };
     let cores = CostModel::published().predict(&proven).cores;
     assert!((1.1..=1.2).contains(&cores), "{cores}");
+    let recovered = CostModel::published().predict(&Workload { subscribers: 50.0, ..proven });
+    let seconds = recovered.restart.cpu / (2.0 - recovered.cores);
+    assert!((90.0..=100.0).contains(&seconds), "{seconds}");
+}
+
+#[test]
+fn a_report_says_if_its_suggested_command_lacks_the_settings_of_its_run() {
+    for (name, has_settings) in [("design-bad-day", false), ("design-bad-day-rolling", true)] {
+        for file in ["report.md", "report.html"] {
+            let page = read(&format!("reports/published/{name}/{file}"));
+            assert_eq!(page.contains("That uses the defaults"), has_settings, "{name}/{file}");
+        }
+    }
 }
 
 #[test]

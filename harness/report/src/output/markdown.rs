@@ -240,9 +240,13 @@ fn advice(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
     writeln!(out, "\nCertainty: {}", escape(&page.certainty.join(" ")))?;
     writeln!(
         out,
-        "\nValid for {}. Measure your own: `{}`",
+        "\nValid for {}. Measure your own: `{}`{}",
         escape(&page.valid_for),
-        one_line(&page.own_cluster_command)
+        one_line(&page.own_cluster_command),
+        match page.has_settings {
+            true => ". That uses the defaults, not [this run's settings](#reproduce-this-run).",
+            false => "",
+        }
     )?;
     if !page.known_cases.is_empty() {
         let known = page.known_cases.iter().map(|(says, url)| format!("[{}]({url})", escape(says)));

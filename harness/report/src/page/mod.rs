@@ -76,6 +76,8 @@ pub struct Page {
     pub valid_for: String,
     /// The command that runs the scenario in the reader's environment.
     pub own_cluster_command: String,
+    /// Whether the run had settings, which that command leaves out.
+    pub has_settings: bool,
     /// Public reports of the problem, as summary and URL.
     pub known_cases: Vec<(String, String)>,
     /// Whether to link to a suite's front page in the parent folder.
@@ -192,6 +194,7 @@ impl Page {
                 .collect(),
             valid_for: conditions::valid_for(record),
             own_cluster_command: reproduce::own_cluster_command(record, evaluation.tests_operator),
+            has_settings: reproduce::settings(record).next().is_some(),
             known_cases: known_cases
                 .map(|source| (source.says.clone(), source.url.clone()))
                 .collect(),

@@ -15,20 +15,27 @@ pub(super) fn command(record: &RunRecord) -> String {
     let is_built_in = kab_scenario::catalogue::is_built_in(&scenario.name);
     let what = if is_built_in { &scenario.name } else { "scenario.yaml" };
     let mut command = format!("kab run {} --seed {}", shell_quote(what), scenario.seed);
-    // `--operator` sets two fields, with all manifests.
-    let is_from_operator =
-        |set: &&String| set.starts_with("entity={") || set.starts_with("operator={");
-    if scenario.set.iter().any(|set| is_from_operator(&set)) {
+    if scenario.set.iter().any(|set| is_from_operator(set)) {
         let operator = scenario.set.iter().find_map(|set| set.strip_prefix("operator="));
         let operator: serde_json::Value =
             operator.and_then(|json| serde_json::from_str(json).ok()).unwrap_or_default();
         let file = operator["source"].as_str().unwrap_or("FILE");
         command.push_str(&format!(" --operator {}", shell_quote(file)));
     }
-    for set in scenario.set.iter().filter(|set| !is_from_operator(set)) {
+    for set in settings(record) {
         command.push_str(&format!(" --set {}", shell_quote(set)));
     }
     command
+}
+
+/// Returns the arguments of `--set`, from the command line or from a suite.
+pub(super) fn settings(record: &RunRecord) -> impl Iterator<Item = &String> {
+    record.scenario.set.iter().filter(|set| !is_from_operator(set))
+}
+
+/// `--operator` sets two fields, with all manifests.
+fn is_from_operator(set: &str) -> bool {
+    set.starts_with("entity={") || set.starts_with("operator={")
 }
 
 /// Returns the command that runs the scenario on the reader's cluster if its steps allow that, or else locally.

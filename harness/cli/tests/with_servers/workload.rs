@@ -55,6 +55,7 @@ fn each_system_stores_and_returns_records() {
         "steps.write.load.payload.records=7",
         read,
         "claims.received.confirmed=settle.number >= 10.0",
+        "claims.received.refuted=settle.number < 10.0",
     ];
     let args = sets.map(|set| ["--set", set]).concat();
     assert_eq!(confirmed(&args), ["stored", "stored", "received", "received"]);

@@ -65,8 +65,9 @@ fn kinds_of_operations_have_rows_of_their_own_if_there_are_several() {
 fn the_page_is_self_contained_and_accessible() {
     let (_dir, rendered) = render_saved(|dir| Synthetic::flawless(200).save(dir));
     let page = read(&rendered.html);
+    let without_own_links = page.replace("href=\"#", "");
     for outside in ["http://", "https://", "src=", "href=", "url(", "@import", "<script", "<link"] {
-        assert!(!page.contains(outside), "{outside}");
+        assert!(!without_own_links.contains(outside), "{outside}");
     }
     assert!(page.contains("default-src 'none'"));
     // Accessibility: the page declares its language, and each chart has alternative text and a caption.

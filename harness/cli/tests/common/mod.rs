@@ -307,6 +307,13 @@ pub fn engine_resources(engine: &Engine) -> BTreeSet<String> {
     lines.chain([format!("kubeconfig {}", own.unwrap_or_default())]).collect()
 }
 
+/// Like [`engine_resources`], for a test that keeps the cluster `tests` with `kab up`. It first removes what an
+/// aborted test left under that name, because `kab down` would remove that, too.
+pub fn resources_before_up(engine: &Engine) -> BTreeSet<String> {
+    engine.remove_all_of("kab-tests").unwrap();
+    engine_resources(engine)
+}
+
 pub fn files_below(folder: &Path) -> Vec<PathBuf> {
     let paths = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     paths.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect()

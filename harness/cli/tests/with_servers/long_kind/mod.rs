@@ -7,9 +7,9 @@ use kab_evidence::record::Verdict;
 use kab_lab::engine::Engine;
 use kab_test_needs::needs;
 
-use crate::common::{Sandbox, assert_exit, engine_resources};
+use crate::common::{Sandbox, assert_exit, engine_resources, resources_before_up};
 
-/// The cluster `mine` from `kab up`. It is deleted also if the test fails.
+/// The cluster `tests` from `kab up`. It is deleted also if the test fails.
 struct KeptCluster<'a> {
     sandbox: &'a Sandbox,
     kubeconfig: String,
@@ -18,7 +18,7 @@ struct KeptCluster<'a> {
 impl<'a> KeptCluster<'a> {
     fn start(sandbox: &'a Sandbox, workers: &str) -> Self {
         let up =
-            sandbox.output(&["up", "--provider", "kind", "--name", "mine", "--workers", workers]);
+            sandbox.output(&["up", "--provider", "kind", "--name", "tests", "--workers", workers]);
         assert_exit(&up, 0);
         Self { sandbox, kubeconfig: String::from_utf8(up.stdout).unwrap().trim().to_owned() }
     }
@@ -26,7 +26,7 @@ impl<'a> KeptCluster<'a> {
 
 impl Drop for KeptCluster<'_> {
     fn drop(&mut self) {
-        self.sandbox.output(&["down", "--name", "mine"]);
+        self.sandbox.output(&["down", "--name", "tests"]);
     }
 }
 
@@ -109,11 +109,11 @@ fn verdicts_with_pods_are_those_with_processes() {
 #[test]
 fn a_broken_network_is_named_and_an_unfit_cluster_is_not_used() {
     let (engine, sandbox) = (Engine::find().unwrap(), Sandbox::with_containers());
-    let (before, file, out) = (engine_resources(&engine), scenario(&sandbox), sandbox.out());
+    let (before, file, out) = (resources_before_up(&engine), scenario(&sandbox), sandbox.out());
     let kept = KeptCluster::start(&sandbox, "0");
     let run = |more: &[&str], code| {
         let _ = std::fs::remove_dir_all(&out);
-        let args = ["run", &file, "--lab", "mine", "--out", out.to_str().unwrap()];
+        let args = ["run", &file, "--lab", "tests", "--out", out.to_str().unwrap()];
         assert_exit(&sandbox.output(&[&args, more].concat()), code)
     };
     // These hold for what a node forwards to and from its pods.
@@ -123,7 +123,7 @@ fn a_broken_network_is_named_and_an_unfit_cluster_is_not_used() {
     ] {
         let firewall = |action: &str| {
             let command = format!("iptables -w -t mangle {action} FORWARD {rule} -j DROP");
-            engine.run(["exec", "kab-mine-control-plane", "sh", "-c", &command]).unwrap();
+            engine.run(["exec", "kab-tests-control-plane", "sh", "-c", &command]).unwrap();
         };
         firewall("-I");
         let message = run(&[], 4);
@@ -135,7 +135,7 @@ fn a_broken_network_is_named_and_an_unfit_cluster_is_not_used() {
     }
     let no_dns =
         "kubectl --kubeconfig /etc/kubernetes/admin.conf -n kube-system delete service kube-dns";
-    engine.run(["exec", "kab-mine-control-plane", "sh", "-c", no_dns]).unwrap();
+    engine.run(["exec", "kab-tests-control-plane", "sh", "-c", no_dns]).unwrap();
     let message = run(&[], 4);
     assert!(message.contains("a pod cannot resolve"), "{message}");
 

@@ -16,13 +16,15 @@ use kab_test_needs::needs;
 use rustix::process::Signal;
 
 use super::KeptCluster;
-use crate::common::{KabOutput, KabProcess, Sandbox, assert_exit, engine_resources, kill};
+use crate::common::{
+    KabOutput, KabProcess, Sandbox, assert_exit, engine_resources, kill, resources_before_up,
+};
 
 const SCENARIO: &str = "harness/cli/tests/worker-pods.yaml";
 
 /// The worker nodes, and by how many seconds the clocks of their pods are ahead.
-const NODES: [(&str, i64); 2] = [("kab-mine-worker", 3_600), (SLOW_NODE, 10_800)];
-const SLOW_NODE: &str = "kab-mine-worker2";
+const NODES: [(&str, i64); 2] = [("kab-tests-worker", 3_600), (SLOW_NODE, 10_800)];
+const SLOW_NODE: &str = "kab-tests-worker2";
 const DELAY: Duration = Duration::from_millis(200);
 
 /// Lasts until a fault has hit.
@@ -34,14 +36,14 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 #[test]
 fn pods_with_other_clocks_measure_what_one_process_does() {
     let (engine, sandbox) = (Engine::find().unwrap(), Sandbox::with_containers());
-    let before = engine_resources(&engine);
+    let before = resources_before_up(&engine);
     let kept = KeptCluster::start(&sandbox, "2");
     // This run also loads kab's image into the nodes.
-    let alone = sandbox.repeat_if_late(|| sandbox.run(&[SCENARIO, "--lab", "mine"], &[]).wait());
+    let alone = sandbox.repeat_if_late(|| sandbox.run(&[SCENARIO, "--lab", "tests"], &[]).wait());
     assert_eq!(alone.code, Some(0), "{}", alone.stderr);
     let counts = sandbox.record().verdicts.remove(0).measurements;
 
-    let kind = Kind::attach(&Labs::at(&sandbox.path().join("state")), "mine", "test").unwrap();
+    let kind = Kind::attach(&Labs::at(&sandbox.path().join("state")), "tests", "test").unwrap();
     let cluster = Existing { sandbox: &sandbox, kind, kubeconfig: kept.kubeconfig.clone() };
     cluster.separate_from_this_machine();
     // They share the cluster, which takes minutes to prepare, but one failure must not hide the others.
@@ -221,7 +223,7 @@ impl Existing<'_> {
 
     fn kubectl(&self, args: &str) -> String {
         let command = format!("kubectl --kubeconfig /etc/kubernetes/admin.conf {args}");
-        self.exec("kab-mine-control-plane", &command)
+        self.exec("kab-tests-control-plane", &command)
     }
 
     fn run(&self, sets: &[&str]) -> KabProcess {
@@ -233,7 +235,7 @@ impl Existing<'_> {
         let _ = std::fs::remove_dir_all(&out);
         let mut command =
             self.sandbox.kab(&["run", SCENARIO, "--seed", "1", "--provider", "existing"]);
-        command.args(["--context", "kind-kab-mine", "--allow-disruptive", "kind-kab-mine"]);
+        command.args(["--context", "kind-kab-tests", "--allow-disruptive", "kind-kab-tests"]);
         command.args(["--workers", "2", "--worker-image", image, "--out"]).arg(out);
         command
             .args(sets.iter().flat_map(|set| ["--set", set]))

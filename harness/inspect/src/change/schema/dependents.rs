@@ -4,7 +4,7 @@
 use kab_condition::rules::{can_read, rules_of};
 use serde_json::Value;
 
-use super::{EMBEDDED, ITEM, properties, strings};
+use super::{EMBEDDED, INT_OR_STRING, ITEM, properties, strings};
 use crate::change::{Difference, junctors};
 
 /// An object or a list that contains a field, in the new schema.
@@ -98,7 +98,8 @@ fn is_plainly_valid(field: &Value) -> bool {
     field.as_object().into_iter().flatten().all(is_met)
 }
 
-/// Returns true if `value` has an embedded object without a header, or a list with duplicates that it forbids.
+/// Returns true if `value` has an embedded object without a header, a list with duplicates that it forbids, or another
+/// type where it needs an integer or a string.
 fn is_invalid(value: &Value, schema: &Value) -> bool {
     let lacks_header =
         value.is_object() && ["apiVersion", "kind"].iter().any(|key| value.get(key).is_none());
@@ -109,7 +110,10 @@ fn is_invalid(value: &Value, schema: &Value) -> bool {
         list => list == Some("set") && a == b,
     };
     let of_field = |name| schema["properties"].get(name).unwrap_or(&schema["additionalProperties"]);
+    let is_int_or_string =
+        value.is_i64() || value.is_string() || (value.is_null() && schema["nullable"] == true);
     (schema[EMBEDDED] == true && lacks_header)
+        || (schema[INT_OR_STRING] == true && !is_int_or_string)
         || items.iter().enumerate().any(|(at, item)| {
             items[..at].iter().any(|other| is_same(item, other))
                 || is_invalid(item, &schema["items"])

@@ -180,11 +180,15 @@ fn a_default_is_undecided_if_a_constraint_depends_on_it() {
 fn a_default_that_the_api_server_does_not_check_is_undecided() {
     let embedded = "type: object, KEEP, x-kubernetes-embedded-resource: true";
     let set = "type: array, items: { type: string }, x-kubernetes-list-type: set";
+    let ports = "type: array, items: { x-kubernetes-int-or-string: true }";
     for (field, default, harm) in [
         (embedded, "{}", Harm::Unknown),
         (embedded, "{ apiVersion: v1, kind: A }", Harm::Meaning),
         (set, "[a, a]", Harm::Unknown),
         (set, "[a, b]", Harm::Meaning),
+        (ports, "[{}]", Harm::Unknown),
+        (ports, "[1.5]", Harm::Unknown),
+        (ports, "[1, a]", Harm::Meaning),
     ] {
         assert_eq!(changes(field, &format!("{field}, default: {default}"))[0].1, harm, "{default}");
     }

@@ -1,6 +1,7 @@
 //! Test helpers that run the kab binary, and check which processes, ports and files it leaves behind.
 #![allow(dead_code, clippy::unwrap_used, clippy::panic)]
 
+pub mod kept_cluster;
 pub mod undecided;
 
 use std::collections::BTreeSet;
@@ -305,13 +306,6 @@ pub fn engine_resources(engine: &Engine) -> BTreeSet<String> {
     let home = std::env::home_dir().unwrap();
     let own = std::fs::read_to_string(home.join(".kube/config"));
     lines.chain([format!("kubeconfig {}", own.unwrap_or_default())]).collect()
-}
-
-/// Like [`engine_resources`], for a test that keeps the cluster `tests` with `kab up`. It first removes what an
-/// aborted test left under that name, because `kab down` would remove that, too.
-pub fn resources_before_up(engine: &Engine) -> BTreeSet<String> {
-    engine.remove_all_of("kab-tests").unwrap();
-    engine_resources(engine)
 }
 
 pub fn files_below(folder: &Path) -> Vec<PathBuf> {

@@ -5,7 +5,8 @@ use kab_lab::engine::Engine;
 use kab_test_needs::needs;
 use rustix::process::Signal;
 
-use crate::common::{KabProcess, Sandbox, assert_exit, engine_resources, resources_before_up};
+use crate::common::kept_cluster::KeptCluster;
+use crate::common::{KabProcess, Sandbox, assert_exit, engine_resources};
 
 /// The cluster-scoped resources that a run creates.
 const CLUSTER_WIDE: [&str; 10] = [
@@ -107,30 +108,23 @@ fn no_container_leaks_after_a_signal_or_a_failed_start() {
 #[needs(kind)]
 #[test]
 fn a_reused_cluster_is_left_unchanged() {
-    let engine = Engine::find().unwrap();
     let sandbox = Sandbox::with_containers();
-    let before = resources_before_up(&engine);
-    let up = sandbox.output(&["up", "--provider", "kind", "--name", "tests"]);
-    assert_exit(&up, 0);
-    let kubeconfig = String::from_utf8(up.stdout).unwrap().trim().to_owned();
-    let objects = || {
-        let args = ["exec", "kab-tests-control-plane", "kubectl", "--kubeconfig"];
-        let what = ["/etc/kubernetes/admin.conf", "get", &CLUSTER_WIDE.join(","), "-o", "name"];
-        engine.run(args.iter().chain(&what)).unwrap()
-    };
+    let kept = KeptCluster::start(&sandbox, "0");
+    let objects = || kept.kubectl(&format!("get {} -o name", CLUSTER_WIDE.join(",")));
     // The objects of an operator that runs in the cluster are removed, too.
     let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/in-cluster.yaml");
     let (initial, out) = (objects(), sandbox.out());
-    let args = ["run", scenario, "--lab", "tests", "--seed", "1", "--out", out.to_str().unwrap()];
+    let common = ["--seed", "1", "--out", out.to_str().unwrap()];
+    let args = [["run", scenario, "--lab", KeptCluster::NAME], common].concat();
     let ended = KabProcess::start(sandbox.kab(&args)).wait();
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
     assert_eq!(objects(), initial);
     std::fs::remove_dir_all(&out).unwrap();
-    let args = ["run", "quickstart", "--provider", "existing", "--context", "kind-kab-tests"];
-    let args = [&args[..], &["--seed", "1", "--out", out.to_str().unwrap()]].concat();
+    let args = ["run", "quickstart", "--provider", "existing", "--context", KeptCluster::CONTEXT];
+    let args = [&args[..], &common].concat();
     let run = |args: &[&str]| {
         let mut command = sandbox.kab(args);
-        command.env("KUBECONFIG", &kubeconfig);
+        command.env("KUBECONFIG", &kept.kubeconfig);
         KabProcess::start(command)
     };
     let mut kab = run(&args);
@@ -141,6 +135,5 @@ fn a_reused_cluster_is_left_unchanged() {
     assert!(sandbox.output(&["clean"]).status.success());
     assert_eq!(objects(), initial);
     // `kab clean` must not have removed the running cluster.
-    assert!(sandbox.output(&["down", "--name", "tests"]).status.success());
-    assert_eq!(engine_resources(&engine), before);
+    kept.assert_clean_removal();
 }

@@ -7,28 +7,8 @@ use kab_evidence::record::Verdict;
 use kab_lab::engine::Engine;
 use kab_test_needs::needs;
 
-use crate::common::{Sandbox, assert_exit, engine_resources, resources_before_up};
-
-/// The cluster `tests` from `kab up`. It is deleted also if the test fails.
-struct KeptCluster<'a> {
-    sandbox: &'a Sandbox,
-    kubeconfig: String,
-}
-
-impl<'a> KeptCluster<'a> {
-    fn start(sandbox: &'a Sandbox, workers: &str) -> Self {
-        let up =
-            sandbox.output(&["up", "--provider", "kind", "--name", "tests", "--workers", workers]);
-        assert_exit(&up, 0);
-        Self { sandbox, kubeconfig: String::from_utf8(up.stdout).unwrap().trim().to_owned() }
-    }
-}
-
-impl Drop for KeptCluster<'_> {
-    fn drop(&mut self) {
-        self.sandbox.output(&["down", "--name", "tests"]);
-    }
-}
+use crate::common::kept_cluster::KeptCluster;
+use crate::common::{Sandbox, assert_exit, engine_resources};
 
 /// Writes a scenario that expects no ConfigMap `left`, and then creates one.
 fn scenario(sandbox: &Sandbox) -> String {
@@ -108,12 +88,12 @@ fn verdicts_with_pods_are_those_with_processes() {
 #[needs(long-kind)]
 #[test]
 fn a_broken_network_is_named_and_an_unfit_cluster_is_not_used() {
-    let (engine, sandbox) = (Engine::find().unwrap(), Sandbox::with_containers());
-    let (before, file, out) = (resources_before_up(&engine), scenario(&sandbox), sandbox.out());
+    let sandbox = Sandbox::with_containers();
+    let (file, out) = (scenario(&sandbox), sandbox.out());
     let kept = KeptCluster::start(&sandbox, "0");
     let run = |more: &[&str], code| {
         let _ = std::fs::remove_dir_all(&out);
-        let args = ["run", &file, "--lab", "tests", "--out", out.to_str().unwrap()];
+        let args = ["run", &file, "--lab", KeptCluster::NAME, "--out", out.to_str().unwrap()];
         assert_exit(&sandbox.output(&[&args, more].concat()), code)
     };
     // These hold for what a node forwards to and from its pods.
@@ -121,10 +101,8 @@ fn a_broken_network_is_named_and_an_unfit_cluster_is_not_used() {
         ("-o eth0 -p tcp --syn", "a pod cannot connect to this machine"),
         ("-i eth0 -p tcp --syn", "this machine cannot reach a pod"),
     ] {
-        let firewall = |action: &str| {
-            let command = format!("iptables -w -t mangle {action} FORWARD {rule} -j DROP");
-            engine.run(["exec", "kab-tests-control-plane", "sh", "-c", &command]).unwrap();
-        };
+        let firewall =
+            |action| kept.exec(&format!("iptables -w -t mangle {action} FORWARD {rule} -j DROP"));
         firewall("-I");
         let message = run(&[], 4);
         assert!(message.contains(expected), "{message}");
@@ -133,15 +111,12 @@ fn a_broken_network_is_named_and_an_unfit_cluster_is_not_used() {
         );
         firewall("-D");
     }
-    let no_dns =
-        "kubectl --kubeconfig /etc/kubernetes/admin.conf -n kube-system delete service kube-dns";
-    engine.run(["exec", "kab-tests-control-plane", "sh", "-c", no_dns]).unwrap();
+    kept.kubectl("-n kube-system delete service kube-dns");
     let message = run(&[], 4);
     assert!(message.contains("a pod cannot resolve"), "{message}");
 
     // The kept cluster is still broken, so this run can only succeed on a new one.
     let message = run(&["--set", "cluster.apiserver.flags.max-requests-inflight=\"399\""], 0);
     assert!(message.contains("lacks kube-apiserver --max-requests-inflight=399"), "{message}");
-    drop(kept);
-    assert_eq!(engine_resources(&engine), before);
+    kept.assert_clean_removal();
 }

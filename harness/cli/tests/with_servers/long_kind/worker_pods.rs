@@ -9,16 +9,13 @@ use kab_evidence::jsonl;
 use kab_evidence::oplog::OpRecord;
 use kab_evidence::record::{RunRecord, Verdict};
 use kab_evidence::watch::WatchLine;
-use kab_lab::engine::Engine;
 use kab_lab::kind::{Kind, processes};
 use kab_lab::state::Labs;
 use kab_test_needs::needs;
 use rustix::process::Signal;
 
-use super::KeptCluster;
-use crate::common::{
-    KabOutput, KabProcess, Sandbox, assert_exit, engine_resources, kill, resources_before_up,
-};
+use crate::common::kept_cluster::KeptCluster;
+use crate::common::{KabOutput, KabProcess, Sandbox, assert_exit, kill};
 
 const SCENARIO: &str = "harness/cli/tests/worker-pods.yaml";
 
@@ -35,16 +32,17 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 #[needs(long-kind, root)]
 #[test]
 fn pods_with_other_clocks_measure_what_one_process_does() {
-    let (engine, sandbox) = (Engine::find().unwrap(), Sandbox::with_containers());
-    let before = resources_before_up(&engine);
+    let sandbox = Sandbox::with_containers();
     let kept = KeptCluster::start(&sandbox, "2");
     // This run also loads kab's image into the nodes.
-    let alone = sandbox.repeat_if_late(|| sandbox.run(&[SCENARIO, "--lab", "tests"], &[]).wait());
+    let alone =
+        sandbox.repeat_if_late(|| sandbox.run(&[SCENARIO, "--lab", KeptCluster::NAME], &[]).wait());
     assert_eq!(alone.code, Some(0), "{}", alone.stderr);
     let counts = sandbox.record().verdicts.remove(0).measurements;
 
-    let kind = Kind::attach(&Labs::at(&sandbox.path().join("state")), "tests", "test").unwrap();
-    let cluster = Existing { sandbox: &sandbox, kind, kubeconfig: kept.kubeconfig.clone() };
+    let kind =
+        Kind::attach(&Labs::at(&sandbox.path().join("state")), KeptCluster::NAME, "test").unwrap();
+    let cluster = Existing { sandbox: &sandbox, kind, kept: &kept };
     cluster.separate_from_this_machine();
     // They share the cluster, which takes minutes to prepare, but one failure must not hide the others.
     let cases: [(&str, &dyn Fn()); 5] = [
@@ -56,8 +54,8 @@ fn pods_with_other_clocks_measure_what_one_process_does() {
     ];
     let failed = cases.iter().filter(|(_, case)| catch_unwind(AssertUnwindSafe(case)).is_err());
     assert_eq!(failed.map(|(name, _)| *name).collect::<Vec<_>>(), [""; 0]);
-    drop((cluster, kept));
-    assert_eq!(engine_resources(&engine), before);
+    drop(cluster);
+    kept.assert_clean_removal();
 }
 
 fn counts_are_the_same_and_times_are_right(
@@ -123,10 +121,10 @@ fn a_pod_that_does_not_start_is_named(cluster: &Existing<'_>) {
 fn a_lost_pod_is_named_and_the_other_continues(cluster: &Existing<'_>) {
     let evict = || {
         let node = NODES[0].0;
-        cluster.kubectl(&format!(
+        cluster.kept.kubectl(&format!(
             "drain {node} --delete-emptydir-data --pod-selector app.kubernetes.io/name=kab-workers"
         ));
-        cluster.kubectl(&format!("uncordon {node}"));
+        cluster.kept.kubectl(&format!("uncordon {node}"));
     };
     let kill_one = || {
         let all = processes(&[cluster.kind.node(NODES[0].0).unwrap().init.pid]);
@@ -155,21 +153,23 @@ fn pods_are_restricted_and_end_without_kab(cluster: &Existing<'_>) {
     let violates = |namespace| {
         let label = "pod-security.kubernetes.io/enforce=restricted";
         let output =
-            cluster.kubectl(&format!("label --dry-run=server ns {namespace} {label} 2>&1"));
+            cluster.kept.kubectl(&format!("label --dry-run=server ns {namespace} {label} 2>&1"));
         output.contains("violate")
     };
     assert_eq!([violates("kab01"), violates("kube-system")], [false, true]);
     kab.signal(Signal::KILL);
     kab.wait();
-    cluster.kubectl("-n kab01 wait --for condition=Complete job/kab-workers --timeout 3m");
+    cluster.kept.kubectl("-n kab01 wait --for condition=Complete job/kab-workers --timeout 3m");
     assert_exit(&cluster.sandbox.output(&["clean"]), 0);
-    assert!(!cluster.kubectl("get namespaces").contains("kab01"));
+    assert!(!cluster.kept.kubectl("get namespaces").contains("kab01"));
 }
 
 /// It changes the cluster for good, so it comes last.
 fn pods_follow_the_rules_of_a_managed_cluster(cluster: &Existing<'_>) {
-    cluster.kubectl(&format!("apply -f - <<'END'\n{}END", include_str!("managed-cluster.yaml")));
-    cluster.kubectl(&format!("taint nodes {} {SLOW_NODE} pool=load:NoSchedule", NODES[0].0));
+    cluster
+        .kept
+        .kubectl(&format!("apply -f - <<'END'\n{}END", include_str!("managed-cluster.yaml")));
+    cluster.kept.kubectl(&format!("taint nodes {} {SLOW_NODE} pool=load:NoSchedule", NODES[0].0));
     let set = "cluster.workerPods.tolerations=[{key: pool, value: load}]";
     let secret =
         |name| format!("cluster.workerPods.imagePullSecret={{namespace: default, name: {name}}}");
@@ -182,7 +182,7 @@ fn pods_follow_the_rules_of_a_managed_cluster(cluster: &Existing<'_>) {
 
     let mut kab = cluster.run(&[set, &secret("registry"), LONG_LOAD]);
     kab.await_line("step write");
-    let pods = cluster.kubectl("-n kab01 get pods,secrets -o yaml");
+    let pods = cluster.kept.kubectl("-n kab01 get pods,secrets -o yaml");
     let ended = kab.wait();
     for part in ["runAsUser: 1000650000", "do-not-disrupt", "imagePullSecrets", ".dockerconfigjson"]
     {
@@ -202,7 +202,7 @@ fn assert_names_a_pod(ended: &KabOutput, code: i32, cause: &str) {
 struct Existing<'a> {
     sandbox: &'a Sandbox,
     kind: Kind,
-    kubeconfig: String,
+    kept: &'a KeptCluster<'a>,
 }
 
 impl Existing<'_> {
@@ -221,11 +221,6 @@ impl Existing<'_> {
         self.kind.engine().run(["exec", node, "sh", "-c", command]).unwrap()
     }
 
-    fn kubectl(&self, args: &str) -> String {
-        let command = format!("kubectl --kubeconfig /etc/kubernetes/admin.conf {args}");
-        self.exec("kab-tests-control-plane", &command)
-    }
-
     fn run(&self, sets: &[&str]) -> KabProcess {
         self.run_image("kab:1.0.0", sets)
     }
@@ -235,18 +230,23 @@ impl Existing<'_> {
         let _ = std::fs::remove_dir_all(&out);
         let mut command =
             self.sandbox.kab(&["run", SCENARIO, "--seed", "1", "--provider", "existing"]);
-        command.args(["--context", "kind-kab-tests", "--allow-disruptive", "kind-kab-tests"]);
+        command.args([
+            "--context",
+            KeptCluster::CONTEXT,
+            "--allow-disruptive",
+            KeptCluster::CONTEXT,
+        ]);
         command.args(["--workers", "2", "--worker-image", image, "--out"]).arg(out);
         command
             .args(sets.iter().flat_map(|set| ["--set", set]))
-            .env("KUBECONFIG", &self.kubeconfig);
+            .env("KUBECONFIG", &self.kept.kubeconfig);
         KabProcess::start(command)
     }
 
     fn run_until_it_writes(&self) -> KabProcess {
         let mut kab = self.run(&[LONG_LOAD]);
         kab.await_line("step write");
-        while self.kubectl("-n kab01 get records -o name").is_empty() {
+        while self.kept.kubectl("-n kab01 get records -o name").is_empty() {
             assert!(kab.child.try_wait().unwrap().is_none(), "{}", kab.wait().stderr);
             std::thread::sleep(POLL_INTERVAL);
         }

@@ -17,6 +17,8 @@ pub struct KeptCluster<'a> {
 impl<'a> KeptCluster<'a> {
     pub const NAME: &'static str = "tests";
     pub const CONTEXT: &'static str = "kind-kab-tests";
+    pub const CONTROL_PLANE: &'static str = "kab-tests-control-plane";
+    pub const WORKERS: [&'static str; 2] = ["kab-tests-worker", "kab-tests-worker2"];
     const PREFIX: &'static str = "kab-tests";
 
     pub fn start(sandbox: &'a Sandbox, workers: &str) -> Self {
@@ -31,14 +33,16 @@ impl<'a> KeptCluster<'a> {
         Self { sandbox, engine, resources_before, kubeconfig }
     }
 
-    /// Runs a shell command on the control plane's node, and returns its output.
-    pub fn exec(&self, command: &str) -> String {
-        let node = format!("{}-control-plane", Self::PREFIX);
-        self.engine.run(["exec", &node, "sh", "-c", command]).unwrap()
+    /// Runs a shell command on the node, and returns its output.
+    pub fn exec(&self, node: &str, command: &str) -> String {
+        self.engine.run(["exec", node, "sh", "-c", command]).unwrap()
     }
 
     pub fn kubectl(&self, args: &str) -> String {
-        self.exec(&format!("kubectl --kubeconfig /etc/kubernetes/admin.conf {args}"))
+        self.exec(
+            Self::CONTROL_PLANE,
+            &format!("kubectl --kubeconfig /etc/kubernetes/admin.conf {args}"),
+        )
     }
 
     /// Checks that the cluster is still there to delete, and that the engine then has what it had before.

@@ -101,8 +101,12 @@ fn a_broken_network_is_named_and_an_unfit_cluster_is_not_used() {
         ("-o eth0 -p tcp --syn", "a pod cannot connect to this machine"),
         ("-i eth0 -p tcp --syn", "this machine cannot reach a pod"),
     ] {
-        let firewall =
-            |action| kept.exec(&format!("iptables -w -t mangle {action} FORWARD {rule} -j DROP"));
+        let firewall = |action| {
+            kept.exec(
+                KeptCluster::CONTROL_PLANE,
+                &format!("iptables -w -t mangle {action} FORWARD {rule} -j DROP"),
+            )
+        };
         firewall("-I");
         let message = run(&[], 4);
         assert!(message.contains(expected), "{message}");

@@ -20,8 +20,8 @@ use crate::common::{KabOutput, KabProcess, Sandbox, assert_exit, kill};
 const SCENARIO: &str = "harness/cli/tests/worker-pods.yaml";
 
 /// The worker nodes, and by how many seconds the clocks of their pods are ahead.
-const NODES: [(&str, i64); 2] = [("kab-tests-worker", 3_600), (SLOW_NODE, 10_800)];
-const SLOW_NODE: &str = "kab-tests-worker2";
+const NODES: [(&str, i64); 2] = [(KeptCluster::WORKERS[0], 3_600), (SLOW_NODE, 10_800)];
+const SLOW_NODE: &str = KeptCluster::WORKERS[1];
 const DELAY: Duration = Duration::from_millis(200);
 
 /// Lasts until a fault has hit.
@@ -65,7 +65,9 @@ fn counts_are_the_same_and_times_are_right(
     let sandbox = cluster.sandbox;
     cluster.kind.delay(SLOW_NODE, DELAY).unwrap();
     // The delay is for the pods' traffic, and not for the kubelet's, which forwards kab's.
-    cluster.exec(SLOW_NODE, "iptables -w -t mangle -I PREROUTING -p tcp --dport 10250 -j ACCEPT");
+    cluster
+        .kept
+        .exec(SLOW_NODE, "iptables -w -t mangle -I PREROUTING -p tcp --dport 10250 -j ACCEPT");
     let ended = sandbox.repeat_if_late(|| cluster.run(&[]).wait());
     cluster.kind.remove_delay(SLOW_NODE).unwrap();
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
@@ -209,16 +211,12 @@ impl Existing<'_> {
     fn separate_from_this_machine(&self) {
         let host = self.kind.host_address().unwrap();
         for (node, seconds) in NODES {
-            self.exec(node, &format!("iptables -w -t mangle -I FORWARD -d {host} -j DROP"));
+            self.kept.exec(node, &format!("iptables -w -t mangle -I FORWARD -d {host} -j DROP"));
             let unit = "/etc/systemd/system/containerd.service";
             let start = format!("ExecStart=/usr/bin/unshare --time --monotonic {seconds} ");
-            self.exec(node, &format!("sed -i 's|^ExecStart=|{start}|' {unit}"));
-            self.exec(node, "systemctl daemon-reload && systemctl restart containerd");
+            self.kept.exec(node, &format!("sed -i 's|^ExecStart=|{start}|' {unit}"));
+            self.kept.exec(node, "systemctl daemon-reload && systemctl restart containerd");
         }
-    }
-
-    fn exec(&self, node: &str, command: &str) -> String {
-        self.kind.engine().run(["exec", node, "sh", "-c", command]).unwrap()
     }
 
     fn run(&self, sets: &[&str]) -> KabProcess {

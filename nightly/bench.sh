@@ -7,7 +7,7 @@
 # OUT/criterion         the results of `cargo bench`
 # OUT/kept/bench.json   the reference: the first result without a failure, until KAB_ACCEPT=bench replaces it
 #
-# Ends with 1 if a ratio is worse, if kab's worker failed, or if a benchmark did not run to its end.
+# Ends with 1 if a ratio is worse or could not be compared, if kab's worker failed, or if a benchmark did not run to its end.
 # KAB names a kab binary; by default, it is built.
 set -euo pipefail
 
@@ -33,14 +33,18 @@ fi
 code=0 problems=""
 tables=$("$kab" bench --rounds 5 --out "$out/bench.json" "${against[@]}") || code=$?
 case $code in
-    0 | 3) ;;
+    0) ;;
     1) problems+=$'\n- A ratio to a peer is worse than in the reference. To accept that, run the script with `KAB_ACCEPT=bench`.' ;;
+    3) problems+=$'\n- Some ratios were not compared, because a peer is missing or failed in one of the results. To accept that, run the script with `KAB_ACCEPT=bench`.' ;;
     *) problems+=$'\n'"- kab bench did not run to its end (exit code $code)." ;;
 esac
 if [[ $tables = *"**kab's own worker failed.**"* ]]; then
     problems+=$'\n'"- kab's own worker failed; \`said\` in bench.json has its output."
 fi
-[ -n "$problems" ] || [ ${#against[@]} -gt 0 ] || cp "$out/bench.json" "$reference"
+if [ ${#against[@]} = 0 ]; then
+    tables=$'Nothing was compared, because there was no reference.\n\n'$tables
+    [ -n "$problems" ] || cp "$out/bench.json" "$reference"
+fi
 
 if ! CRITERION_HOME=$out/criterion cargo bench --locked --package kab-benches; then
     problems+=$'\n- The criterion benchmarks did not run to their end.'

@@ -9,7 +9,7 @@ metadata:
   summary: Do your objects, writes and watchers fit a control plane of your size, also after a crash?
 spec:
   question: >-
-    Clients update your number of objects, while others watch all of them. By default this lasts 11 minutes, because
+    Clients update your number of objects, while others watch them. By default this lasts 11 minutes, because
     etcd keeps old versions for up to 10, and the API server compares its cache with etcd after 5 to 8. Then the only API
     server crashes, and the updates continue. Does etcd stay below its quota, does the API server stay below its memory
     limit, and are all watchers current again in time? The API server has two cores, and starts again within 2 s of
@@ -49,9 +49,17 @@ spec:
       default: 10/s
       sets: [steps.write.load.rate, steps.again.load.rate]
     watchers:
-      description: Clients that watch all objects, from 1
+      description: Clients that watch the objects, from 1
       default: 20
       sets: [steps.listen.subscribe.count]
+    shares:
+      description: Each watcher selects one of this many shares of the objects, by a label
+      default: 1
+      sets: [steps.fill.seed.shares, steps.listen.subscribe.shares]
+    versions:
+      description: Versions that the CRD serves, up to 20
+      default: 1
+      sets: [steps.moreVersions.request.repeat]
     relist:
       description: How the watchers get all objects again, `list` or `stream`
       default: list
@@ -94,8 +102,25 @@ spec:
                 - subjects: [{ kind: Group, group: { name: "system:authenticated" } }]
                   resourceRules:
                     - { verbs: [list, watch], apiGroups: [k8sasbackend.com], resources: ["*"], namespaces: ["*"], clusterScope: true }
-    - { name: fill, seed: { count: 3000, bulk: true, payload: { size: 2kB, records: 20 } } }
-    - { name: listen, subscribe: { count: 20, client: raw, relist: list } }
+    # A request is sent at least once, so this adds one version too many, which the next step removes.
+    - name: moreVersions
+      request:
+        <<: &changeCrd
+          via: apiserver
+          as: admin
+          method: PATCH
+          path: /apis/apiextensions.k8s.io/v1/customresourcedefinitions/todos.k8sasbackend.com
+          headers: { content-type: application/json-patch+json }
+        repeat: 1
+        body:
+          - { op: copy, from: /spec/versions/0, path: /spec/versions/1 }
+          - { op: replace, path: /spec/versions/1/name, value: "v1beta{i}" }
+          - { op: replace, path: /spec/versions/1/storage, value: false }
+    - { name: oneLess, request: { <<: *changeCrd, body: [{ op: remove, path: /spec/versions/1 }] } }
+    # The API server drops the caches of the earlier CRD after 5 s.
+    - { name: settle, wait: { until: elapsed, atMost: 6s } }
+    - { name: fill, seed: { count: 3000, bulk: true, shares: 1, payload: { size: 2kB, records: 20 } } }
+    - { name: listen, subscribe: { count: 20, client: raw, relist: list, shares: 1 } }
     - name: write
       load: &updates { via: apiserver, rate: 10/s, duration: 11m, mix: { patch: 1 }, keys: { of: fill }, payload: { size: 2kB, records: 20 } }
     - { name: again, load: { <<: *updates, duration: 5m } }
@@ -110,8 +135,8 @@ spec:
       otherwise: Even before the crash, the API server runs out of memory.
       problem: refuted
       oneOutcome: The scenario runs one workload. In `reports/budgets.md`, workload 2 refuted this claim.
-      confirmed: fill.server.memory.kills + write.server.memory.kills == 0 && write.ops.ok > 0
-      refuted: fill.server.memory.kills + write.server.memory.kills > 0
+      confirmed: server.memory.killsBeforeFault == 0 && write.ops.ok > 0
+      refuted: server.memory.killsBeforeFault > 0
       shows: { what: peak memory, value: write.server.memory.peak }
 
     - id: etcd-has-room
@@ -148,7 +173,7 @@ spec:
 
     - id: the-watchers-watch
       control: true
-      statement: All watchers are connected.
-      otherwise: Some watchers never connected.
-      confirmed: watch.openedWatchers == watch.watchers
-      refuted: watch.openedWatchers < watch.watchers
+      statement: The CRD has its versions, and all watchers are connected.
+      otherwise: The CRD did not get its versions, or some watchers never connected.
+      confirmed: moreVersions.outcomes.applied == moreVersions.attempts && oneLess.outcomes.applied == 1 && watch.openedWatchers == watch.watchers
+      refuted: moreVersions.outcomes.applied < moreVersions.attempts || oneLess.outcomes.applied == 0 || watch.openedWatchers < watch.watchers

@@ -86,10 +86,11 @@ groups:
             `kab inspect` names the largest kinds.
 
       # LISTs of objects with many small records need 15 times their size. A priority level `shop-lists` is taken to protect
-      # the group `shop.example.com`, but it saves no CPU time: two idle cores need about five minutes for 5 GB.
+      # the group `shop.example.com`, but it saves no CPU time: two idle cores need about 100 s for 2 GB, and longer
+      # recoveries did not always end.
       - alert: TooManyWatchers
         expr: >-
-          group_resource:custom_resource_relist:bytes > 5e9
+          group_resource:custom_resource_relist:bytes > 2e9
           or on (group, resource) (
             label_replace(group_resource:custom_resource_relist:bytes, "priority_level", "$1-lists", "group", "([^.]+).*")
             > scalar(max(control_plane:apiserver_memory_limit:bytes)) / 2 / 15

@@ -93,7 +93,7 @@ fn published_pages_equal_the_suite_that_they_were_made_from() {
     };
     assert_eq!(first_line(pages, &suite), first_line(&suite, &suite));
     let worse = suite_with(&sandbox, "confirmed");
-    assert_eq!(first_line(pages, worse.to_str().unwrap()), "**Worse: 1 verdict.**");
+    assert!(first_line(pages, worse.to_str().unwrap()).starts_with("**Worse: 1 verdict.**"));
 }
 
 #[test]

@@ -168,6 +168,30 @@ mod with_servers {
     }
 
     #[test]
+    fn the_repeat_of_a_suspect_gets_the_credentials_of_the_command_line() {
+        let sandbox = Sandbox::new();
+        let scenario = "{ apiVersion: kab.dev/v1alpha1, kind: Scenario, metadata: { name: login, summary: a }, spec: { \
+            question: b, systems: [naive], steps: [{ name: ask, request: { via: apiserver, path: /version } }], \
+            claims: [{ id: c, statement: d, confirmed: ask.attempts > 1, refuted: ask.attempts == 1, expect: { naive: confirmed } }] } }";
+        let suite = "{ apiVersion: kab.dev/v1alpha1, kind: Suite, metadata: { name: one, summary: a }, \
+            spec: { parts: [{ title: All, run: [{ scenario: ./login.yaml }] }] } }";
+        fs::write(sandbox.path().join("login.yaml"), scenario).unwrap();
+        fs::write(sandbox.path().join("one.yaml"), suite).unwrap();
+        let token = "--set=steps.ask.request.headers={x-api-key: hunter2-header}";
+        let mut kab = sandbox.kab(&["run", "suite:./one.yaml", token, "--reference=kept", "--out"]);
+        let printed = assert_reveals_none(
+            &sandbox,
+            kab.arg(sandbox.out()).current_dir(sandbox.path()),
+            &MARKERS,
+        );
+        let repeat = RunFolder::open(&sandbox.out().join("_repeats/login"))
+            .expect(&printed)
+            .read_record()
+            .unwrap();
+        assert_eq!(repeat.verdicts[0].verdict, Verdict::Refuted, "{printed}");
+    }
+
+    #[test]
     fn a_resumed_run_gets_its_credentials_from_the_original_file() {
         let sandbox = Sandbox::new();
         // Without its servers, the first part ends before its first step.

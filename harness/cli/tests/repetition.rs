@@ -23,8 +23,11 @@ fn only_an_undecided_result_is_repeated_and_at_most_twice() {
 fn a_late_load_is_repeated_but_no_crash() {
     let is_repeated = |problems: &[&str]| {
         let invalid_because = problems.iter().map(|&problem| problem.to_owned()).collect();
-        only_late(&[CellRecord { validity: Validity { invalid_because }, ..<_>::default() }])
-            .is_some()
+        only_late(&[CellRecord {
+            validity: Validity { invalid_because, crashes: Vec::new() },
+            ..<_>::default()
+        }])
+        .is_some()
     };
     let crash = "Process gateway exited unexpectedly.";
     assert!(is_repeated(&[LATE_LOAD]));

@@ -1,6 +1,6 @@
-//! Proves that a validation rule holds for every object that lacks certain fields.
+//! Proves that a validation rule holds for every object that has or lacks certain fields.
 //!
-//! Each `has()` is replaced by false if the field is absent, and otherwise by both values in turn. `self` stays
+//! Each `has()` is replaced by its value if that is known, and otherwise by both values in turn. `self` stays
 //! unbound, so any other use of it is an error. CEL ignores an error only where the value cannot matter, as in
 //! `true || error`, so a rule that is still true is true for all objects.
 //!
@@ -20,20 +20,23 @@ const MAX_OPEN_TESTS: usize = 10;
 /// A variable, and the fields below it.
 type Path = Vec<String>;
 
-/// Returns true if `rule` is sure to hold for each object that meets the `earlier` rules, and lacks the fields that
-/// `is_absent` selects. It receives their paths below `self`.
-pub fn holds_without(rule: &str, earlier: &[&str], is_absent: impl Fn(&[String]) -> bool) -> bool {
+/// Returns true if `rule` is sure to hold for each object that meets the `earlier` rules. `presence` receives the path of
+/// a field below `self`, and says whether all objects with its parent have it, or none, if that is known.
+pub fn holds(rule: &str, earlier: &[&str], presence: impl Fn(&[String]) -> Option<bool>) -> bool {
     let parse = |rule: &str| Some(Program::compile(rule).ok()?.expression().clone());
     let Some(rule) = parse(rule) else { return false };
     // A create need not meet a rule with `oldSelf`.
     let earlier = earlier.iter().filter(|rule| !rule.contains("oldSelf"));
     let earlier: Vec<_> = earlier.filter_map(|rule| parse(rule)).collect();
+    // The previous value can be from a later time, when the field is no longer required.
+    let known = |path: &[String]| presence(&path[1..]).filter(|has| !has || path[0] == "self");
     let (mut open, mut rest) = (Vec::new(), rule.clone());
     replace_tests(&mut rest, &mut |path| {
-        if !is_absent(&path[1..]) && !open.iter().any(|known: &Path| known == path) {
+        if known(path).is_none() && !open.iter().any(|other: &Path| other == path) {
             open.push(path.to_vec());
         }
-        (path.len() == 2 && is_absent(&path[1..])).then_some(false)
+        // Only absent fields, because the earlier rules keep their tests of the others.
+        known(path).filter(|has| !has && path.len() == 2)
     });
     simplify(&mut rest);
     if earlier.iter().any(|earlier| is_same(earlier, &rest)) {
@@ -41,9 +44,9 @@ pub fn holds_without(rule: &str, earlier: &[&str], is_absent: impl Fn(&[String])
     }
     open.len() <= MAX_OPEN_TESTS
         && (0..1u32 << open.len()).all(|present| {
-            let has = |path: &[String]| match open.iter().position(|known| known == path) {
+            let has = |path: &[String]| match open.iter().position(|other| other == path) {
                 Some(at) => Some(present >> at & 1 == 1),
-                None => is_absent(&path[1..]).then_some(false),
+                None => known(path),
             };
             let result = |rule: &IdedExpr| {
                 let mut rule = rule.clone();
@@ -82,6 +85,23 @@ fn path(expression: &Expr) -> Option<Path> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn holds_without(rule: &str, earlier: &[&str], is_absent: impl Fn(&[String]) -> bool) -> bool {
+        holds(rule, earlier, |path| is_absent(path).then_some(false))
+    }
+
+    #[test]
+    fn a_field_that_all_objects_have_decides_a_rule_about_them() {
+        let holds = |rule| holds(rule, &[], |path| (path.last().unwrap() == "id").then_some(true));
+        assert!(
+            holds("has(self.other) || has(self.id)") && holds("!has(self.a) || has(self.a.id)")
+        );
+        assert!(
+            !holds("has(self.other) != has(self.id)")
+                && !holds("has(self.a.id)")
+                && !holds("has(oldSelf.id)")
+        );
+    }
 
     #[test]
     fn a_rule_holds_only_if_no_other_field_can_break_it() {

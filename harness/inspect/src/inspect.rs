@@ -157,8 +157,12 @@ pub fn change<'a>(
             let Ok(Some(old)) = &upgrade.old else { continue };
             let copies = match before {
                 Before::Files { objects: None, .. } => continue,
-                Before::Files { objects: Some(files), .. } => Copies::from_files(old, files),
-                Before::Cluster(cluster) => Copies::from_cluster(old, cluster, progress).await,
+                Before::Files { objects: Some(files), .. } => {
+                    Copies::from_files(old, upgrade.merges(), files)
+                }
+                Before::Cluster(cluster) => {
+                    Copies::from_cluster(old, upgrade.merges(), cluster, progress).await
+                }
             };
             let trial = match (api.clone(), copies) {
                 (Ok(api), Ok(copies)) => {

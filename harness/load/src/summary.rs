@@ -8,7 +8,7 @@ use std::time::Duration;
 use kab_evidence::clock::{Mono, process_cpu, thread_cpu};
 use kab_evidence::histogram::Latencies;
 use kab_evidence::id::OpId;
-use kab_evidence::oplog::Outcome;
+use kab_evidence::oplog::{OpKind, Outcome};
 use kab_wire::Media;
 use serde::{Deserialize, Serialize};
 
@@ -21,6 +21,8 @@ pub struct LoadSummary {
     pub reached: u64,
     /// The acknowledged creates, updates and patches, in order. Watchers must see these ids.
     pub acked: Vec<OpId>,
+    /// The acknowledged deletes.
+    pub deletes: Vec<OpId>,
     pub outcomes: Outcomes,
     /// The number of operations per outcome class, such as `http-201` or `deadline`.
     pub classes: BTreeMap<String, u64>,
@@ -116,8 +118,7 @@ impl LoadSummary {
 #[derive(Debug)]
 pub(crate) struct Ended {
     pub op: OpId,
-    /// True for creates, updates and patches.
-    pub has_payload: bool,
+    pub kind: OpKind,
     pub outcome: Outcome,
     /// Nanoseconds from the scheduled start to sending; `None` if it was dropped.
     pub send_delay: Option<u64>,
@@ -139,6 +140,7 @@ impl Tally {
             scheduled: scheduled.unwrap_or(0),
             reached: 0,
             acked: Vec::new(),
+            deletes: Vec::new(),
             outcomes: Outcomes::default(),
             classes: BTreeMap::new(),
             media: EncodingCounts::default(),
@@ -195,8 +197,11 @@ impl Tally {
             Outcome::Indeterminate => outcomes.indeterminate += 1,
             Outcome::Missed => outcomes.missed += 1,
         }
-        if ended.outcome == Outcome::Ok && ended.has_payload {
+        if ended.outcome == Outcome::Ok && ended.kind.has_payload() {
             self.summary.acked.push(ended.op);
+        }
+        if ended.outcome == Outcome::Ok && ended.kind == OpKind::Delete {
+            self.summary.deletes.push(ended.op);
         }
         if let Some(nanos) = ended.send_delay {
             self.summary.lateness.record_nanos(nanos);

@@ -4,18 +4,23 @@
   const form = byId('case-form'), fields = form.elements;
   const { needs, model, reports } = JSON.parse(form.dataset.results);
   const MARKS = { no: ['bad', '✗'], over: ['bad', '✗'], unknown: ['neutral', '?'], remedy: ['remedy', '!'], yes: ['good', '✓'], note: ['neutral', '•'] };
-  const BYTES_PER_FIELD = 40, MAX_ANNOTATIONS = 256 * 1024;
+  const BYTES_PER_FIELD = 40;
   // In links of earlier versions, these are missing where they meant zero.
   const ONCE_OPTIONAL = ['writes', 'subscribers'];
-  // How to read each field, and what to ask for while it is empty.
+  // What people type instead of leaving a field empty.
+  const NOTHING = /^(unknown|\?|all|forever|always)$/i;
+  // How to read each field, and what to ask for or to assume while it is empty.
   const NUMBERS = {
     objects: { read: readCount, min: 1, missing: 'the number of objects' },
     growth: { read: readRate, per: 'day' },
+    retention: { read: readDays },
     size: { read: readBytes, unit: 'kB', missing: 'their size or a sample' },
     fields: { read: readCount, min: 1 },
     writes: { read: readRate, per: 'second', missing: 'the writes per second (0 if there are none)' },
-    subscribers: { read: readCount, min: 0, missing: 'the number of clients that watch all objects (0 if there are none)' },
-    memory: { read: readBytes, unit: 'GB', maxPlain: 256, missing: 'the memory of each API server' },
+    subscribers: { read: readCount, min: 0, missing: 'the number of clients that watch the objects (0 if there are none)' },
+    selected: { read: readSelection, empty: { share: 1 } },
+    versions: { read: readCount, min: 1, empty: 1 },
+    memory: { read: readBytes, unit: 'GB', maxPlain: 256 },
     quota: { read: readBytes, unit: 'GiB', maxPlain: 32, missing: "etcd's quota" },
   };
 
@@ -27,19 +32,19 @@
 
   // Only the shape of the sample is kept, so that a shared URL reveals none of its data.
   const readSample = () => {
-    byId('sample-error').textContent = fields.structure.value = '';
-    if (!byId('sample').value.trim()) return;
+    const text = byId('sample').value, hadSample = Boolean(fields.structure.value);
+    byId('sample-error').textContent = byId('sample-reading').textContent = fields.structure.value = '';
+    if (!text.trim()) return;
     try {
-      const [first] = jsyaml.loadAll(byId('sample').value, null, { schema: jsyaml.CORE_SCHEMA }).filter(Boolean);
-      const [sample] = [String(first?.kind).endsWith('List') && first.items ? first.items : first].flat();
-      if (!sample || typeof sample !== 'object') throw new Error('it contains no object');
-      if (shapeOf(sample.metadata?.annotations ?? {}).bytes > MAX_ANNOTATIONS) throw new Error("its annotations exceed Kubernetes' limit of 256 KiB");
-      const { bytes, fields: count, structure: { maps, managedKeys, managedBytes } } = shapeOf(sample);
+      const { bytes, fields: count, structure: { maps, managedKeys, managedBytes }, reading } = readSamples(text);
       fields.size.value = `${bytes} B`;
-      fields.fields.value = Math.max(count, 1);
+      fields.fields.value = count;
       fields.structure.value = [maps, managedKeys, managedBytes].join('-');
+      byId('sample-reading').textContent = reading;
     } catch (error) {
-      byId('sample-error').textContent = `Cannot read the sample: ${error.message.split('\n')[0]}. Paste one object as YAML or JSON.`;
+      // The numbers of an earlier sample must not pass as those of this one.
+      if (hadSample) fields.size.value = fields.fields.value = '';
+      byId('sample-error').textContent = `Cannot read the sample: ${error.message.split('\n')[0]}. Paste one of your objects as YAML or JSON.`;
     }
   };
 
@@ -48,9 +53,9 @@
     const numbers = {}, missing = [];
     let question = '';
     for (const [name, how] of Object.entries(NUMBERS)) {
-      const field = fields[name], text = field.value.trim();
+      const field = fields[name], text = field.value.trim().replace(NOTHING, '');
       let reading = '', error = '';
-      numbers[name] = 0;
+      numbers[name] = how.empty ?? 0;
       try {
         if (text) [numbers[name], reading] = how.read(text, how);
         else if (how.missing) missing.push(how.missing);
@@ -62,7 +67,7 @@
       field.nextElementSibling.textContent = error || (reading && reading !== text ? `= ${reading}` : '');
     }
     const [, maps, managedKeys, managedBytes] = (fields.structure.value.match(/^(\d+)-(\d+)-(\d+)$/) ?? []).map(Number);
-    const assumed = Math.ceil(numbers.size / BYTES_PER_FIELD), fieldsAssumed = !fields.fields.value.trim();
+    const assumed = Math.ceil(numbers.size / BYTES_PER_FIELD), fieldsAssumed = !numbers.fields;
     if (fieldsAssumed && assumed) fields.fields.nextElementSibling.textContent = `assumed: 1 to ${amount(assumed, 12)}`;
     return {
       ...numbers, missing, question, bytes: numbers.size, fields: numbers.fields || assumed, fieldsAssumed,
@@ -81,12 +86,13 @@
 
   const bar = (budget) => {
     const parts = budget.shares.map((share) => element('i', { style: `width: ${Math.min(100 * share, 100)}%` }));
+    const mark = budget.mark < 1 ? element('u', { style: `left: ${100 * budget.mark}%` }) : '';
     const percent = `${range(amount, budget.shares, (share) => 100 * share)} %`;
     return element('li', {}, element('div', {}, title(budget), ' ', element('b', {}, percent)),
-      element('div', { className: `bar ${MARKS[budget.kind][0]} ${budget.hasNoMargin ? '' : 'margin'}`, ariaHidden: 'true' }, ...parts), ...sentences(budget));
+      element('div', { className: `bar ${MARKS[budget.kind][0]}`, ariaHidden: 'true' }, ...parts, mark), ...sentences(budget));
   };
 
-  const show = ({ kind, verdict, reason, budgets, points, extrapolated, command }) => {
+  const show = ({ kind, verdict, reason, budgets, points, extrapolated, command, differences }) => {
     byId('result').className = `card ${MARKS[kind][0]}`;
     byId('verdict').textContent = verdict;
     byId('reason').textContent = reason;
@@ -96,9 +102,12 @@
       byId(id).textContent = text;
       byId(id).parentElement.hidden = !text;
     }
+    byId('differences').replaceChildren(...differences.map((text) => element('li', {}, text)));
     byId('predicted').hidden = !budgets.length;
     byId('no-command').hidden = Boolean(command);
   };
+
+  const isInUse = (field) => (field.type === 'checkbox' ? field.checked : field.value && !(field === fields.fields && fields.structure.value));
 
   const update = () => {
     const isTyped = ([name, value]) => name in NUMBERS ? value !== fields[name].defaultValue : value;
@@ -107,6 +116,8 @@
     const input = readInput();
     byId('input-error').textContent = input.question;
     byId('result').hidden = !query || Boolean(input.question);
+    // No input that changes the answer is hidden.
+    byId('more').open ||= [...byId('more').querySelectorAll('input')].some(isInUse);
     if (!input.question) show(decide(needs, model, input));
     return query;
   };
@@ -118,7 +129,7 @@
   }
   form.addEventListener('input', ({ target }) => {
     if (target.id === 'sample') readSample();
-    if (target === fields.size || target === fields.fields) fields.structure.value = '';
+    if (target === fields.size || target === fields.fields) byId('sample-reading').textContent = fields.structure.value = '';
     history.replaceState(null, '', `?${update()}#case`);
   });
   form.hidden = false;

@@ -47,9 +47,10 @@ function extremes(bytes, fields) {
 function predict(model, workload) {
   const PAGE = 4096, PAGE_HEADER = 16, PAGE_FILL = 0.9, MIN_ENTRIES = 2, ENTRY_OVERHEAD = 110;
   const ETCD_SECONDS = 600, CACHE_SECONDS = 75, MIN_CACHED = 100, MAX_CACHED = 102400, MAX_COMPARED = 10000;
-  const WRITE_HEAP = 15000, MAX_LISTS = 50, MAX_QUEUED_LISTS = 4, COPIES_PER_LIST = 2, CACHE_FILL_LISTS = 8;
-  const RELIST_CPU = { object: 70e-6, byte: 20e-9 };
-  const { objects, bytes, fields, writes, subscribers } = workload;
+  const WRITE_HEAP = 15000, MAX_LISTS = 50, MAX_UNCOUNTED_LISTS = 400, MAX_QUEUED_LISTS = 4, COPIES_PER_LIST = 2, CACHE_FILL_LISTS = 8, FURTHER_CACHE_LISTS = 2;
+  const RELIST_CPU = { object: 70e-6, byte: 20e-9 }, FILTER_CPU = 6e-6, SKIP_CPU = 0.5e-6;
+  const { objects, bytes, fields, writes, subscribers, selected = 1, versions: caches = 1 } = workload;
+  const wholeWatchers = subscribers * selected;
   const { maps, managedKeys, managedBytes } =
     workload.structure ?? { maps: 4, managedKeys: fields, managedBytes: fields * 18 };
   const { objects: stored, requests, ranges } = model;
@@ -64,9 +65,13 @@ function predict(model, workload) {
   while (inCache < Math.min(writes * CACHE_SECONDS, MAX_CACHED)) inCache *= 2;
   const per = stored.heap;
   const heapPerObject = per.object + per.byte * bytes + per.field * fields + per.map * maps + per.managedKey * managedKeys;
-  const heap = stored.empty.heap + (objects + inCache) * heapPerObject + subscribers * cost(requests.watcher);
+  const heap = stored.empty.heap + caches * (objects + inCache) * heapPerObject + subscribers * cost(requests.watcher);
   const compared = Math.min(objects, MAX_COMPARED) * heapPerObject;
-  const lists = (watchers) => COPIES_PER_LIST * objects * (heapPerObject - bytes) * watchers * MAX_LISTS / (watchers + MAX_LISTS);
+  const memory = (share, watchers, limit) => COPIES_PER_LIST * share * objects * (heapPerObject - bytes) * watchers * limit / (watchers + limit);
+  const lists = memory(selected, subscribers, Math.min(MAX_LISTS / selected, MAX_UNCOUNTED_LISTS));
+  const listed = cost(requests.listed);
+  const sent = (wholeWatchers + CACHE_FILL_LISTS + (caches - 1) * FURTHER_CACHE_LISTS) * (listed + RELIST_CPU.object + RELIST_CPU.byte * bytes);
+  const perWrite = cost(requests.write) + (caches - 1) * listed + wholeWatchers * cost(requests.event) + (subscribers - wholeWatchers) * FILTER_CPU;
 
   return {
     etcdPerObject,
@@ -75,14 +80,15 @@ function predict(model, workload) {
     etcd: stored.empty.etcd + (objects + inEtcd) * etcdPerObject,
     heap,
     heapPerObject,
-    resident: stored.residentBase + stored.residentPerHeap * (heap + inCache * WRITE_HEAP + compared),
+    resident: stored.residentBase + stored.residentPerHeap * (heap + caches * inCache * WRITE_HEAP + compared),
     restart: {
-      cpu: (subscribers + CACHE_FILL_LISTS) * objects * (cost(requests.listed) + RELIST_CPU.object + RELIST_CPU.byte * bytes),
-      lists: lists(subscribers),
-      queuedLists: lists(Math.min(subscribers, MAX_QUEUED_LISTS)),
+      cpu: objects * (sent + (subscribers - wholeWatchers) * SKIP_CPU),
+      lists,
+      countedLists: memory(selected, subscribers, MAX_LISTS),
+      queuedLists: Math.min(memory(1, Math.min(wholeWatchers, MAX_QUEUED_LISTS), MAX_LISTS), lists),
     },
-    listSeconds: objects * cost(requests.listed),
-    cores: requests.idleCores + writes * (cost(requests.write) + subscribers * cost(requests.event)),
+    listSeconds: objects * listed,
+    cores: requests.idleCores + writes * perWrite,
     extrapolated: ["objects", "bytes", "fields", "writes", "subscribers"].filter((name) => workload[name] > ranges[name]),
   };
 }

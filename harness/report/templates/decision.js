@@ -2,9 +2,6 @@
 
 // etcd's limit also counts the metadata.
 const MAX_RECORD = 1.5 * 2 ** 20 - 1024;
-const SCENARIO_LIMITS = { objects: 1e6, bytes: 2 ** 20, subscribers: 20000 };
-// One of `payload.records`.
-const RECORD = { bytes: 41, fields: 3 };
 // The worst first.
 const VERDICTS = {
   no: 'No: use a database.', over: 'No, not on this control plane.', unknown: 'Not known yet.',
@@ -12,8 +9,9 @@ const VERDICTS = {
 };
 const rank = ({ kind }) => [...Object.keys(VERDICTS), 'note'].indexOf(kind);
 
-function pointOfNeed({ need, support, label, sentence, managed, baseline, run }, input) {
+function pointOfNeed({ need, support, label, sentence, managed, baseline, run, advice }, input) {
   const point = (kind, text) => ({ kind, title: need, text, run });
+  if (advice?.remains) return { ...point('remedy', `Use ${advice.remedy}.`), remains: advice.remains };
   if (support === 'notTested') return point('unknown', `${label}. ${sentence}`);
   if (support === 'no' && baseline === 'no') return point('note', `PostgreSQL fails at this, too. ${sentence}`);
   if (support === 'no') return point('no', sentence);
@@ -26,36 +24,24 @@ function pointsOfNeeds(needs, input) {
   const isChosen = ({ id, concerns }) => input.needs.includes(id)
     || (concerns === 'sharedCluster' && input.shared)
     || (id === 'large-records' && input.bytes > MAX_RECORD);
-  const pointsOf = (keep) => needs.filter(keep).map((need) => pointOfNeed(need, input));
-  const basic = pointsOf(({ concerns, support }) => concerns === 'all' && support !== 'yes');
-  const points = [...pointsOf(isChosen), ...basic.filter(({ kind }) => kind !== 'remedy')];
-  if (basic.some(({ kind }) => kind === 'remedy')) {
-    points.push({ kind: 'remedy', title: 'The recommended design', text: '', link: ['Every application needs its remedies.', '#needs'] });
+  const basic = needs.filter(({ concerns, support }) => concerns === 'all' && support !== 'yes');
+  const hasRemedy = (need) => pointOfNeed(need, input).kind === 'remedy';
+  const points = [...needs.filter(isChosen), ...basic.filter((need) => !hasRemedy(need))].map((need) => pointOfNeed(need, input));
+  const remedies = basic.filter(hasRemedy).map(({ advice, short }) => advice?.remedy ?? `the remedy for ${short}`);
+  if (remedies.length) {
+    points.push({ kind: 'remedy', title: 'The recommended design', text: `Every application needs its remedies: ${listOf(remedies)}.`, link: ['Their limits', '#needs'] });
   }
   return points;
 }
 
-// Returns a run of the scenario `budgets`, whose objects have as many records as give them the heap of the estimate,
-// or as fit into their size.
-// It is empty if the scenario cannot run these numbers.
-function command(model, { objects, heapPerObject, etcdObjects }, input, { queued, isShort, keepsSize }) {
-  const [plain] = extremes(input.bytes, 1), { map, field } = model.objects.heap;
-  const structured = heapPerObject - predict(model, { ...input, ...plain }).heapPerObject;
-  const forHeap = Math.max(Math.round(structured / (map + RECORD.fields * field)), 0);
-  const records = keepsSize ? Math.min(forHeap, Math.floor(input.bytes / RECORD.bytes)) : forHeap;
-  const text = Math.max(input.bytes - records * RECORD.bytes, 1), bytes = text + records * RECORD.bytes;
-  const most = SCENARIO_LIMITS;
-  if (etcdObjects > input.quota || objects > most.objects || bytes > most.bytes || input.subscribers > most.subscribers) return '';
-  // The scenario needs 30 writes to evaluate their response time.
-  const minWrites = isShort ? 1 : 0.1;
-  const limit = (bytes) => bytes % 2 ** 20 ? `${Math.ceil(bytes / 1e6)}MB` : `${bytes / 2 ** 20}MiB`;
-  const sets = [
-    `objects=${objects}`, `size=${text}B`, `records=${records}`,
-    `writes=${Number(Math.max(input.writes, minWrites).toPrecision(3))}/s`, `watchers=${Math.max(input.subscribers, 1)}`,
-    `memory=${limit(input.memory)}`, `quota=${limit(input.shared ? input.quota / 2 : input.quota)}`,
-    input.streamed && 'relist=stream', queued && 'noPriorityLevel=false', isShort && 'before=30s',
-  ];
-  return `kab run budgets --set ${sets.filter(Boolean).join(' --set ')}`;
+// Without the reader's memory, the budgets get what they need. Only a need that a small control plane meets is a "Yes".
+function pointOfUnknownMemory(estimate, input) {
+  const [needed, queued] = [input.queued, true].map((hasLevel) => neededMemory(estimate, input, hasLevel));
+  const withLevel = queued < 0.8 * needed ? ` With the priority level of the recommended design, ${size(queued)} are enough.` : '';
+  const text = `Each API server needs ${size(needed)} for this application, with a margin and also in a restart.${withLevel}`;
+  const point = { title: 'The memory that you need', text, needed };
+  if (needed <= RULES.assumedMemory) return { ...point, kind: 'remedy' };
+  return { ...point, kind: 'unknown', advice: 'That is more than a small control plane has, so find out how much yours has, and enter it.' };
 }
 
 // The first budget with the worst result; if all fit, the fullest.
@@ -64,26 +50,48 @@ function decidingBudget(budgets) {
   return [...budgets].sort((a, b) => rank(a) - rank(b) || fuller(a, b))[0];
 }
 
+function plannedFor(input, objects) {
+  if (!input.growth) return '';
+  const count = amount(objects, 12);
+  return input.retention ? `The numbers are for ${count} objects.`
+    : `The numbers are for the ${count} objects of two years. If you delete old ones, enter how long you keep them.`;
+}
+
+// Returns the three budgets, further points, and a run that tests them.
+function decideLoad(model, typed) {
+  const ends = estimates(model, typed), [, high] = ends;
+  const memory = typed.memory ? undefined : pointOfUnknownMemory(high, typed);
+  const input = memory ? { ...typed, memory: Math.max(memory.needed, RULES.assumedMemory), memoryAssumed: true } : typed;
+  const budgets = [etcdBudget(ends, input), memoryBudget(ends, input), recoveryBudget(ends, input)];
+  const [etcd, resident, recovery] = budgets, budget = decidingBudget(budgets);
+  const limits = measuredLimits(ends, input, model);
+  const isShort = budget === recovery && [etcd, resident, limits[0]].every(({ kind }) => kind === 'yes');
+  const options = { queued: recovery.queued, isShort, keepsSize: budget === etcd, timesList: limits.some(({ isList }) => isList) };
+  return {
+    budgets, budget, neededMemory: memory?.needed,
+    points: [memory ?? [], limits].flat(),
+    planned: plannedFor(input, high.workload.objects),
+    extrapolated: high.extrapolated.map((name) => `${name} (fitted up to ${model.ranges[name].toLocaleString('en')})`),
+    ...testRun(model, high, { ...input, memory: memory?.needed ?? input.memory }, options),
+  };
+}
+
 // `input.missing` names what the reader has not entered yet.
 function decide(needs, model, input) {
-  const points = pointsOfNeeds(needs, input), result = { budgets: [], extrapolated: [], command: '' };
-  let budget;
-  if (input.missing.length) {
-    points.unshift({ kind: 'unknown', title: 'Your load', text: `Enter ${new Intl.ListFormat('en').format(input.missing)}.` });
-  } else {
-    const ends = estimates(model, input), [, high] = ends, recovery = recoveryBudget(ends, input);
-    result.budgets = [etcdBudget(ends, input), memoryBudget(ends, input), recovery];
-    points.push(...measuredLimits(ends, input, model));
-    budget = decidingBudget(result.budgets);
-    result.extrapolated = high.extrapolated.map((name) => `${name} (fitted up to ${model.ranges[name].toLocaleString('en')})`);
-    const isShort = budget === recovery && result.budgets.slice(0, 2).every(({ kind }) => kind === 'yes');
-    result.command = command(model, high, input, { queued: recovery.queued, isShort, keepsSize: budget === result.budgets[0] });
-  }
+  const load = input.missing.length
+    ? { points: [{ kind: 'unknown', title: 'Your load', text: `Enter ${listOf(input.missing)}.` }] } : decideLoad(model, input);
+  const { budget } = load, ofNeeds = pointsOfNeeds(needs, input);
+  const points = budget ? [...ofNeeds, ...load.points] : [...load.points, ...ofNeeds];
   if (input.managed) points.push({ kind: 'note', title: 'Managed cluster', text: "kab did not test your provider's own limits for size and request rate." });
   points.sort((a, b) => rank(a) - rank(b));
   const [worst] = [budget ?? [], points].flat().sort((a, b) => rank(a) - rank(b));
   const fits = budget && rank(worst) >= rank({ kind: 'remedy' });
-  const reason = !fits ? `What decides: ${worst.title}.` : `The fullest budget: ${budget.title}, ${range(amount, budget.shares, (share) => 100 * share)} % full.`;
-  const when = input.growth && budget ? ' The numbers are for the objects of two years.' : '';
-  return { ...result, points, kind: worst.kind, verdict: VERDICTS[worst.kind], reason: reason + when };
+  const reasons = [
+    fits ? `The fullest budget: ${budget.title}, ${range(amount, budget.shares, (share) => 100 * share)} % full.` : `What decides: ${worst.title}.`,
+    (fits || worst === budget) && budget.cause,
+    load.planned,
+    ...points.map(({ remains }) => rank(worst) >= rank({ kind: 'unknown' }) && remains),
+  ];
+  const verdict = fits && load.neededMemory ? `Yes, with these remedies and ${size(load.neededMemory)} of memory.` : VERDICTS[worst.kind];
+  return { budgets: [], extrapolated: [], command: '', differences: [], ...load, points, kind: worst.kind, verdict, reason: reasons.filter(Boolean).join(' ') };
 }

@@ -3,8 +3,11 @@
 const GIB = 2 ** 30, DAY = 86400;
 const PREFIXES = { '': 1, k: 1e3, m: 1e6, g: 1e9, t: 1e12, ki: 2 ** 10, mi: 2 ** 20, gi: GIB, ti: 2 ** 40 };
 const PERIODS = { s: 1, sec: 1, second: 1, m: 60, min: 60, minute: 60, h: 3600, hour: 3600, d: DAY, day: DAY };
+const LONG_PERIODS = { w: 7 * DAY, week: 7 * DAY, mo: 30 * DAY, month: 30 * DAY, y: 365 * DAY, year: 365 * DAY };
 
 const amount = (number, digits = 2) => number.toLocaleString('en', { maximumSignificantDigits: digits });
+
+const listOf = (items) => new Intl.ListFormat('en').format(items);
 
 function inUnits(number, units, digits) {
   const [unit, name] = units.find(([unit]) => number >= unit) ?? units.at(-1);
@@ -30,7 +33,7 @@ function splitNumber(text, isCount) {
   return [number, rest];
 }
 
-// `readCount`, `readRate` and `readBytes` return the value and how they have read it, or throw a question.
+// Each of the following functions returns the value and how it has read it, or throws a question.
 function readCount(text, { min }) {
   const [number, rest] = splitNumber(text, true);
   if (!/^[km]?$/.test(rest)) throw new Error('Write a number such as 8000 or 8k.');
@@ -58,4 +61,32 @@ function readBytes(text, { unit, maxPlain = Infinity }) {
   const value = Math.round(number * PREFIXES[prefix]);
   if (value < 1) throw new Error('Write a size of at least 1 byte.');
   return [value, size(value, 4)];
+}
+
+function readDays(text) {
+  const [number, rest] = splitNumber(text, false);
+  const unit = rest.length > 2 ? rest.replace(/s$/, '') : rest || 'day';
+  // "6m" could mean minutes or months.
+  const seconds = { ...PERIODS, m: undefined, ...LONG_PERIODS }[unit];
+  if (typeof seconds !== 'number' || !number) throw new Error('Write a time such as 12 h, 7 days or 6 months.');
+  const days = number * seconds / DAY;
+  return [days, `${amount(days, 4)} ${days === 1 ? 'day' : 'days'}`];
+}
+
+// Its value is { count } or { share }.
+function readSelection(text) {
+  const help = 'Write a number of objects, or a share such as 10 %.';
+  const [number, rest] = splitNumber(text, false);
+  const [, divisor] = rest.match(/^\/\s*(\d+)$/) ?? [];
+  if (rest === '%' || divisor) {
+    const share = number / Number(divisor ?? 100);
+    if (!(share > 0 && share <= 1)) throw new Error(help);
+    return [{ share }, `${amount(100 * share, 4)} % of the objects`];
+  }
+  try {
+    const [count, reading] = readCount(text.replace(/\s*objects?$/i, ''), { min: 1 });
+    return [{ count }, `${reading} of the objects`];
+  } catch {
+    throw new Error(help);
+  }
 }

@@ -12,7 +12,7 @@ use kab_evidence::event::{Event, EventKind};
 use kab_evidence::folder::{CellFolder, FolderError, RunFolder};
 use kab_evidence::jsonl::{self, JsonlError, JsonlWriter};
 use kab_evidence::oplog::OpRecord;
-use kab_evidence::record::{CellRecord, Conditions, RunRecord, RunState, StepRecord};
+use kab_evidence::record::{CellRecord, Conditions, CutShort, RunRecord, RunState, StepRecord};
 use kab_evidence::results::StepResults;
 use kab_lab::progress::Progress;
 
@@ -135,6 +135,16 @@ impl Recorder {
                 step.ended = Some(Mono::now());
                 step.results = results;
             }
+        })
+    }
+
+    /// Records that `step` failed after a kill for exceeding the memory limit, and ends the steps that still run.
+    pub fn cut_short(&self, step: &str, reason: &str) -> Result<(), RecorderError> {
+        self.update_cell(|cell| {
+            for step in &mut cell.steps {
+                step.ended.get_or_insert_with(Mono::now);
+            }
+            cell.cut_short = Some(CutShort { step: step.to_owned(), reason: redact(reason) });
         })
     }
 

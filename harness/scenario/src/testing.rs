@@ -1,5 +1,6 @@
 //! Helpers for unit tests that need a small, complete scenario.
 
+use crate::diagnostic::problem::render;
 use crate::{Style, load_text};
 
 /// Wraps `fields` of `spec`, in YAML's flow style, in a scenario with a trivial claim.
@@ -15,4 +16,17 @@ pub fn scenario(fields: &str) -> String {
 pub fn load_errors(text: String) -> String {
     let problems = load_text("a.yaml", text, None, &[]).err();
     problems.map(|problems| problems.render(Style::Plain)).unwrap_or_default()
+}
+
+/// Loads a scenario with these further fields of `spec`, and returns its errors, or else its warnings.
+pub fn with_spec(fields: &str) -> String {
+    match load_text("a.yaml", scenario(fields), None, &[]) {
+        Ok(loaded) => render(&loaded.warnings, Style::Plain),
+        Err(problems) => problems.render(Style::Plain),
+    }
+}
+
+/// Like [`with_spec`], for steps of the system `naive`.
+pub fn with_steps(steps: &str) -> String {
+    with_spec(&format!("systems: [naive], steps: [{steps}]"))
 }

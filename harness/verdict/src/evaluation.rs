@@ -14,10 +14,11 @@ use kab_scenario::{Plan, load_stored};
 
 use crate::claims::caveats::caveats;
 use crate::claims::claim::{evaluate_at, lacks_watchers, verdict_of};
-use crate::claims::control;
 use crate::claims::unfinished::{self, finished};
-use crate::claims::validity::{add_problems, cell_problems, died, missing_evidence, run_problems};
-use crate::claims::{resumed, saturation};
+use crate::claims::validity::{
+    add_problems, cell_problems, crashes, died, idle_writes, missing_evidence, run_problems,
+};
+use crate::claims::{control, cut_short, resumed, saturation};
 use crate::differences::side_by_side::{SideBySide, side_by_side};
 use crate::findings::risk::{Risk, risk};
 use crate::findings::threshold::{Threshold, thresholds};
@@ -120,6 +121,7 @@ fn interpret(
     Scenario { metadata, mut spec, .. }: Scenario,
 ) -> Evaluation {
     tone::apply_problem_defaults(&mut spec);
+    cut_short::withdraw_others(&mut evaluation.record, &spec.claims);
     saturation::withdraw_failures(&mut evaluation.record, &spec, &evaluation.cells);
     expect_remedies(&mut evaluation.record, &spec);
     Evaluation {
@@ -198,7 +200,14 @@ fn evaluate_with(
         measured.steps.iter_mut().for_each(StepMeasurements::mark_deadline);
         measured.died = died(&record, index, &events);
         record.cells[index].validity = Validity::default();
-        let mut problems = cell_problems(&record, index, &measured, &events);
+        let crashes = crashes(&record, index, &events);
+        let mut problems = Vec::new();
+        // The steps that a kill cut short have incomplete results, which decide no claim.
+        if record.cells[index].cut_short.is_none() {
+            problems = cell_problems(&record, index, &measured, &events);
+        }
+        problems.extend(crashes.iter().cloned());
+        problems.extend(idle_writes(&measured, claims));
         problems
             .extend(missing_evidence(&folder.cell(&record.cells[index].id), &record.cells[index]));
         if record.cells[index].limit.is_some() {
@@ -209,6 +218,7 @@ fn evaluate_with(
         let stopped = stopped.clone().filter(|_| !done);
         let problems = stopped.into_iter().chain(problems).chain(unreadable);
         add_problems(&mut record.cells[index].validity, problems);
+        record.cells[index].validity.crashes = crashes;
         cells.push(measured);
     }
 
@@ -242,6 +252,7 @@ fn decide(record: &mut RunRecord, claims: &[Claim], cells: &[CellMeasurements], 
         .filter(|(claim, (_, cell))| claim.applies_to(&cell.system, &cell.axes))
         .filter(|(claim, (_, cell))| !lacks_watchers(claim, cell))
         .filter(|(claim, (_, cell))| cell.limit.iter().all(|limit| limit.claim == claim.id))
+        .filter(|(claim, (_, cell))| !(claim.control && cell.cut_short.is_some()))
         .map(|(claim, (measured, cell))| {
             let problems = [&record.validity, &cell.validity].map(|v| v.invalid_because.as_slice());
             let verdict = evaluate_at(claim, &cell.axes, measured, &problems.concat());

@@ -30,13 +30,16 @@ fn busy(run: RunResults) -> RunResults {
     changed(run, |run| run.record.cells[0].pressure.as_mut().unwrap().busy_cores += 1.0)
 }
 
-/// Returns a run whose claim is refuted by `measurement`, and has no `expect`.
-fn refuted(measurement: &str) -> RunResults {
+/// Returns a run whose claim is refuted, and has no `expect`.
+fn refuted() -> RunResults {
     changed(good(), |run| {
         let verdict = &mut run.record.verdicts[0];
         (verdict.verdict, verdict.expected) = (Verdict::Refuted, None);
-        verdict.measurements = [(measurement.to_owned(), "1".to_owned())].into();
     })
+}
+
+fn lost_write() -> RunResults {
+    changed(refuted(), |run| run.record.verdicts[0].shows_loss = true)
 }
 
 fn first_run(reference: &[RunResults], run: RunResults) -> Review {
@@ -48,14 +51,14 @@ fn a_symptom_raises_an_alarm_only_if_the_repeat_has_it_too() {
     let reference = [good()];
     let crashed =
         changed(good(), |run| run.record.state = RunState::Failed { reason: "etcd exited".into() });
-    let failed_control = changed(refuted("write.ops.failed"), |run| {
+    let failed_control = changed(refuted(), |run| {
         run.claims[0].control = true;
         run.record.verdicts[0].expected = Some(Verdict::Confirmed);
     });
     let undecided = changed(good(), |run| run.record.verdicts[0].verdict = Verdict::Inconclusive);
     for (worse, kind) in [
         (slow(), Kind::WorseNumber),
-        (refuted("write.ops.failed"), Kind::WorseVerdict),
+        (refuted(), Kind::WorseVerdict),
         (crashed, Kind::Crash),
         (failed_control, Kind::FailedControl),
         (undecided, Kind::NothingDecided),
@@ -84,9 +87,10 @@ fn a_repeat_that_decides_nothing_clears_nothing() {
     let reference = [good()];
     let undecided = changed(good(), |run| run.record.verdicts[0].verdict = Verdict::Inconclusive);
     for (worse, repeat, status) in [
-        (refuted("write.ops.failed"), busy(undecided), Status::Alarm),
-        (refuted("write.ops.failed"), busy(good()), Status::Cleared),
+        (refuted(), busy(undecided), Status::Alarm),
+        (refuted(), busy(good()), Status::Cleared),
         (slow(), busy(slow()), Status::Alarm),
+        (slow(), changed(good(), |run| run.cells[0].steps.clear()), Status::Alarm),
     ] {
         let mut review = first_run(&reference, worse);
         review.add_repeat("synthetic", &reference, Some(&repeat));
@@ -97,7 +101,7 @@ fn a_repeat_that_decides_nothing_clears_nothing() {
 #[test]
 fn another_symptom_confirms_nothing_unless_one_run_broke() {
     let reference = [good()];
-    for (repeat, is_red) in [(Some(refuted("write.ops.failed")), false), (None, true)] {
+    for (repeat, is_red) in [(Some(refuted()), false), (None, true)] {
         let mut review = first_run(&reference, slow());
         review.add_repeat("synthetic", &reference, repeat.as_ref());
         assert_eq!(review.is_red(), is_red);
@@ -109,13 +113,13 @@ fn another_symptom_confirms_nothing_unless_one_run_broke() {
 
 #[test]
 fn a_lost_write_is_red_at_once_even_in_the_first_night_on_a_busy_machine() {
-    let review = first_run(&[], busy(refuted("write.stored.missing")));
+    let review = first_run(&[], busy(lost_write()));
     assert_eq!(
         (review.runs[0].status, review.runs[0].symptoms[0].kind),
         (Status::Alarm, Kind::LostWrite)
     );
     assert!(review.next_suspect().is_none() && !review.runs[0].becomes_reference);
-    let expected = changed(refuted("write.stored.missing"), |run| {
+    let expected = changed(lost_write(), |run| {
         run.record.verdicts[0].expected = Some(Verdict::Refuted);
     });
     assert!(!first_run(&[], expected).is_red());
@@ -123,24 +127,23 @@ fn a_lost_write_is_red_at_once_even_in_the_first_night_on_a_busy_machine() {
 
 #[test]
 fn a_failed_control_check_does_not_hide_a_lost_write() {
-    let withdrawn = changed(refuted("write.stored.missing"), |run| {
+    let withdrawn = changed(lost_write(), |run| {
         let verdict = &mut run.record.verdicts[0];
         verdict.verdict = Verdict::Inconclusive;
-        verdict.reason =
-            "A control check failed, so this verdict (refuted) does not count: `a`".into();
+        verdict.before_controls = Some(Verdict::Refuted);
     });
     assert_eq!(first_run(&[good()], withdrawn).runs[0].symptoms[0].kind, Kind::LostWrite);
 }
 
 #[test]
 fn a_crashed_process_does_not_hide_a_lost_write() {
-    for (missing, kind) in [("1", Kind::LostWrite), ("0", Kind::Crash)] {
+    for (shows_loss, kind) in [(true, Kind::LostWrite), (false, Kind::Crash)] {
         let mut synthetic = Synthetic::noisy(2_000, 0);
         synthetic.died("gateway", 1_000);
         let crashed = changed(run(synthetic), |run| {
             let verdict = &mut run.record.verdicts[0];
             assert_eq!(verdict.verdict, Verdict::Inconclusive);
-            verdict.measurements = [("write.stored.missing".to_owned(), missing.to_owned())].into();
+            verdict.shows_loss = shows_loss;
         });
         assert_eq!(first_run(&[good()], crashed).runs[0].symptoms[0].kind, kind);
     }
@@ -148,13 +151,13 @@ fn a_crashed_process_does_not_hide_a_lost_write() {
 
 #[test]
 fn a_refuted_promise_does_not_become_the_first_reference() {
-    let review = first_run(&[], refuted("write.ops.failed"));
+    let review = first_run(&[], refuted());
     assert!(review.is_red() && !review.runs[0].becomes_reference);
 }
 
 #[test]
 fn chance_fails_a_night_only_against_expect() {
-    let by_chance = changed(refuted("write.ops.failed"), |run| run.claims[0].chance = true);
+    let by_chance = changed(refuted(), |run| run.claims[0].chance = true);
     assert!(!first_run(&[good()], by_chance.clone()).is_red());
     let unexpected =
         changed(by_chance, |run| run.record.verdicts[0].expected = Some(Verdict::Confirmed));
@@ -190,4 +193,28 @@ fn only_a_missing_or_disturbed_reference_is_replaced() {
     let undecided = changed(good(), |run| run.record.verdicts[0].verdict = Verdict::Inconclusive);
     assert!(replaces(&[undecided], good()));
     assert!(!replaces(&[good()], good()) && !replaces(&[busy(good())], busy(good())));
+}
+
+#[test]
+fn a_repeat_without_a_report_keeps_the_symptom_of_the_first_run() {
+    let mut review = first_run(&[good()], slow());
+    review.add_repeat("synthetic", &[good()], None);
+    assert_eq!(
+        (review.runs[0].status, review.runs[0].symptoms[0].kind),
+        (Status::Alarm, Kind::WorseNumber)
+    );
+}
+
+#[test]
+fn only_a_measured_loss_marks_a_verdict() {
+    for is_lost in [false, true] {
+        let mut synthetic = Synthetic::flawless(50);
+        synthetic.store.as_mut().unwrap().drain(..usize::from(is_lost));
+        let verdict = crate::support::verdict(
+            &synthetic,
+            "write.stored.missing == 0",
+            "write.stored.missing > 0",
+        );
+        assert_eq!(verdict.shows_loss, is_lost);
+    }
 }

@@ -1,13 +1,15 @@
 //! Tests regression detection on pairs of synthetic runs.
 
+use kab_evidence::oplog::Outcome;
 use kab_evidence::record::Verdict;
 use kab_scenario::model::LimitScope;
 use kab_verdict::axes::Axes;
-use kab_verdict::change::{Changes, Trend, changes};
+use kab_verdict::change::{Changes, Gap, Trend, changes};
 use kab_verdict::conditions::Cause;
 use kab_verdict::results::RunResults;
 use kab_verdict::threshold::{Tested, Threshold};
 
+use crate::support::search::{BROKE, HELD, SLOW, search};
 use crate::support::*;
 
 pub(crate) fn run(mut synthetic: Synthetic) -> RunResults {
@@ -197,4 +199,69 @@ fn another_cpu_model_neither_excuses_nor_fakes_a_slowdown() {
         let found = changes(&reference, &[beside_postgresql(model, delays)]).unwrap();
         assert_eq!(found.regression, is_regression, "{model} {delays:?}: {:#?}", found.numbers);
     }
+}
+
+/// Returns `count` writes at 40/s, of which each takes `delay` microseconds more in the store.
+fn delayed(count: u64, delay: impl Fn(u64) -> u64) -> Synthetic {
+    let mut run = Synthetic::new(1);
+    for i in 0..count {
+        run.write(Parts { store: PLAIN.store + i % 7 * 100 + delay(i), ..PLAIN }, Outcome::Ok);
+    }
+    run.schedule(count);
+    run
+}
+
+#[test]
+fn a_growing_queue_or_a_stall_is_a_regression_in_a_short_and_in_a_long_load() {
+    let queue: fn(u64) -> u64 = |i| i * 10_000;
+    let stall: fn(u64) -> u64 = |i| if (100..180).contains(&i) { (180 - i) * 25_000 } else { 0 };
+    let hiccup: fn(u64) -> u64 = |i| if (100..104).contains(&i) { 100_000 } else { 0 };
+    for count in [400, 2_400] {
+        for (delay, is_regression) in [(queue, true), (stall, true), (hiccup, false)] {
+            let found = changed(delayed(count, |_| 0), delayed(count, delay));
+            assert_eq!(found.regression, is_regression, "{count}: {:#?}", found.numbers);
+        }
+    }
+}
+
+#[test]
+fn another_machine_does_not_explain_any_factor() {
+    for (delay, is_regression) in [(25_000, false), (2_000_000, true)] {
+        let mut other = delayed(400, |_| delay);
+        other.record.conditions.host.cpu = "Another CPU".into();
+        assert_eq!(changed(delayed(400, |_| 0), other).regression, is_regression, "{delay}");
+    }
+}
+
+#[test]
+fn a_time_without_an_interval_or_without_a_value_is_named() {
+    let gap = |b: Synthetic| {
+        let mut gaps = changed(Synthetic::noisy(2_000, 0), b).not_compared.into_iter();
+        gaps.find(|number| number.measurement == "write.delivery.lag.p50").map(|number| number.gap)
+    };
+    let mut failed = Synthetic::new(1);
+    for _ in 0..400 {
+        failed.write(PLAIN, Outcome::Failed);
+    }
+    failed.schedule(400);
+    assert_eq!(gap(Synthetic::noisy(2_000, 0)), None);
+    assert_eq!(gap(Synthetic::noisy(12, 0)), Some(Gap::NoInterval));
+    assert_eq!(gap(failed), Some(Gap::OnlyInA));
+}
+
+#[test]
+fn a_halved_limit_of_a_search_is_a_regression_although_its_ranges_touch() {
+    let found = |held: f64| {
+        let probes = [(held, HELD.1, PLAIN, Outcome::Ok), (2.0 * held, BROKE.1, SLOW, Outcome::Ok)];
+        let mut synthetic = search(&probes);
+        let results = &mut synthetic.step_mut("creates").results;
+        let mut json = serde_json::json!(results);
+        (json["capacity"]["held"], json["capacity"]["broke"]) = (held.into(), (2.0 * held).into());
+        *results = serde_json::from_value(json).unwrap();
+        synthetic
+    };
+    assert_eq!(
+        [32.0, 20.0].map(|held| changed(found(40.0), found(held)).regression),
+        [false, true]
+    );
 }

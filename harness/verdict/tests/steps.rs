@@ -12,7 +12,7 @@ use kab_evidence::record::{CellRecord, RunRecord, StepRecord};
 use kab_evidence::span::Span;
 use kab_verdict::CellMeasurements;
 use kab_verdict::measurements::{Deletes, Reviews};
-use kab_verdict::validity::{cell_problems, died, run_problems};
+use kab_verdict::validity::{cell_problems, crashes, died, run_problems};
 
 use crate::support::{self, write_lines};
 
@@ -180,8 +180,7 @@ fn only_tolerated_exits_keep_the_cell_valid() {
         ..CellRecord::default()
     };
     let events = [started("gateway"), started("informer-0"), started("etcd"), exit];
-    let none = CellMeasurements::default();
-    let problems = |may_die: &[&str]| cell_problems(&run_with(cell(may_die)), 0, &none, &events);
+    let problems = |may_die: &[&str]| crashes(&run_with(cell(may_die)), 0, &events);
     assert_eq!(problems(&["informer"]), Vec::<String>::new());
     assert_eq!(problems(&["webhook"]).len(), 1);
     let counted = died(&run_with(cell(&["informer"])), 0, &events);
@@ -200,9 +199,7 @@ fn servers_may_die_while_their_disk_is_full_and_no_longer() {
         event(EventKind::ChildDied { name, pid: 3, how, log_tail: Vec::new() })
     };
     let serves = || event(EventKind::Ready { what: "the store".into() });
-    let none = CellMeasurements::default();
-    let problems =
-        |events: &[Event]| cell_problems(&run_with(cell.clone()), 0, &none, events).len();
+    let problems = |events: &[Event]| crashes(&run_with(cell.clone()), 0, events).len();
     // Exits are tolerated until the store is ready again.
     assert_eq!(problems(&[fault("full"), exit("etcd"), fault("well"), exit("etcd"), serves()]), 0);
     assert_eq!(problems(&[fault("full"), fault("well"), serves(), exit("etcd")]), 1);

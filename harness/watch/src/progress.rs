@@ -2,7 +2,7 @@
 //! connected or have caught up.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, AtomicUsize, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -23,6 +23,9 @@ pub struct Progress {
     /// Whether each watcher has a stream now, and how often one has lost it. Only raw watchers report that.
     connected: Vec<AtomicBool>,
     disconnects: AtomicU64,
+    /// How many steps wait until the watchers are current, and how many watchers have a server that ignores pings.
+    waiting_steps: AtomicU32,
+    silent: AtomicUsize,
     events: AtomicU64,
     /// The revision of each operation that any watcher has seen.
     ops: Mutex<HashMap<OpId, Revision>>,
@@ -37,6 +40,8 @@ impl Progress {
             opened_count: AtomicU32::new(0),
             connected: (0..count).map(|_| AtomicBool::new(false)).collect(),
             disconnects: AtomicU64::new(0),
+            waiting_steps: AtomicU32::new(0),
+            silent: AtomicUsize::new(0),
             events: AtomicU64::new(0),
             ops: Mutex::default(),
             changed: Notify::new(),
@@ -53,6 +58,16 @@ impl Progress {
     pub(crate) fn disconnected(&self, w: Watcher) {
         self.connected.get(w as usize).inspect(|is| is.store(false, Relaxed));
         self.disconnects.fetch_add(1, Relaxed);
+    }
+
+    pub(crate) fn is_awaited(&self) -> bool {
+        self.waiting_steps.load(Relaxed) > 0
+    }
+
+    pub(crate) fn set_silent(&self, watchers: usize) {
+        if self.silent.swap(watchers, Relaxed) != watchers {
+            self.notify();
+        }
     }
 
     /// Records that watcher `w` has reached `rv`, through an event, a bookmark or a list.
@@ -101,9 +116,12 @@ impl Progress {
         self.missing(ops)
     }
 
-    /// Waits up to `timeout` until all watchers have a working watch. Returns how many have none.
+    /// Waits up to `timeout` until all watchers have a watch on a server that responds. Returns how many have none.
     pub async fn await_current(&self, timeout: Duration) -> usize {
-        let behind = || self.connected.iter().filter(|is| !is.load(Relaxed)).count();
+        let behind = || {
+            let disconnected = self.connected.iter().filter(|is| !is.load(Relaxed)).count();
+            (disconnected + self.silent.load(Relaxed)).min(self.connected.len())
+        };
         let settled = async {
             loop {
                 self.wait_until(timeout, || behind() == 0).await;
@@ -114,7 +132,9 @@ impl Progress {
                 }
             }
         };
+        self.waiting_steps.fetch_add(1, Relaxed);
         let _ = tokio::time::timeout(timeout, settled).await;
+        self.waiting_steps.fetch_sub(1, Relaxed);
         behind()
     }
 

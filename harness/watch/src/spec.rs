@@ -1,5 +1,6 @@
 //! The settings of a group of watchers, common to all client types.
 
+use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -31,6 +32,8 @@ pub struct WatchSpec {
     pub max_concurrent_lists: Option<usize>,
     /// A label selector, in which `{i}` is the number of the watcher.
     pub selector: Option<String>,
+    /// After this many watchers, `{i}` starts at 0 again.
+    pub shares: Option<NonZeroU32>,
 }
 
 /// How a watcher gets all objects when it cannot resume.
@@ -102,6 +105,7 @@ mod tests {
             relist: Relist::Stream,
             max_concurrent_lists: None,
             selector: None,
+            shares: None,
         };
         assert_eq!(spec.path(), "/apis/example.com/v1/namespaces/here/todos");
         spec.namespace = None;

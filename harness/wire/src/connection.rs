@@ -126,10 +126,14 @@ impl Connection {
 
     /// Whether no request is in flight.
     pub fn is_idle(&self) -> bool {
+        self.in_flight() == 0
+    }
+
+    pub fn in_flight(&self) -> usize {
         match &self.codec {
-            Some(Codec::H1(h1)) => !h1.is_busy(),
-            Some(Codec::H2(h2)) => h2.open_streams() == 0,
-            None => true,
+            Some(Codec::H1(h1)) => usize::from(h1.is_busy()),
+            Some(Codec::H2(h2)) => h2.open_streams(),
+            None => 0,
         }
     }
 
@@ -182,6 +186,17 @@ impl Connection {
                 true
             }
         }
+    }
+
+    /// Queues a PING for the next [`Self::flush`]. Returns false unless the connection is open and uses HTTP/2.
+    pub fn ping(&mut self) -> bool {
+        let can_ping = self.is_open() && self.is_http2() == Some(true);
+        if can_ping {
+            let before = self.plaintext.len();
+            h2::Client::ping(&mut self.plaintext);
+            self.encoded += (self.plaintext.len() - before) as u64;
+        }
+        can_ping
     }
 
     /// Marks the connection as closed, and returns the tags of all unfinished requests.

@@ -15,7 +15,7 @@ use kab_report::past;
 use kab_scenario::cost::Cost;
 use kab_scenario::describe::counted;
 use kab_scenario::model::{Provider, System};
-use kab_scenario::{LoadedSuite, Plan, Problems, SuiteRun, load_suite};
+use kab_scenario::{Loaded, LoadedSuite, Plan, Problems, SuiteRun, load_suite};
 
 use super::alarms::{self, Reviewed};
 use super::assets::finder;
@@ -78,6 +78,8 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
     let out = args.out.clone().unwrap_or_else(|| default_out(&metadata.name, &started));
     let mut record = planned.record(started, &requirements);
     let folder = SuiteFolder::create(&out, &record).or_exit(Exit::Usage)?;
+    // The record of the suite lacks their credentials, which a repeat needs.
+    let scenarios = planned.suite.runs.clone();
     let mut exits = run_all(planned, &folder, &mut record, args)?;
     let again = Resume {
         run: out,
@@ -85,14 +87,16 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         reference: args.reference.clone(),
         assets: args.assets.clone(),
     };
-    let reviewed = review(&folder, &record, &mut exits, args.cluster.lab()?, &again)?;
+    let reviewed = review(&folder, &record, &scenarios, &mut exits, args.cluster.lab()?, &again)?;
     finish(&folder, &record, &exits, reviewed)
 }
 
-/// With `--reference`, repeats the runs that look worse, and decides the exit code.
+/// With `--reference`, repeats the runs that look worse, and decides the exit code. It loads those again that
+/// `scenarios` lacks.
 fn review(
     folder: &SuiteFolder,
     record: &SuiteRecord,
+    scenarios: &[SuiteRun],
     exits: &mut Vec<Exit>,
     lab: Option<String>,
     args: &Resume,
@@ -106,8 +110,18 @@ fn review(
         if earlier_exit(path, args).is_some() {
             return true;
         }
-        let outcome =
-            resume_entry(path, &mut entry.clone(), announce(0, 1, &entry.name), &reuse, args);
+        let place = announce(0, 1, &entry.name);
+        let outcome = match scenarios.iter().find(|run| run.name == entry.name) {
+            Some(run) => start_entry(
+                &mut entry.clone(),
+                run.loaded.clone(),
+                place,
+                path,
+                &reuse,
+                &args.assets,
+            ),
+            None => resume_entry(path, &mut entry.clone(), place, &reuse, args),
+        };
         record_exit(&entry.name, outcome, &mut Vec::new())
     })?;
     exits.extend(reviewed.is_none().then_some(Exit::Interrupted));
@@ -406,7 +420,7 @@ pub fn resume(args: &Resume) -> Result<Exit, Failure> {
         render_matrix(&folder, &record).or_exit(Exit::Environment)?;
     }
     drop(reuse);
-    let reviewed = review(&folder, &record, &mut exits, None, args)?;
+    let reviewed = review(&folder, &record, &[], &mut exits, None, args)?;
     finish(&folder, &record, &exits, reviewed)
 }
 
@@ -429,7 +443,9 @@ fn resume_entry(
     args: &Resume,
 ) -> Result<Exit, Failure> {
     let Ok(run) = RunFolder::open(path) else {
-        return start_entry(entry, place, path, reuse, &args.assets);
+        let loaded = kab_scenario::load(&entry.scenario, &with_operator_credentials(&entry.set))
+            .or_exit(Exit::Usage)?;
+        return start_entry(entry, loaded, place, path, reuse, &args.assets);
     };
     let record = run.read_record().or_exit(Exit::Usage)?;
     if record.state == RunState::Complete {
@@ -441,16 +457,15 @@ fn resume_entry(
     resume_run(&Resume { run: path.to_owned(), ..args.clone() }, reuse, Some(place))
 }
 
-/// Starts a run that the suite had not reached, or could not run.
+/// Starts a repeat, or a run that the suite had not reached or could not run.
 fn start_entry(
     entry: &mut SuiteEntry,
+    loaded: Loaded,
     place: InSuite<'_>,
     out: &Path,
     reuse: &Reuse,
     assets: &AssetArgs,
 ) -> Result<Exit, Failure> {
-    let loaded = kab_scenario::load(&entry.scenario, &with_operator_credentials(&entry.set))
-        .or_exit(Exit::Usage)?;
     let plan = Plan::new(&loaded, entry.seed).or_exit(Exit::Usage)?;
     entry.not_run = Requirements::of([(&entry.name, &plan)], assets)?.unmet(&entry.name);
     match &entry.not_run {

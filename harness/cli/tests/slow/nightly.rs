@@ -2,6 +2,8 @@
 //! scenarios, and the data of one stored run.
 
 use std::fs;
+use std::io::Write;
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -137,5 +139,34 @@ fn a_wrong_reference_is_rejected_before_anything_runs() {
             2,
         );
         assert!(message.contains(reason), "{message}");
+    }
+}
+
+#[test]
+fn benchmarks_that_compared_nothing_say_so() {
+    let sandbox = Sandbox::new();
+    // They stand in for `kab bench` and `cargo bench`, which take minutes.
+    for (name, text) in
+        [("kab", "#!/bin/sh\necho {} > \"$5\"\nexit $CODE\n"), ("cargo", "#!/bin/sh\n")]
+    {
+        let mut file = fs::OpenOptions::new()
+            .create_new(true)
+            .write(true)
+            .mode(0o755)
+            .open(sandbox.path().join(name))
+            .unwrap();
+        file.write_all(text.as_bytes()).unwrap();
+    }
+    let night = sandbox.path().join("night");
+    for (code, is_green, words) in
+        [("0", true, "Nothing was compared"), ("3", false, "were not compared"), ("0", true, "")]
+    {
+        let mut script = Command::new(Path::new(ROOT).join("nightly/bench.sh"));
+        script.arg(&night).env("KAB", sandbox.path().join("kab")).env("CODE", code);
+        let path = format!("{}:{}", sandbox.path().display(), std::env::var("PATH").unwrap());
+        let status = script.env("PATH", path).output().unwrap().status;
+        let summary = fs::read_to_string(night.join("summary.md")).unwrap();
+        assert!(status.success() == is_green && summary.contains(words), "{summary}");
+        assert_eq!(summary.contains("compared"), !words.is_empty(), "{summary}");
     }
 }

@@ -79,7 +79,15 @@ fn example_text() -> String {
     let Shape { bytes, fields, structure } = sample.shape;
     let (objects, writes, subscribers) = (5_000.0, 20.0, 50.0);
     let structure = Some(structure);
-    let cost = model.predict(&Workload { objects, bytes, fields, writes, subscribers, structure });
+    let cost = model.predict(&Workload {
+        objects,
+        bytes,
+        fields,
+        writes,
+        subscribers,
+        structure,
+        ..Workload::default()
+    });
     assert!(
         cost.resident + cost.restart.queued_lists < 4e9 * 2.0 / 3.0
             && cost.resident + cost.restart.lists > 4e9,

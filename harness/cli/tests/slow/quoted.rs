@@ -7,7 +7,7 @@ use std::path::Path;
 use kab_evidence::record::Verdict::{self, Confirmed, Refuted};
 use kab_report::publish::{Publication, RunData};
 use kab_report::register::REGISTER;
-use kab_verdict::cost::{CostModel, Workload};
+use kab_verdict::cost::{CostModel, RULES, Shape, Workload};
 use serde_json::Value;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
@@ -146,21 +146,52 @@ fn each_result_in_words_is_still_the_published_one() {
 
 #[test]
 fn the_calculator_allows_the_cpu_cores_and_the_recovery_of_the_proven_size_and_little_more() {
-    let script = read("harness/report/templates/budgets.js");
-    assert!(script.contains("cores: 1.14,") && script.contains("recoverySeconds: 100,"));
     let proven = Workload {
         objects: 10_000.0,
         bytes: 989.0,
         fields: 7.0,
         writes: 100.0,
         subscribers: 80.0,
-        structure: None,
+        ..Workload::default()
     };
     let cores = CostModel::published().predict(&proven).cores;
-    assert!((1.05..=1.14).contains(&cores), "{cores}");
+    assert!((1.05..=RULES.tested_cores).contains(&cores), "{cores}");
     let recovered = CostModel::published().predict(&Workload { subscribers: 50.0, ..proven });
-    let seconds = recovered.restart.cpu / (2.0 - recovered.cores);
-    assert!((90.0..=100.0).contains(&seconds), "{seconds}");
+    let seconds = RULES.time_of_recovery(recovered.restart.cpu, recovered.cores);
+    assert!((90.0..=RULES.recovery_seconds).contains(&seconds), "{seconds}");
+}
+
+/// Prometheus cannot read `RULES`, so the alerts repeat their numbers.
+#[test]
+fn the_alerts_follow_the_rules_of_the_budgets() {
+    let alerts = read("scenarios/design-monitoring/alerts.yaml");
+    let number_after = |words: &str| -> f64 {
+        let line = alerts.split_once(words).unwrap().1.lines().next().unwrap();
+        let mut numbers = line.split('/').map(|number| number.trim().parse::<f64>().unwrap());
+        numbers.next().unwrap() / numbers.product::<f64>()
+    };
+    let shares = [
+        "/ max(control_plane:etcd_quota:bytes) >",
+        "/ scalar(max(control_plane:apiserver_memory_limit:bytes)) >",
+    ];
+    assert_eq!(shares.map(number_after), [RULES.etcd_share, RULES.memory_share]);
+
+    // The metrics do not show the shape of the objects, so the alert assumes those of `watch-storm`.
+    let records = vec![serde_json::json!({ "sku": "12345678", "count": 10, "bin": "12" }); 250];
+    let Shape { bytes, fields, structure } = Shape::of(&records.into());
+    let objects = number_after("group_resource:custom_resource_relist:bytes >") / bytes / 100.0;
+    let storm = Workload {
+        objects,
+        bytes,
+        fields,
+        subscribers: 100.0,
+        structure: Some(structure),
+        ..Workload::default()
+    };
+    let predicted = CostModel::published().predict(&storm);
+    let ratio =
+        RULES.time_of_recovery(predicted.restart.cpu, predicted.cores) / RULES.recovery_seconds;
+    assert!((0.8..1.2).contains(&ratio), "{ratio}");
 }
 
 #[test]

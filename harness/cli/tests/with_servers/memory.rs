@@ -66,6 +66,25 @@ fn a_server_below_its_limit_is_not_and_watchers_return_with_streamed_lists() {
 }
 
 #[test]
+fn a_kill_that_ends_the_steps_is_a_result_and_confirms_nothing_else() {
+    let sandbox = Sandbox::new();
+    let sets = ["objects=300", "records=6000", "memory=600MB", "before=30s", "after=10s"];
+    let ended = sandbox.run(&["budgets"], &sets).wait();
+    let record = sandbox.completed_record(&ended);
+    assert!(
+        record.cells[0].validity.is_valid() && record.cells[0].cut_short.is_some(),
+        "{}",
+        ended.stderr
+    );
+    assert_eq!(
+        (&*record.verdicts[0].claim, record.verdicts[0].verdict),
+        ("memory-suffices", Verdict::Refuted)
+    );
+    assert!(record.verdicts.iter().all(|one| one.verdict != Verdict::Confirmed));
+    assert!(ended.stderr.contains("runs out of memory"), "{}", ended.stderr);
+}
+
+#[test]
 fn no_server_outlives_kab_after_a_kill() {
     for signal in [Signal::INT, Signal::KILL] {
         let sandbox = Sandbox::new();

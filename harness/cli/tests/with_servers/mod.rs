@@ -35,5 +35,6 @@ mod tenants;
 mod threshold;
 mod tracing;
 mod up_down;
+mod what_happened;
 mod workers;
 mod workload;

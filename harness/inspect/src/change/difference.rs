@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde_json::Value;
 
+use super::Merge;
+
 /// What a change can do, the worst last.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Harm {
@@ -31,9 +33,10 @@ pub enum Difference {
     DefaultAdded,
     DefaultRemoved,
     DefaultChanged,
-    Merging,
-    /// These two are listed only as the `cause` of [`Self::Constrained`].
+    Merging(Merge),
+    /// These three are listed only as the `cause` of [`Self::Constrained`].
     KeepsNull,
+    OtherListType,
     OtherTypeInRules,
     /// `cause` can break a `constraint` of the parent at the path `of`, or else of the field itself.
     Constrained {
@@ -78,11 +81,10 @@ impl Difference {
     pub const fn harm(&self) -> Harm {
         use Difference::*;
         match self {
-            NewOptional | HarmlessRule(_) | HarmlessJunctor(_) | KeepsNull | OtherTypeInRules => {
-                Harm::None
-            }
+            NewOptional | HarmlessRule(_) | HarmlessJunctor(_) | KeepsNull | OtherListType
+            | OtherTypeInRules => Harm::None,
             Declared => Harm::Declares,
-            NewWithDefault | DefaultAdded | DefaultRemoved | DefaultChanged | Merging => {
+            NewWithDefault | DefaultAdded | DefaultRemoved | DefaultChanged | Merging(_) => {
                 Harm::Meaning
             }
             DeclaredAndPruned
@@ -132,7 +134,8 @@ impl fmt::Display for Difference {
             DefaultAdded => write!(f, "gets a default, also in stored objects"),
             DefaultRemoved => write!(f, "loses its default"),
             DefaultChanged => write!(f, "has another default"),
-            Merging => write!(f, "is merged differently by server-side apply"),
+            Merging(merge) => merge.fmt(f),
+            OtherListType => write!(f, "gets another list type or map type"),
             KeepsNull => write!(f, "now keeps a null that the API server used to replace or drop"),
             OtherTypeInRules => write!(f, "gets another type or format"),
             Constrained { cause, constraint, of } => match of.as_deref() {

@@ -1,4 +1,4 @@
-//! Turns changes into findings, one for each path.
+//! Turns changes into findings, one for each path, and one for each change of how applies merge.
 //!
 //! Without a trial, the schemas decide: what can lose or reject is a problem. With a trial, the
 //! objects decide: a change is a problem if it affects one, and otherwise a warning.
@@ -71,7 +71,7 @@ impl<'a> Report<'a, '_> {
         parts.iter().for_each(|change| self.part_of_crd(change));
 
         let mut fields = BTreeMap::<&str, (Vec<&FieldChange>, Effects<'_>)>::new();
-        for change in changes {
+        for change in changes.iter().filter(|change| change.merge().is_none()) {
             fields.entry(&change.path).or_default().0.push(change);
         }
         let changed: Vec<_> = fields.keys().copied().collect();
@@ -79,6 +79,9 @@ impl<'a> Report<'a, '_> {
             let cause = changed.iter().filter(|changed| is_within(path, changed)).max();
             let (_, effects) = fields.entry(cause.copied().unwrap_or(path)).or_default();
             effects.push((path, *effect, objects));
+        }
+        for change in changes {
+            self.merge(change, fields.contains_key(change.path.as_str()));
         }
         for (path, (mut changes, effects)) in fields {
             changes.sort_by_key(|change| std::cmp::Reverse(change.difference.harm()));
@@ -165,6 +168,25 @@ impl<'a> Report<'a, '_> {
                     .remedy("Keep it until no client and no stored object needs it.");
             }
         }
+    }
+
+    /// Reports `change` if it concerns server-side apply. It gets a finding of its own, because a trial cannot clear it.
+    fn merge(&mut self, change: &FieldChange, has_other_finding: bool) {
+        let Some(merge) = change.merge() else { return };
+        let subject = self.subject(&change.path) + if has_other_finding { "/merge" } else { "" };
+        let title = self.title(change);
+        let finding = self.out.warning(&subject, title);
+        finding.detail(merge.consequence()).remedy(merge.remedy());
+        let Some(trial) = self.trial.filter(|trial| trial.tried > 0) else { return };
+        if trial.managed_versions.is_empty() {
+            finding.detail("The objects have no `managedFields`; to count those that it affects, export them with `--show-managed-fields`.");
+            return;
+        }
+        let affected = trial.merged.get(&(change.path.clone(), merge)).cloned().unwrap_or_default();
+        let (count, tried) = (grouped(affected.count), counted(trial.tried, "object"));
+        finding
+            .detail(format!("By their `managedFields`, that affects {count} of {tried}."))
+            .objects(affected);
     }
 
     /// Returns true if a complete trial shows that `changes` affect no object.

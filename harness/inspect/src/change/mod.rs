@@ -4,6 +4,7 @@
 mod difference;
 mod findings;
 mod junctors;
+mod merge;
 pub mod schema;
 mod versions;
 #[cfg(test)]
@@ -11,6 +12,7 @@ mod with_servers;
 
 pub use difference::{Difference, Harm};
 pub use findings::report;
+pub use merge::Merge;
 
 use crate::crd::Crd;
 use crate::evidence;
@@ -30,6 +32,15 @@ pub struct FieldChange {
     pub path: String,
     pub difference: Difference,
     versions: Vec<String>,
+}
+
+impl FieldChange {
+    const fn merge(&self) -> Option<Merge> {
+        match self.difference {
+            Difference::Merging(merge) => Some(merge),
+            _ => None,
+        }
+    }
 }
 
 /// A change outside of the schemas.
@@ -70,6 +81,12 @@ impl<'a> Upgrade<'a> {
         !self.parts.is_empty()
             || !self.fields.is_empty()
             || self.old.iter().flatten().any(|old| schemas(old) != schemas(self.new))
+    }
+
+    /// Returns the path of each field that server-side apply merges differently.
+    pub fn merges(&self) -> Vec<(String, Merge)> {
+        let merge = |change: &FieldChange| Some((change.path.clone(), change.merge()?));
+        self.fields.iter().filter_map(merge).collect()
     }
 
     pub const fn is_rejected(&self) -> bool {

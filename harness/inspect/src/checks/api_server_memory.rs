@@ -1,7 +1,7 @@
 //! Custom resources that fill the API server's memory.
 
 use kab_report::display::numbers::counted;
-use kab_verdict::cost::SAFE_SHARE;
+use kab_verdict::cost::RULES;
 
 use super::forecast::{Forecast, is_safe, size};
 use crate::evidence;
@@ -18,7 +18,7 @@ pub const ABOUT: About = About {
 const LARGE_SHARE: f64 = 0.1;
 
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
-    let Some(Forecast { peak, kinds }) = Forecast::of(snapshot, out) else { return };
+    let Some(Forecast { peak, kinds, .. }) = Forecast::of(snapshot, out) else { return };
     let Some(limit) = &snapshot.memory_limit else {
         out.leave_incomplete();
         return out.note(format!(
@@ -35,6 +35,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     let custom: f64 = kinds.iter().map(|one| one.memory).sum();
     if custom < LARGE_SHARE * limit.bytes as f64 {
         let (peak, custom) = (size(peak), size(custom));
+        out.leave_incomplete();
         return out.note(format!(
             "The API server needs about {peak} of memory, which is near its limit, but custom resources use only {custom} of that. {}",
             limit.origin
@@ -58,7 +59,14 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
             .remedy(format!(
                 "Delete objects while the API server still runs, and limit their number with a ResourceQuota. Otherwise, \
                  give each API server {}.",
-                size(peak / SAFE_SHARE)
+                enough_memory(peak)
             ));
     }
+}
+
+/// Rounds up, so that `--memory-limit` with this size ends the warning.
+fn enough_memory(peak: f64) -> String {
+    const STEP_MIB: f64 = 100.0;
+    let mebibytes = peak / RULES.memory_share / f64::from(1 << 20);
+    format!("{} MiB", (mebibytes / STEP_MIB).ceil() * STEP_MIB)
 }

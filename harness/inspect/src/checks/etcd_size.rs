@@ -1,7 +1,9 @@
 //! etcd's file compared with its quota.
 
 use kab_report::display::numbers::byte_size;
+use kab_verdict::cost::RULES;
 
+use super::forecast::whole;
 use super::object_size::MAX_OBJECT_BYTES;
 use crate::evidence;
 use crate::inspection::{About, Findings, Severity, Storage};
@@ -23,7 +25,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     out.examined(1);
     let Some(storage) = with_quota(snapshot, out) else { return };
     let quota = storage.quota_bytes;
-    if file < quota / 2 {
+    if (file as f64) < RULES.etcd_share * quota as f64 {
         return;
     }
     // etcd raises its alarm at the first write that does not fit.
@@ -53,6 +55,11 @@ pub fn with_quota(snapshot: &Snapshot, out: &mut Findings<'_>) -> Option<Storage
         return None;
     }
     Some(storage)
+}
+
+/// Returns how much of etcd one kind can use without a warning.
+pub fn safe_bytes(storage: &Storage) -> u64 {
+    whole(RULES.safe_in_etcd(storage.quota_bytes as f64))
 }
 
 pub fn describe_quota(storage: &Storage) -> String {

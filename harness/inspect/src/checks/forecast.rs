@@ -1,18 +1,23 @@
-//! Predicts the API server's memory with the cost model, for the checks `api-server-memory` and `watch-storm`.
+//! Predicts what the custom resources use, with the cost model that the calculator uses.
 
 use kab_report::display::numbers::byte_size;
-use kab_verdict::cost::{CostModel, Restart, SAFE_SHARE, Shape, Workload};
+use kab_verdict::cost::{CostModel, Prediction, RULES, Restart, Shape, Workload};
 
 use super::kinds;
 use crate::inspection::Findings;
 use crate::read::Snapshot;
 use crate::read::kinds::Kind;
 use crate::read::memory::Limit;
+use crate::read::metrics::Watches;
+
+static MODEL: std::sync::LazyLock<CostModel> = std::sync::LazyLock::new(CostModel::published);
 
 /// Sizes are in bytes.
 pub struct Forecast<'a> {
     /// The peak memory without a restart: the prediction, or the memory that the API server uses now if that is more.
     pub peak: f64,
+    /// The CPU cores that the observed writes and their events use.
+    pub cores: f64,
     /// The custom resources that have objects, the one with the most memory first.
     pub kinds: Vec<KindForecast<'a>>,
 }
@@ -28,42 +33,64 @@ pub struct KindForecast<'a> {
 impl<'a> Forecast<'a> {
     /// Returns `None` if no custom resource has objects.
     pub fn of(snapshot: &'a Snapshot, out: &mut Findings<'_>) -> Option<Self> {
-        let (model, metrics) = (CostModel::published(), snapshot.metrics.as_ref().ok());
-        let empty = model.predict(&Workload::default()).resident;
-        let (mut all, mut lasting, mut comparison) = (Vec::new(), empty, 0.0_f64);
+        let empty = MODEL.predict(&Workload::default());
+        let mut all = Vec::new();
+        let mut lasting = empty.resident;
+        let mut comparison = 0.0_f64;
+        let mut cores = empty.cores;
         for kind in kinds(snapshot, out, |kind| kind.custom.is_some()) {
-            let Some(Shape { bytes, fields, structure }) = kind.objects.mean_shape() else {
-                continue;
-            };
-            let watches =
-                metrics.and_then(|all| all.watches.get(&kind.name).copied()).unwrap_or_default();
-            let writes = kind.custom.as_ref().and_then(|custom| custom.writes.as_ref().ok());
-            let namespaces = kind.objects.per_namespace.len().max(1) as f64;
-            let predicted = model.predict(&Workload {
-                objects: kind.objects.count() as f64,
-                bytes,
-                fields,
-                structure: Some(structure),
-                writes: writes.map_or(0.0, |writes| writes.per_second()),
-                subscribers: watches.of_cluster as f64 + watches.of_namespace as f64 / namespaces,
-            });
+            let Some(predicted) = predict(snapshot, kind) else { continue };
+            let memory = predicted.resident - empty.resident;
             // The API server compares each cache with etcd at another time.
-            let cached = kind.caches() as f64 * (predicted.resident - empty - predicted.comparison);
-            let memory = cached + predicted.comparison;
-            lasting += cached;
+            lasting += memory - predicted.comparison;
             comparison = comparison.max(predicted.comparison);
-            let watches = watches.of_cluster + watches.of_namespace;
+            cores += predicted.cores - empty.cores;
+            let watches = watches(snapshot, kind).all();
             all.push(KindForecast { kind, memory, watches, restart: predicted.restart });
         }
         all.sort_by(|a, b| b.memory.total_cmp(&a.memory));
         out.examined(all.len());
-        let now = metrics.and_then(|metrics| metrics.resident).unwrap_or(0) as f64;
-        (!all.is_empty()).then(|| Self { peak: now.max(lasting + comparison), kinds: all })
+        let now = snapshot.metrics.as_ref().ok().and_then(|metrics| metrics.resident).unwrap_or(0);
+        let peak = (now as f64).max(lasting + comparison);
+        (!all.is_empty()).then_some(Self { peak, cores, kinds: all })
     }
 }
 
+/// Returns `None` unless kab has read objects of this custom resource.
+pub fn predict(snapshot: &Snapshot, kind: &Kind) -> Option<Prediction> {
+    let Shape { bytes, fields, structure } = kind.objects.mean_shape()?;
+    let watches = watches(snapshot, kind);
+    let namespaces = kind.objects.per_namespace.len().max(1) as f64;
+    let writes = kind.custom.as_ref()?.writes.as_ref().ok();
+    let with = |subscribers: u64, selected: f64| {
+        MODEL.predict(&Workload {
+            objects: kind.objects.count() as f64,
+            bytes,
+            fields,
+            structure: Some(structure),
+            writes: writes.map_or(0.0, |writes| writes.per_second()),
+            subscribers: subscribers as f64,
+            selected: Some(selected),
+            versions: Some(kind.caches() as f64),
+        })
+    };
+    let whole_watchers = watches.of_cluster as f64 + watches.of_namespace as f64 / namespaces;
+    let mut all = with(watches.all(), whole_watchers / watches.all().max(1) as f64);
+    // With their mean share, many small LISTs would hide a few large ones.
+    let [large, small] =
+        [with(watches.of_cluster, 1.0), with(watches.of_namespace, 1.0 / namespaces)];
+    all.restart.lists = large.restart.lists + small.restart.lists;
+    all.restart.queued_lists = large.restart.queued_lists.max(small.restart.queued_lists);
+    Some(all)
+}
+
+fn watches(snapshot: &Snapshot, kind: &Kind) -> Watches {
+    let metrics = snapshot.metrics.as_ref().ok();
+    metrics.and_then(|metrics| metrics.watches.get(&kind.name).copied()).unwrap_or_default()
+}
+
 pub fn is_safe(peak: f64, limit: &Limit) -> bool {
-    peak <= SAFE_SHARE * limit.bytes as f64
+    RULES.fits_memory(peak, limit.bytes as f64)
 }
 
 pub fn size(bytes: f64) -> String {

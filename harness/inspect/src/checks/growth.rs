@@ -1,10 +1,12 @@
 //! Kinds that are large, or whose objects pile up.
 
 use kab_report::display::numbers::{byte_size, counted};
+use kab_verdict::cost::RULES;
 use kab_verdict::value::grouped;
 use serde_json::{Value, json};
 
-use super::etcd_size::{describe_quota, with_quota};
+use super::etcd_size::{describe_quota, safe_bytes, with_quota};
+use super::forecast::{predict, whole};
 use super::{kinds, roughly};
 use crate::evidence;
 use crate::inspection::{About, Findings, Storage};
@@ -19,9 +21,6 @@ pub const ABOUT: About = About {
     evidence: evidence::ETCD_QUOTA_BROWNOUT,
 };
 
-/// A kind is large if it uses the quota divided by this.
-const LARGE_DIVISOR: u64 = 4;
-
 const HORIZON_SECONDS: u64 = 90 * DAY_SECONDS;
 
 /// Fewer objects show no trend: an installation creates dozens within seconds.
@@ -34,7 +33,8 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     let custom = kinds(snapshot, out, |kind| kind.custom.is_some());
     let Some(storage) = with_quota(snapshot, out) else { return };
     out.examined(storage.kinds.len());
-    let large_bytes = storage.quota_bytes / LARGE_DIVISOR;
+    let application_bytes = RULES.application_share * storage.quota_bytes as f64;
+    let large_bytes = whole(RULES.etcd_share * application_bytes);
     // Built-in kinds have their sizes from the metrics. A small file proves that none is large.
     if let Some(metrics) = out.seen(&snapshot.metrics)
         && metrics.sizes.is_empty()
@@ -44,14 +44,21 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         out.not_seen(&Unseen::new("built-in-sizes", why));
     }
     for usage in &storage.kinds {
-        let (name, size) = (&usage.name, byte_size(usage.bytes));
+        let name = &usage.name;
         let kind = custom.iter().find(|kind| kind.name == *name);
+        // etcd stores objects in whole pages, which can double their size.
+        let pages = kind
+            .and_then(|kind| predict(snapshot, kind))
+            .map_or(0, |predicted| whole(predicted.etcd_objects));
+        let bytes = usage.bytes.max(pages);
+        let size = byte_size(bytes);
+        let is_large = bytes >= if kind.is_some() { safe_bytes(&storage) } else { large_bytes };
         let trend = kind.and_then(|kind| trend(&storage, kind));
         let count = usage.objects.map(|count| counted(count, "object"));
         let title = match (&trend, count) {
             (Some(_), Some(count)) => format!("Objects of {name} pile up: {count} use {size}"),
-            _ if usage.bytes >= large_bytes => {
-                let percent = 100 * usage.bytes / storage.quota_bytes.max(1);
+            _ if is_large => {
+                let percent = 100 * bytes / storage.quota_bytes.max(1);
                 format!("Objects of {name} use {size}, which is {percent} % of etcd's quota")
             }
             _ => continue,
@@ -59,13 +66,16 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         let limit = kind.and_then(|kind| {
             Some(limit(snapshot, kind, out)?.saturating_mul(mean_bytes(&kind.objects)))
         });
-        if limit.is_some_and(|bytes| bytes <= storage.quota_bytes / 2) {
+        if limit.is_some_and(|bytes| bytes as f64 <= application_bytes) {
             continue;
         }
         let finding = out.warning(name, title);
         finding.details.extend(trend);
         finding.detail(describe_quota(&storage));
         finding.detail("A full etcd rejects the writes of the whole cluster.");
+        if is_large && bytes < large_bytes {
+            finding.detail("With more than 0.5 GB of large objects, a compaction stalled requests for seconds in our tests.");
+        }
         let kind = kind.filter(|kind| kind.resource.namespaced);
         finding.remedy(match kind {
             Some(_) => "Delete expired objects, and limit their number with a ResourceQuota. Creates fail at its limit, so leave room for what you keep. Clients must retry a create after status 409, which a quota can cause.",
@@ -121,7 +131,7 @@ fn limit(snapshot: &Snapshot, kind: &Kind, out: &mut Findings<'_>) -> Option<u64
 /// large, but at least a quarter more than today.
 fn quotas(kind: &Kind, storage: &Storage) -> Vec<Value> {
     let objects = &kind.objects;
-    let fitting = storage.quota_bytes / LARGE_DIVISOR / mean_bytes(objects).max(1);
+    let fitting = safe_bytes(storage) / mean_bytes(objects).max(1);
     let total = fitting.clamp(objects.count() + objects.count().div_ceil(4), 2 * objects.count());
     let quota = |(namespace, count): (&String, &u64)| {
         let limit = (total * count).div_ceil(objects.read.max(1));

@@ -3,14 +3,15 @@
 use kab_report::display::numbers::{byte_size, counted};
 
 use super::custom_kinds;
-use super::etcd_size::{describe_quota, with_quota};
+use super::etcd_size::{describe_quota, safe_bytes, with_quota};
+use super::forecast::{predict, whole};
 use crate::evidence;
 use crate::inspection::{About, Findings};
 use crate::read::Snapshot;
 
 pub const ABOUT: About = About {
     id: "old-versions",
-    looks_for: "write rates whose old versions use a quarter of etcd's quota",
+    looks_for: "write rates whose old versions bring a kind to a quarter of etcd's quota",
     evidence: evidence::REVISION_GROWTH,
 };
 
@@ -19,10 +20,18 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     for (kind, custom) in custom_kinds(snapshot, out) {
         out.examined(kind.objects.read);
         let Some(writes) = out.seen(&custom.writes) else { continue };
-        if writes.old_version_bytes() < storage.quota_bytes / 4 {
+        let predicted = predict(snapshot, kind).unwrap_or_default();
+        // A create makes no version obsolete.
+        let replacing = (writes.updates + writes.deletes) as f64
+            / (writes.creates + writes.updates + writes.deletes).max(1) as f64;
+        let versions = writes.old_version_bytes().max(whole(predicted.etcd_versions * replacing));
+        // `growth` reports the objects that are too large by themselves.
+        let objects =
+            Some(whole(predicted.etcd_objects)).filter(|bytes| *bytes < safe_bytes(&storage));
+        if versions + objects.unwrap_or(0) < safe_bytes(&storage) {
             continue;
         }
-        let (name, size) = (&kind.name, byte_size(writes.old_version_bytes()));
+        let (name, size) = (&kind.name, byte_size(versions));
         let mut updated: Vec<_> = writes.updated.iter().collect();
         updated.sort_by_key(|(name, updates)| (std::cmp::Reverse(updates.count), *name));
         out.warning(name, format!("The write rate of {name} keeps {size} of old versions in etcd"))
@@ -31,6 +40,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
                 counted(writes.updates + writes.deletes, "write"),
                 writes.seconds
             ))
+            .detail(format!("The objects themselves use {}.", byte_size(whole(predicted.etcd_objects))))
             .detail(describe_quota(&storage))
             .objects(updated.into_iter().map(|(name, _)| name).collect())
             .remedy(

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use kab_verdict::cost::RULES;
+
 use super::forecast::{Forecast, KindForecast, is_safe, size, whole};
 use super::priority_level::{self, Queued};
 use super::roughly;
@@ -13,21 +15,21 @@ use crate::read::metrics::Metrics;
 
 pub const ABOUT: About = About {
     id: "watch-storm",
-    looks_for: "watchers whose lists exceed the API server's memory after a restart",
+    looks_for: "watchers whose lists exceed the API server's memory after a restart, or take too long",
     evidence: evidence::WATCH_STORM,
 };
 
-/// Five minutes on two idle cores.
-const MAX_CPU_SECONDS: f64 = 600.0;
+/// Lists that add less than this share of the limit are no cause of a full API server.
+const MIN_SHARE: f64 = 0.01;
 
 /// With this many levels of tenants, the cluster's other levels have lost 29 % of their seats.
 const MAX_TENANT_LEVELS: usize = 100;
 
-const UNSEEN: &str = "kab counts the watches on one API server, and cannot see their selectors, or whether they use \
-    streamed lists or only metadata. It assumes LISTs of whole objects, so a storm can be smaller.";
+const UNSEEN: &str = "kab adds up the watches on the API servers that it reaches, because one may get them all. It cannot see \
+    their selectors, or whether they use streamed lists or only metadata. It assumes LISTs of whole objects, so a storm can be smaller.";
 
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
-    let Some(Forecast { peak, kinds }) = Forecast::of(snapshot, out) else { return };
+    let Some(Forecast { peak, cores, kinds }) = Forecast::of(snapshot, out) else { return };
     let Some(metrics) = out.seen(&snapshot.metrics) else { return };
     let is_queued = |one: &KindForecast<'_>| {
         priority_level::queued(snapshot, &one.kind.resource) == Queued::All
@@ -36,28 +38,42 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         if is_queued(one) { one.restart.queued_lists } else { one.restart.lists }
     };
     let watched = || kinds.iter().filter(|one| one.watches > 0);
-    let storm = peak + watched().map(lists).sum::<f64>();
+    let all_lists: f64 = watched().map(lists).sum();
+    let cpu: f64 = kinds.iter().map(|one| one.restart.cpu).sum();
+    let storm = Storm { memory: peak + all_lists, seconds: RULES.time_of_recovery(cpu, cores) };
     let limit = snapshot.memory_limit.as_ref();
+    let exceeded = limit.filter(|limit| !is_safe(storm.memory, limit));
+    let lacks_memory = exceeded.is_some_and(|limit| all_lists >= MIN_SHARE * limit.bytes as f64);
+    let is_slow = storm.seconds > RULES.recovery_seconds;
     let largest = watched().max_by(|a, b| lists(a).total_cmp(&lists(b)));
-    // The watchers of all kinds list at once, but of many small kinds only the largest is named.
-    let most = largest.map_or(0.0, lists);
-    for one in watched() {
-        let is_cause = |limit| {
-            let adds_much = storm - peak > storm / 10.0;
-            lists(one) > storm / 10.0 || (is_safe(peak, limit) || adds_much) && lists(one) >= most
-        };
-        let exceeded = limit.filter(|limit| !is_safe(storm, limit) && is_cause(limit));
-        if exceeded.is_none() && one.restart.cpu <= MAX_CPU_SECONDS {
+    let most_lists = largest.map_or(0.0, lists);
+    let most_cpu = kinds.iter().map(|one| one.restart.cpu).fold(0.0, f64::max);
+    for one in &kinds {
+        // The watchers of all kinds list at once, but of many small kinds only the largest is named.
+        let fills_memory = lacks_memory && lists(one) >= most_lists.min(storm.memory / 10.0);
+        let takes_long = is_slow && one.restart.cpu >= most_cpu.min(cpu / 4.0);
+        if !fills_memory && !takes_long {
             continue;
         }
         let (name, group) = (&one.kind.name, &one.kind.resource.group);
-        let finding = out.warning(
-            name,
-            format!("After a restart, the watchers of {name} can overload the API server"),
-        );
-        finding.detail(cost(one, storm));
+        let title = match one.watches {
+            0 => format!("After a restart, the API server can need minutes to load {name}"),
+            _ => format!("After a restart, the watchers of {name} can overload the API server"),
+        };
+        let finding = out.warning(name, title);
+        finding.detail(storm.describe(one));
         finding.details.extend(limit.map(|limit| limit.origin.clone()));
         finding.detail("A change of the CRD has the same effect.").detail(UNSEEN);
+        if is_slow {
+            finding.detail(format!(
+                "Above a prediction of {} s, some of our recoveries on two cores did not end. More idle cores shorten it.",
+                RULES.recovery_seconds
+            ));
+        }
+        if one.watches == 0 {
+            finding.remedy("Store fewer objects, or serve fewer versions.");
+            continue;
+        }
         if is_queued(one) {
             finding.remedy("The kind has a priority level already. Use streamed lists, and let each watcher select only its share of the objects.");
             continue;
@@ -92,24 +108,35 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         finding.manifest(&format!("priority-{group}"), &priority_level::manifests(group, &tenants)).remedy(format!(
             "Apply the priority level, with which the API server needs about {}. The watchers then wait in a queue. {isolation} \
              To save CPU time, too, let each watcher select only its share of the objects.",
-            size(storm - saved)
+            size(storm.memory - saved)
         ));
     }
-    if let (None, Some(one)) = (limit, largest) {
+    // `api-server-memory` reports a server that is too full even without a storm.
+    let is_open = limit.is_none() || (exceeded.is_some() && !lacks_memory);
+    if let Some(one) = largest.filter(|_| is_open) {
         out.leave_incomplete();
-        out.note(format!("{} {UNSEEN}", cost(one, storm)));
+        out.note(format!("{} {UNSEEN}", storm.describe(one)));
     }
 }
 
-fn cost(one: &KindForecast<'_>, peak: f64) -> String {
-    format!(
-        "After a restart, the watches of {} ({} now) start with a list, which needs {} of CPU time. With the lists of other kinds, \
-         the API server then needs about {} of memory.",
-        one.kind.name,
-        one.watches,
-        roughly(whole(one.restart.cpu).max(1)),
-        size(peak),
-    )
+/// The recovery of all kinds together.
+struct Storm {
+    memory: f64,
+    seconds: f64,
+}
+
+impl Storm {
+    fn describe(&self, one: &KindForecast<'_>) -> String {
+        format!(
+            "After a restart, the API server loads {} again, and its watches ({} now) start with a list, which needs {} of CPU time. \
+             With the other kinds, the server then needs about {} of memory, and {} on two cores.",
+            one.kind.name,
+            one.watches,
+            roughly(whole(one.restart.cpu).max(1)),
+            size(self.memory),
+            roughly(whole(self.seconds).max(1)),
+        )
+    }
 }
 
 /// Returns the namespaces with objects of those kinds of `group` that clients watch by namespace. A single one needs no

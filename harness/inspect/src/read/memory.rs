@@ -6,6 +6,7 @@ use serde_json::Value;
 use super::kinds::Kind;
 use super::list::encoded;
 use super::metrics::Metrics;
+use super::servers::Servers;
 use super::{Cluster, quantity};
 use crate::seen::Unseen;
 
@@ -54,15 +55,25 @@ async fn limit_of(cluster: &Cluster, pod: &Value) -> Option<Limit> {
     Some(Limit { bytes, origin })
 }
 
-/// Skips each custom resource that the API server has not loaded yet, if loading it could exceed `limit`.
-pub fn skip_what_may_not_fit(kinds: &mut [Kind], metrics: &Metrics, limit: u64) {
-    // The API server knows no size of a kind that it has never served, so any of these can have the rest of etcd's file.
+/// Skips each custom resource that an API server has not loaded yet, if loading it could exceed `limit`. kab's reads can
+/// reach any of the `servers`.
+pub fn skip_what_may_not_fit(kinds: &mut [Kind], servers: &Servers, limit: u64) {
+    let all = servers.complete(Metrics::default());
+    for server in &servers.0 {
+        let free = limit.saturating_sub(server.resident.unwrap_or(0)) / WORST_MEMORY_PER_BYTE;
+        let is_unloaded =
+            |kind: &&mut Kind| kind.custom.is_some() && !server.cached.contains(&kind.name);
+        skip_above(free, kinds.iter_mut().filter(is_unloaded), &all);
+    }
+}
+
+/// Skips the `kinds` whose JSON does not fit into `free` bytes.
+fn skip_above<'a>(mut free: u64, kinds: impl Iterator<Item = &'a mut Kind>, metrics: &Metrics) {
+    // No API server knows the size of a kind that none has served, so any of these can have the rest of etcd's file.
     let unexplained = metrics.file_bytes.unwrap_or(0).saturating_sub(metrics.sizes.values().sum());
-    let mut free = limit.saturating_sub(metrics.resident.unwrap_or(0)) / WORST_MEMORY_PER_BYTE;
-    let is_unloaded =
-        |kind: &&mut Kind| kind.custom.is_some() && !metrics.cached.contains(&kind.name);
-    for kind in kinds.iter_mut().filter(is_unloaded) {
-        let known = metrics.sizes.get(&kind.name).copied();
+    for kind in kinds {
+        let is_empty = metrics.counts.get(&kind.name) == Some(&0);
+        let known = metrics.sizes.get(&kind.name).copied().or(is_empty.then_some(0));
         if known.unwrap_or(unexplained) * kind.caches() <= free {
             free -= known.unwrap_or(0) * kind.caches();
             continue;

@@ -19,10 +19,6 @@ const PREFIXES: [&[u8]; 7] = [
     b"process_start_time",
 ];
 
-/// After this many reads in a row that reach a known API server, kab assumes that it knows all.
-const MAX_REPEATS: usize = 5;
-const MAX_READS: usize = 30;
-
 #[derive(Debug, Default)]
 pub struct Metrics {
     /// The size of etcd's file, or of the largest if there are several clusters.
@@ -36,18 +32,24 @@ pub struct Metrics {
     pub cached: BTreeSet<String>,
     /// By resource.
     pub watches: BTreeMap<String, Watches>,
-    calls: CallsByWebhook,
+    pub(super) calls: CallsByWebhook,
     /// The last word of the name under which a renamed counter was read.
     endings: BTreeMap<String, String>,
     /// The bits of its start time, which differ between the API servers behind a load balancer.
-    server: u64,
+    pub(super) server: u64,
 }
 
-/// The open watches on one API server, without those of a single object.
+/// Open watches, without those of a single object.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Watches {
     pub of_cluster: u64,
     pub of_namespace: u64,
+}
+
+impl Watches {
+    pub const fn all(self) -> u64 {
+        self.of_cluster + self.of_namespace
+    }
 }
 
 /// By the phase and the name, because a mutating and a validating webhook often share a name.
@@ -58,46 +60,6 @@ pub enum Phase {
     #[default]
     Validating,
     Mutating,
-}
-
-/// The counters of each API server that kab reached, before it watches.
-pub struct Baseline(Seen<BTreeMap<u64, CallsByWebhook>>);
-
-impl Baseline {
-    /// Reads the metrics on new connections, until they reach no further API server.
-    pub async fn read(cluster: &Cluster) -> Self {
-        let (mut servers, mut repeats) = (BTreeMap::new(), 0);
-        for _ in 0..MAX_READS {
-            let Metrics { server, calls, .. } = match Metrics::read(cluster).await {
-                Ok(metrics) => metrics,
-                Err(unseen) => return Self(Err(unseen)),
-            };
-            repeats = if servers.insert(server, calls).is_some() { repeats + 1 } else { 0 };
-            if repeats == MAX_REPEATS {
-                break;
-            }
-        }
-        Self(Ok(servers))
-    }
-
-    /// Adds up the calls that these API servers have made since.
-    pub async fn calls_since(self, cluster: &Cluster) -> Seen<CallsByWebhook> {
-        let (mut unread, mut sum) = (self.0?, CallsByWebhook::new());
-        for _ in 0..MAX_READS {
-            let now = Metrics::read(cluster).await?;
-            let Some(before) = unread.remove(&now.server) else { continue };
-            for (webhook, calls) in now.calls {
-                let earlier = before.get(&webhook).copied().unwrap_or_default();
-                let sum = sum.entry(webhook).or_default();
-                sum.responded += calls.responded.saturating_sub(earlier.responded);
-                sum.failed += calls.failed.saturating_sub(earlier.failed);
-            }
-            if unread.is_empty() {
-                return Ok(sum);
-            }
-        }
-        Err(Unseen::new("webhooks/calls", "an API server restarted or left while kab watched"))
-    }
 }
 
 /// The calls of a webhook since the API server started. Each call is in one counter only, because

@@ -12,6 +12,7 @@ pub mod objects;
 pub mod owners;
 pub mod quantity;
 pub mod role;
+pub mod servers;
 mod storage;
 pub mod webhooks;
 pub mod writes;
@@ -37,8 +38,9 @@ use self::api::{Api, Failure, JSON};
 use self::kinds::Kind;
 use self::labels::NamespaceLabels;
 use self::memory::Limit;
-use self::metrics::{Baseline, Metrics};
+use self::metrics::Metrics;
 use self::owners::Orphans;
+use self::servers::Servers;
 use self::webhooks::Webhooks;
 use crate::InspectError;
 use crate::crd::{self, Crd, ServiceRef};
@@ -151,25 +153,24 @@ impl Snapshot {
         let (crds, mut kinds) = kinds::find(cluster, &apis).await;
         let memory_limit = memory::limit(cluster).await;
         // Before any custom resource, because its first read makes the API server load all its objects.
-        let before = Metrics::read(cluster).await;
-        if let (Ok(metrics), Some(limit)) = (&before, &memory_limit) {
-            memory::skip_what_may_not_fit(&mut kinds, metrics, limit.bytes);
+        let servers = Servers::read(cluster).await;
+        if let (Ok(servers), Some(limit)) = (&servers, &memory_limit) {
+            memory::skip_what_may_not_fit(&mut kinds, servers, limit.bytes);
         }
         let admission = webhooks::read_admission(cluster).await;
         let has_webhooks = webhooks::each(&admission).next().is_some();
-        let baseline = if has_webhooks { Some(Baseline::read(cluster).await) } else { None };
         kinds::read_versions(cluster, &mut kinds).await;
         // Before the objects, so that a deletion that was about to finish has finished.
         writes::observe(cluster, &mut kinds, progress).await;
-        let calls = match baseline {
-            Some(baseline) => baseline.calls_since(cluster).await,
-            None => Ok(BTreeMap::new()),
+        let calls = match &servers {
+            _ if !has_webhooks => Ok(BTreeMap::new()),
+            Ok(servers) => servers.calls_since(cluster).await,
+            Err(unseen) => Err(unseen.clone()),
         };
-        let mut metrics = Metrics::read(cluster).await;
-        // By now, the API server can count kab's own watches.
-        if let (Ok(metrics), Ok(before)) = (&mut metrics, before) {
-            metrics.watches = before.watches;
-        }
+        let metrics = match servers {
+            Ok(servers) => Metrics::read(cluster).await.map(|later| servers.complete(later)),
+            Err(unseen) => Err(unseen),
+        };
         progress.status("reading the objects");
         kinds::read_objects(cluster, &mut kinds).await;
         let orphans = owners::find_orphans(cluster, &apis, &kinds).await;

@@ -10,7 +10,9 @@ use kab_report::display::numbers::counted;
 use serde_json::{Value, json};
 
 use crate::Cluster;
+use crate::change::Merge;
 use crate::crd::Crd;
+use crate::names::Examples;
 use crate::read::api::Failure;
 use crate::read::files::ObjectFiles;
 use crate::read::list::Content;
@@ -21,6 +23,8 @@ pub struct Copies {
     pub(super) count: u64,
     pub(super) version: String,
     pub(super) managed_versions: BTreeMap<String, VersionUse>,
+    /// The objects that each change of how applies merge affects, by its path.
+    pub(super) merged: BTreeMap<(String, Merge), Examples>,
     /// Why objects are missing.
     pub(super) gaps: Vec<String>,
 }
@@ -35,11 +39,12 @@ struct Writer<'a> {
 impl Copies {
     pub async fn from_cluster(
         crd: &Crd,
+        merges: Vec<(String, Merge)>,
         cluster: &Cluster,
         progress: &dyn Progress,
     ) -> Result<Self, String> {
         progress.status(&format!("reading the objects of {}", crd.name()));
-        let (mut writer, mut written) = (Writer::new(crd)?, Ok(()));
+        let (mut writer, mut written) = (Writer::new(crd, merges)?, Ok(()));
         let path = crd.resource(&writer.copies.version).collection(None);
         let mut add = |json: &str| -> Result<(), Failure> {
             if written.is_ok() {
@@ -53,8 +58,12 @@ impl Copies {
         Ok(writer.finish(listed.sample_note()))
     }
 
-    pub fn from_files(crd: &Crd, files: &ObjectFiles) -> Result<Self, String> {
-        let (mut writer, mut skipped) = (Writer::new(crd)?, 0);
+    pub fn from_files(
+        crd: &Crd,
+        merges: Vec<(String, Merge)>,
+        files: &ObjectFiles,
+    ) -> Result<Self, String> {
+        let (mut writer, mut skipped) = (Writer::new(crd, merges)?, 0);
         let api_version = format!("{}/{}", crd.spec.group, writer.copies.version);
         for object in files.of(crd) {
             match crd.conversion_webhook().is_none() || object["apiVersion"] == api_version {
@@ -85,12 +94,13 @@ impl Copies {
 }
 
 impl<'a> Writer<'a> {
-    fn new(crd: &'a Crd) -> Result<Self, String> {
+    fn new(crd: &'a Crd, merges: Vec<(String, Merge)>) -> Result<Self, String> {
         let copies = Copies {
             file: tempfile::tempfile().map_err(file_error)?,
             count: 0,
             version: crd.read_version().ok_or("the old CRD serves no version")?.name.clone(),
             managed_versions: BTreeMap::new(),
+            merged: merges.into_iter().map(|merge| (merge, Examples::default())).collect(),
             gaps: Vec::new(),
         };
         Ok(Self { crd, copies, summary: Objects::default() })
@@ -104,6 +114,12 @@ impl<'a> Writer<'a> {
             serde_json::from_str(&json!({ "metadata": stored }).to_string())
         {
             self.summary.add_managed_versions(&metadata);
+            let managed_fields = stored["managedFields"].as_array().map_or(&[][..], Vec::as_slice);
+            for ((path, merge), objects) in &mut self.copies.merged {
+                if merge.affects(path, managed_fields) {
+                    objects.add(|| metadata.full_name());
+                }
+            }
         }
         let unnamed = format!("unnamed-{}", self.copies.count);
         let namespace = stored["namespace"].as_str().unwrap_or("default");

@@ -26,6 +26,7 @@ use self::paths::Invalid;
 use self::server::{APPLY, Api, JSON, MERGE, Response};
 pub use self::server::{ServerUse, TrialServer};
 pub use self::validation::{Validation, validate};
+use crate::change::Merge;
 use crate::crd::Crd;
 use crate::names::Examples;
 use crate::read::list::encoded;
@@ -60,6 +61,8 @@ pub struct Trial {
     /// By the path of the field.
     pub effects: BTreeMap<(String, Effect), Examples>,
     pub managed_versions: BTreeMap<String, VersionUse>,
+    /// The objects that each change of how applies merge affects, by its path.
+    pub merged: BTreeMap<(String, Merge), Examples>,
     /// Why kab did not try all objects.
     pub gaps: Vec<String>,
     pub tried: u64,
@@ -87,6 +90,7 @@ pub async fn run(
     let mut trial = Trial {
         gaps: std::mem::take(&mut copies.gaps),
         managed_versions: std::mem::take(&mut copies.managed_versions),
+        merged: std::mem::take(&mut copies.merged),
         kubernetes: api.kubernetes.clone(),
         ..Trial::default()
     };

@@ -300,7 +300,7 @@ impl Flight {
     ) -> (OpRecord, Ended, RequestBuffer, Vec<u8>) {
         let ended = Ended {
             op: self.record.op,
-            has_payload: self.kind.has_payload(),
+            kind: self.kind,
             outcome,
             send_delay: self.record.send_delay_nanos(),
             class,

@@ -33,6 +33,8 @@ pub struct Keys {
     entities: NonZeroU64,
     sampler: Sampler,
     draws: Draws,
+    /// The entities that no operation targets, in ascending order. `entities` does not count them.
+    deleted: Vec<u64>,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -73,7 +75,13 @@ impl Keys {
             }
             Popularity::Hot { keys, share } => Sampler::Hot { keys: keys.get(), share },
         };
-        Ok(Self { entities, sampler, draws })
+        Ok(Self { entities, sampler, draws, deleted: Vec::new() })
+    }
+
+    /// Skips the `deleted` entities, which are in ascending order.
+    #[must_use]
+    pub fn without(self, deleted: Vec<u64>) -> Self {
+        Self { deleted, ..self }
     }
 
     /// Returns the number of entities to choose from.
@@ -83,6 +91,22 @@ impl Keys {
 
     /// Returns the target of operation `index`, as the entity's index in the step that created it.
     pub fn entity(&self, index: u64) -> u64 {
+        let rank = self.rank(index);
+        // Below the deleted entity at position `p`, there are `entity - p` others.
+        let (mut low, mut high) = (0, self.deleted.len());
+        while low < high {
+            let middle = low.midpoint(high);
+            if self.deleted[middle] - middle as u64 <= rank {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        rank + low as u64
+    }
+
+    /// Returns the position of the target among the entities that remain.
+    fn rank(&self, index: u64) -> u64 {
         let all = self.entities.get();
         match &self.sampler {
             Sampler::Sequential => index % all,
@@ -144,6 +168,12 @@ mod tests {
     fn sequential_wraps_around() {
         let keys = keys(3, Popularity::Sequential, 1);
         assert_eq!([0, 1, 2, 3, 4].map(|i| keys.entity(i)), [0, 1, 2, 0, 1]);
+    }
+
+    #[test]
+    fn deleted_entities_are_skipped() {
+        let keys = keys(3, Popularity::Sequential, 1).without(vec![0, 1, 3, 6]);
+        assert_eq!([0, 1, 2, 3].map(|i| keys.entity(i)), [2, 4, 5, 2]);
     }
 
     #[test]

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use kab_evidence::clock::Mono;
 use kab_evidence::histogram::Latencies;
+use kab_evidence::id::OpId;
 use kab_evidence::oplog::Outcome;
 use serde::{Deserialize, Serialize};
 
@@ -32,8 +33,11 @@ pub struct Report {
     /// Complete responses by the encoding of their bodies.
     #[serde(default)]
     pub media: EncodingCounts,
-    /// Which operations were acknowledged.
+    /// Which creates, updates and patches were acknowledged.
     pub acked: Indices,
+    /// Which deletes were.
+    #[serde(default)]
+    pub deletes: Indices,
     /// The send delays.
     pub lateness: Latencies,
     /// The scheduled start of the first reached operation.
@@ -56,7 +60,12 @@ impl Report {
     /// Converts the summary of one of `of` workers. `first` is the sequence number of the load's
     /// operation 0.
     pub fn of(summary: &LoadSummary, first: u64, of: u32, ledger_lines: u64) -> Self {
-        let indices = summary.acked.iter().map(|op| op.number().wrapping_sub(first)).collect();
+        let indices = |ops: &[OpId]| {
+            Indices::of(
+                ops.iter().map(|op| op.number().wrapping_sub(first)).collect(),
+                u64::from(of),
+            )
+        };
         let n = summary.outcomes;
         Self {
             scheduled: summary.scheduled,
@@ -67,7 +76,8 @@ impl Report {
             missed: n.missed,
             classes: summary.classes.clone(),
             media: summary.media,
-            acked: Indices::of(indices, u64::from(of)),
+            acked: indices(&summary.acked),
+            deletes: indices(&summary.deletes),
             lateness: summary.lateness.clone(),
             first_intended: summary.first_intended,
             last_intended: summary.last_intended,
@@ -102,6 +112,7 @@ impl Report {
         }
         self.media.merge(other.media);
         self.acked.0.extend_from_slice(&other.acked.0);
+        self.deletes.0.extend_from_slice(&other.deletes.0);
         self.lateness.merge(&other.lateness);
         self.first_intended =
             [self.first_intended, other.first_intended].into_iter().flatten().min();

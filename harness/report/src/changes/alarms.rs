@@ -3,10 +3,13 @@
 use std::fmt::{Result, Write as _};
 
 use kab_verdict::alarm::{Kind, Review, RunReview, Status};
+use kab_verdict::change::Trend;
 
+use super::gaps;
 use super::markdown::{collapsed, rows, table, totals};
 use crate::display::markdown::{escape_prose, render};
 use crate::display::prose::prose;
+use crate::ordered;
 
 /// A crash can have pages of log lines, and a comment on GitHub has 65,536 characters.
 const MAX_DETAIL_CHARACTERS: usize = 400;
@@ -44,7 +47,20 @@ pub fn markdown(suite: &str, review: &Review) -> String {
         }
         limits(out, review)?;
         let Some(changes) = &review.changes else { return Ok(()) };
-        writeln!(out, "\nCompared with the reference: {}.", totals(changes))?;
+        writeln!(
+            out,
+            "\nCompared between the reference (A) and this night (B): {}.",
+            totals(changes)
+        )?;
+        let excused = changes
+            .numbers
+            .iter()
+            .filter(|number| number.trend == Trend::Worse && !number.is_regression());
+        let excused = ordered::unique(excused.map(|number| number.run.as_str()));
+        if !excused.is_empty() {
+            writeln!(out, "\nWorse numbers that the machine can explain: {}.", excused.join(", "))?;
+        }
+        gaps::summary(out, changes)?;
         if changes.verdicts.is_empty() && changes.numbers.is_empty() {
             return Ok(());
         }

@@ -1,5 +1,6 @@
 //! Changes as JUnit XML: a test case for each run and system, which fails if anything became worse.
 
+use kab_verdict::change::Gap;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::Compared;
@@ -33,10 +34,14 @@ pub(super) fn junit(compared: &Compared) -> Result<String, quick_junit::Serializ
         }
         suite.add_test_case(case);
     }
-    for missing in &compared.changes.unmatched {
+    let numbers =
+        compared.changes.not_compared.iter().filter(|number| number.gap != Gap::NoInterval);
+    let numbers =
+        numbers.map(|number| format!("{} / {}: {}", number.run, number.cell, number.what));
+    for missing in compared.changes.unmatched.iter().cloned().chain(numbers) {
         let mut status = TestCaseStatus::skipped();
         status.set_message(missing.clone());
-        suite.add_test_case(TestCase::new(missing.clone(), status));
+        suite.add_test_case(TestCase::new(missing, status));
     }
     report.add_test_suite(suite);
     report.to_string()

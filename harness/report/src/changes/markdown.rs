@@ -7,7 +7,7 @@ use kab_verdict::change::noise::{METHOD, RULES};
 use kab_verdict::change::{Changes, Limit, NumberChange, Trend, VerdictChange};
 use kab_verdict::conditions::Cause;
 
-use super::{Compared, cell_label, ratio_suffix};
+use super::{Compared, cell_label, gaps, ratio_suffix};
 use crate::display::markdown::{escape, escape_prose, render, table_row};
 use crate::display::prose::prose;
 use crate::display::thresholds::quantity;
@@ -30,6 +30,7 @@ fn write(out: &mut String, compared: &Compared) -> std::fmt::Result {
         escape(&compared.a),
         escape(&compared.b)
     )?;
+    gaps::summary(out, changes)?;
     let rows = rows(changes);
     let (shown, more) = rows.split_at(rows.len().min(MAX_VISIBLE_ROWS));
     table(out, shown)?;
@@ -42,9 +43,10 @@ fn write(out: &mut String, compared: &Compared) -> std::fmt::Result {
         let differ = if changes.conditions.len() == 1 { "differs" } else { "differ" };
         collapsed(out, &format!("{count} {differ}"), |out| conditions(out, changes))?;
     }
-    if !changes.unmatched.is_empty() {
+    if !changes.unmatched.is_empty() || !changes.not_compared.is_empty() {
         collapsed(out, "Not compared", |out| {
-            changes.unmatched.iter().try_for_each(|line| writeln!(out, "- {}", escape(line)))
+            changes.unmatched.iter().try_for_each(|line| writeln!(out, "- {}", escape(line)))?;
+            gaps::table(out, &changes.not_compared)
         })?;
     }
     collapsed(out, "What counts as a change", |out| {
@@ -96,6 +98,9 @@ fn summary(changes: &Changes) -> String {
         None if changes.verdicts.is_empty() && changes.numbers.is_empty() => {
             format!("**No change beyond noise** in {}.", totals(changes))
         }
+        None if changes.numbers.iter().any(|change| change.trend == Trend::Worse) => {
+            "**Nothing became worse that the machine cannot explain.**".to_owned()
+        }
         None => "**Nothing became worse.**".to_owned(),
     };
     if let Some(better) = with(Trend::Better) {
@@ -108,6 +113,10 @@ fn summary(changes: &Changes) -> String {
     let verdicts = changes.verdicts.iter().filter(|change| change.machine.is_some()).count();
     if let Some(slower) = format_counts(verdicts, slower) {
         sentences += &format!(" Changed, but so did the machine: {slower}.");
+    }
+    if !changes.not_compared.is_empty() {
+        let count = counted(changes.not_compared.len() as u64, "number");
+        sentences += &format!(" Not compared, or only roughly: {count}.");
     }
     sentences + &setup(changes)
 }
@@ -148,7 +157,7 @@ pub(super) fn rows(changes: &Changes) -> Vec<Row> {
     for change in &changes.numbers {
         let group = change.measurement.rsplit_once('.').map(|(group, _)| group);
         let key = (&change.run, &change.cell, group);
-        if change.b.ends.is_some() && seen.contains(&key) {
+        if change.b.samples.is_some() && seen.contains(&key) {
             continue;
         }
         seen.push(key);

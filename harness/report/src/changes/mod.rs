@@ -9,6 +9,7 @@
 
 pub mod alarms;
 mod all;
+mod gaps;
 mod junit;
 pub mod latencies;
 mod markdown;

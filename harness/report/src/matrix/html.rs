@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use askama::Template;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use kab_verdict::cost::CostModel;
+use kab_verdict::cost::{CostModel, RULES};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
@@ -22,6 +22,8 @@ const YOUR_CASE: &str = concat!(
     include_str!("../../templates/cost.js"),
     include_str!("../../templates/quantity.js"),
     include_str!("../../templates/budgets.js"),
+    include_str!("../../templates/sample.js"),
+    include_str!("../../templates/command.js"),
     include_str!("../../templates/decision.js"),
     include_str!("../../templates/case.js"),
 );
@@ -59,7 +61,10 @@ fn reports(matrix: &Matrix) -> BTreeMap<&str, String> {
 }
 
 pub(super) fn html(matrix: &Matrix) -> Result<String, ReportError> {
-    let script = [FILTERS, if matrix.needs.is_empty() { "" } else { YOUR_CASE }].concat();
+    let script = match matrix.needs.is_empty() {
+        true => FILTERS.to_owned(),
+        false => format!("{FILTERS}const RULES = {};\n{YOUR_CASE}", json!(RULES)),
+    };
     let model = matrix.costs.clone().unwrap_or_else(CostModel::published);
     let page = FrontPage {
         matrix,

@@ -103,6 +103,7 @@ pub(super) struct Need {
     /// A shorter `yes` for the front page.
     pub brief: Option<String>,
     pub open: Option<Open>,
+    pub advice: Option<Advice>,
     pub remedy: Option<Remedy>,
     pub baseline: Option<Baseline>,
     /// Replaces "not tested" if the need does not apply to PostgreSQL and NATS.
@@ -112,6 +113,16 @@ pub(super) struct Need {
     pub design: Vec<DesignTest>,
     #[serde(default)]
     pub notes: Vec<Note>,
+}
+
+/// What the form "Your case" says about a need whose remedy has worked.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Advice {
+    /// The remedy, within a sentence.
+    remedy: String,
+    /// The risk that keeps the need open. A case that fits the budgets gets a "Yes" that names it.
+    remains: Option<String>,
 }
 
 /// Why the verdicts of a need do not decide it.

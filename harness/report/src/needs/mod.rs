@@ -11,7 +11,7 @@ use kab_scenario::model::Severity;
 use kab_verdict::results::RunResults;
 use serde::Serialize;
 
-pub use catalogue::{Answer, Concerns};
+pub use catalogue::{Advice, Answer, Concerns};
 use catalogue::{Background, CATALOGUE, Limits, Need};
 use evidence::Evidence;
 
@@ -84,6 +84,9 @@ pub struct NeedResult {
     pub result: String,
     /// The measured result of custom resources, with all its limits.
     pub sentence: String,
+    /// For the form "Your case", if the need was met.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub advice: Option<&'static Advice>,
     /// The result of PostgreSQL and NATS.
     pub baseline: Support,
     /// The measured result of PostgreSQL and NATS.
@@ -273,6 +276,8 @@ impl Need {
             // PostgreSQL has passed only the same short test.
             baseline = Support::NotTested;
         }
+        let advice =
+            self.advice.as_ref().filter(|_| matches!(support, Support::Yes | Support::WithRemedy));
         if let Some(open) = self.open.as_ref().filter(|_| is_decided) {
             (support, label, baseline) =
                 (Support::NotTested, open.label.as_str(), Support::NotTested);
@@ -293,6 +298,7 @@ impl Need {
             managed: remedy.and_then(|remedy| remedy.managed).unwrap_or(true),
             result,
             sentence: sentences.join(" "),
+            advice,
             baseline,
             baseline_text,
         }

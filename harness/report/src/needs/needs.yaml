@@ -156,6 +156,9 @@ needs:
       label: "Open: no quota limits updates"
       brief: "After the application filled etcd, {plain} node heartbeats failed. A quota stops creates, but updates can still fill etcd."
       says: No admission policy can limit their rate either, so each client must do that itself.
+    advice:
+      remedy: a ResourceQuota and size limits, and let each client limit its rate of updates
+      remains: "One risk remains: a client that updates in a loop can still fill etcd, which stops all writes of the cluster."
     plain: { cell: hardened, metIf: { business-data-stop-the-cluster: refuted } }
     yes: After too many creates, {plain} Lease renewals (node heartbeats) failed.
     no: Even with limits, {remedy} Lease renewals (node heartbeats) failed.
@@ -183,6 +186,7 @@ needs:
     concerns: all
     harm: critical
     run: cascade-delete
+    advice: { remedy: admission policies against mass deletion }
     plain: { cell: bare, metIf: { all-objects-are-deleted: refuted } }
     yes: Deleting the CRD deleted {plain} of {plain:before.count} objects.
     no: Even with an admission policy, deleting the CRD deleted {remedy} of {remedy:before.count} objects.
@@ -310,6 +314,7 @@ needs:
     concerns: all
     harm: major
     run: schema-evolution-loss
+    advice: { remedy: a policy against removing fields from the CRD }
     plain: { cell: bare, metIf: { an-unrelated-write-deletes-the-field: refuted } }
     yes: While the CRD lacked a field, {plain} of 40 objects lost its data.
     no: Even with an admission policy, {remedy} of 40 objects lost the data of a removed field.
@@ -435,6 +440,7 @@ needs:
     concerns: all
     harm: critical
     run: consistency
+    advice: { remedy: finalizers that are set when an object is created }
     plain: { cell: hardened, metIf: { history-is-violated: refuted } }
     yes: >-
       On etcd, {plain} violations in {plain:record.ops.checked} responses under {plain:record.faults.effective} faults,

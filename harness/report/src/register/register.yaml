@@ -34,7 +34,7 @@ risks:
     severity: critical
     harm: The whole cluster is down, and each restart starts the next storm.
     from: Many clients watch all objects, and the server restarts or the CRD changes. With 20 MB of objects and 4 GiB, 16 watchers caused kills, and 30 a crash loop.
-    warning: Alert `TooManyWatchers` and check `watch-storm`, in advance; both miss a storm that only saturates a few cores. The storm itself is too fast for an alert.
+    warning: Alert `TooManyWatchers` and check `watch-storm`, in advance; the alert can miss a storm that only saturates a few cores. The storm itself is too fast for an alert.
     remedy: Queue LISTs and watches in a small priority level for each tenant (API Priority and Fairness). Also use label selectors, and streamed lists (WatchList).
     remains: After a restart, watchers are behind for minutes. On two busy cores, 100 watchers did not always catch up within five. Three hung clients block their level, and many levels together can delay controllers.
     runs: [watch-storm, restart-thundering-herd, schema-change-drops-subscribers]

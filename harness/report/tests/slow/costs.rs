@@ -62,8 +62,15 @@ fn the_peak_memory_of_the_long_runs_is_predicted_within_a_quarter() {
         let cells = frozen(name).evaluated_by(kab_verdict::reevaluate).cells;
         let measured =
             Number::at("server.apiserver.residentPeak", &cells[0]).unwrap().value.unwrap();
-        let workload =
-            Workload { objects, bytes, fields, writes, subscribers, structure: Some(structure) };
+        let workload = Workload {
+            objects,
+            bytes,
+            fields,
+            writes,
+            subscribers,
+            structure: Some(structure),
+            ..Workload::default()
+        };
         let ratio = model.predict(&workload).resident / measured;
         assert!((0.75..1.25).contains(&ratio), "{name}: {ratio}");
     }

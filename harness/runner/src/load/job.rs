@@ -13,7 +13,8 @@ use kab_backend::peer::{PeerError, peer_of};
 use kab_evidence::clock::Mono;
 use kab_evidence::id::OpId;
 use kab_evidence::tenant;
-use kab_load::workers::Report;
+use kab_load::workers::Indices;
+use kab_load::workload::Action;
 use kab_load::{
     Arrivals, BuiltIn, CustomResource, Dialect, Gateway, LoadSpec, Mix, Spread, Template, Work,
 };
@@ -79,6 +80,9 @@ pub struct Existing {
     pub step: String,
     pub payload: Payload,
     pub count: u64,
+    /// The entities that earlier loads have deleted and that this one skips, in ascending order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub deleted: Vec<u64>,
 }
 
 /// A job is invalid, or its clients cannot be created.
@@ -128,10 +132,10 @@ impl Job {
         PathBuf::from(self.oplog.to_string_lossy().replace("{}", &worker.to_string()))
     }
 
-    /// Returns the operations that succeeded, according to `report`.
-    pub fn acknowledged(&self, report: &Report) -> Vec<OpId> {
+    /// Returns the operations at the `indices` of a worker's report.
+    pub fn operations(&self, indices: &Indices) -> Vec<OpId> {
         let id = |index| OpId::new(self.nonce, self.first_sequence.wrapping_add(index));
-        report.acked.iter().map(id).collect()
+        indices.iter().map(id).collect()
     }
 
     /// Returns each of `ops` with the tenant whose object it addressed.
@@ -147,9 +151,20 @@ impl Job {
         Ok(ops.iter().map(write).collect())
     }
 
+    /// Returns the entities that the deletes `ops` addressed.
+    pub fn deleted_by(&self, ops: &[OpId]) -> Result<Vec<u64>, InvalidLoad> {
+        let mix = self.mix()?;
+        let deleted = |op: &OpId| match mix.action(op.number().wrapping_sub(self.first_sequence)) {
+            Action::Delete(entity) => Some(entity),
+            _ => None,
+        };
+        Ok(ops.iter().filter_map(deleted).collect())
+    }
+
     fn mix(&self) -> Result<Mix, InvalidLoad> {
         let existing = self.existing.as_ref().map_or(0, |existing| existing.count);
-        mix(&self.step, self.seed, &self.load.traffic, existing)
+        let deleted = self.existing.as_ref().map_or(&[][..], |existing| &existing.deleted);
+        mix(&self.step, self.seed, &self.load.traffic, existing, deleted)
     }
 
     /// Builds the request mix, the payloads and the clients.

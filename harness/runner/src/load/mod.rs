@@ -118,12 +118,13 @@ fn think(wanted: &model::Think) -> ThinkTime {
 }
 
 /// Returns the mix of operations. `entities` is the number of objects that the seed step in `keys`
-/// created; it is ignored without `keys`.
+/// created, and `deleted` has those of them to skip. Both are ignored without `keys`.
 pub fn mix(
     name: &str,
     seed: u64,
     traffic: &model::Traffic,
     entities: u64,
+    deleted: &[u64],
 ) -> Result<Mix, InvalidLoad> {
     let (mut fresh, mut existing) = (Vec::new(), Vec::new());
     for (&operation, &weight) in traffic.mix.iter().filter(|(_, weight)| **weight > 0) {
@@ -141,10 +142,10 @@ pub fn mix(
     }
     let choice = draws(name, seed, "mix");
     let Some(wanted) = &traffic.keys else { return Ok(Mix::fresh(fresh, choice)?) };
-    let entities = NonZeroU64::new(entities)
+    let entities = NonZeroU64::new(entities.saturating_sub(deleted.len() as u64))
         .ok_or(InvalidLoad::Zero { what: "the number of objects in `keys`" })?;
     let keys = Keys::new(entities, popularity(wanted.pick)?, draws(name, seed, "keys"))?;
-    Ok(Mix::over(keys, fresh, existing, choice)?)
+    Ok(Mix::over(keys.without(deleted.to_vec()), fresh, existing, choice)?)
 }
 
 /// Returns the distribution with which operations pick existing entities.

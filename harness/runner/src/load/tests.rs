@@ -65,7 +65,7 @@ fn the_short_form_creates_at_a_constant_rate() {
         panic!("closed")
     };
     assert_eq!(schedule, Schedule::constant(40.0, Duration::from_secs(20)).unwrap());
-    let mix = mix("write", 7, &load.traffic, 0).unwrap();
+    let mix = mix("write", 7, &load.traffic, 0, &[]).unwrap();
     assert!((0..100).all(|i| mix.action(i) == Action::Create));
     let ever = Todos::new("write", 7, 256).unwrap();
     assert_eq!(todos("write", 7, &load.traffic.payload).unwrap().todo(5), ever.todo(5));
@@ -80,7 +80,7 @@ fn mix_identities_and_deadlines_reach_the_generator() {
         "mix": { "get": 3, "delete": 0 }, "keys": { "of": "fill", "pick": "sequential" },
         "deadlines": { "get": "1s" }, "payload": { "size": { "uniform": { "from": "1B", "to": "9B" } } },
     }));
-    let mix = mix("write", 7, &load.traffic, 10).unwrap();
+    let mix = mix("write", 7, &load.traffic, 10, &[]).unwrap();
     assert_eq!(mix.action(13), Action::Get(3));
     assert_eq!(identities(&load.traffic).identity(5), 2);
     assert_eq!(deadlines(&load.traffic).of(OpKind::Get), Duration::from_secs(1));
@@ -90,8 +90,8 @@ fn mix_identities_and_deadlines_reach_the_generator() {
 #[test]
 fn reads_without_existing_entities_are_rejected() {
     let keyless = load(json!({ "rate": "1/s", "duration": "1s", "mix": { "get": 1 } }));
-    assert!(matches!(mix("write", 7, &keyless.traffic, 5), Err(InvalidLoad::NoKeys { .. })));
+    assert!(matches!(mix("write", 7, &keyless.traffic, 5, &[]), Err(InvalidLoad::NoKeys { .. })));
     let empty =
         json!({ "rate": "1/s", "duration": "1s", "mix": { "get": 1 }, "keys": { "of": "x" } });
-    assert!(matches!(mix("write", 7, &load(empty).traffic, 0), Err(InvalidLoad::Zero { .. })));
+    assert!(matches!(mix("write", 7, &load(empty).traffic, 0, &[]), Err(InvalidLoad::Zero { .. })));
 }

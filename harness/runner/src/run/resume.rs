@@ -81,7 +81,7 @@ impl Reopened {
         let path = folder.scenario_path().display().to_string();
         let text = std::fs::read_to_string(folder.scenario_path())
             .map_err(|source| ResumeError::Unreadable { path: path.clone(), source })?;
-        let loaded = kab_scenario::load_text("scenario.yaml", text, None, &record.scenario.set)
+        let loaded = kab_scenario::load_stored(text, &record.scenario.set, &record.scenario.sha256)
             .map_err(|problems| ResumeError::BadScenario { path: path.clone(), problems })?;
         if loaded.sha256 != record.scenario.sha256 {
             return Err(ResumeError::OtherScenario(path));
@@ -98,7 +98,7 @@ fn with_credentials(folder: &RunFolder, stored: &Loaded, sets: &[String]) -> Opt
     let original = match std::fs::read_to_string(folder.original_path()) {
         Ok(path) => kab_scenario::load(&path, sets),
         Err(_) if sets == stored.sets => return None,
-        Err(_) => kab_scenario::load_text("scenario.yaml", stored.text.clone(), None, sets),
+        Err(_) => kab_scenario::load_stored(stored.text.clone(), sets, &stored.sha256),
     };
     original.ok().filter(|original| original.stored() == stored.stored())
 }

@@ -22,6 +22,7 @@ use crate::load::job::Job;
 use crate::load::workers::{Outcome, distribute, distribute_to_pods};
 use crate::recorder::CellRecorder;
 use crate::stop::Stop;
+use crate::sync::locked;
 use crate::system::System;
 use crate::workload::Workload;
 
@@ -86,7 +87,7 @@ async fn run_in_process(
         recorder
             .notice(&format!("the first operation that was not ok: {}: {message}", failure.class));
     }
-    expect_delivery(&summary.acked, job, workload)?;
+    remember(&summary.acked, &summary.deletes, job, workload)?;
     let waited = (summary.waited.count() > 0).then(|| {
         let (count, p99) = (summary.waited.count(), summary.waited.quantile(0.99));
         let millis = p99.unwrap_or_default().as_secs_f64() * 1e3;
@@ -104,7 +105,7 @@ fn results_of_workers(
     recorder: &CellRecorder<'_>,
 ) -> Result<LoadResults, StepError> {
     let Some(Outcome { report, lost, .. }) = outcome else { return Ok(LoadResults::default()) };
-    expect_delivery(&job.acknowledged(&report), job, workload)?;
+    remember(&job.operations(&report.acked), &job.operations(&report.deletes), job, workload)?;
     let results = summarize(&report, job, recorder);
     let lost = lost.iter().map(|Lost { worker, why, .. }| format!("worker {worker}: {why}"));
     let lost_workers: Vec<_> = lost.collect();
@@ -114,8 +115,17 @@ fn results_of_workers(
     Ok(LoadResults { workers: Some(workers), lost_workers, ..results })
 }
 
-/// Remembers writes for `wait`. Only the system's own entity causes notifications.
-fn expect_delivery(acked: &[OpId], job: &Job, workload: &Workload) -> Result<(), StepError> {
+/// Remembers deletes for later loads, and writes for `wait`. Only the system's own entity causes notifications.
+fn remember(
+    acked: &[OpId],
+    deletes: &[OpId],
+    job: &Job,
+    workload: &Workload,
+) -> Result<(), StepError> {
+    if let Some(existing) = &job.existing {
+        let deleted = job.deleted_by(deletes)?;
+        locked(&workload.deleted).entry(existing.step.clone()).or_default().extend(deleted);
+    }
     if job.load.traffic.resource.is_entity() {
         workload.subscriptions.acknowledge(job.with_tenants(acked)?);
     }

@@ -115,20 +115,44 @@ impl<'a> Steps<'a> {
                     self.recorder.status(&status);
                 }
                 let Err(error) = result else { return Ok(()) };
-                let reason = format!("step {}: {}", step.name, with_causes(&error));
                 if self.workload.pods.as_ref().is_none_or(|pods| pods.check().is_ok()) {
-                    return Err(reason);
+                    return Err((step, error));
                 }
                 // Cancelling the parallel steps would lose what the remaining workers measure.
-                after_the_group.borrow_mut().get_or_insert(reason);
+                after_the_group.borrow_mut().get_or_insert((step, error));
                 Ok(())
             });
-            if let Some(reason) = try_join_all(parallel).await.err().or(after_the_group.take()) {
-                self.recorder.warn(reason.clone());
-                return RunState::Failed { reason };
+            if let Some((step, error)) =
+                try_join_all(parallel).await.err().or(after_the_group.take())
+            {
+                return self.end_after_failure(&step.name, &error, metrics).await;
             }
         }
         if self.stop.requested() { RunState::Interrupted } else { RunState::Complete }
+    }
+
+    /// A step that fails after a server has run out of memory ends only its cell, because the kill is a result.
+    async fn end_after_failure(
+        &self,
+        step: &str,
+        error: &StepError,
+        metrics: &Metrics,
+    ) -> RunState {
+        let reason = with_causes(error);
+        self.recorder.warn(format!("step {step}: {reason}"));
+        // On kind, this notices a kill by the kernel.
+        self.cluster.track_processes();
+        let is_own_fault =
+            matches!(error, StepError::Evidence(_) | StepError::Record(_) | StepError::Pods(_));
+        if is_own_fault || !self.cluster.memory.has_killed() {
+            return RunState::Failed { reason: format!("step {step}: {reason}") };
+        }
+        self.recorder.notice("a server has run out of memory, so the remaining steps cannot run");
+        self.stop.interrupt(metrics.read()).await;
+        match self.recorder.run.cut_short(step, &reason) {
+            Ok(()) => RunState::Complete,
+            Err(error) => RunState::Failed { reason: with_causes(&error) },
+        }
     }
 
     /// Reverts the node faults that the steps have left active.

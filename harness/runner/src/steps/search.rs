@@ -152,7 +152,7 @@ impl Prober<'_> {
             let Some(outcome) = outcome else { return Ok(None) };
             workload
                 .subscriptions
-                .acknowledge(job.with_tenants(&job.acknowledged(&outcome.report))?);
+                .acknowledge(job.with_tenants(&job.operations(&outcome.report.acked))?);
             return Ok(Some(outcome.start));
         }
         let oplog = Arc::new(JsonlWriter::append_to(&job.oplog)?);

@@ -4,6 +4,7 @@
 //! stream directly from the API server or from NATS.
 
 use std::net::{IpAddr, Ipv4Addr};
+use std::num::NonZeroU32;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -21,6 +22,7 @@ use kab_scenario::describe::counted;
 use kab_scenario::model::{self, Provider, Relist, Resource, Subscribe, SubscribeClient};
 use kab_watch::{Stall, WatchSpec, Watchers, nats};
 
+use super::seed::SHARE_LABEL;
 use super::target::read_kubeconfig;
 use super::{StepError, Steps, tenants};
 use crate::cluster::Cluster;
@@ -133,6 +135,7 @@ pub async fn run(
     // `wait` ignores watchers of other resources, those with a selector, and those that stall forever.
     let awaited = step.resource.is_entity()
         && step.selector.is_none()
+        && step.shares == 1
         && step.stall.is_none_or(|stall| stall.time.is_some());
     for (group, tenant) in groups {
         workload.subscriptions.add_watchers(group, tenant, awaited).await;
@@ -227,7 +230,11 @@ async fn spec(
             Relist::Metadata => kab_watch::Relist::Metadata,
         },
         max_concurrent_lists: None,
-        selector: step.selector.clone(),
+        selector: match step.shares {
+            1 => step.selector.clone(),
+            _ => Some(format!("{SHARE_LABEL}={{i}}")),
+        },
+        shares: NonZeroU32::new(step.shares).filter(|shares| shares.get() > 1),
         stall: step.stall.map(|stall| Stall {
             after: stall.after.duration(),
             time: stall.time.map(|time| time.duration()),

@@ -9,6 +9,7 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use kab_backend::defect::Defect;
 use kab_backend::peer::peer;
 use kab_backend::system::Deployed;
+use kab_evidence::oplog::OpKind;
 use kab_load::{Deadlines, Dialect, Identities, Mix, Todos, Work};
 use kab_scenario::model::{Load, Resource, Seed, Via};
 use kab_wire::Peer;
@@ -51,7 +52,15 @@ pub async fn job(
     };
     let made = |keys: &kab_scenario::model::Keys| {
         let (payload, count) = locked(&workload.seeded).get(&keys.of)?.clone();
-        Some(Existing { step: keys.of.clone(), payload, count })
+        // Only a load that deletes, too, skips them: another one may test what reading a deleted object does.
+        let deletes = traffic.mix.get(&OpKind::Delete).is_some_and(|weight| *weight > 0);
+        let deleted = match locked(&workload.deleted).get(&keys.of) {
+            Some(deleted) if deletes && (deleted.len() as u64) < count => {
+                Vec::from_iter(deleted.clone())
+            }
+            _ => Vec::new(),
+        };
+        Some(Existing { step: keys.of.clone(), payload, count, deleted })
     };
     Ok(Job {
         step: name.to_owned(),

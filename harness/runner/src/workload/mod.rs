@@ -4,7 +4,7 @@
 pub mod conditions;
 mod subscriptions;
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -25,6 +25,8 @@ pub struct Workload {
     next_sequence: AtomicU64,
     /// The payload and the number of entities of each `seed` step.
     pub seeded: Mutex<HashMap<String, (Payload, u64)>>,
+    /// The entities of each `seed` step that loads have deleted.
+    pub deleted: Mutex<HashMap<String, BTreeSet<u64>>>,
     /// The values that `request` steps selected, by placeholder name.
     pub selected: Mutex<HashMap<String, String>>,
     /// The numbers of the copies that the last `copy` step wrote.

@@ -8,10 +8,12 @@ mod curve;
 mod datastore;
 mod disruption;
 pub mod entity;
+pub mod idle_writes;
 mod installed_crd;
 mod memory;
 mod operator;
 pub mod picture;
+mod placeholders;
 mod provider;
 mod remedy;
 pub mod requests;
@@ -190,7 +192,7 @@ fn views(steps: &[Node]) -> Vec<StepView<'_>> {
 /// Runs each verb's own checks.
 fn verb_problems(spec: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
     let instances = systems::instances(spec);
-    let mut problems = Vec::new();
+    let mut problems = placeholders::problems(spec, steps, instances);
     for (index, step) in steps.iter().enumerate() {
         let Some((verb, node)) = step.verb else { continue };
         let context =

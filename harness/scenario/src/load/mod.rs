@@ -214,6 +214,7 @@ fn load_with(
         remaining.extend(check::template::problems(&root, &scenario.spec));
         remaining.extend(check::crd_references::problems(&root, &scenario.spec));
         remaining.extend(check::requests::warnings(&root));
+        remaining.extend(check::idle_writes::warnings(&root, &scenario.spec));
     } else {
         remaining.clear();
     }
@@ -223,7 +224,25 @@ fn load_with(
     warnings.extend(misnamed(&root, path.as_deref()));
     let sha256 = sha256(&text);
     let (warnings, sets, credentials) = (hidden(warnings), sets.to_vec(), found.credentials);
-    Ok(Loaded { scenario, text, sha256, path, sets, warnings, credentials, root, axes, remedies })
+    let loaded =
+        Loaded { scenario, text, sha256, path, sets, warnings, credentials, root, axes, remedies };
+    if is_strict && !loaded.credentials.is_empty() {
+        check_stored_form(&loaded)?;
+    }
+    Ok(loaded)
+}
+
+/// The verdicts come from the stored scenario. If that cannot be read, the user must know before the run.
+fn check_stored_form(loaded: &Loaded) -> Result<(), Problems> {
+    let (text, sets) = loaded.stored();
+    let recorded = sha256(&text);
+    let Err(problems) = load_stored(text, &sets, &recorded) else { return Ok(()) };
+    let first = problems.iter().next().map(Problem::line).unwrap_or_default();
+    let message =
+        format!("without its credentials, kab could not read this scenario after the run: {first}");
+    let problem = Problem::new(loaded.root.place.first_line(), message)
+        .help("give the credential a value that no setting of the scenario contains");
+    Err(problem.without(&loaded.credentials).into())
 }
 
 /// Converts a non-empty list of problems.

@@ -34,7 +34,7 @@ const SERVER_APISERVER: Kind = Group(&[
     ("openFilesPeak", Int), ("written", Bytes), ("heapPeak", Bytes), ("goroutinesPeak", Int),
 ]);
 const SERVER_MEMORY: Kind = Group(&[
-    ("limit", Bytes), ("peak", Bytes), ("kills", Int),
+    ("limit", Bytes), ("peak", Bytes), ("kills", Int), ("killsBeforeFault", Int),
 ]);
 const SERVER_APF_WAIT_P50: Kind = Group(&[
     ("above", Duration), ("atMost", Duration),
@@ -99,8 +99,8 @@ const NOTIFICATIONS: Kind = Group(&[
     ("received", Int), ("nameless", Int),
 ]);
 const LOAD_OPS: Kind = Group(&[
-    ("scheduled", Int), ("sent", Int), ("ok", Int), ("failed", Int), ("indeterminate", Int),
-    ("dropped", Int), ("missed", Old("dropped")),
+    ("scheduled", Int), ("sent", Int), ("ok", Int), ("unchanged", Int), ("failed", Int),
+    ("indeterminate", Int), ("dropped", Int), ("missed", Old("dropped")),
 ]);
 const LOAD_MEDIA: Kind = Group(&[
     ("json", Int), ("cbor", Int), ("protobuf", Int), ("other", Int),
@@ -134,8 +134,8 @@ const LOAD_RESPONSE: Kind = Group(&[
     ("interval", LOAD_RESPONSE_INTERVAL), ("bound", LOAD_RESPONSE_BOUND), ("ok", LOAD_RESPONSE_OK),
 ]);
 const LOAD_KINDS_CREATE_OPS: Kind = Group(&[
-    ("sent", Int), ("ok", Int), ("failed", Int), ("indeterminate", Int), ("dropped", Int),
-    ("missed", Old("dropped")),
+    ("sent", Int), ("ok", Int), ("unchanged", Int), ("failed", Int), ("indeterminate", Int),
+    ("dropped", Int), ("missed", Old("dropped")),
 ]);
 const LOAD_KINDS_CREATE: Kind = Group(&[
     ("ops", LOAD_KINDS_CREATE_OPS), ("response", LOAD_RESPONSE), ("service", LOAD_RESPONSE),

@@ -18,7 +18,7 @@ use std::sync::{Arc, LazyLock, PoisonError, RwLock};
 pub use log::LogFilter;
 pub use mask::mask;
 pub use names::{is_credential_name, is_reference};
-pub use values::{Credentials, FINGERPRINT, is_fingerprint};
+pub use values::{Credentials, FINGERPRINT, decoded, is_fingerprint};
 
 /// Stands in the place of a removed credential.
 pub const REDACTED: &str = "[redacted]";

@@ -22,6 +22,11 @@ pub fn is_fingerprint(text: &str) -> bool {
     text.strip_prefix(REDACTED).is_some_and(|rest| rest.starts_with(' '))
 }
 
+/// Returns the text that `value` encodes in base64, as the `data` of a Secret do.
+pub fn decoded(value: &str) -> Option<String> {
+    String::from_utf8(BASE64_STANDARD.decode(value).ok()?).ok()
+}
+
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Credentials {
     distinctive: BTreeSet<String>,
@@ -47,8 +52,7 @@ impl Credentials {
     /// Adds `value`, each of its lines, the credentials inside it, and its forms with and without base64.
     pub fn add(&mut self, value: &str) {
         self.has_any = true;
-        let decoded =
-            BASE64_STANDARD.decode(value).ok().and_then(|bytes| String::from_utf8(bytes).ok());
+        let decoded = decoded(value);
         for text in [value].into_iter().chain(decoded.as_deref()) {
             let token = ["Bearer ", "Basic "].iter().find_map(|scheme| text.strip_prefix(scheme));
             token.into_iter().for_each(|token| self.add(token));
@@ -74,6 +78,13 @@ impl Credentials {
         self.has_any = true;
         if !self.compared.iter().any(|known| known == value) {
             self.compared.push(value.to_owned());
+        }
+    }
+
+    /// From now on, removes `value` only where it would remove a word such as `admin`.
+    pub fn treat_as_ordinary(&mut self, value: &str) {
+        if self.distinctive.remove(value) {
+            self.ordinary.insert(value.to_owned());
         }
     }
 

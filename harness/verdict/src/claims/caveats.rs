@@ -1,9 +1,10 @@
 //! Notes that reports show before the numbers, regardless of the claims: the error of clocks, broken
-//! watch guarantees, closed loops, and waits for a connection.
+//! watch guarantees, writes that changed nothing, closed loops, and waits for a connection.
 
 use kab_evidence::record::{RunRecord, UNTESTED_VERSIONS};
 use kab_evidence::results::LoadResults;
 
+use crate::claims::cut_short;
 use crate::measure::measurements::CellMeasurements;
 use crate::measure::step_setup::is_closed_loop;
 use crate::values::value::grouped;
@@ -48,6 +49,18 @@ pub(crate) fn caveats(record: &RunRecord, cells: &[CellMeasurements]) -> Vec<Str
                     result.guarantee.name(),
                     grouped(result.broken),
                     cell.id
+                ));
+            }
+        }
+        caveats.extend(cut_short::note(cell));
+        for step in &measured.steps {
+            if let Some(ops) = step.ops.as_ref().filter(|ops| ops.unchanged > 0) {
+                caveats.push(format!(
+                    "In step {} of {}, {} of the acknowledged writes changed nothing. Such a write costs the API \
+                     server less, because it stores nothing and sends no event.",
+                    step.name,
+                    cell.id,
+                    grouped(ops.unchanged)
                 ));
             }
         }

@@ -10,8 +10,9 @@ use kab_evidence::record::{CellRecord, Verdict, VerdictRecord};
 use kab_evidence::results::SubscribeResults;
 use kab_scenario::model::{Claim, Expectation, remedy_of};
 
+use crate::claims::loss::is_loss;
 use crate::claims::run_length::times_until_decided;
-use crate::claims::wording::phrase;
+use crate::claims::wording::phrase_among;
 use crate::measure::measurements::CellMeasurements;
 use crate::measure::query::expression::{BadExpression, Expression, Truth};
 use crate::measure::query::interval_end::IntervalEnd;
@@ -99,6 +100,7 @@ pub(crate) fn evaluate_at(
             (decision, measurements(&compiled, &paths))
         }
     };
+    let is_loss = |path: &String| paths.get(path).is_some_and(|value| is_loss(path, &value));
     VerdictRecord {
         claim: claim.id.clone(),
         statement: claim.statement.clone(),
@@ -109,6 +111,8 @@ pub(crate) fn evaluate_at(
         reason,
         expected: expected(claim, &cell.system),
         on_saturated_machine: None,
+        before_controls: None,
+        shows_loss: measurements.keys().any(is_loss),
         measurements,
     }
 }
@@ -294,7 +298,8 @@ fn evaluate_strictly(expression: &Expression, paths: &Paths) -> Truth {
 /// Describes the measurements in words, followed by the expression, its result (`how`) and its
 /// inputs.
 fn explain(expression: &Expression, how: &str, cell: &CellMeasurements, paths: &Paths) -> String {
-    let phrases: Vec<_> = expression.reads().iter().filter_map(|path| phrase(cell, path)).collect();
+    let reads = expression.reads();
+    let phrases: Vec<_> = reads.iter().filter_map(|path| phrase_among(cell, path, reads)).collect();
     let rule = format!("`{}` {how}: {}", expression.text(), values([expression], paths));
     if phrases.is_empty() { rule } else { format!("{}. {rule}", sentence(&phrases.join("; "))) }
         .replace(".. ", ". ")
@@ -310,7 +315,7 @@ fn facts(
 ) -> String {
     let (mut phrases, mut others) = (Vec::new(), Vec::new());
     for path in expression.reads() {
-        match phrase(cell, path) {
+        match phrase_among(cell, path, expression.reads()) {
             Some(phrase) => phrases.push(phrase.trim_end_matches('.').to_owned()),
             None if stated.contains(path) => {}
             None => others.push(format!("{path} = {}", shown(path, paths))),

@@ -24,8 +24,8 @@ pub(crate) fn apply_controls(verdicts: &mut [VerdictRecord], claims: &[Claim]) {
         let control = failed.iter().find(|control| control.system == verdict.system);
         if let Some(control) = control.filter(|_| verdict.verdict != Verdict::Inconclusive) {
             let cause = format!(
-                "{} `{}` is {} instead of {}.",
-                withdrawal(verdict.verdict),
+                "A control check failed, so this verdict ({}) does not count: `{}` is {} instead of {}.",
+                verdict.verdict,
                 control.claim,
                 control.verdict,
                 control.expected.unwrap_or(Verdict::Confirmed)
@@ -33,19 +33,10 @@ pub(crate) fn apply_controls(verdicts: &mut [VerdictRecord], claims: &[Claim]) {
             verdict.reason = format!("{cause} {}", control.reason);
             // Reports show the reason of the control check beside the check itself.
             verdict.summary = Some(cause);
+            verdict.before_controls = Some(verdict.verdict);
             verdict.verdict = Verdict::Inconclusive;
         }
     }
-}
-
-fn withdrawal(verdict: Verdict) -> String {
-    format!("A control check failed, so this verdict ({verdict}) does not count:")
-}
-
-/// Returns the verdict that the measurements gave, even if a failed control check has made it inconclusive.
-pub(crate) fn before_controls(record: &VerdictRecord) -> Verdict {
-    let was = |verdict: &Verdict| record.reason.starts_with(&withdrawal(*verdict));
-    [Verdict::Confirmed, Verdict::Refuted].into_iter().find(was).unwrap_or(record.verdict)
 }
 
 #[cfg(test)]
@@ -73,6 +64,8 @@ mod tests {
             summary: None,
             expected: None,
             on_saturated_machine: None,
+            before_controls: None,
+            shows_loss: false,
             measurements: BTreeMap::new(),
         }
     }
@@ -88,6 +81,7 @@ mod tests {
         ];
         apply_controls(&mut verdicts, &claims);
         assert_eq!(verdicts[0].verdict, Verdict::Inconclusive);
+        assert_eq!(verdicts[0].before_controls, Some(Verdict::Confirmed));
         assert!(verdicts[0].reason.contains("control"), "{}", verdicts[0].reason);
         assert_eq!(verdicts[1].verdict, Verdict::Refuted);
         assert!(!verdicts[2].as_expected() && verdicts[3].as_expected());

@@ -1,12 +1,14 @@
 //! Stage 2: decides whether each claim is confirmed, refuted or inconclusive.
 //!
 //! [`validity`] and [`unfinished`] check that the measurements can be trusted. [`claim`] decides
-//! and explains. `control` then withdraws the verdicts of systems that failed a control check, and
-//! `saturation` those of a machine that was too small.
+//! and explains. `control` then withdraws the verdicts of systems that failed a control check,
+//! `saturation` those of a machine that was too small, and `cut_short` those of steps that could not run.
 
 pub(crate) mod caveats;
 pub mod claim;
 pub(crate) mod control;
+pub(crate) mod cut_short;
+mod loss;
 pub(crate) mod resumed;
 mod run_length;
 pub(crate) mod saturation;

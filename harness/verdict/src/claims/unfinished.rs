@@ -19,11 +19,12 @@ pub(crate) fn why(record: &RunRecord) -> Option<String> {
     }
 }
 
-/// Returns true if every `planned` step ended in `cell`, and its evidence files were counted.
+/// Returns true if every `planned` step ended in `cell` or a kill cut them short, and its evidence files were counted.
 pub fn is_finished(cell: &CellRecord, planned: &plan::Cell) -> bool {
     let steps = cell.steps.iter().filter(|step| step.ended.is_some());
     let planned = planned.spec.steps.iter().map(|step| step.name.as_str());
-    cell.evidence.is_some() && steps.map(|step| step.name.as_str()).eq(planned)
+    cell.evidence.is_some()
+        && (cell.cut_short.is_some() || steps.map(|step| step.name.as_str()).eq(planned))
 }
 
 /// Returns for each cell whether it finished. Without a `plan`, assumes that only the last cell of

@@ -9,6 +9,7 @@ use kab_evidence::folder::CellFolder;
 use kab_evidence::process::{APISERVER, kind_of};
 use kab_evidence::record::{CellRecord, RunRecord, StepRecord, Validity};
 use kab_evidence::results::LoadResults;
+use kab_scenario::model::Claim;
 
 use crate::claims::unfinished;
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
@@ -20,11 +21,11 @@ use crate::values::value::{Nanos, grouped, pluralised};
 /// Claims set stricter limits in `needs`; this one covers claims that set none.
 const MAX_SEND_DELAY: Nanos = Nanos(500_000_000);
 
+/// With a `{oneOf}` of two values, half of the writes change nothing. A note reports that.
+const MAX_UNCHANGED_SHARE: f64 = 0.75;
+
 /// The end of the problem that a send delay above the limit causes. Tests recognise it by this.
 pub const LATE_LOAD: &str = "so it did not keep the schedule.";
-
-/// A part of the problem that the crash of a process causes.
-pub(crate) const UNEXPECTED_EXIT: &str = "exited unexpectedly";
 
 /// Adds `reasons` to `validity` without duplicates, because a run can be evaluated again.
 pub fn add_problems(validity: &mut Validity, reasons: impl IntoIterator<Item = String>) {
@@ -55,7 +56,7 @@ pub fn run_problems(record: &RunRecord, events: &[Event]) -> Vec<String> {
     problems
 }
 
-/// Returns the problems that invalidate cell `index` of `record`.
+/// Returns the problems that invalidate cell `index` of `record`, apart from its [`crashes`].
 pub fn cell_problems(
     record: &RunRecord,
     index: usize,
@@ -104,10 +105,19 @@ pub fn cell_problems(
         ));
     }
     problems.extend(requests::validity_problems(cell, &measured.attempts));
-    // Exits listed in `toleratedExits` are results of the scenario.
+    problems
+}
+
+/// Returns a problem for each unexpected exit of a process during cell `index`.
+pub fn crashes(record: &RunRecord, index: usize, events: &[Event]) -> Vec<String> {
+    let Some(cell) = record.cells.get(index) else { return Vec::new() };
+    // Exits listed in `toleratedExits` are results of the scenario. So are those of the clients of a server that has
+    // run out of memory.
     let tolerated = |event: &&Event| match &event.what {
         EventKind::ChildDied { name, .. } => {
+            let follows_kill = cell.memory_kills.first().is_some_and(|kill| *kill <= event.at);
             kind_of(name).is_some_and(|kind| cell.may_die.iter().any(|tolerated| tolerated == kind))
+                || (follows_kill && !is_store_or_apiserver(name))
         }
         _ => false,
     };
@@ -115,8 +125,12 @@ pub fn cell_problems(
     let mut full = false;
     let exits =
         exits.filter(|event| !(track_full_disk(&mut full, &event.what) && is_server_exit(event)));
-    problems.extend(exits.filter_map(exit_problem));
-    problems
+    exits.filter_map(exit_problem).collect()
+}
+
+fn is_store_or_apiserver(name: &str) -> bool {
+    let servers = ["etcd", "kine", "kube-apiserver", "postgres", "nats-server"];
+    servers.iter().any(|server| name.starts_with(server))
 }
 
 /// Updates and returns whether the store's disk is `full` after `event`. Servers may exit from that
@@ -277,7 +291,34 @@ fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<
     problems
 }
 
+/// Reports each load that mostly wrote what was stored already, because the API server then stores and sends nothing.
+/// A scenario whose `claims` read that count has meant it.
+pub fn idle_writes(measured: &CellMeasurements, claims: &[Claim]) -> Vec<String> {
+    let reads_count = |claim: &Claim| {
+        let mut expressions = claim.needs.iter().chain([&claim.confirmed, &claim.refuted]);
+        expressions.any(|expression| expression.contains(".ops.unchanged"))
+    };
+    if claims.iter().any(reads_count) {
+        return Vec::new();
+    }
+    let problem = |step: &StepMeasurements| {
+        let updates = step.kinds.iter().filter(|of| of.kind.has_payload()).map(|of| of.ops.ok);
+        let ops = step.ops.as_ref()?;
+        let writes = if step.kinds.is_empty() { ops.ok } else { updates.sum() };
+        (ops.unchanged as f64 > MAX_UNCHANGED_SHARE * writes as f64).then(|| {
+            format!(
+                "In step {}, {} of {} changed nothing, so etcd stored nothing and no watcher got an event. Put a \
+                 placeholder such as `{{op}}` into the template.",
+                step.name,
+                grouped(ops.unchanged),
+                pluralised(writes, "acknowledged write")
+            )
+        })
+    };
+    measured.steps.iter().filter_map(problem).collect()
+}
+
 fn exit_problem(event: &Event) -> Option<String> {
     let EventKind::ChildDied { name, how, .. } = &event.what else { return None };
-    Some(format!("Process {name} {UNEXPECTED_EXIT}: {how}."))
+    Some(format!("Process {name} exited unexpectedly: {how}."))
 }

@@ -1,6 +1,8 @@
 //! Describes measurements in English for the reason of a verdict: `1 of 800 notifications was
 //! lost`.
 
+use std::collections::BTreeSet;
+
 use crate::measure::loss::{Loss, MAX_EXAMPLES, listed};
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::watch::{EventCounts, Watch, WatchedGroup};
@@ -9,9 +11,24 @@ use crate::values::value::{grouped, pluralised};
 /// A longer condition would hide the numbers of its sentence. `record.json` has all of it.
 const MAX_CONDITION_BYTES: usize = 80;
 
+/// Like [`phrase`], and names the step if the same measurement of another step is among `all`.
+pub(crate) fn phrase_among(
+    cell: &CellMeasurements,
+    path: &str,
+    all: &BTreeSet<String>,
+) -> Option<String> {
+    let (step, name) = path.split_once('.')?;
+    let text = phrase(cell, path)?;
+    let is_twin = |other: &String| {
+        other.split_once('.').is_some_and(|(other, same)| other != step && same == name)
+    };
+    let needs_step = cell.step(step).is_some() && all.iter().any(is_twin);
+    Some(if needs_step { format!("in step {step}, {text}") } else { text })
+}
+
 /// Describes the measurement at `path` as part of a sentence. Returns `None` if it has no value or
 /// no wording.
-pub(crate) fn phrase(cell: &CellMeasurements, path: &str) -> Option<String> {
+fn phrase(cell: &CellMeasurements, path: &str) -> Option<String> {
     let (step, name) = path.split_once('.')?;
     if step == "watch" {
         return watch(cell.watch.as_ref()?, name);
@@ -38,6 +55,9 @@ fn ops(step: &StepMeasurements, name: &str) -> Option<String> {
     let ops = step.ops.as_ref().filter(|ops| ops.recorded > 0)?;
     let (count, what) = match name {
         "ops.ok" => (ops.ok, "acknowledged"),
+        "ops.failed" if ops.failed == 0 => {
+            return Some(format!("none of {} failed", pluralised(ops.recorded, "operation")));
+        }
         "ops.failed" => (ops.failed, "not applied"),
         "ops.indeterminate" => (ops.indeterminate, "left with an unknown outcome"),
         "ops.dropped" | "ops.missed" => (ops.missed, "dropped by the load generator"),

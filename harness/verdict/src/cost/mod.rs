@@ -11,6 +11,7 @@
 //! | `requests` | CPU time per request, from `cost-of-requests` |
 //! | `restart` | memory and CPU time when all watchers list again |
 //! | `model` | predictions for a workload |
+//! | `rules` | when a prediction counts as a risk |
 //! | `workload` | predictions beside the measurements of `workload` |
 
 mod cells;
@@ -20,13 +21,15 @@ mod objects;
 mod requests;
 mod restart;
 mod retention;
+mod rules;
 mod shape;
 mod workload;
 
 pub use crate::measure::resources::{Cost, ProcessCost};
-pub use model::{CostModel, Prediction, Ranges, SAFE_SHARE, Workload};
+pub use model::{CostModel, Prediction, Ranges, Workload};
 pub use objects::{Footprint, HeapCosts, ObjectCosts, ObjectSample};
 pub use requests::{RequestCosts, RequestSample, UnitCost};
 pub use restart::Restart;
+pub use rules::{RULES, Rules};
 pub use shape::{Shape, Structure};
 pub use workload::WorkloadCheck;

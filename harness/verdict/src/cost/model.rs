@@ -8,12 +8,12 @@ use super::retention::{ETCD_SECONDS, cached_versions};
 use super::{ObjectCosts, ObjectSample, RequestCosts, RequestSample, Restart, Shape, Structure};
 use crate::findings::results::RunResults;
 
-/// A prediction of memory can be wrong by a factor of 1.5, so only this share of a limit counts as safe.
-pub const SAFE_SHARE: f64 = 2.0 / 3.0;
-
 /// Bytes of heap that a recent write uses beside its object: its event, its snapshot of the cache, and garbage that
 /// survives a collection under load. Fitted to the four runs of the recommended design that last 15 minutes.
 const WRITE_HEAP: f64 = 15_000.0;
+
+/// Seconds of CPU time to offer an event to a watcher whose label selector rejects it. `reports/budgets.md` has the run.
+const FILTER_CPU: f64 = 6e-6;
 
 /// The costs per unit, and the measurements that they are fitted to and tested with.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -57,11 +57,29 @@ pub struct Workload {
     pub fields: f64,
     /// Updates per second.
     pub writes: f64,
-    /// Watchers of all objects.
+    /// Watchers.
     pub subscribers: f64,
+    /// The share of the objects that each watcher selects; none for all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub selected: Option<f64>,
+    /// The versions that the CRD serves; none for one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub versions: Option<f64>,
     /// Known from a sample object only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub structure: Option<Structure>,
+}
+
+impl Workload {
+    /// Each served version has a watch cache of its own, with all objects.
+    pub(super) fn caches(&self) -> f64 {
+        self.versions.unwrap_or(1.0)
+    }
+
+    /// Ten watchers of a tenth get as many objects and events as one watcher of all objects.
+    pub(super) fn whole_watchers(&self) -> f64 {
+        self.subscribers * self.selected.unwrap_or(1.0)
+    }
 }
 
 /// What a workload uses. Sizes are in bytes.
@@ -140,7 +158,8 @@ impl CostModel {
         in_etcd: f64,
         in_cache: f64,
     ) -> Prediction {
-        let Workload { objects, bytes, fields, writes, subscribers, structure } = *workload;
+        let Workload { objects, bytes, fields, writes, subscribers, structure, .. } = *workload;
+        let (caches, whole_watchers) = (workload.caches(), workload.whole_watchers());
         let Self { ranges, requests, .. } = self;
         let shape = match structure {
             Some(structure) => Shape { bytes, fields, structure },
@@ -148,10 +167,15 @@ impl CostModel {
         };
         let (empty, each) = (self.objects.empty, self.objects.per_object(&shape));
         let heap = empty.heap
-            + (objects + in_cache) * each.heap
+            + caches * (objects + in_cache) * each.heap
             + subscribers * requests.watcher.of(&shape);
         let comparison = self.objects.comparison(objects, each.heap);
-        let per_write = requests.write.of(&shape) + subscribers * requests.event.of(&shape);
+        let listed = requests.listed.of(&shape);
+        // Each further cache decodes the object, which costs about as much as listing it.
+        let per_write = requests.write.of(&shape)
+            + (caches - 1.0) * listed
+            + whole_watchers * requests.event.of(&shape)
+            + (subscribers - whole_watchers) * FILTER_CPU;
         let inputs = [
             ("objects", objects > ranges.objects),
             ("bytes", bytes > ranges.bytes),
@@ -166,15 +190,9 @@ impl CostModel {
             etcd_versions: in_etcd * each.etcd,
             etcd: empty.etcd + (objects + in_etcd) * each.etcd,
             heap,
-            resident: self.objects.resident(heap + in_cache * WRITE_HEAP) + comparison,
+            resident: self.objects.resident(heap + caches * in_cache * WRITE_HEAP) + comparison,
             comparison,
-            restart: Restart::of(
-                objects,
-                subscribers,
-                bytes,
-                each.heap,
-                requests.listed.of(&shape),
-            ),
+            restart: Restart::of(workload, each.heap, listed),
             cores: requests.idle_cores + writes * per_write,
             extrapolated: above.map(|(name, _)| name.to_owned()).collect(),
         }
@@ -195,7 +213,8 @@ mod tests {
     fn each_input_adds_memory_and_is_named_above_its_range() {
         let model = CostModel::published();
         let Ranges { objects, bytes, fields, writes, subscribers } = model.ranges;
-        let within = Workload { objects, bytes, fields, writes, subscribers, structure: None };
+        let within =
+            Workload { objects, bytes, fields, writes, subscribers, ..Workload::default() };
         let before = model.predict(&within);
         assert!(before.extrapolated.is_empty());
         for (name, above) in [

@@ -53,6 +53,7 @@ impl<'a> WorkloadCheck<'a> {
             writes,
             subscribers: count("watch.watchers"),
             structure: Some(structure),
+            ..Workload::default()
         };
         let in_etcd = (written - created).min(writes * ETCD_SECONDS);
         // Filling the database has enlarged the ring of the watch cache.

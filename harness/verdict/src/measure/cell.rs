@@ -52,6 +52,7 @@ impl CellMeasurements {
         measured.histories = history::read(folder, cell, &mut measured.marks)?;
         measured.marks.extend(marks::of_contend(folder)?);
         measured.add_deletes(folder, cell, &joined)?;
+        measured.add_unchanged(folder, &joined)?;
         measured.add_reviews(folder, &joined)?;
         measured.add_loss_details(folder, cell)?;
         let files = [
@@ -133,8 +134,9 @@ impl CellMeasurements {
         let others = self.metered.iter_mut().map(|step| (time(&step.step), &mut step.servers));
         let whole = cell.steps.first().map(|first| first.started).zip(end_of(cell));
         for (time, servers) in loads.chain(others).chain([(whole, &mut self.servers)]) {
-            if let Some((time, servers)) = time.zip(servers.as_mut()) {
-                servers.memory = Memory::of(cell, series, time);
+            // A server that is killed again and again has no other metrics.
+            if let Some(memory) = time.and_then(|time| Memory::of(cell, series, time)) {
+                servers.get_or_insert_default().memory = Some(memory);
             }
         }
     }

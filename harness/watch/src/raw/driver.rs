@@ -9,7 +9,9 @@ use kab_evidence::clock::{Mono, thread_cpu};
 use kab_wire::{Reactor, ReadBuffer};
 
 use super::group::Group;
+use super::health::CHECK_INTERVAL;
 use super::pool::{ClosedConnection, Pool};
+use crate::progress::Progress;
 use crate::spec::Stall;
 use crate::watchers::{Summary, WatchError};
 
@@ -19,11 +21,13 @@ pub(super) fn drive(
     mut pool: Pool,
     mut watchers: Group,
     mut stall: Option<Stall>,
+    progress: &Progress,
     stop: &AtomicBool,
 ) -> Result<Summary, WatchError> {
     let cpu_before = thread_cpu();
     let mut scratch = ReadBuffer::default();
     let mut ready = Vec::new();
+    let mut next_check = Mono::now();
     while !stop.load(Relaxed) {
         let now = Mono::now();
         let stall_at = stall.and_then(|stall| Some(watchers.all_opened()?.plus(stall.after)));
@@ -32,7 +36,15 @@ pub(super) fn drive(
             watchers.flush();
             let time = stall.take().and_then(|stall| stall.time);
             pause(time.map(|time| now.plus(time)), stop);
+            pool.reset_health(Mono::now());
             continue;
+        }
+        if next_check <= now {
+            for closed in pool.check_health(now, progress.is_awaited()) {
+                on_closed(&mut watchers, closed);
+            }
+            progress.set_silent(pool.silent_streams(now));
+            next_check = now.plus(CHECK_INTERVAL);
         }
         watchers.wake(now);
         let closed = send(&reactor, &mut pool, &mut watchers, now);
@@ -40,7 +52,7 @@ pub(super) fn drive(
         let again = (!closed.is_empty()).then_some(now);
         closed.into_iter().for_each(|closed| on_closed(&mut watchers, closed));
         watchers.flush();
-        let until = [watchers.next_due(), again, stall_at];
+        let until = [watchers.next_due(), again, stall_at, Some(next_check)];
         reactor.wait(until.into_iter().flatten().min(), &mut ready).map_err(WatchError::Wait)?;
         for readiness in ready.drain(..) {
             let closed = pool.on_ready(&reactor, readiness, &mut scratch, |at, tag, event| {

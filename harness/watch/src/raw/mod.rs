@@ -22,6 +22,7 @@ pub mod decode;
 mod driver;
 mod group;
 mod gunzip;
+mod health;
 mod pool;
 mod request;
 mod retry;
@@ -48,10 +49,17 @@ pub fn start(spec: &WatchSpec, mut peer: Peer) -> Result<Watchers, WatchError> {
             }
         };
         let _ = started.send(reactor.waker());
-        let watchers = group::Group::new(spec, log, thread_progress);
+        let watchers = group::Group::new(spec, log, Arc::clone(&thread_progress));
         let pool = pool::Pool::new(peer);
         // The receiver may have been dropped.
-        let _ = result_sender.send(driver::drive(reactor, pool, watchers, stall, &thread_stop));
+        let _ = result_sender.send(driver::drive(
+            reactor,
+            pool,
+            watchers,
+            stall,
+            &thread_progress,
+            &thread_stop,
+        ));
     });
     let thread = thread.map_err(WatchError::Start)?;
     let Ok(waker) = waker.recv() else {

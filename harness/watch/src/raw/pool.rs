@@ -7,6 +7,8 @@ use std::rc::Rc;
 use kab_evidence::clock::Mono;
 use kab_wire::{Connection, ConnectionError, Event, Peer, Reactor, ReadBuffer, Ready, Request};
 
+use super::health::Health;
+
 /// Limits concurrent connects, so that watchers do not overwhelm a restarted server.
 const MAX_CONNECTING: usize = 16;
 
@@ -30,6 +32,7 @@ struct Link {
     open: bool,
     is_free: bool,
     is_dirty: bool,
+    health: Health,
 }
 
 /// A connection that has ended.
@@ -64,7 +67,9 @@ impl Pool {
             });
             match Connection::open(reactor, slot as u64, &self.peer) {
                 Ok(connection) => {
-                    let link = Link { connection, open: false, is_free: false, is_dirty: false };
+                    let health = Health::read_at(Mono::now());
+                    let link =
+                        Link { connection, open: false, is_free: false, is_dirty: false, health };
                     self.links[slot] = Some(link);
                     self.connecting += 1;
                 }
@@ -138,6 +143,9 @@ impl Pool {
     ) -> Option<ClosedConnection> {
         let slot = usize::try_from(ready.key).ok()?;
         let link = self.links.get_mut(slot)?.as_mut()?;
+        if ready.readable {
+            link.health = Health::read_at(Mono::now());
+        }
         if let Err(error) = link.connection.on_ready(reactor, ready, scratch, sink) {
             return self.end(slot, error);
         }
@@ -152,6 +160,32 @@ impl Pool {
             self.mark_free(slot);
         }
         None
+    }
+
+    /// Pings the connections that need it, and returns those that have timed out.
+    pub fn check_health(&mut self, now: Mono, is_awaited: bool) -> Vec<ClosedConnection> {
+        let mut closed = Vec::new();
+        for slot in 0..self.links.len() {
+            let Some(link) = self.links[slot].as_mut() else { continue };
+            if link.health.has_timed_out(now) {
+                closed.extend(self.end(slot, ConnectionError::Unresponsive));
+            } else if link.health.needs_ping(now, is_awaited) && link.connection.ping() {
+                link.health.pinged = Some(now);
+                self.mark_dirty(slot);
+            }
+        }
+        closed
+    }
+
+    /// Counts the requests on connections whose server has not responded to a ping.
+    pub fn silent_streams(&self, now: Mono) -> usize {
+        let silent = self.links.iter().flatten().filter(|link| link.health.is_silent(now));
+        silent.map(|link| link.connection.in_flight()).sum()
+    }
+
+    /// Call it after a pause, in which nothing could be read.
+    pub fn reset_health(&mut self, now: Mono) {
+        self.links.iter_mut().flatten().for_each(|link| link.health = Health::read_at(now));
     }
 
     /// Adds a connection to the free list if it has capacity.

@@ -78,7 +78,8 @@ impl PendingRequest {
             });
         }
         query.extend(spec.selector.as_ref().map(|selector| {
-            format!("labelSelector={}", escaped(&selector.replace("{i}", &w.to_string())))
+            let number = spec.shares.map_or(w, |shares| w % shares);
+            format!("labelSelector={}", escaped(&selector.replace("{i}", &number.to_string())))
         }));
         let accept = match kind {
             RequestKind::StartRevision => METADATA_LIST,

@@ -141,6 +141,7 @@ impl Fixture {
             relist: kab_watch::Relist::Stream,
             max_concurrent_lists: None,
             selector: None,
+            shares: None,
         }
     }
 

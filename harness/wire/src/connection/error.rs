@@ -19,6 +19,8 @@ pub enum ConnectionError {
     Tls(#[source] rustls::Error),
     #[error("the server closed the connection")]
     Closed,
+    #[error("the server did not respond to a ping")]
+    Unresponsive,
     #[error(transparent)]
     Http1(#[from] h1::BadResponse),
     #[error(transparent)]

@@ -167,6 +167,11 @@ impl Client {
         }
     }
 
+    /// Asks the server for a sign of life.
+    pub fn ping(out: &mut Vec<u8>) {
+        frame::ping(out);
+    }
+
     /// Takes the tags of all unfinished requests, after the connection has ended.
     pub fn abandon(&mut self) -> Vec<u64> {
         self.streams.drain().map(|(_, stream)| stream.tag).collect()

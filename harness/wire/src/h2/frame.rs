@@ -106,6 +106,12 @@ pub(super) fn reset(out: &mut Vec<u8>, stream: u32, code: u32) {
     out.extend_from_slice(&code.to_be_bytes());
 }
 
+/// Appends a PING, which the server must acknowledge.
+pub(super) fn ping(out: &mut Vec<u8>) {
+    head(out, 8, kind::PING, 0, 0);
+    out.extend_from_slice(&[0; 8]);
+}
+
 /// Appends the acknowledgement of a PING whose payload was `data`.
 pub(super) fn pong(out: &mut Vec<u8>, data: &[u8]) {
     head(out, data.len(), kind::PING, flag::ACK, 0);

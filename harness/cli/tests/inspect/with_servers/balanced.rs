@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::future::join_all;
 use serde_json::json;
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
@@ -62,5 +63,27 @@ async fn the_exit_code_does_not_depend_on_the_server_that_kab_reaches() {
             kab.join().unwrap()
         });
         inspected.assert_exit(0);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_watches_of_each_server_count() {
+    let plane = Plane::start(1).await;
+    plane.local.restart("kube-apiserver-1", &plane.supervisor).await.unwrap();
+    plane.apply(&crd("Note", "{ type: object }")).await;
+    plane.apply(&object("Note", "default", "a", json!({}))).await;
+    let _watches =
+        join_all((0..7).map(|_| plane.open("/apis/test.example.com/v1/notes?watch=1"))).await;
+    let servers = [0, 1].map(|index| plane.local.server_of(index).unwrap().to_owned());
+    let file = plane.sandbox.path().join("kubeconfig");
+    let direct = std::fs::read_to_string(&file).unwrap();
+
+    for order in [[0, 1], [1, 0]] {
+        let balancer = round_robin(order.map(|index| servers[index].clone())).await;
+        std::fs::write(&file, direct.replace(&servers[0], &balancer)).unwrap();
+        let inspected = tokio::task::block_in_place(|| {
+            inspect(&plane.sandbox, &["--context", "admin", "--list-rate", "0", "--observe", "0s"])
+        });
+        assert!(inspected.json["notes"].to_string().contains("(7 now)"), "{}", inspected.text);
     }
 }

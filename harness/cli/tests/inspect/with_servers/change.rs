@@ -266,3 +266,47 @@ fn a_new_scale_subresource_rejects_negative_replicas() {
     let parts = ["`scale` subresource", "default/negative", "fails validation"];
     inspect(&sandbox, &args).assert_finding(&format!("{ID}.size"), "problem", &parts);
 }
+
+/// The API server's own behaviour is the judge of what the finding says.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_list_that_gets_keys_keeps_omitted_items_unless_the_remedy_is_applied() {
+    let plane = Plane::start(0).await;
+    let shelf = |more: &str| {
+        let item = "{ type: object, required: [id], properties: { id: { type: string } } }";
+        crd(
+            "Rack",
+            &format!(
+                "{{ type: object, properties: {{ slots: {{ type: array, items: {item}{more} }} }} }}"
+            ),
+        )
+    };
+    let rack = |name: &str, ids: &[&str]| {
+        object(
+            "Rack",
+            "default",
+            name,
+            json!({ "slots": Vec::from_iter(ids.iter().map(|id| json!({ "id": id }))) }),
+        )
+    };
+    let racks = "/apis/test.example.com/v1/namespaces/default/racks";
+    plane.apply(&shelf("")).await;
+    plane.apply_all(["hasty", "careful"].map(|name| rack(name, &["x", "y"]))).await;
+    plane.request("POST", racks, rack("created", &["x"])).await;
+    let mut keyed = shelf(", x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [id]");
+    write(&plane.sandbox, "next.yaml", std::slice::from_ref(&keyed));
+    let inspected = inspect(&plane.sandbox, &["next.yaml", "--context", "admin"]);
+    let parts = ["merges it item by item", "does not remove", "2 of 3 objects", "default/hasty"];
+    inspected.assert_finding("change/racks.test.example.com/spec.slots/merge", "warning", &parts);
+
+    // The second version shows when the new CRD is in force.
+    let mut second = keyed["spec"]["versions"][0].clone();
+    (second["name"], second["storage"]) = ("v2".into(), false.into());
+    keyed["spec"]["versions"].as_array_mut().unwrap().push(second);
+    plane.apply(&keyed).await;
+    plane.until("GET", &racks.replace("/v1/", "/v2/"), 200).await;
+    plane.apply(&rack("careful", &["x", "y"])).await;
+    for (name, slots) in [("hasty", 2), ("careful", 1)] {
+        let stored = plane.apply(&rack(name, &["x"])).await;
+        assert_eq!(stored["spec"]["slots"].as_array().unwrap().len(), slots, "{name}");
+    }
+}

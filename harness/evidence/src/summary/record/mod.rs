@@ -125,6 +125,9 @@ pub enum RunState {
 pub struct Validity {
     /// The validity problems; empty if the measurements are valid.
     pub invalid_because: Vec<String>,
+    /// Those of the problems that are the unexpected exit of a process.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub crashes: Vec<String>,
 }
 
 impl Validity {
@@ -192,6 +195,19 @@ pub struct CellRecord {
     /// When a server was killed because it exceeded that limit.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub memory_kills: Vec<Mono>,
+    /// Set if a step failed after such a kill, so that the later steps did not run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cut_short: Option<CutShort>,
+}
+
+/// The end of a cell whose steps could not continue without the server that was killed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CutShort {
+    /// The step that failed.
+    pub step: String,
+    /// Its error.
+    pub reason: String,
 }
 
 /// The key in [`CellRecord::settings`] for the CPU cores available to each API server.
@@ -408,6 +424,12 @@ pub struct VerdictRecord {
     /// The verdict that the measurements give, if it does not count because the machine was too small.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on_saturated_machine: Option<Verdict>,
+    /// The verdict that the measurements give, if it does not count because a control check failed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub before_controls: Option<Verdict>,
+    /// Whether a measurement that the claim reads shows a lost write, or a violation of consistency.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub shows_loss: bool,
     /// Every measurement that the claim's expressions read, by its path, as
     /// text with its unit; absent measurements as `no data`.
     pub measurements: BTreeMap<String, String>,

@@ -5,7 +5,7 @@ use kab_condition::rules::{can_read, rules_of};
 use serde_json::Value;
 
 use super::{EMBEDDED, INT_OR_STRING, ITEM, properties, strings};
-use crate::change::{Difference, junctors};
+use crate::change::{Difference, junctors, merge};
 
 /// An object or a list that contains a field, in the new schema.
 pub(super) struct Parent<'a> {
@@ -17,6 +17,11 @@ pub(super) struct Parent<'a> {
 }
 
 impl Parent<'_> {
+    /// Returns true if server-side apply replaces this parent, or one above it, as a whole.
+    pub fn is_atomic(&self) -> bool {
+        merge::is_atomic(self.schema) || self.parent.is_some_and(Parent::is_atomic)
+    }
+
     /// Returns true if it is invalid without a value for its direct `field`. A null in a list is not removed.
     pub fn needs_value(&self, field: &Value) -> bool {
         strings(self.schema, "required").contains(&self.step)
@@ -63,7 +68,7 @@ fn own_constraint(field: &Value, difference: &Difference, is_in_map: bool) -> Op
             return rejects_null.then(|| "the `enum`".to_owned());
         }
         Difference::OtherTypeInRules => rules.next(),
-        Difference::Merging => rules.find(|rule| can_compare_lists(rule)),
+        Difference::OtherListType => rules.find(|rule| can_compare_lists(rule)),
         Difference::DefaultChanged | Difference::DefaultRemoved => {
             rules.find(|rule| rule.contains("oldSelf"))
         }
@@ -145,7 +150,7 @@ fn constraint(schema: &Value, steps: &[&str], difference: &Difference) -> Option
     let mut rules = rules_of(schema).map(|(rule, _)| rule).filter(|rule| can_read(rule, steps));
     match difference {
         Difference::OtherTypeInRules => return rules.next().map(named),
-        Difference::Merging => return rules.find(|rule| can_compare_lists(rule)).map(named),
+        Difference::OtherListType => return rules.find(|rule| can_compare_lists(rule)).map(named),
         _ => {}
     }
     let is_key = |name: &&str| strings(schema, "x-kubernetes-list-map-keys").contains(name);

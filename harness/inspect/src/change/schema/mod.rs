@@ -5,12 +5,12 @@ mod dependents;
 
 use std::sync::LazyLock;
 
-use kab_condition::absent::holds_without;
+use kab_condition::absent::holds;
 use kab_condition::rules::{is_same_rule, one_line};
 use serde_json::{Value, json};
 
 use self::dependents::Parent;
-use super::{Difference, FieldChange, junctors};
+use super::{Difference, FieldChange, Merge, junctors};
 
 /// The fields that the API server keeps in each object, whatever the schema says.
 pub const OBJECT_HEADER: [&str; 3] = ["apiVersion", "kind", "metadata"];
@@ -251,17 +251,35 @@ impl Node<'_> {
         let [before, after] =
             [old, new].map(|of| of["x-kubernetes-list-type"].as_str().unwrap_or("atomic"));
         let keeps_keys = keys(old).iter().all(|key| keys(new).contains(key));
+        let merge = Merge::between(old, new);
         match (before, after) {
             ("atomic", "set") => self.add(Difference::UniqueItems),
             ("atomic" | "set", "map") => self.add(Difference::UniqueKeys),
             ("map", "map") if !keeps_keys => self.add(Difference::OtherKeys),
-            _ if before != after
-                || keys(old).len() != keys(new).len()
-                || is_atomic_map(old) != is_atomic_map(new) =>
-            {
-                self.add_indirect(Difference::Merging);
-            }
+            _ if merge.is_some() => self.add_if_constrained(Difference::OtherListType),
             _ => {}
+        }
+        if let Some(merge) = merge
+            && !self.parent.is_some_and(Parent::is_atomic)
+        {
+            self.add(Difference::Merging(merge));
+        }
+    }
+
+    /// Adds only the changes of how applies merge, for a field that had no schema.
+    fn merges(&mut self) {
+        let is_replaced = self.parent.is_some_and(Parent::is_atomic);
+        match Merge::between(self.old, self.new) {
+            _ if is_replaced => {}
+            Some(merge) => self.add(Difference::Merging(merge)),
+            None => {
+                let values = self.new.get("additionalProperties").map(|values| ("*", values));
+                for (name, field) in
+                    properties(self.new).map(|(name, field)| (name.as_str(), field)).chain(values)
+                {
+                    self.below(&ANYTHING, field, name, |node| node.merges());
+                }
+            }
         }
     }
 
@@ -285,7 +303,7 @@ impl Node<'_> {
             if known.contains(&(line.clone(), optional)) || known.iter().any(is_known) {
                 continue;
             }
-            self.add(match holds_without(&cel, &earlier, |path| is_absent(old, new, path)) {
+            self.add(match holds(&cel, &earlier, |path| presence(old, new, path)) {
                 true => Difference::HarmlessRule(line),
                 false => Difference::Rule(line),
             });
@@ -294,7 +312,7 @@ impl Node<'_> {
         for key in junctors::KEYS {
             if new.get(key).is_some_and(|after| *after != old[key] && *after != int_or_string) {
                 self.add(
-                    match junctors::accepts_all(old, new, key, &|name| is_absent(old, new, &[name]))
+                    match junctors::accepts_all(old, new, key, &|name| presence(old, new, &[name]))
                     {
                         true => Difference::HarmlessJunctor(key),
                         false => Difference::Junctor(key),
@@ -356,6 +374,9 @@ impl Node<'_> {
                     node.add_indirect(Difference::NewWithDefault);
                 });
             }
+            if other_fields(old) == Some(&*ANYTHING) {
+                self.below(&ANYTHING, after, name, |node| node.merges());
+            }
             match other_fields(old) {
                 _ if self.becomes_required(name) => {}
                 Some(before) if *before == *ANYTHING && prunes(after) => {
@@ -380,6 +401,27 @@ impl Node<'_> {
             (None, _) => {}
         }
     }
+}
+
+/// Says whether all objects that were valid, and have the parent of the field at `path`, have the field under the new
+/// schema, or none. Returns `None` if that depends on the object.
+fn presence(old: &Value, new: &Value, path: &[impl AsRef<str>]) -> Option<bool> {
+    if is_absent(old, new, path) {
+        return Some(false);
+    }
+    let (name, parents) = path.split_last()?;
+    let name = name.as_ref();
+    let [old, new] = [old, new].map(|root| {
+        parents.iter().fold(root, |schema, parent| &schema["properties"][parent.as_ref()])
+    });
+    let (before, after) = (old["properties"].get(name)?, new["properties"].get(name)?);
+    // A manifest may have relied on the default, and CEL does not see a null.
+    let keeps_value = (before.get("default").is_none() || after.get("default").is_some())
+        && before["nullable"] != true
+        && (before.get("default").is_none() || after["nullable"] != true);
+    let is_required = strings(old, "required").contains(&name) && !OBJECT_HEADER.contains(&name);
+    (is_required && keeps_value && old["nullable"] != true && new["nullable"] != true)
+        .then_some(true)
 }
 
 /// Returns true if the new schema declares the field at `path`, but no stored object can have it.
@@ -433,10 +475,6 @@ fn preserving(schema: &Value) -> Value {
 
 fn strings<'a>(schema: &'a Value, key: &str) -> Vec<&'a str> {
     schema[key].as_array().into_iter().flatten().filter_map(Value::as_str).collect()
-}
-
-fn is_atomic_map(schema: &Value) -> bool {
-    schema["x-kubernetes-map-type"] == "atomic"
 }
 
 fn type_name(schema: &Value) -> &'static str {

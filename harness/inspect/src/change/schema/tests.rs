@@ -207,3 +207,70 @@ fn only_the_spaces_in_the_strings_of_a_rule_matter() {
     assert_eq!(changes(&rule("self != 'a  b'"), &rule(r"self\n  != 'a  b'")), []);
     assert_eq!(changes(&rule("self != 'a  b'"), &rule("self != 'a b'"))[0].1, Harm::Unknown);
 }
+
+#[test]
+fn a_restriction_that_an_old_required_field_meets_is_safe() {
+    let rule = "x-kubernetes-validations: [{ rule: 'has(self.c) || has(self.b)' }]";
+    let any_of = "anyOf: [{ required: [c] }, { required: [b] }]";
+    for restriction in [rule, any_of] {
+        let worst = |required: &str, b: &str| {
+            let old = format!(
+                "type: object, required: [{required}], properties: {{ b: {{ type: string, {b} }} }}"
+            );
+            let new = format!(
+                "type: object, properties: {{ b: {{ type: string }}, c: {{ type: string }} }}, {restriction}"
+            );
+            let found = changes(&old, &new).into_iter();
+            found.filter(|(path, _)| path == "spec.a[]").map(|(_, harm)| harm).max()
+        };
+        let harms =
+            [worst("b", ""), worst("", ""), worst("b", "default: x"), worst("b", "nullable: true")];
+        assert_eq!(
+            harms,
+            [Harm::None, Harm::Unknown, Harm::Unknown, Harm::Unknown].map(Some),
+            "{restriction}"
+        );
+    }
+}
+
+#[test]
+fn each_change_of_how_applies_merge_is_named_unless_a_parent_is_atomic() {
+    let list = |keys: &[&str]| {
+        let mut list = json!({ "type": "array", "items": { "type": "object", "x-kubernetes-map-type": "atomic" } });
+        match keys {
+            [] => {}
+            ["set"] => list["x-kubernetes-list-type"] = "set".into(),
+            keys => {
+                list["x-kubernetes-list-type"] = "map".into();
+                list["x-kubernetes-list-map-keys"] = keys.into();
+            }
+        }
+        list
+    };
+    let object = |kind: &str| json!({ "type": "object", "x-kubernetes-map-type": kind });
+    let inside = |kind: &str, field: &Value| json!({ "type": "object", "x-kubernetes-map-type": kind, "properties": { "a": field } });
+    let merges = |old: &Value, new: &Value| {
+        Vec::from_iter(compare(old, new).iter().filter_map(FieldChange::merge))
+    };
+    for (old, new, expected) in [
+        (list(&[]), list(&["id"]), Some(Merge::ListSplit)),
+        (list(&[]), list(&["set"]), Some(Merge::ListSplit)),
+        (list(&["id"]), list(&[]), Some(Merge::ListAtomic)),
+        (list(&["set"]), list(&["id"]), Some(Merge::OtherIdentity)),
+        (list(&["id"]), list(&["name"]), Some(Merge::OtherIdentity)),
+        (list(&["id"]), list(&["id", "name"]), Some(Merge::OtherIdentity)),
+        (list(&["name", "id"]), list(&["id", "name"]), None),
+        (object("atomic"), object("granular"), Some(Merge::ObjectSplit)),
+        (json!({ "type": "object" }), object("atomic"), Some(Merge::ObjectAtomic)),
+    ] {
+        assert_eq!(
+            merges(&inside("granular", &old), &inside("granular", &new)),
+            Vec::from_iter(expected),
+            "{old} to {new}"
+        );
+        assert_eq!(merges(&inside("atomic", &old), &inside("atomic", &new)), []);
+    }
+    let free = json!({ "type": "object", PRESERVE: true });
+    let declared = inside("granular", &inside("granular", &list(&["id"])));
+    assert_eq!(merges(&free, &declared), [Merge::ListSplit]);
+}

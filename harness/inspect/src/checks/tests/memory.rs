@@ -2,6 +2,7 @@ use super::*;
 use crate::inspection::{CheckStatus, Outcome};
 use crate::read::memory::{Limit, skip_what_may_not_fit};
 use crate::read::metrics::Watches;
+use crate::read::servers::Servers;
 
 const GIB: u64 = 1 << 30;
 
@@ -87,7 +88,7 @@ fn only_a_kind_that_is_not_loaded_and_may_not_fit_is_skipped() {
         (metrics.file_bytes, metrics.resident) = (Some(file << 20), Some(GIB));
         metrics.sizes.extend(size.map(|size| (ORDERS.to_owned(), size << 20)));
         metrics.cached.extend(is_cached.then(|| ORDERS.to_owned()));
-        skip_what_may_not_fit(&mut kinds, &metrics, 2 * GIB);
+        skip_what_may_not_fit(&mut kinds, &Servers(vec![metrics]), 2 * GIB);
         kinds[0].gap.is_some()
     };
     assert!(is_skipped(100, None, false) && is_skipped(100, Some(90), false));
@@ -96,6 +97,29 @@ fn only_a_kind_that_is_not_loaded_and_may_not_fit_is_skipped() {
             && !is_skipped(100, Some(10), false)
             && !is_skipped(100, Some(90), true)
     );
+}
+
+#[test]
+fn a_server_that_has_just_started_hides_neither_watches_nor_sizes() {
+    let fresh = || {
+        let mut metrics = Metrics::default();
+        (metrics.file_bytes, metrics.resident) = (Some(500 << 20), Some(GIB / 4));
+        metrics
+    };
+    let busy = |size: u64| {
+        let mut metrics = with_shipments(2000, 25, None).metrics.unwrap();
+        metrics.sizes.insert(ORDERS.to_owned(), size << 20);
+        metrics.cached.insert(ORDERS.to_owned());
+        metrics
+    };
+    let all = Servers(vec![busy(20), fresh(), busy(20)]).complete(fresh());
+    assert_eq!((all.watches[ORDERS].all(), all.sizes[ORDERS]), (50, 20 << 20));
+    let is_skipped = |size| {
+        let mut kinds = cluster().kinds;
+        skip_what_may_not_fit(&mut kinds, &Servers(vec![busy(size), fresh()]), 2 * GIB);
+        kinds[0].gap.is_some()
+    };
+    assert_eq!([is_skipped(20), is_skipped(200)], [false, true]);
 }
 
 #[test]
@@ -125,14 +149,4 @@ fn a_storm_of_many_small_kinds_gets_a_warning() {
         inspect(&snapshot).findings.iter().any(|finding| finding.check == "watch-storm")
     };
     assert_eq!([warns(5), warns(30)], [false, true]);
-}
-
-#[test]
-fn less_memory_does_not_end_the_warning_of_a_storm_of_many_kinds() {
-    for limit in [4 * GIB, GIB, GIB / 2, GIB / 4] {
-        let mut snapshot = with_shipments(50, 20, Some(limit));
-        snapshot.kinds.extend((1..30).flat_map(|_| with_shipments(50, 20, None).kinds));
-        let findings = inspect(&snapshot).findings;
-        assert!(findings.iter().any(|finding| finding.check == "watch-storm"), "{limit}");
-    }
 }

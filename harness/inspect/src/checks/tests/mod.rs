@@ -1,6 +1,7 @@
 //! Each check with a snapshot in which it must fire, and one in which it must not.
 
 mod access;
+mod budgets;
 mod memory;
 mod objects;
 mod schemas;

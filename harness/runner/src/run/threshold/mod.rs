@@ -6,7 +6,7 @@
 mod narrowing;
 
 use futures::FutureExt;
-use kab_evidence::record::{CellRecord, LimitRecord, RunState, Verdict};
+use kab_evidence::record::{CellRecord, CutShort, LimitRecord, RunState, Verdict};
 use kab_scenario::axis::AxisSearch;
 use kab_scenario::{Plan, plan};
 use kab_verdict::CellMeasurements;
@@ -41,8 +41,15 @@ pub async fn find(
             let state = cell::run(&CellContext { nonce, ..*cx }, &cell).boxed_local().await?;
             let has_lost_worker =
                 recorder.cell(&cell.id).is_some_and(|cell| cell.has_lost_worker());
+            let cut_short = recorder.cell(&cell.id).and_then(|cell| cell.cut_short);
             match state {
-                RunState::Complete => {}
+                RunState::Complete => {
+                    let limit = cut_short.map(|CutShort { step, .. }| LimitRecord {
+                        claim: searched.claim.clone(),
+                        reason: format!("a server ran out of memory in step {step}"),
+                    });
+                    recorder.update_cell(|cell| cell.limit = limit)?;
+                }
                 // The same steps worked with a lower value, so this failure marks the limit.
                 RunState::Failed { reason } if narrowing.passed().is_some() && !has_lost_worker => {
                     let claim = searched.claim.clone();

@@ -13,8 +13,11 @@ use kab_lab::local::LabError;
 use kab_load::Work;
 use kab_scenario::model::Seed;
 use kab_verdict::cost::Shape;
+use kube::Client;
+use kube::api::{Patch, PatchParams, Request};
 use serde_json::{Value, json};
 
+use super::SHARE_LABEL;
 use crate::cluster::Cluster;
 use crate::steps::StepError;
 use crate::steps::copy::{Original, await_visible, numbered_uid};
@@ -63,8 +66,24 @@ pub(super) async fn write_rest(
     let etcd = cluster.etcd().ok_or(DeployError::NoApiserver)?;
     let collection = format!("/apis/{GROUP}/{VERSION}/namespaces/{namespace}/{PLURAL}");
     let path = |index| format!("{collection}/{}", work.todos.code(index));
-    into_etcd(&path(0), step.count, work, etcd).await?;
-    await_visible(path(step.count - 1), cluster, &connect(cluster.admin()?).await?).await
+    let client = connect(cluster.admin()?).await?;
+    let original = Original::read(&path(0), etcd).await?;
+    if step.shares > 1 {
+        label_first(&collection, &work.todos.code(0), &client).await?;
+    }
+    into_etcd(original, step, work, etcd).await?;
+    await_visible(path(step.count - 1), cluster, &client).await
+}
+
+/// The gateway sets no labels.
+async fn label_first(collection: &str, name: &str, client: &Client) -> Result<(), StepError> {
+    let label = Patch::Merge(json!({ "metadata": { "labels": { SHARE_LABEL: "0" } } }));
+    let labelled = async {
+        let request = Request::new(collection).patch(name, &PatchParams::default(), &label);
+        client.request_text(request.map_err(kube::Error::BuildRequest)?).await
+    };
+    labelled.await.map_err(StepError::api("labelling the first object"))?;
+    Ok(())
 }
 
 /// The shape of the first Todo, for the cost model.
@@ -86,13 +105,22 @@ fn todo(work: &Work, index: u64) -> Value {
     todo
 }
 
-/// Each object has the metadata that the API server stored for the one at the path `first`.
-async fn into_etcd(first: &str, count: u64, work: &Work, etcd: &Etcd) -> Result<(), StepError> {
-    let Original { key, value } = Original::read(first, etcd).await?;
+/// Each object has the metadata that the API server stored for the first.
+async fn into_etcd(
+    first: Original,
+    step: &Seed,
+    work: &Work,
+    etcd: &Etcd,
+) -> Result<(), StepError> {
+    let Original { key, value } = first;
     let folder = key.rsplit_once('/').unwrap_or_default().0;
     let mut object: Value = serde_json::from_slice(&value).unwrap_or_default();
     let uid = object["metadata"]["uid"].as_str().unwrap_or_default().to_owned();
-    let entries = (1..count).map(|index| {
+    let entries = (1..step.count).map(|index| {
+        if step.shares > 1 {
+            let share = index % u64::from(step.shares);
+            object["metadata"]["labels"][SHARE_LABEL] = share.to_string().into();
+        }
         let mut todo = todo(work, index);
         object["metadata"]["name"] = todo["code"].take();
         object["metadata"]["uid"] = numbered_uid(&uid, index).into();

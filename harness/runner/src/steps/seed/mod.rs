@@ -23,6 +23,11 @@ use crate::sync::locked;
 use crate::system::System;
 use crate::workload::{Workload, Write};
 
+/// The label with the number of an object's share, in a step with `shares`.
+pub const SHARE_LABEL: &str = "kab.dev/share";
+
+const NO_LABELS: &str = "kab can label `shares` only in its own etcd, without encryption; use the provider `local` or `kind`";
+
 /// Time limit for each create.
 const DEADLINE: std::time::Duration = std::time::Duration::from_secs(30);
 
@@ -42,6 +47,9 @@ pub async fn run(
             () = stop.wait() => {}
             _ = object.await_accepted() => {}
         }
+    }
+    if step.shares > 1 && !step.bulk {
+        return Err(StepError::Condition(NO_LABELS.to_owned()));
     }
     tenants::prepare(step.namespaces, 1, cluster, system).await?;
     let spec = SeedSpec {

@@ -6,10 +6,11 @@
 
 mod comparisons;
 mod fields;
+mod settings;
 #[cfg(test)]
 mod tests;
 
-use kab_terms::credentials::{Credentials, REDACTED, is_credential_name, is_reference};
+use kab_terms::credentials::{Credentials, REDACTED, decoded, is_credential_name, is_reference};
 use serde_json::{Value, json};
 
 pub use self::comparisons::selects_secret_data;
@@ -51,6 +52,16 @@ impl Found {
             }
         }
         comparisons::collect(&fields, &secret_steps, &mut credentials);
+        let values = fields.iter().filter(|field| field.role == Role::Credential);
+        let values =
+            values.flat_map(|field| [Some(field.text.clone()), decoded(&field.text)]).flatten();
+        let mut harmless: Vec<_> = values.filter(|value| settings::is_quantity(value)).collect();
+        if !credentials.is_empty() {
+            for_each_variant(root, sets, |variant| {
+                harmless.extend(settings::find(variant, &fields, &credentials));
+            });
+        }
+        harmless.iter().for_each(|value| credentials.treat_as_ordinary(value));
         // A value in several fields gets the replacement of its first role.
         fields.sort_by_key(|field| field.role);
         let replacement = |field: Field| {

@@ -11,6 +11,7 @@ fn loaded(more: &Value, sets: &[&str]) -> Result<Loaded, String> {
         "steps": [{ "name": "a", "request": { "as": "admin", "path": "/" } }],
     });
     spec.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+    spec.as_object_mut().unwrap().retain(|_, value| !value.is_null());
     let metadata = json!({ "name": "a", "summary": "s" });
     let text = json!({ "apiVersion": "kab.dev/v1alpha1", "kind": "Scenario", "metadata": metadata, "spec": spec });
     let sets = Vec::from_iter(sets.iter().map(|set| (*set).to_owned()));
@@ -121,4 +122,30 @@ fn an_error_shows_no_credential() {
         let error = loaded(&yaml(more), &[set]).unwrap_err();
         assert!(error.contains("****") && !error.contains("2020"), "{error}");
     }
+}
+
+#[test]
+fn a_setting_survives_a_secret_with_the_same_value_but_a_password_stays_nowhere() {
+    let more = r#"
+operator: null
+systems: [naive]
+steps:
+  - name: a
+    apply:
+      manifests:
+        - apiVersion: v1
+          kind: Secret
+          metadata: { name: s }
+          data: { limit: NjQwS2lC }
+          stringData: { wait: 2500ms, step: fillFirst, kind: configMap, claim: all-stored, objective: 1500ms, pw: /hook/Xy-77 }
+  - { name: fillFirst, seed: { count: 2, resource: configMap, payload: { size: 640KiB } } }
+  - { name: b, request: { path: /hook/Xy-77, select: /hook/Xy-77, until: { status: 200, atMost: 2500ms } } }
+claims:
+  - { id: all-stored, statement: s, confirmed: 'fillFirst.response.max < duration("1500ms")', refuted: '!run.valid' }"#;
+    let original = loaded(&yaml(more), &[]).unwrap();
+    let (text, sets) = original.stored();
+    assert!(!text.contains("Xy-77") && !text.contains("NjQwS2lC"), "{text}");
+    let again = load_stored(text.clone(), &sets, &crate::load::sha256(&text)).unwrap();
+    let [before, after] = [original, again].map(|loaded| loaded.scenario.spec);
+    assert_eq!((&after.steps[1], &after.claims), (&before.steps[1], &before.claims));
 }

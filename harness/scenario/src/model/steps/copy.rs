@@ -53,9 +53,7 @@ impl Action for Copies {
     }
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
-        let mut problems = context.unknown_placeholders(step.get("of"));
-        problems.extend(encrypted(context.spec, step));
-        problems
+        Vec::from_iter(encrypted(context.spec, step))
     }
 }
 

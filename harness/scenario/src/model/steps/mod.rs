@@ -32,15 +32,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::diagnostic::problem::Problem;
-use crate::diagnostic::suggest::{quoted, suggestion};
 use crate::model::cost::Cost;
 use crate::model::provider::Support;
 use crate::model::step_view::StepView;
 use crate::model::system::System;
 use crate::model::traffic::Load;
 use crate::model::unit::{Bytes, Span};
+use crate::parse::renamed;
 use crate::parse::tree::{Data, Node};
-use crate::parse::{renamed, substring};
 use access::Access;
 use apply::Apply;
 use audit::AuditCount;
@@ -52,7 +51,7 @@ use disturb::Disturb;
 use etcd::Maintenance;
 use fault::Fault;
 use history::History;
-use request::{SingleRequest, placeholders};
+use request::SingleRequest;
 use scan_files::ScanFiles;
 use search::Search;
 use seed::Seed;
@@ -388,39 +387,6 @@ pub const COMMON_KEYS: [&str; 5] = ["name", "systems", "arms", "parallel", "afte
 fn exactly_one_verb(schema: &mut schemars::Schema) {
     let each = Verb::NAMES.map(|verb| serde_json::json!({ "required": [verb] }));
     schema.insert("oneOf".to_owned(), each.to_vec().into());
-}
-
-impl Context<'_> {
-    /// Reports unknown placeholders in a request `path`.
-    fn unknown_placeholders(&self, path: Option<&Node>) -> Vec<Problem> {
-        let Self { earlier, instances, .. } = *self;
-        let Some(path) = path else { return Vec::new() };
-        let requests: Vec<_> = earlier
-            .iter()
-            .filter(|step| step.is(&["request"]))
-            .filter_map(|step| step.name)
-            .collect();
-        let known = |name: &str| match name.strip_prefix("namespace") {
-            None if ["i", "turn", "filler"].contains(&name) => true,
-            Some("" | "1") => true,
-            Some(number) => number.parse::<u64>().is_ok_and(|n| (1..=instances).contains(&n)),
-            None => requests.contains(&name),
-        };
-        let text = path.text().unwrap_or_default();
-        let unknown = placeholders(text).into_iter().filter(|(name, _)| !known(name));
-        unknown
-            .map(|(name, range)| {
-                let place = substring::place(path, range);
-                if name.starts_with("namespace") {
-                    return Problem::new(place, format!("`{{{name}}}` has no instance"))
-                        .help("raise `instances`");
-                }
-                let names = requests.iter().copied().chain(["namespace"]);
-                Problem::new(place, format!("no earlier `request` is named {}", quoted(name)))
-                    .maybe_help(suggestion(name, names))
-            })
-            .collect()
-    }
 }
 
 impl Cost {

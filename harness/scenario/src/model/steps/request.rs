@@ -24,7 +24,7 @@ use crate::parse::tree::Node;
 /// Placeholders in `path`, `body` and header values: `{namespace}` is the system's namespace,
 /// `{namespace2}` that of the second instance, `{STEP}` the value that the earlier step STEP
 /// selected, `{i}` the number of the request, from 0, `{filler}` a text of the size in `filler`,
-/// and `{turn}` is 0, or 1 for the repetition with `twice`.
+/// and `{turn}` is 0, or 1 for the repetition with `twice`. `{literal:i}` is the text `{i}`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SingleRequest {
@@ -230,18 +230,22 @@ impl SingleRequest {
     }
 }
 
-/// Finds each `{name}` in `text`. Returns the names and their byte ranges, including the braces.
+/// `{literal:name}` stands for the text `{name}`.
+pub(crate) const LITERAL: &str = "literal:";
+
+/// Finds each `{name}` and `{name:argument}` in `text`. Returns what is inside the braces, and the byte range with them.
 pub fn placeholders(text: &str) -> Vec<(&str, std::ops::Range<usize>)> {
+    let is_part = |c: char| c.is_ascii_alphanumeric() || ":.-".contains(c);
     let mut found = Vec::new();
-    let mut from = 0;
-    while let Some(open) = text[from..].find('{').map(|at| at + from) {
+    for (open, _) in text.match_indices('{') {
         let rest = &text[open + 1..];
-        let word = rest.find(|c: char| !c.is_ascii_alphanumeric()).unwrap_or(rest.len());
-        let named = rest.starts_with(|c: char| c.is_ascii_lowercase());
-        if named && rest[word..].starts_with('}') {
-            found.push((&rest[..word], open..open + word + 2));
+        let inside = &rest[..rest.find(|c| !is_part(c)).unwrap_or(rest.len())];
+        let name = inside.split(':').next().unwrap_or_default();
+        let is_word = name.starts_with(|c: char| c.is_ascii_lowercase())
+            && name.chars().all(|c| c.is_ascii_alphanumeric());
+        if is_word && rest[inside.len()..].starts_with('}') {
+            found.push((inside, open..open + inside.len() + 2));
         }
-        from = open + 1;
     }
     found
 }
@@ -251,7 +255,8 @@ pub fn fill_placeholders(text: &str, lookup: impl Fn(&str) -> Option<String>) ->
     let mut out = String::with_capacity(text.len());
     let mut done = 0;
     for (name, range) in placeholders(text) {
-        if let Some(value) = lookup(name) {
+        let literal = name.strip_prefix(LITERAL).map(|inside| format!("{{{inside}}}"));
+        if let Some(value) = literal.or_else(|| lookup(name)) {
             out.push_str(&text[done..range.start]);
             out.push_str(&value);
             done = range.end;
@@ -342,11 +347,7 @@ impl Action for SingleRequest {
     }
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
-        let mut problems = context.unknown_placeholders(step.get("path"));
-        problems.extend(context.unknown_placeholders(step.get("bodyFrom")));
-        let earlier = step.get("until").and_then(|until| until.get("otherThan"));
-        problems.extend(context.unknown_placeholders(earlier));
-        problems.extend(identity_at_gateway(step));
+        let mut problems = Vec::from_iter(identity_at_gateway(step));
         problems.extend(no_copies(step, context));
         problems.extend(reads_stalled_response(step));
         problems
@@ -410,6 +411,7 @@ mod tests {
     fn unknown_placeholders_are_unchanged() {
         let lookup = |name: &str| (name == "a").then(|| "1{b}".to_owned());
         assert_eq!(fill_placeholders("x{a}y{c}z{a}", lookup), "x1{b}y{c}z1{b}");
+        assert_eq!(fill_placeholders("{literal:a}{b:1..2}", lookup), "{a}{b:1..2}");
         assert_eq!(fill_placeholders("", lookup), "");
     }
 }

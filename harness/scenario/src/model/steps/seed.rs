@@ -11,7 +11,7 @@ use super::load::{self, HELP_ZERO_SIZE};
 use super::{Action, Context, NonZeroRules, Support, in_namespaces, too_many};
 use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
-use crate::model::defaults::eight;
+use crate::model::defaults::{eight, is_one, one};
 use crate::model::traffic::{Payload, Resource};
 use crate::model::unit::Bytes;
 use crate::parse::tree::Node;
@@ -49,6 +49,11 @@ pub struct Seed {
     /// datastore, or with encryption, kab creates all custom resources through the gateway.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub bulk: bool,
+    /// Divides the Todos into this many shares, for watchers with the same `shares`; with `bulk`. Each gets its share
+    /// as the label `kab.dev/share`.
+    #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[schemars(range(min = 1, max = 1_000_000))]
+    pub shares: u32,
     /// Spreads the objects over this many namespaces, `{namespace}-0` and so on, which kab creates. Only with your own
     /// CRD [default: the system's namespace].
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -92,8 +97,18 @@ impl Action for Seed {
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
         let problems = load::bad_sizes(step).into_iter().chain(load::status(step, context.spec));
-        problems.chain(load::bad_records(step)).chain(bad_bulk(step, context)).collect()
+        let problems = problems.chain(load::bad_records(step)).chain(bad_bulk(step, context));
+        problems.chain(shares_without_bulk(step)).collect()
     }
+}
+
+fn shares_without_bulk(step: &Node) -> Option<Problem> {
+    let shares = step.get("shares").filter(|shares| shares.count() > Some(1))?;
+    step.get("bulk").is_none_or(|bulk| bulk.to_json() != true).then(|| {
+        shares.problem("`shares` needs `bulk: true`").help(
+            "for your own CRD, put a label into its template, and give the watchers a `selector`",
+        )
+    })
 }
 
 fn bad_bulk(step: &Node, context: &Context<'_>) -> Option<Problem> {

@@ -51,6 +51,11 @@ pub struct Subscribe {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub selector: Option<String>,
+    /// Lets each watcher select one of this many shares of the objects, which a `seed` step with the same `shares` has
+    /// labelled; with `client: raw`, and in place of a `selector`.
+    #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[schemars(range(min = 1, max = 1_000_000))]
+    pub shares: u32,
     /// First stops the watchers of earlier steps, so that a second fault meets fresh clients.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub replace: bool,
@@ -152,7 +157,11 @@ impl Action for Subscribe {
         let who = counted(self.count.into(), what);
         let relist =
             self.relist.map(|how| format!(" (relist: {})", how.name())).unwrap_or_default();
-        let selector = self.selector.as_ref().map(|of| format!(" of `{of}`")).unwrap_or_default();
+        let selector = match (&self.selector, self.shares) {
+            (Some(selector), _) => format!(" of `{selector}`"),
+            (None, 1) => String::new(),
+            (None, shares) => format!(", each of one of {shares} shares of the objects"),
+        };
         let replace = if self.replace { " instead of the earlier watchers" } else { "" };
         let spread = in_namespaces(self.namespaces);
         format!(
@@ -171,13 +180,15 @@ impl Action for Subscribe {
         problems.extend(no_informers(step));
         problems.extend(unsupported_replicas(step));
         problems.extend(condition_problems(step, context));
+        problems.extend(wrong_shares(step, context));
         problems
     }
 
     fn needs_api_server(step: &Node) -> Option<&Node> {
         if step.text_at("client") == Some("raw") {
             let resource = step.get("resource").filter(|kind| kind.text() != Some("entity"));
-            return resource.or_else(|| {
+            let shares = step.get("shares").filter(|shares| shares.count() > Some(1));
+            return resource.or(shares).or_else(|| {
                 ["stall", "relist", "selector"].into_iter().find_map(|key| step.get(key))
             });
         }
@@ -247,6 +258,22 @@ fn condition_problems(subscribe: &Node, context: &Context<'_>) -> Vec<Problem> {
         problems.push(other.problem(message).help("remove it, or use `count: 1`"));
     }
     problems
+}
+
+fn wrong_shares(subscribe: &Node, context: &Context<'_>) -> Option<Problem> {
+    let shares = subscribe.get("shares").filter(|shares| shares.count() > Some(1))?;
+    if subscribe.text_at("client") != Some("raw") || subscribe.get("selector").is_some() {
+        let message = "only plain watches without a `selector` can have `shares`";
+        return Some(shares.problem(message).help("add `client: raw`, and remove `selector`"));
+    }
+    let mut seeds = context.earlier.iter().filter(|step| step.is(&["seed"]));
+    let is_labelled = seeds
+        .any(|seed| seed.verb.and_then(|(_, seed)| seed.get("shares")?.count()) == shares.count());
+    (!is_labelled).then(|| {
+        shares
+            .problem("these watchers would select no objects")
+            .help("give an earlier `seed` step the same `shares`")
+    })
 }
 
 /// Reports settings that the selected client does not support.

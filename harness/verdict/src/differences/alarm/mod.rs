@@ -100,18 +100,22 @@ impl Review {
         repeat: Option<&RunResults>,
     ) {
         let Some(run) = self.runs.iter_mut().find(|run| run.name == name) else { return };
-        self.decided_nothing &= !repeat.is_some_and(symptom::decides);
-        let changes = repeat.and_then(|repeat| changes(reference, std::slice::from_ref(repeat)));
-        let mut again = symptom::all(find(reference, name), repeat, changes.as_ref());
-        // If either run broke, the other has the only results, so any symptom counts.
-        let broke = |symptom: &Symptom| symptom.kind <= Kind::NothingDecided;
+        let Some(repeat) = repeat else {
+            let remark = "The repeat left no report; see the log.";
+            run.symptoms = run.symptoms.iter().map(|first| first.with_remark(remark)).collect();
+            run.status = Status::Alarm;
+            return;
+        };
+        self.decided_nothing &= !symptom::decides(repeat);
+        let changes = changes(reference, std::slice::from_ref(repeat));
+        let mut again = symptom::all(find(reference, name), Some(repeat), changes.as_ref());
         again.retain(|now| {
-            broke(now) || run.symptoms.iter().any(|first| broke(first) || first.is_like(now))
+            let confirms = |first: &Symptom| first.kind.needs_no_match() || first.is_like(now);
+            now.kind.needs_no_match() || run.symptoms.iter().any(confirms)
         });
-        if again.is_empty()
-            && let Some(repeat) = repeat
-        {
-            again.extend(run.symptoms.iter().filter_map(|first| first.undecided_by(repeat)));
+        if again.is_empty() {
+            let undecided = |first: &Symptom| first.undecided_by(repeat, changes.as_ref());
+            again.extend(run.symptoms.iter().filter_map(undecided));
         }
         run.status = if again.is_empty() { Status::Cleared } else { Status::Alarm };
         if !again.is_empty() {
@@ -153,7 +157,7 @@ impl RunReview {
     ) -> Self {
         let symptoms = symptom::all(earlier, run, changes);
         let status = match symptoms.first() {
-            Some(worst) if worst.kind <= Kind::NoLongerRuns => Status::Alarm,
+            Some(worst) if worst.kind.needs_no_repeat() => Status::Alarm,
             Some(_) => Status::Suspect,
             None => Status::Passed,
         };

@@ -4,9 +4,7 @@ use kab_evidence::record::{RunState, Verdict, VerdictRecord};
 use kab_scenario::model::Claim;
 use serde::Serialize;
 
-use crate::claims::control::before_controls;
-use crate::claims::validity::UNEXPECTED_EXIT;
-use crate::differences::change::{Changes, NumberChange, depends_on_speed, was_busy};
+use crate::differences::change::{Changes, Gap, NumberChange, Trend, depends_on_speed, was_busy};
 use crate::findings::results::RunResults;
 use crate::findings::tone::Tone;
 use crate::values::axes::sentence;
@@ -35,11 +33,24 @@ pub enum Kind {
     NoLongerRuns,
     Crash,
     FailedControl,
-    /// Every claim about a system is inconclusive, unlike in the reference.
+    /// Every claim about a system is inconclusive, or a matrix cell is invalid, unlike in the reference.
     NothingDecided,
     /// A verdict differs from `expect`, or it was good in the reference and is bad.
     WorseVerdict,
     WorseNumber,
+}
+
+impl Kind {
+    /// Returns true if a repeat could not change the result.
+    pub(super) const fn needs_no_repeat(self) -> bool {
+        matches!(self, Self::LostWrite | Self::NoLongerRuns)
+    }
+
+    /// Returns true if it confirms, and is confirmed by, any symptom of the other run. After a crash, for example, that
+    /// run has the only results.
+    pub(super) const fn needs_no_match(self) -> bool {
+        !matches!(self, Self::WorseVerdict | Self::WorseNumber)
+    }
 }
 
 impl Symptom {
@@ -48,7 +59,12 @@ impl Symptom {
     }
 
     /// Returns this symptom with a remark, if `repeat` lacks it only because that run could not have shown it.
-    pub(super) fn undecided_by(&self, repeat: &RunResults) -> Option<Self> {
+    /// `changes` compares the repeat with the reference.
+    pub(super) fn undecided_by(
+        &self,
+        repeat: &RunResults,
+        changes: Option<&Changes>,
+    ) -> Option<Self> {
         let is_busy = was_busy(&repeat.record);
         let in_cell = || repeat.record.verdicts.iter().filter(|verdict| verdict.cell == self.cell);
         let is_decided = |verdict: &VerdictRecord| {
@@ -61,15 +77,41 @@ impl Symptom {
             Kind::WorseVerdict | Kind::FailedControl => {
                 in_cell().any(|verdict| verdict.claim == self.subject && is_decided(verdict))
             }
-            Kind::NothingDecided => decided(repeat).any(|verdict| verdict.cell == self.cell),
-            Kind::WorseNumber => !is_busy,
+            Kind::NothingDecided => {
+                repeat.is_valid(&self.cell)
+                    && (decided(repeat).any(|verdict| verdict.cell == self.cell)
+                        || verdicts_on_systems(repeat).all(|verdict| verdict.cell != self.cell))
+            }
+            Kind::WorseNumber => {
+                !is_busy && changes.is_some_and(|changes| self.was_compared(repeat, changes))
+            }
             Kind::LostWrite | Kind::NoLongerRuns | Kind::Crash => true,
         };
         let why = match is_busy {
             true => "The repeat could not decide this, because the machine was busy.",
             false => "The repeat did not decide this.",
         };
-        (!decides).then(|| Self { detail: format!("{} {why}", self.detail), ..self.clone() })
+        (!decides).then(|| self.with_remark(why))
+    }
+
+    pub(super) fn with_remark(&self, remark: &str) -> Self {
+        Self { detail: format!("{} {remark}", self.detail), ..self.clone() }
+    }
+
+    /// Returns true if `changes` covers the numbers of this step in `repeat`, and blames none on the machine.
+    fn was_compared(&self, repeat: &RunResults, changes: &Changes) -> bool {
+        let is_here = |cell: &str, measurement: &str| {
+            cell == self.cell && step_of(measurement) == self.subject
+        };
+        let is_missing = changes.not_compared.iter().any(|number| {
+            number.gap != Gap::NoInterval && is_here(&number.cell, &number.measurement)
+        });
+        let is_excused = changes.numbers.iter().any(|number| {
+            number.trend == Trend::Worse && is_here(&number.cell, &number.measurement)
+        });
+        // The limit of a matrix axis belongs to no single cell.
+        let has_results = repeat.is_valid(&self.cell) || !changes.limits.is_empty();
+        has_results && !is_missing && !is_excused
     }
 
     pub(super) fn is_like(&self, other: &Self) -> bool {
@@ -149,11 +191,7 @@ fn crashes(run: &RunResults) -> Vec<Symptom> {
     // A search for a limit raises the load until something breaks.
     let cells = run.record.cells.iter().filter(|_| run.thresholds.is_empty());
     let exits = cells.filter_map(|cell| {
-        let exit = cell
-            .validity
-            .invalid_because
-            .iter()
-            .find(|problem| problem.contains(UNEXPECTED_EXIT))?;
+        let exit = cell.validity.crashes.first()?;
         Some(Symptom { cell: cell.id.clone(), ..Symptom::of_run(Kind::Crash, exit) })
     });
     exits.collect()
@@ -166,15 +204,24 @@ fn lost_coverage(earlier: &RunResults, run: &RunResults) -> Option<Symptom> {
         let detail = format!("Only the reference has the system `{}`.", cell.system);
         return Some(Symptom::of_run(Kind::NoLongerRuns, &detail));
     }
+    if was_busy(&run.record) {
+        return None;
+    }
     let decides =
         |run: &RunResults, system: &str| decided(run).any(|verdict| verdict.system == system);
     let lost = verdicts_on_systems(run)
-        .find(|verdict| decides(earlier, &verdict.system) && !decides(run, &verdict.system))?;
-    let symptom = Symptom {
-        cell: lost.cell.clone(),
-        ..Symptom::of_run(Kind::NothingDecided, &describe(lost))
+        .find(|verdict| decides(earlier, &verdict.system) && !decides(run, &verdict.system));
+    // An overload can invalidate a cell, whose numbers are then not compared.
+    let invalid = || {
+        let mut cells = run.record.cells.iter().filter(|cell| earlier.is_valid(&cell.id));
+        cells.find_map(|cell| Some((&cell.id, cell.validity.invalid_because.first()?.clone())))
     };
-    (!was_busy(&run.record)).then_some(symptom)
+    let (cell, detail) = match lost {
+        Some(verdict) => (&verdict.cell, describe(verdict)),
+        None if run.thresholds.is_empty() => invalid()?,
+        None => return None,
+    };
+    Some(Symptom { cell: cell.clone(), ..Symptom::of_run(Kind::NothingDecided, &detail) })
 }
 
 fn verdict_kind(
@@ -213,7 +260,7 @@ fn breaks_promise(claim: &Claim, verdict: &VerdictRecord, result: Verdict) -> bo
 /// A failed control check or a crash beside the loss does not hide it, although the verdict is then inconclusive.
 fn is_lost_write(run: &RunResults, claim: &Claim, verdict: &VerdictRecord, is_worse: bool) -> bool {
     let tone = |result| Tone::as_assertion(claim, result);
-    let result = before_controls(verdict);
+    let result = verdict.before_controls.unwrap_or(verdict.verdict);
     let has_crashed = || crashes(run).iter().any(|crash| crash.cell == verdict.cell);
     let expects_none = verdict.expected.is_some_and(|expected| tone(expected) == Tone::Good);
     let is_unexpected = match result {
@@ -223,22 +270,11 @@ fn is_lost_write(run: &RunResults, claim: &Claim, verdict: &VerdictRecord, is_wo
                 && (expects_none || is_worse || breaks_promise(claim, verdict, result))
         }
     };
-    is_unexpected && verdict.measurements.iter().any(|(path, value)| is_loss(path, value))
+    is_unexpected && verdict.shows_loss
 }
 
-/// Returns true if this measurement shows a lost write, or a violation of consistency.
-fn is_loss(path: &str, value: &str) -> bool {
-    let is_positive = value.starts_with(|digit: char| ('1'..='9').contains(&digit));
-    let mut parts = path.rsplit('.');
-    match (parts.next().unwrap_or_default(), parts.next().unwrap_or_default()) {
-        // These may only be late.
-        ("lost", "delivery") => false,
-        ("lost", _) => is_positive && !path.contains(".phases."),
-        ("missing", "stored") | ("violations", _) | (_, "anomalies") => is_positive,
-        ("violated", _) => value == "true",
-        ("valid", step) => step != "run" && value == "false",
-        _ => false,
-    }
+fn step_of(measurement: &str) -> &str {
+    measurement.split('.').next().unwrap_or_default()
 }
 
 fn worse_number(change: &NumberChange) -> Symptom {
@@ -249,31 +285,7 @@ fn worse_number(change: &NumberChange) -> Symptom {
     Symptom {
         kind: Kind::WorseNumber,
         cell: change.cell.clone(),
-        subject: change.measurement.split('.').next().unwrap_or_default().to_owned(),
+        subject: step_of(&change.measurement).to_owned(),
         detail: format!("{what}: {a} in the reference, {b} now.{}", control.unwrap_or_default()),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_late_notification_or_an_invalid_run_is_no_lost_write() {
-        for (path, value, expected) in [
-            ("write.stored.missing", "1", true),
-            ("write.stored.missing", "0", false),
-            ("write.stored.missing", "no data", false),
-            ("race.with.patch.lost", "1,200", true),
-            ("record.anomalies.lostWrite", "2", true),
-            ("record.violated", "true", true),
-            ("record.violated", "false", false),
-            ("kills.valid", "false", true),
-            ("run.valid", "false", false),
-            ("write.delivery.lost", "3", false),
-            ("write.phases.ready.lost", "3", false),
-        ] {
-            assert_eq!(is_loss(path, value), expected, "{path} = {value}");
-        }
     }
 }

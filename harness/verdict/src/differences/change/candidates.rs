@@ -3,17 +3,19 @@
 
 use super::control::{CPU_PER_REQUEST, Control, margin};
 use super::machine::{RunCell, Slowdown, cpu_slowdown, explanation, slowdowns};
-use super::noise::{NumberKind, RUN_VARIATION, Share, changed, differ_by_factor};
-use super::{NumberChange, Trend};
+use super::noise::{NumberKind, RUN_VARIATION, Share, changed, differ_by_factor, large_factor};
+use super::{Gap, NotCompared, NumberChange, Trend};
 use crate::findings::results::RunResults;
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
-use crate::measure::query::number::{Number, Unit, total_paths};
+use crate::measure::query::number::{Number, Unit, search_of, total_paths};
 use crate::measure::query::path::Paths;
 use crate::values::value::{Nanos, Value, significant};
 
 const LATENCIES: [(&str, &str); 2] =
     [("response", "response time"), ("delivery.lag", "delivery latency")];
 const STATISTICS: [(&str, &str); 3] = [("p50", "median"), ("mean", "mean"), ("p99", "p99")];
+/// A stall that delays less than 1 % of a long load shows only here.
+const MAXIMUM: (&str, &str) = ("max", "maximum");
 const LOSSES: [(&str, &str); 6] = [
     ("ops.failed", "failed requests"),
     ("ops.indeterminate", "requests with unknown outcome"),
@@ -76,7 +78,9 @@ impl Candidate<'_> {
         {
             return None;
         }
-        let has_changed = changed(self.kind, &self.a, &self.b, all);
+        let large = self.large_factor(a, b);
+        let has_changed = large.is_some() || changed(self.kind, &self.a, &self.b, all);
+        self.slowdowns.retain(|slowdown| large.is_none_or(|factor| factor <= slowdown.max_factor));
         // On the same machine, a control that became faster is no regression of this cell.
         let control_ratio = self.control_ratio.filter(|ratio| {
             (has_changed || self.slowdowns.iter().any(Slowdown::is_other_machine))
@@ -110,6 +114,26 @@ impl Candidate<'_> {
         })
     }
 
+    /// Returns what the comparison of this number cannot show.
+    pub fn gap(&self) -> Option<NotCompared> {
+        let is_large = self.large_factor(self.a.value?, self.b.value?).is_some();
+        let lacks_interval =
+            self.kind == NumberKind::WithoutInterval && !self.path.ends_with(".max");
+        (lacks_interval && !is_large).then(|| NotCompared {
+            run: self.run.to_owned(),
+            system: self.of.system.clone(),
+            cell: self.of.cell.clone(),
+            what: self.what.clone(),
+            measurement: self.path.clone(),
+            gap: Gap::NoInterval,
+        })
+    }
+
+    fn large_factor(&self, a: f64, b: f64) -> Option<f64> {
+        let has_rule = self.b.unit == Unit::Seconds || matches!(self.kind, NumberKind::Share(_));
+        if has_rule { large_factor(self.kind, &self.path, a, b) } else { None }
+    }
+
     fn matches_cpu_speed(&self, a: f64, b: f64) -> bool {
         let matches = |longer: f64| !differ_by_factor(a * longer, b, RUN_VARIATION);
         self.b.unit == Unit::Seconds && cpu_slowdown(&self.slowdowns).is_some_and(matches)
@@ -126,8 +150,10 @@ impl Candidate<'_> {
             trend(&self.path, expected, b) == Trend::Worse
                 && differ_by_factor(expected, b, margin(&self.path))
         };
-        expected.value.zip(self.b.value).is_some_and(is_worse)
-            && changed(self.kind, &expected, &self.b, all)
+        let Some(values) = expected.value.zip(self.b.value) else { return false };
+        is_worse(values)
+            && (self.large_factor(values.0, values.1).is_some()
+                || changed(self.kind, &expected, &self.b, all))
     }
 }
 
@@ -142,19 +168,37 @@ fn trend(path: &str, a: f64, b: f64) -> Trend {
     }
 }
 
-/// Returns the numbers to compare, from the cells that are valid in both runs.
-pub(super) fn candidates<'a>(a: &'a RunResults, b: &'a RunResults) -> Vec<Candidate<'a>> {
-    let mut all = Vec::new();
+/// The numbers of two runs.
+#[derive(Default)]
+pub(super) struct Selection<'a> {
+    pub candidates: Vec<Candidate<'a>>,
+    pub not_compared: Vec<NotCompared>,
+}
+
+/// Adds the numbers of the cells that are valid in both runs to `all`.
+pub(super) fn select<'a>(a: &'a RunResults, b: &'a RunResults, all: &mut Selection<'a>) {
     for of_b in b.cells.iter().filter(|cell| b.is_valid(&cell.cell)) {
         let same = a.cells.iter().find(|cell| cell.cell == of_b.cell);
         if let Some(of_a) = same.filter(|cell| a.is_valid(&cell.cell)) {
             let control = Control::of(&of_b.cell, a, b);
-            all.extend(
-                CellPair::new(b, (&a.record, of_a), (&b.record, of_b), control).candidates(),
-            );
+            CellPair::new(b, (&a.record, of_a), (&b.record, of_b), control).select(all);
         }
     }
-    all
+}
+
+/// Why a number is compared.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Role {
+    Headline,
+    /// A statistic of the times of a load.
+    Latency,
+    Other,
+}
+
+/// Returns true if the search with the lower result found no rate that fails, so that its limit is unknown.
+fn is_unfinished_search(path: &str, a: &Number, b: &Number) -> bool {
+    let lower = if a.value < b.value { a } else { b };
+    search_of(path).is_some() && a.value != b.value && lower.ends.is_none()
 }
 
 /// The same cell in both runs.
@@ -221,65 +265,92 @@ impl<'a> CellPair<'a> {
         Self { run, a: Side::new(a.1), b: Side::new(b.1), slowdowns, control }
     }
 
-    fn candidates(&self) -> Vec<Candidate<'a>> {
-        let mut all = Vec::new();
+    fn select(&self, all: &mut Selection<'a>) {
         let record = self.run.record.cells.iter().find(|cell| cell.id == self.b.cell.cell);
         let remedy = record.and_then(|cell| kab_scenario::model::remedy_of(&cell.axes));
         let headline =
             self.run.headline.as_ref().map(|of| of.value_for(&self.b.cell.system, remedy));
         if let Some((path, of)) = headline.zip(self.run.headline.as_ref()) {
-            all.extend(self.at(path, of.what.clone(), true));
+            self.add(path, of.what.clone(), Role::Headline, all);
         }
-        let both = |step: &&StepMeasurements| self.a.cell.step(&step.name).is_some();
-        for step in self.b.cell.steps.iter().filter(both) {
-            let mut put = |name: &str, what: &str, needs_interval: bool| {
+        let (of_a, of_b) = (self.a.cell, self.b.cell);
+        let only_a = of_a.steps.iter().filter(|step| of_b.step(&step.name).is_none());
+        for step in of_b.steps.iter().chain(only_a) {
+            let mut add = |name: &str, what: &str, role: Role| {
                 let path = format!("{}.{name}", step.name);
-                if headline == Some(path.as_str()) {
-                    return;
+                if headline != Some(path.as_str()) {
+                    self.add(&path, format!("{what} of step `{}`", step.name), role, all);
                 }
-                let found = self.at(&path, format!("{what} of step `{}`", step.name), false);
-                all.extend(found.filter(|one| !needs_interval || one.kind == NumberKind::Sampled));
             };
             match step.verb.as_str() {
-                "search" => put("capacity.held", "highest rate that passed", false),
+                "search" => add("capacity.held", "highest rate that passed", Role::Other),
                 "load" => {
                     for (latency, what) in LATENCIES {
-                        for (statistic, label) in STATISTICS {
-                            put(
-                                &format!("{latency}.{statistic}"),
-                                &format!("{what}, {label},"),
-                                true,
-                            );
+                        for (statistic, label) in STATISTICS.into_iter().chain([MAXIMUM]) {
+                            let name = format!("{latency}.{statistic}");
+                            add(&name, &format!("{what}, {label},"), Role::Latency);
                         }
                     }
-                    LOSSES.iter().for_each(|(name, what)| put(name, what, false));
-                    all.extend(self.costs(&step.name));
+                    LOSSES.iter().for_each(|(name, what)| add(name, what, Role::Other));
+                    all.candidates.extend(self.costs(&step.name));
                 }
                 _ => {}
             }
         }
-        all
     }
 
-    /// Pairs the values at `path`. Returns `None` unless both runs have a numeric value.
-    fn at(&self, path: &str, what: String, headline: bool) -> Option<Candidate<'a>> {
-        let [a, b] = [&self.a, &self.b].map(|of| Number::in_paths(&of.paths, path, of.cell));
-        let (a, b) = (a?, b?);
-        let _ = a.value.zip(b.value)?;
+    /// Adds the number at `path` as a candidate, or the reason why it is none.
+    fn add(&self, path: &str, what: String, role: Role, all: &mut Selection<'a>) {
+        let gap = match self.numbers(path) {
+            [None, None] => return,
+            [Some(_), None] => Gap::OnlyInA,
+            [None, Some(_)] => Gap::OnlyInB,
+            [Some(a), Some(b)] if is_unfinished_search(path, &a, &b) => Gap::UnfinishedSearch,
+            [Some(a), Some(b)] => return all.candidates.push(self.pair(path, what, role, (a, b))),
+        };
+        all.not_compared.push(NotCompared {
+            run: self.run.name.clone(),
+            system: self.b.cell.system.clone(),
+            cell: self.b.cell.cell.clone(),
+            what,
+            measurement: path.to_owned(),
+            gap,
+        });
+    }
+
+    /// Returns the numeric values at `path` in A and in B.
+    fn numbers(&self, path: &str) -> [Option<Number>; 2] {
+        [&self.a, &self.b].map(|side| {
+            Number::in_paths(&side.paths, path, side.cell).filter(|number| number.value.is_some())
+        })
+    }
+
+    fn pair(
+        &self,
+        path: &str,
+        what: String,
+        role: Role,
+        (a, b): (Number, Number),
+    ) -> Candidate<'a> {
         let is_exact = |step: &crate::measure::step_results::RecordedResults| {
             EXACT_VERBS.contains(&step.verb.as_str()) && belongs_to_step(path, &step.step)
         };
         let counts = self.a.count(path).zip(self.b.count(path));
         let kind = if self.b.cell.found.iter().any(is_exact) {
             NumberKind::Exact
+        } else if search_of(path).is_some() {
+            // Its ends are two tested rates, and no confidence interval.
+            NumberKind::Reading(None)
         } else if a.ends.is_some() && b.ends.is_some() {
             NumberKind::Sampled
+        } else if role == Role::Latency {
+            NumberKind::WithoutInterval
         } else if let Some((a, b)) = self.a.share(path).zip(self.b.share(path)) {
             NumberKind::Share([a, b])
         } else {
             NumberKind::Reading(counts.map(|(a, b)| [a as f64, b as f64]))
         };
-        Some(self.candidate(path.to_owned(), what, headline, (a, b), kind))
+        self.candidate(path.to_owned(), what, role == Role::Headline, (a, b), kind)
     }
 
     fn candidate(
@@ -336,7 +407,10 @@ impl<'a> CellPair<'a> {
         };
         if cpu(&self.a) && cpu(&self.b) {
             let what = format!("CPU time per acknowledged request of step `{step}`");
-            all.extend(self.at(&format!("{step}.{CPU_PER_REQUEST}"), what, false));
+            let path = format!("{step}.{CPU_PER_REQUEST}");
+            if let [Some(a), Some(b)] = self.numbers(&path) {
+                all.push(self.pair(&path, what, Role::Other, (a, b)));
+            }
         }
         all
     }

@@ -27,6 +27,10 @@ const SLOW_CPU_FACTOR: f64 = 1.2;
 const MIN_PROCESSES: usize = 3;
 const MIN_CPU_SECONDS: f64 = 0.1;
 
+/// Another CPU can make a time this many times longer, if requests then queue. A slower disk can also triple its own factor.
+const MAX_FACTOR: f64 = 10.0;
+const MAX_FACTOR_PER_DISK_FACTOR: f64 = 3.0;
+
 /// A reason why one run was slower.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Slowdown {
@@ -37,6 +41,8 @@ pub(super) struct Slowdown {
     why: String,
     /// The factor by which everything takes longer in B, if known.
     times: Option<f64>,
+    /// The largest change that this can explain, as a factor.
+    pub max_factor: f64,
 }
 
 /// Returns true if a slower machine alone can change the verdict of `claim`.
@@ -101,12 +107,22 @@ pub(super) fn slowdowns(a: RunCell<'_>, b: RunCell<'_>) -> Vec<Slowdown> {
     let (record_a, record_b) = (a.0, b.0);
     let mut found = Vec::new();
     if is_other_machine(record_a, record_b) {
-        found.push(Slowdown { amounts: None, why: "another machine".to_owned(), times: None });
+        found.push(Slowdown {
+            amounts: None,
+            why: "another machine".to_owned(),
+            times: None,
+            max_factor: MAX_FACTOR,
+        });
     }
     if let Some((a, b)) = pressure(a).zip(pressure(b)) {
         let mut compare = |a: f64, b: f64, least: f64, why: String| {
             if (a - b).abs() >= least {
-                found.push(Slowdown { amounts: Some([a, b]), why, times: None });
+                found.push(Slowdown {
+                    amounts: Some([a, b]),
+                    why,
+                    times: None,
+                    max_factor: f64::INFINITY,
+                });
             }
         };
         let cores = [a, b].map(Pressure::background_cores);
@@ -157,7 +173,12 @@ fn slower_processors([a, b]: [(BTreeMap<&str, f64>, f64); 2]) -> Option<Slowdown
         significant(times)
     );
     let in_b = Some(amounts[1] / amounts[0]);
-    (times > SLOW_CPU_FACTOR).then_some(Slowdown { amounts: Some(amounts), why, times: in_b })
+    (times > SLOW_CPU_FACTOR).then_some(Slowdown {
+        amounts: Some(amounts),
+        why,
+        times: in_b,
+        max_factor: MAX_FACTOR,
+    })
 }
 
 fn pressure<'a>((record, cell): RunCell<'a>) -> Option<&'a Pressure> {
@@ -175,7 +196,8 @@ fn slower_disk(means: [Nanos; 2]) -> Option<Slowdown> {
     let (less, more) = (a.min(b), a.max(b));
     let is_slower = more > less * SLOW_DISK_FACTOR && more - less >= MIN_EXTRA_FSYNC_SECONDS;
     let why = format!("a sync to disk took {} in A, {} in B", means[0], means[1]);
-    is_slower.then_some(Slowdown { amounts: Some([a, b]), why, times: None })
+    let max_factor = MAX_FACTOR.max(MAX_FACTOR_PER_DISK_FACTOR * more / less);
+    is_slower.then_some(Slowdown { amounts: Some([a, b]), why, times: None, max_factor })
 }
 
 #[cfg(test)]

@@ -21,6 +21,7 @@ use kab_evidence::record::{Verdict, VerdictRecord};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use self::candidates::{Candidate, Selection};
 pub use self::limit::Limit;
 use self::limit::limits;
 pub(crate) use self::machine::{depends_on_speed, is_other_machine, was_busy};
@@ -49,6 +50,43 @@ pub struct Changes {
     pub compared: Vec<Compared>,
     /// Notes on runs and cells that only one side has, or that are invalid.
     pub unmatched: Vec<String>,
+    /// Numbers that kab could not compare, or only roughly.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub not_compared: Vec<NotCompared>,
+}
+
+/// A number whose change kab may have missed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct NotCompared {
+    /// The run.
+    pub run: String,
+    /// The system under test.
+    pub system: String,
+    /// The matrix cell.
+    pub cell: String,
+    /// Description of the number.
+    pub what: String,
+    /// Its measurement path, as in claims.
+    pub measurement: String,
+    /// What is missing.
+    pub gap: Gap,
+}
+
+/// Why a number was not compared.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "camelCase")]
+pub enum Gap {
+    /// B has no value.
+    OnlyInA,
+    /// A has no value.
+    OnlyInB,
+    /// The search with the lower result found no rate that fails.
+    UnfinishedSearch,
+    /// A time has no interval, so only a large change would have counted.
+    NoInterval,
 }
 
 /// How much of one system in one run was compared.
@@ -167,7 +205,7 @@ pub fn changes(a: &[RunResults], b: &[RunResults]) -> Option<Changes> {
     }
     let mut verdicts = Vec::new();
     let mut compared = Vec::new();
-    let mut candidates = Vec::new();
+    let mut selection = Selection::default();
     let (mut scales, mut numbers) = (Vec::new(), Vec::new());
     for (a, b) in &pairs {
         for limit in limits(a, b) {
@@ -180,12 +218,15 @@ pub fn changes(a: &[RunResults], b: &[RunResults]) -> Option<Changes> {
             counters(&mut compared, &b.name, &other.system).verdicts += 1;
             verdicts.extend(verdict_change([a, b], verdict, other));
         }
-        candidates.extend(candidates::candidates(a, b));
+        candidates::select(a, b, &mut selection);
     }
     verdicts.sort_by_key(|change| (change.trend, change.machine.is_some()));
+    let Selection { candidates, mut not_compared } = selection;
+    not_compared.extend(candidates.iter().filter_map(Candidate::gap));
+    not_compared.sort_by_key(|number| number.gap);
     // The noise threshold rises with the number of comparisons.
     let all = candidates.len();
-    for (run, system) in candidates.iter().map(candidates::Candidate::run_and_system) {
+    for (run, system) in candidates.iter().map(Candidate::run_and_system) {
         counters(&mut compared, run, system).numbers += 1;
     }
     numbers.extend(candidates.into_iter().filter_map(|one| one.change(all)));
@@ -200,6 +241,7 @@ pub fn changes(a: &[RunResults], b: &[RunResults]) -> Option<Changes> {
         limits: scales,
         compared,
         unmatched: unmatched(a, b, &pairs),
+        not_compared,
     })
 }
 
@@ -305,6 +347,9 @@ fn unmatched(
     };
     let mut notes = [only("A", a, b), only("B", b, a)].concat();
     for (a, b) in pairs {
+        if limits(a, b).len() < a.thresholds.len().max(b.thresholds.len()) {
+            notes.push(format!("A search of {} has no result in A or in B.", a.name));
+        }
         for (name, here, there) in [("A", a, b), ("B", b, a)] {
             // A limit search has different cells in each run.
             for cell in here.cells.iter().filter(|_| here.thresholds.is_empty()) {

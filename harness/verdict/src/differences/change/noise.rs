@@ -18,22 +18,35 @@ const READING_FACTOR: f64 = 1.5;
 /// The factor for results that do not depend on timing: size limits and permission checks.
 const EXACT_FACTOR: f64 = 1.01;
 
+/// A change by this factor counts without any test. A growing queue or a stall makes samples depend on each other, so
+/// the worst regressions have no interval, or a very wide one.
+const LARGE_FACTOR: f64 = 3.0;
+/// The same for a p99 and a maximum, which one hiccup of the machine can triple.
+const LARGE_FACTOR_OF_TAIL: f64 = 5.0;
+/// A share must also change by this much, and by this many requests.
+const LARGE_SHARE: f64 = 0.1;
+const LARGE_COUNT: f64 = 20.0;
+
 /// The summary of the method that reports print.
 pub const METHOD: &str = "A number has changed if the difference is larger than two runs of the same software show: over all \
     numbers together, fewer than 1 of 100 comparisons of unchanged suites report any change by chance.";
 
 /// The rule for each kind of number, as reports print it.
-pub const RULES: [&str; 5] = [
+pub const RULES: [&str; 7] = [
     "Times (medians, means, p99): their 95 % intervals, from a block bootstrap within each run, are \
      widened for the number of comparisons. The change must then still be more than 25 %, because \
      runs of the same software differ, too.",
     "Counts out of a total, such as failed requests: the shares must differ by more than chance \
      explains, and by more than 25 %. Requests that depend on each other count as one.",
+    "A large change counts without these tests, because a growing queue leaves a time without an interval. That is \
+     3 times and 20 ms for a median or mean, 5 times and 250 ms for a p99, 5 times and 1 s for a maximum, and 3 times \
+     and a tenth of all requests for a count.",
     "Size limits and permission checks: more than 1 %.",
     "Everything else is read once in each run and has no interval, such as CPU time per request or \
-     the result of a threshold search: more than 50 %.",
+     the result of a search: more than 50 %.",
     "On another or a slower machine, the ratio to a control counts instead: PostgreSQL in the same run, or else \
      another matrix cell. It must rise by 70 % for the CPU time per request, and triple for other times.",
+    "Another CPU or disk does not explain a large change by a factor of 10, unless the disk changed by a third of that factor.",
 ];
 
 /// How a number was obtained, which selects the test.
@@ -41,6 +54,8 @@ pub const RULES: [&str; 5] = [
 pub(super) enum NumberKind {
     /// A statistic of many samples, with its interval.
     Sampled,
+    /// A statistic of many samples that has no interval in A or in B. Only a large change counts.
+    WithoutInterval,
     /// A count out of a total: in A, and in B.
     Share([Share; 2]),
     /// A single reading, with the event counts in A and B if it is a count.
@@ -68,6 +83,7 @@ pub(super) fn changed(kind: NumberKind, a: &Number, b: &Number, comparisons: usi
             let found = ratio(&a, &b, error);
             found.is_some_and(|of| of.low > RUN_VARIATION || of.high < 1.0 / RUN_VARIATION)
         }),
+        NumberKind::WithoutInterval => false,
         NumberKind::Share([a, b]) => {
             let rest = |share: Share| share.of - share.count;
             let far = differ_by_factor(a.count / a.of, b.count / b.of, RUN_VARIATION)
@@ -80,6 +96,22 @@ pub(super) fn changed(kind: NumberKind, a: &Number, b: &Number, comparisons: usi
         }
         NumberKind::Exact => values.is_some_and(|(a, b)| differ_by_factor(a, b, EXACT_FACTOR)),
     }
+}
+
+/// Returns the factor between the values of the number at `path`, if they differ too much to need a test.
+pub(super) fn large_factor(kind: NumberKind, path: &str, a: f64, b: f64) -> Option<f64> {
+    let (a, b, factor, difference) = match (kind, path.rsplit('.').next()?) {
+        (NumberKind::Share([a, b]), _) if (a.count - b.count).abs() >= LARGE_COUNT => {
+            (a.count / a.of, b.count / b.of, LARGE_FACTOR, LARGE_SHARE)
+        }
+        (NumberKind::Share(_) | NumberKind::Exact, _) => return None,
+        (_, "p50" | "p90" | "mean") => (a, b, LARGE_FACTOR, 0.02),
+        (_, "p99") => (a, b, LARGE_FACTOR_OF_TAIL, 0.25),
+        (_, "p999" | "max") => (a, b, LARGE_FACTOR_OF_TAIL, 1.0),
+        _ => return None,
+    };
+    let is_large = differ_by_factor(a, b, factor) && (a - b).abs() >= difference;
+    is_large.then(|| a.max(b) / a.min(b))
 }
 
 fn with_interval(number: &Number) -> Option<Measured> {
@@ -131,6 +163,28 @@ mod tests {
         // Twice as large, but not significant.
         assert!(!is_changed(0.020, 1.5));
         assert!(!changed(NumberKind::Sampled, &a, &number(0.020, None), 100), "no interval");
+    }
+
+    #[test]
+    fn a_large_change_needs_a_factor_and_a_difference() {
+        for (statistic, a, b, is_large) in [
+            ("p50", 0.009, 0.04, true),
+            ("p50", 0.001, 0.01, false),
+            ("mean", 1.0, 2.9, false),
+            ("p99", 0.02, 0.2, false),
+            ("p99", 0.02, 0.3, true),
+            ("max", 0.02, 0.9, false),
+            ("max", 2.0, 0.02, true),
+        ] {
+            let path = format!("write.response.{statistic}");
+            let factor = large_factor(NumberKind::WithoutInterval, &path, a, b);
+            assert_eq!(factor.is_some(), is_large, "{statistic}: {a} and {b}");
+        }
+        let is_large = |failed, of| {
+            let shares = [0.0, failed].map(|count| Share { count, of, independent: 0.001 });
+            large_factor(NumberKind::Share(shares), "write.ops.failed", 0.0, failed).is_some()
+        };
+        assert!(is_large(200.0, 800.0) && !is_large(40.0, 800.0) && !is_large(5.0, 10.0));
     }
 
     #[test]

@@ -31,6 +31,9 @@ pub struct Ops {
     pub sent: u64,
     /// Acknowledged.
     pub ok: u64,
+    /// Acknowledged writes that changed nothing, so that etcd stored nothing and no watcher got an event.
+    #[serde(default)]
+    pub unchanged: u64,
     /// Certainly not applied.
     pub failed: u64,
     /// Perhaps applied.

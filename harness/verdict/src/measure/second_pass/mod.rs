@@ -4,3 +4,4 @@
 mod deletes;
 mod loss_details;
 mod reviews;
+mod unchanged;

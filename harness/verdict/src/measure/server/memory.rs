@@ -23,6 +23,9 @@ pub struct Memory {
     pub peak: u64,
     /// How often a server was killed because it exceeded the limit.
     pub kills: u64,
+    /// How many of these kills came before the first `fault` step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kills_before_fault: Option<u64>,
 }
 
 impl Memory {
@@ -38,7 +41,10 @@ impl Memory {
         let readings = readings.flat_map(|series| &series.points);
         let inside = readings.filter(|reading| (from..=to).contains(&reading.at));
         let kills = cell.memory_kills.iter().filter(|at| (from..=to).contains(at));
+        let fault = cell.steps.iter().find(|step| step.verb == "fault");
+        let early = kills.clone().filter(|at| fault.is_none_or(|fault| **at < fault.started));
         Some(Self {
+            kills_before_fault: Some(early.count() as u64),
             limit: cell.memory_limit?,
             peak: to_count(inside.map(|reading| reading.value).reduce(f64::max)?),
             kills: kills.count() as u64,

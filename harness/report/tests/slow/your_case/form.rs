@@ -1,4 +1,4 @@
-//! Tests the form "Your case" in Chromium, with the frozen cost model. `your_case.html` fills it in.
+//! Tests each input of the form, its URL, and its answers for runs whose results are known. `form.html` fills it in.
 
 use kab_test_needs::needs;
 use kab_verdict::cost::{CostModel, Shape, Workload};
@@ -16,10 +16,28 @@ const UNKNOWN: &str = "Not known yet.";
 
 /// Each case has URL parameters that change a small workload, the expected verdict, and a part of the reason.
 const CASES: &[(&str, &str, &str)] = &[
-    ("", "Yes, with these remedies.", "Every application needs its remedies"),
+    (
+        "",
+        "Yes, with these remedies.",
+        "Every application needs its remedies: admission policies against mass deletion",
+    ),
     ("objects=", UNKNOWN, "Enter the number of objects"),
     ("writes=", UNKNOWN, "Enter the writes per second"),
-    ("memory=", UNKNOWN, "Enter the memory"),
+    ("TEXT&memory=", "Yes, with these remedies and ", "Each API server needs"),
+    (
+        "objects=2000&RECORDS&subscribers=20&memory=unknown",
+        UNKNOWN,
+        "What decides: The memory that you need",
+    ),
+    ("shared=on", "Yes,", "a client that updates in a loop"),
+    ("growth=100000&retention=1 h&TEXT", "Yes,", "The numbers are for 4,167 objects"),
+    ("objects=30000&size=0.2&TEXT&writes=0&subscribers=1&memory=1.2", "Yes,", "quota=2048MiB"),
+    (
+        "objects=30000&size=0.2&TEXT&writes=0&subscribers=1&memory=1.2&versions=5",
+        "No",
+        "--set versions=5",
+    ),
+    ("objects=2000&RECORDS&writes=0&subscribers=50&selected=4 %25", "Yes,", "--set shares=25"),
     ("need=transactions", "No:", "half done"),
     ("need=erasure", "Yes,", "PostgreSQL fails at this, too"),
     ("need=every-event&writes=0.1", "No:", "API server restart"),
@@ -38,11 +56,15 @@ const CASES: &[(&str, &str, &str)] = &[
     ("writes=200&subscribers=100000", "No:", "cannot check this case"),
     // Typed numbers give a range. The same numbers decide once a sample has given their structure.
     ("objects=10000&size=4&fields=200", UNKNOWN, "Paste a sample object"),
-    ("objects=10000&size=4&fields=200&structure=6-5-74", "Yes,", "--set records=1"),
+    (
+        "objects=10000&size=4&fields=200&structure=6-5-74",
+        "Yes,",
+        "--set size=3207B --set records=18 ",
+    ),
     (
         "objects=5000&size=4&writes=10&subscribers=1&memory=16&quota=120MB",
         UNKNOWN,
-        "size=23B --set records=97 ",
+        "at the upper end of the range",
     ),
     // DNS records, shopping carts and scan reports.
     ("objects=8000&size=0.6&subscribers=60", "Yes,", "noPriorityLevel=false"),
@@ -87,6 +109,7 @@ const FAILURES: &[(&str, &str)] = &[
     ("objects=1&size=0.3&TEXT&writes=10&subscribers=6800", "threshold-watchers"),
     ("objects=10000&size=1&TEXT&writes=250&managed=on", "threshold-writes"),
     ("objects=2000&RECORDS&subscribers=40&memory=4GiB", "watch-storm"),
+    ("objects=2000&RECORDS&subscribers=1000&selected=100&memory=4GiB", "watch-storm"),
     ("objects=500&RECORDS&subscribers=80&memory=1.5GiB", "watch-storm"),
     ("objects=5000&RECORDS&subscribers=100&memory=4GiB", "watch-storm"),
     ("objects=5000&RECORDS&subscribers=100&memory=4GiB&streamed=on", "watch-storm"),
@@ -138,6 +161,16 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("memory", "512Mi", "= 536.9 MB"),
     ("memory", "512", "Add the unit, as in 512 MB."),
     ("quota", "8", "= 8.59 GB"),
+    ("retention", "2 weeks", "= 14 days"),
+    ("retention", "36h", "= 1.5 days"),
+    ("retention", "6m", "Write a time such as 12 h, 7 days or 6 months."),
+    ("retention", "forever", ""),
+    ("selected", "1", "= 1 of the objects"),
+    ("selected", "2,5%", "= 2.5 % of the objects"),
+    ("selected", "1/500", "= 0.2 % of the objects"),
+    ("selected", "0.1", "Write a number of objects, or a share such as 10 %."),
+    ("selected", "120 %", "Write a number of objects, or a share such as 10 %."),
+    ("versions", "0", "Write a whole number from 1."),
 ];
 
 #[needs(chromium)]
@@ -150,7 +183,7 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     let cases: Vec<_> = CASES.iter().map(|case| expanded(case.0)).collect();
     let unlimited =
         |(query, _): &(&str, &str)| expanded(&format!("writes=0&subscribers=0&memory=24&{query}"));
-    let probe = include_str!("your_case.html")
+    let probe = include_str!("form.html")
         .replace("CASES", &json!(cases).to_string())
         .replace("FAILURES", &json!(FAILURES.iter().map(unlimited).collect::<Vec<_>>()).to_string())
         .replace("TYPED", &json!(TYPED).to_string())
@@ -174,7 +207,7 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     for (index, (input, verdict, reason)) in CASES.iter().enumerate() {
         let result = seen["cases"][index].as_str().unwrap();
         assert!(result.starts_with(verdict) && result.contains(reason), "{input}: {result}");
-        let sets: Vec<_> = result.trim().split(" --set ").skip(1).map(str::to_owned).collect();
+        let sets = super::settings(result);
         assert!(sets.len() >= 7 || !verdict.starts_with("Yes"), "{result}");
         kab_scenario::Plan::new(&kab_scenario::load("budgets", &sets).unwrap(), 1).unwrap();
     }
@@ -185,6 +218,7 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
             "{input}: {result} {links}"
         );
     }
+    assert_eq!(seen["fold"], json!([false, true]));
     assert_eq!(seen["readings"], json!(TYPED));
 
     // The cost model in JavaScript must agree with the one in Rust.
@@ -193,7 +227,7 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     assert_eq!(extremes, Shape::extremes(1200.0, 500.0));
     let model: CostModel = from_value(seen["model"].clone()).unwrap();
     for (index, workload) in
-        from_value::<[Workload; 2]>(seen["workloads"].clone()).unwrap().iter().enumerate()
+        from_value::<[Workload; 3]>(seen["workloads"].clone()).unwrap().iter().enumerate()
     {
         let (rust, browser) = (json!(model.predict(workload)), &seen["predictions"][index]);
         assert_eq!(rust["extrapolated"], browser["extrapolated"]);
@@ -205,6 +239,7 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
             "/cores",
             "/restart/cpu",
             "/restart/lists",
+            "/restart/countedLists",
             "/restart/queuedLists",
         ] {
             let number = |prediction: &Value| prediction.pointer(name).unwrap().as_f64().unwrap();

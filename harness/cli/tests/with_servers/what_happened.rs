@@ -1,0 +1,35 @@
+//! Tests that a run neither counts what did not happen, nor reports problems that kab itself caused.
+
+use kab_evidence::record::Verdict;
+
+use crate::common::{Sandbox, validity_problems};
+
+const SCENARIO: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/tests/with_servers/what-happened.yaml");
+
+#[test]
+fn idle_writes_are_counted_deletes_continue_and_a_frozen_server_has_no_current_watchers() {
+    let sandbox = Sandbox::new();
+    let output = sandbox.run(&[SCENARIO], &[]).wait();
+    let verdicts = sandbox.completed_record(&output).verdicts;
+    assert!(
+        verdicts.len() == 3 && verdicts.iter().all(|one| one.verdict == Verdict::Confirmed),
+        "{verdicts:#?}"
+    );
+    assert!(output.stderr.contains("this status is always the same"), "{}", output.stderr);
+    assert!(sandbox.read("report.md").contains("8 of the acknowledged writes changed nothing"));
+}
+
+#[test]
+fn a_load_that_mostly_changes_nothing_is_invalid_unless_a_claim_reads_that() {
+    let sandbox = Sandbox::new();
+    let claims = "claims=[{ id: a, statement: b, confirmed: 'same.ops.ok > 0', refuted: 'same.ops.ok == 0' }]";
+    let output = sandbox.run(&[SCENARIO], &[claims]).wait();
+    let record = sandbox.completed_record(&output);
+    let problems: Vec<_> = validity_problems(&record.cells[0]).collect();
+    assert!(
+        matches!(problems[..], [only] if only.contains("8 of 10 acknowledged writes changed nothing")),
+        "{problems:?}"
+    );
+    assert_eq!(output.code, Some(3));
+}

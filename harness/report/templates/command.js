@@ -1,0 +1,69 @@
+// The run of the scenario `budgets` that tests "Your case", and where that run differs from the case.
+
+const SCENARIO_LIMITS = { objects: 1e6, bytes: 2 ** 20, subscribers: 20000, versions: 20 };
+// One of `payload.records`, and the scenario's object without text or records.
+const RECORD = { bytes: 41, fields: 3 };
+const EMPTY_OBJECT = { bytes: 75, fields: 2, structure: { maps: 4, managedKeys: 4, managedBytes: 54 } };
+// A smaller difference in size or memory is not worth a sentence.
+const SIMILAR = 0.1;
+
+// The JSON that etcd stores, without the fixed metadata. managedFields repeats each key, which can double it.
+const storedBytes = ({ bytes, structure }) => bytes + structure.managedBytes;
+
+function scenarioShape({ text, records }) {
+  const { bytes, fields, structure } = EMPTY_OBJECT;
+  return {
+    bytes: bytes + text + records * RECORD.bytes,
+    fields: fields + records * RECORD.fields,
+    structure: { ...structure, maps: structure.maps + records },
+  };
+}
+
+// Returns the text and the records that give an object the stored size and the heap of `estimate`. If the records for
+// that heap are larger, `keepsSize` decides.
+function similarObject(model, { workload, heapPerObject }, keepsSize) {
+  const room = Math.max(Math.round(storedBytes(workload) - storedBytes(EMPTY_OBJECT)), 1);
+  const heapOf = (object) => predict(model, { ...workload, ...scenarioShape(object) }).heapPerObject;
+  const { byte, field, map } = model.objects.heap, perRecord = map + RECORD.fields * field;
+  const fitting = Math.floor((room - 1) / RECORD.bytes);
+  let records = Math.max(Math.round((heapPerObject - heapOf({ text: room, records: 0 })) / perRecord), 0);
+  if (records > fitting) {
+    const withoutText = (heapPerObject - heapOf({ text: 1, records: 0 })) / (perRecord + byte * RECORD.bytes);
+    records = keepsSize ? fitting : Math.max(Math.round(withoutText), 0);
+  }
+  const object = { text: Math.max(room - records * RECORD.bytes, 1), records };
+  return { ...object, sizeRatio: storedBytes(scenarioShape(object)) / storedBytes(workload), heapRatio: heapOf(object) / heapPerObject };
+}
+
+// Returns nothing if the scenario cannot run these numbers. With `isShort`, only the recovery needs a test.
+function testRun(model, estimate, input, { queued, isShort, keepsSize, timesList }) {
+  const { objects, writes, subscribers, selected, versions } = estimate.workload, most = SCENARIO_LIMITS;
+  const { text, records, sizeRatio, heapRatio } = similarObject(model, estimate, keepsSize);
+  const quota = roomInEtcd(input), bytes = text + records * RECORD.bytes;
+  if (estimate.etcdObjects > quota || objects > most.objects || bytes > most.bytes || subscribers > most.subscribers || versions > most.versions) return undefined;
+  // The scenario needs 30 writes to evaluate their response time.
+  const rate = Number(Math.max(writes, isShort ? 1 : 0.1).toPrecision(3));
+  const shares = Math.min(Math.floor(1 / selected + 1e-6), objects);
+  const limit = (bytes) => bytes % 2 ** 20 ? `${Math.ceil(bytes / 1e6)}MB` : `${bytes / 2 ** 20}MiB`;
+  const sets = [
+    `objects=${objects}`, `size=${text}B`, `records=${records}`, `writes=${rate}/s`, `watchers=${Math.max(subscribers, 1)}`,
+    `memory=${limit(input.memory)}`, `quota=${limit(quota)}`, shares > 1 && `shares=${shares}`, versions > 1 && `versions=${versions}`,
+    input.streamed && 'relist=stream', queued && 'noPriorityLevel=false', isShort && 'before=30s',
+  ];
+  const differs = (ratio) => Math.abs(ratio - 1) > SIMILAR;
+  const differences = [
+    `Its objects consist of a text and small records. These are chosen for the stored size and the memory of yours${input.structure ? '' : ', at the upper end of the range'}.`,
+    differs(sizeRatio) && `They have ${amount(100 * sizeRatio)} % of that size, so the result for etcd's size does not apply to yours.`,
+    differs(heapRatio) && `They need ${amount(100 * heapRatio)} % of that memory, so the results for memory do not apply to yours.`,
+    objects > input.objects && `It has the ${amount(objects, 12)} objects that yours will grow to.`,
+    rate > 1.01 * input.writes && `Its rate of writes is ${rate}/s, which is more than you entered.`,
+    !subscribers && 'It has one watcher, to see when the recovery ends.',
+    differs(1 / shares / selected) && `Each watcher selects ${amount(100 / shares)} % of the objects.`,
+    input.shared && 'It has half of your quota, because other workloads need the rest.',
+    input.memoryAssumed && `It gives the API server the ${size(input.memory)} that we advise.`,
+    queued && !input.queued && 'It has the priority level.',
+    isShort && 'It crashes the server after 30 s, so it tests only the recovery.',
+    timesList && 'It does not time a single LIST.',
+  ];
+  return { command: `kab run budgets --set ${sets.filter(Boolean).join(' --set ')}`, differences: differences.filter(Boolean) };
+}

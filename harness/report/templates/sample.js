@@ -1,0 +1,58 @@
+// Reads the objects that were pasted into "Your case".
+
+const MAX_ANNOTATIONS = 256 * 1024;
+// These often come with the objects of an application, but say nothing about their size.
+const NO_SAMPLES = { CustomResourceDefinition: 'a CRD', Namespace: 'a Namespace', Status: 'an error message' };
+const MESSAGE_KEYS = /^(errors?|warning|fatal|message|reason|code|status|details?)$/i;
+
+// Returns the documents of `text`, with the items of each list in its place.
+function pastedDocuments(text) {
+  const itemsOf = (value) => {
+    if (Array.isArray(value)) return value.flatMap(itemsOf);
+    const isList = Array.isArray(value?.items) && String(value.kind).endsWith('List');
+    return isList ? value.items.flatMap(itemsOf) : [value];
+  };
+  return jsyaml.loadAll(text, null, { schema: jsyaml.CORE_SCHEMA }).flatMap(itemsOf).filter((value) => value !== null);
+}
+
+// Says what `value` is if it is no sample. Most error messages are valid YAML.
+function whyNoSample(value, isJson) {
+  if (typeof value !== 'object') return 'plain text';
+  if (Object.hasOwn(NO_SAMPLES, value.kind)) return NO_SAMPLES[value.kind];
+  if (!shapeOf(value).fields) return 'an object without data';
+  if ('apiVersion' in value) return '';
+  const keys = Object.keys(value), isFlat = Object.values(value).every((inner) => typeof inner !== 'object');
+  const isMessage = keys.every((key) => MESSAGE_KEYS.test(key)) && (isFlat || keys.some((key) => /^error/i.test(key)));
+  const isProse = !isJson && (keys.some((key) => /\s/.test(key)) || (isFlat && keys.length === 1));
+  return isMessage || isProse ? 'a message' : '';
+}
+
+function nameOf({ kind, metadata }) {
+  const name = metadata?.name ?? metadata?.generateName;
+  return `the ${typeof kind === 'string' ? kind : 'object'}${name ? ` “${name}”` : ''}`;
+}
+
+// Returns a shape that is at least as costly as each object in `text`, and sentences that say what was read.
+function readSamples(text) {
+  const isJson = /^\s*[[{]/.test(text);
+  const found = pastedDocuments(text).map((value) => ({ value, why: whyNoSample(value, isJson) }));
+  const skipped = listOf(new Set(found.map(({ why }) => why).filter(Boolean)));
+  const samples = found.filter(({ why }) => !why).map(({ value }) => {
+    if (shapeOf(value.metadata?.annotations ?? {}).bytes > MAX_ANNOTATIONS) throw new Error("its annotations exceed Kubernetes' limit of 256 KiB");
+    const { bytes, fields, structure } = shapeOf(value);
+    return { name: nameOf(value), counts: { bytes, fields, ...structure } };
+  });
+  if (!samples.length) throw new Error(skipped ? `it has only ${skipped}` : 'it contains no object');
+
+  const withMost = (count) => samples.reduce((most, one) => (one.counts[count] > most.counts[count] ? one : most));
+  const largest = withMost('bytes'), names = Object.keys(largest.counts);
+  const { bytes, fields, ...structure } = Object.fromEntries(names.map((count) => [count, withMost(count).counts[count]]));
+  const exceeded = names.find((count) => withMost(count).counts[count] > largest.counts[count]);
+  const sentences = [
+    `Read ${largest.name}, with ${size(bytes)} of data.`,
+    samples.length > 1 && `It is the largest of ${amount(samples.length, 12)} objects.`,
+    exceeded && `The fields of ${withMost(exceeded).name} cost more, so the numbers cover both.`,
+    skipped && `Skipped ${skipped}.`,
+  ];
+  return { bytes, fields, structure, reading: sentences.filter(Boolean).join(' ') };
+}

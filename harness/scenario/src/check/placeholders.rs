@@ -1,0 +1,313 @@
+//! Rejects each placeholder that its step would send as it is written.
+//!
+//! Bodies and manifests also have braces that are not meant for kab, as in CEL, SQL or a shell script. So outside of
+//! paths, only the names that kab knows count as placeholders, and words that look like a typo of these.
+
+use crate::diagnostic::problem::Problem;
+use crate::diagnostic::source::Place;
+use crate::diagnostic::suggest::{quoted, suggestion};
+use crate::model::step_view::StepView;
+use crate::model::steps::request::{LITERAL, placeholders};
+use crate::parse::substring;
+use crate::parse::tree::Node;
+
+/// `{namespace2}` and so on, and `{STEP}` for the value that an earlier request selected.
+const EARLIER: &str = "STEP";
+
+const OF_REQUEST: &[&str] = &["namespace", EARLIER, "i", "turn", "filler"];
+const OF_BOUNDARY: &[&str] = &["namespace", EARLIER, "i", "filler", "before"];
+const OF_BEFORE: &[&str] = &["namespace", EARLIER, "i"];
+const SHARED: &[&str] = &["namespace", EARLIER];
+
+/// A verb, its fields, and the placeholders that the runner expands in and below these. Any other field has none.
+const EXPANDED: [(&str, &[&str], &[&str]); 9] = [
+    ("request", &["path", "bodyFrom", "body", "headers", "until/otherThan"], OF_REQUEST),
+    ("boundary", &["path", "body", "headers"], OF_BOUNDARY),
+    ("boundary", &["before/path", "before/body"], OF_BEFORE),
+    ("boundary", &["filler/of"], &["n"]),
+    ("apply", &["manifests"], &["namespace", EARLIER, "i", "filler"]),
+    ("copy", &["of"], SHARED),
+    (
+        "access",
+        &[
+            "objects",
+            "identities",
+            "namespaces",
+            "intent/who",
+            "intent/in",
+            "planted/who",
+            "planted/in",
+        ],
+        SHARED,
+    ),
+    ("sql", &["statement"], &["namespace"]),
+    ("subscribe", &["selector"], &["i"]),
+];
+
+/// The placeholders of all steps, and those of an entity's template.
+const ALL: [&str; 14] = [
+    "namespace",
+    "i",
+    "turn",
+    "filler",
+    "before",
+    "n",
+    "repeat",
+    "name",
+    "text",
+    "time",
+    "op",
+    "number",
+    "digits",
+    "oneOf",
+];
+
+/// In these fields, braces have no other use.
+const PATHS: [&str; 5] = ["path", "bodyFrom", "of", "before/path", "until/otherThan"];
+
+/// Shorter words resemble each other by chance.
+const MIN_LETTERS_OF_TYPO: usize = 5;
+
+pub fn problems(spec: &Node, steps: &[StepView<'_>], instances: u64) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for (index, step) in steps.iter().enumerate() {
+        let Some((verb, settings)) = step.verb else { continue };
+        let mut check = Check {
+            spec,
+            steps,
+            earlier: &steps[..index],
+            verb,
+            instances,
+            problems: &mut problems,
+        };
+        check.visit(settings, "", false);
+    }
+    problems
+}
+
+struct Check<'a> {
+    spec: &'a Node,
+    steps: &'a [StepView<'a>],
+    earlier: &'a [StepView<'a>],
+    verb: &'a str,
+    instances: u64,
+    problems: &'a mut Vec<Problem>,
+}
+
+impl Check<'_> {
+    /// `field` is the path of `node` in the step, without the indices of lists.
+    fn visit(&mut self, node: &Node, field: &str, is_repeated: bool) {
+        if self.is_from_other_file(node) {
+            return;
+        }
+        if let Some(text) = node.text() {
+            self.text(text, field, is_repeated, |range| substring::place(node, range));
+        }
+        node.items().iter().for_each(|item| self.visit(item, field, is_repeated));
+        for (key, value) in node.entries() {
+            let repeats = self.verb == "apply" && node.entries().len() == 1 && is_repeat(&key.name);
+            if !repeats {
+                // The names of headers are sent as they are.
+                let field = if field == "headers" { "" } else { field };
+                self.text(&key.name, field, is_repeated, |_| key.place.clone());
+            }
+            // The API documentation in a CRD often has paths such as `/pods/{name}`.
+            if !(key.name == "description" && field.contains("openAPIV3Schema")) {
+                let below = format!("{field}/{}", key.name);
+                self.visit(value, below.trim_start_matches('/'), is_repeated || repeats);
+            }
+        }
+    }
+
+    /// Such a manifest may not be written for kab.
+    fn is_from_other_file(&self, node: &Node) -> bool {
+        let source = node.place.source();
+        source != self.spec.place.source() && source.name() != "--set"
+    }
+
+    fn text(
+        &mut self,
+        text: &str,
+        field: &str,
+        is_repeated: bool,
+        place: impl Fn(std::ops::Range<usize>) -> Place,
+    ) {
+        let expanded = self.expanded_in(field);
+        for (inside, range) in placeholders(text) {
+            // `${name}` and `{{name}}` belong to other tools.
+            let is_foreign = text[..range.start].ends_with(['$', '%'])
+                || (text[..range.start].ends_with('{') && text[range.end..].starts_with('}'));
+            let is_path = PATHS.contains(&field) && !expanded.is_empty();
+            let is_fine = self.is_expanded(inside, expanded) || (is_repeated && inside == "n");
+            if !is_fine && (is_path || !is_foreign && self.looks_like_placeholder(inside)) {
+                let (message, help) = self.explain(inside, expanded);
+                self.problems.push(Problem::new(place(range), message).help(help));
+            }
+        }
+    }
+
+    fn expanded_in(&self, field: &str) -> &'static [&'static str] {
+        let contains = |parent: &&str| {
+            field.strip_prefix(parent).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        };
+        let row = EXPANDED
+            .iter()
+            .find(|(verb, fields, _)| *verb == self.verb && fields.iter().any(contains));
+        row.map_or(&[], |(.., names)| names)
+    }
+
+    fn is_expanded(&self, inside: &str, expanded: &[&str]) -> bool {
+        let of_others = instance_of(inside)
+            .is_some_and(|number| (1..=self.instances).contains(&number))
+            || self.selecting_steps().any(|name| name == inside);
+        expanded.contains(&inside)
+            || (expanded.contains(&EARLIER) && of_others)
+            || (expanded.contains(&"namespace") && inside.starts_with(LITERAL))
+    }
+
+    /// Returns the names of the earlier requests that have a value.
+    fn selecting_steps(&self) -> impl Iterator<Item = &str> {
+        let selects = |step: &&StepView<'_>| {
+            step.verb
+                .is_some_and(|(verb, request)| verb == "request" && request.get("select").is_some())
+        };
+        self.earlier.iter().filter(selects).filter_map(|step| step.name)
+    }
+
+    fn looks_like_placeholder(&self, inside: &str) -> bool {
+        let steps = self.steps.iter().filter_map(|step| step.name);
+        let mut known = steps.chain(ALL);
+        match inside.split_once(':') {
+            // CEL has maps such as `{name:1}`.
+            Some((_, argument)) => argument.contains("..") || inside.starts_with(LITERAL),
+            None => {
+                instance_of(inside).is_some() || known.any(|name| is_same_or_typo(inside, name))
+            }
+        }
+    }
+
+    /// Returns the message and the help for a placeholder that is not among those `expanded`.
+    fn explain(&self, inside: &str, expanded: &[&str]) -> (String, String) {
+        let name = inside.split(':').next().unwrap_or_default();
+        let shown = quoted(&format!("{{{inside}}}"));
+        let own = || expanded.iter().copied().filter(|name| *name != EARLIER);
+        let escape = match expanded.contains(&"namespace") {
+            true => format!("; for the text itself, write `{{{LITERAL}{inside}}}`"),
+            false => String::new(),
+        };
+        if expanded.is_empty() {
+            let message =
+                format!("kab does not expand {shown}, because this field has no placeholders");
+            return (message, "write the value itself".to_owned());
+        }
+        if expanded.contains(&EARLIER) && instance_of(inside).is_some() {
+            return (format!("{shown} has no instance"), "raise `instances`".to_owned());
+        }
+        if expanded.contains(&EARLIER)
+            && self.earlier.iter().any(|step| step.name == Some(name) && step.is(&["request"]))
+        {
+            let help = "add a JSON pointer to that step, such as `select: /metadata/name`";
+            return (
+                format!("{shown} has no value, because that step has no `select`"),
+                format!("{help}{escape}"),
+            );
+        }
+        if ALL.contains(&name) || !expanded.contains(&EARLIER) {
+            let own: Vec<_> = own().map(|name| format!("`{{{name}}}`")).collect();
+            let spread = match name {
+                "number" | "digits" => {
+                    "; to spread objects over namespaces, use `namespaces` in a `seed` or `load` step"
+                }
+                _ => "",
+            };
+            let help = format!("this field has {}{spread}{escape}", own.join(", "));
+            return (format!("kab does not expand {shown} here"), help);
+        }
+        let similar = suggestion(name, self.selecting_steps().chain(own())).unwrap_or_default();
+        (format!("no earlier `request` is named {}", quoted(name)), similar + &escape)
+    }
+}
+
+/// Returns 2 for `namespace2`.
+fn instance_of(inside: &str) -> Option<u64> {
+    inside.strip_prefix("namespace")?.parse().ok()
+}
+
+fn is_repeat(key: &str) -> bool {
+    key.starts_with("{repeat:") && key.ends_with('}') && key.contains("..")
+}
+
+fn is_same_or_typo(word: &str, name: &str) -> bool {
+    let is_long = word.len().min(name.len()) >= MIN_LETTERS_OF_TYPO;
+    word == name || (is_long && strsim::osa_distance(word, name) == 1)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::with_steps;
+
+    /// `step` follows the request `made`, which selects a value, and `plain`, which does not.
+    fn message(step: &str) -> String {
+        let earlier = "{ name: made, request: { path: /a, select: /id } }, { name: plain, request: { path: /a } }";
+        with_steps(&format!("{earlier}, {{ name: last, {step} }}"))
+    }
+
+    const MAP: &str = "apiVersion: v1, kind: ConfigMap, metadata: { name: a }";
+
+    #[test]
+    fn a_placeholder_that_would_be_sent_as_text_is_rejected_in_any_field() {
+        for (step, expected) in [
+            ("request: { path: '/shelf-{number:0..3}' }", "use `namespaces`"),
+            ("request: { path: '/{unheard}' }", "no earlier `request`"),
+            ("request: { path: /, body: { a: ['x-{name}'] } }", "does not expand `{name}` here"),
+            ("request: { path: /, body: { '{op}': 1 } }", "`{op}`"),
+            ("request: { path: /, body: '{namespce}' }", "did you mean `namespace`"),
+            ("request: { path: /, body: '{plain}' }", "no `select`"),
+            ("request: { path: /, body: '{last}' }", "no earlier `request`"),
+            ("request: { path: /, headers: { a: '{namespace2}' } }", "no instance"),
+            ("request: { path: /, headers: { 'a-{i}': b } }", "no placeholders"),
+            ("request: { path: /, select: '/items/{i}' }", "no placeholders"),
+            (
+                "request: { path: /, select: /a, until: { status: 200, value: '{made}', atMost: 1s } }",
+                "no placeholders",
+            ),
+            ("copy: { of: '/api/v1/a-{i}', count: 2 }", "`{i}` here"),
+            ("webhook: { behaves: slow, ignore: ['{namespace}'] }", "no placeholders"),
+            ("subscribe: { client: raw, selector: 'a={namespace}' }", "this field has `{i}`"),
+            ("scanFiles: { find: '{made}' }", "no placeholders"),
+            (
+                "boundary: { path: '/{turn}', body: '{filler}', filler: { upTo: 1kB } }",
+                "`{turn}` here",
+            ),
+            (
+                &format!("apply: {{ manifests: [{{ {MAP}, data: {{ a: '{{n}}' }} }}] }}"),
+                "`{n}` here",
+            ),
+            (
+                &format!("apply: {{ manifests: [{{ {MAP}, data: {{ a: '{{digits:1..9}}' }} }}] }}"),
+                "here",
+            ),
+        ] {
+            assert!(message(step).contains(expected), "{step}: {}", message(step));
+        }
+    }
+
+    #[test]
+    fn expanded_placeholders_and_other_braces_pass() {
+        for text in [
+            "{namespace}/{made}/{i}/{filler}",
+            "{literal:name}",
+            "size({name:1}) > 0 && self.a.orValue({}) == {number: 5} && Object{spec: {id}}",
+            "^[a-z]{2,5}$ ${name} {{name}} {.metadata.name}",
+        ] {
+            for step in [
+                format!("request: {{ path: /, body: '{text}' }}"),
+                format!("apply: {{ manifests: [{{ {MAP}, data: {{ a: '{text}' }} }}] }}"),
+            ] {
+                assert_eq!(message(&step), "", "{step}");
+            }
+        }
+        let repeated = "data: { '{repeat:2..2}': { 'k{n}': v } }";
+        assert_eq!(message(&format!("apply: {{ manifests: [{{ {MAP}, {repeated} }}] }}")), "");
+    }
+}

@@ -1,0 +1,76 @@
+//! When a prediction counts as a risk. The calculator and `kab inspect` read these rules, and a test holds the alerts to
+//! them. `reports/how-the-answer-is-decided.md` explains them.
+
+use serde::Serialize;
+
+/// Sizes are in bytes.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Rules {
+    /// A prediction of memory can be wrong by a factor of 1.5, so only this share of a limit is safe.
+    pub memory_share: f64,
+    /// Up to this share of the memory, the priority level is only a precaution: no run of the fit needed a quarter more
+    /// than predicted.
+    pub precaution_share: f64,
+    /// The memory that the calculator assumes if the user does not know it.
+    pub assumed_memory: f64,
+    /// This share of etcd's quota is safe, because its file also has free pages.
+    pub etcd_share: f64,
+    /// The share of the quota that one application gets in a shared cluster.
+    pub application_share: f64,
+    /// The most data that passed each search for a limit.
+    pub tested_etcd: f64,
+    /// The highest quota that etcd advises.
+    pub max_quota: f64,
+    /// The CPU cores of the machine on which the limits were tested.
+    pub machine_cores: f64,
+    /// The predicted CPU cores of the highest load that passed there.
+    pub tested_cores: f64,
+    /// Nothing carries a load that needs more cores.
+    pub max_cores: f64,
+    /// The predicted time of the longest recovery that always ended.
+    pub recovery_seconds: f64,
+    /// The time that the tests allowed for one LIST of all objects.
+    pub list_seconds: f64,
+    /// In `watch-storm`, streamed lists passed with this many watchers, whose LISTs would need almost this many times the
+    /// memory.
+    pub streamed_watchers: f64,
+    pub streamed_lists_per_memory: f64,
+    /// Growth is planned for this time.
+    pub planned_days: f64,
+}
+
+pub const RULES: Rules = Rules {
+    memory_share: 2.0 / 3.0,
+    precaution_share: 0.8,
+    assumed_memory: 4e9,
+    etcd_share: 0.5,
+    application_share: 0.5,
+    tested_etcd: 0.5e9,
+    max_quota: 8_589_934_592.0,
+    machine_cores: 2.0,
+    tested_cores: 1.14,
+    max_cores: 32.0,
+    recovery_seconds: 100.0,
+    list_seconds: 5.0,
+    streamed_watchers: 50.0,
+    streamed_lists_per_memory: 3.0,
+    planned_days: 730.0,
+};
+
+impl Rules {
+    pub fn fits_memory(&self, peak: f64, limit: f64) -> bool {
+        peak <= self.memory_share * limit
+    }
+
+    /// Returns how much of etcd one application in a shared cluster can use without a risk.
+    pub fn safe_in_etcd(&self, quota: f64) -> f64 {
+        (self.etcd_share * self.application_share * quota).min(self.tested_etcd)
+    }
+
+    /// Predicts the time of a recovery that uses `cpu` seconds, while the writes keep `cores` busy. A higher load than
+    /// the tested one is a risk of its own.
+    pub fn time_of_recovery(&self, cpu: f64, cores: f64) -> f64 {
+        cpu / (self.machine_cores - cores.min(self.tested_cores))
+    }
+}

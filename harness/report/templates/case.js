@@ -7,20 +7,19 @@
   const BYTES_PER_FIELD = 40;
   // In links of earlier versions, these are missing where they meant zero.
   const ONCE_OPTIONAL = ['writes', 'subscribers'];
-  // What people type instead of leaving a field empty.
-  const NOTHING = /^(unknown|\?|all|forever|always)$/i;
-  // How to read each field, and what to ask for or to assume while it is empty.
+  const UNKNOWN = /^(unknown|\?)$/i;
+  // How to read each field, and what to ask for or to assume while it is empty. `none` has the words that mean the same.
   const NUMBERS = {
     objects: { read: readCount, min: 1, missing: 'the number of objects' },
     growth: { read: readRate, per: 'day' },
-    retention: { read: readDays },
+    retention: { read: readDays, none: /^(forever|always|unknown|\?)$/i },
     size: { read: readBytes, unit: 'kB', missing: 'their size or a sample' },
-    fields: { read: readCount, min: 1 },
+    fields: { read: readCount, min: 1, none: UNKNOWN },
     writes: { read: readRate, per: 'second', missing: 'the writes per second (0 if there are none)' },
     subscribers: { read: readCount, min: 0, missing: 'the number of clients that watch the objects (0 if there are none)' },
-    selected: { read: readSelection, empty: { share: 1 } },
+    selected: { read: readSelection, empty: { share: 1 }, none: /^(all|unknown|\?)$/i },
     versions: { read: readCount, min: 1, empty: 1 },
-    memory: { read: readBytes, unit: 'GB', maxPlain: 256 },
+    memory: { read: readBytes, unit: 'GB', maxPlain: 256, none: UNKNOWN },
     quota: { read: readBytes, unit: 'GiB', maxPlain: 32, missing: "etcd's quota" },
   };
 
@@ -53,7 +52,7 @@
     const numbers = {}, missing = [];
     let question = '';
     for (const [name, how] of Object.entries(NUMBERS)) {
-      const field = fields[name], text = field.value.trim().replace(NOTHING, '');
+      const field = fields[name], text = field.value.trim().replace(how.none ?? /^$/, '');
       let reading = '', error = '';
       numbers[name] = how.empty ?? 0;
       try {

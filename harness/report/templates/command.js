@@ -4,6 +4,8 @@ const SCENARIO_LIMITS = { objects: 1e6, bytes: 2 ** 20, subscribers: 20000, vers
 // One of `payload.records`, and the scenario's object without text or records.
 const RECORD = { bytes: 41, fields: 3 };
 const EMPTY_OBJECT = { bytes: 75, fields: 2, structure: { maps: 4, managedKeys: 4, managedBytes: 54 } };
+// With more of the quota, etcd is full before the run has created its accounts, and nothing is tested.
+const MAX_FILL = 0.8;
 // A smaller difference in size or memory is not worth a sentence.
 const SIMILAR = 0.1;
 
@@ -37,12 +39,14 @@ function similarObject(model, { workload, heapPerObject }, keepsSize) {
 
 // Returns nothing if the scenario cannot run these numbers. With `isShort`, only the recovery needs a test.
 function testRun(model, estimate, input, { queued, isShort, keepsSize, timesList }) {
-  const { objects, writes, subscribers, selected, versions } = estimate.workload, most = SCENARIO_LIMITS;
+  const { objects: planned, writes, subscribers, selected, versions } = estimate.workload, most = SCENARIO_LIMITS;
   const { text, records, sizeRatio, heapRatio } = similarObject(model, estimate, keepsSize);
-  const quota = roomInEtcd(input), bytes = text + records * RECORD.bytes;
-  if (estimate.etcdObjects > quota || objects > most.objects || bytes > most.bytes || subscribers > most.subscribers || versions > most.versions) return undefined;
+  const room = roomInEtcd(input), isFull = estimate.etcdObjects > MAX_FILL * room;
+  const objects = isFull && keepsSize ? Math.max(Math.floor(MAX_FILL * room / estimate.etcdPerObject), 1) : planned;
+  const quota = isFull && !keepsSize ? 2 * room : room, bytes = text + records * RECORD.bytes;
+  if (estimate.etcdObjects > room || objects > most.objects || bytes > most.bytes || subscribers > most.subscribers || versions > most.versions) return undefined;
   // The scenario needs 30 writes to evaluate their response time.
-  const rate = Number(Math.max(writes, isShort ? 1 : 0.1).toPrecision(3));
+  const rate = Number(Math.max(writes + (planned - objects) / ETCD_SECONDS, isShort ? 1 : 0.1).toPrecision(3));
   const shares = Math.min(Math.floor(1 / selected + 1e-6), objects);
   const limit = (bytes) => bytes % 2 ** 20 ? `${Math.ceil(bytes / 1e6)}MB` : `${bytes / 2 ** 20}MiB`;
   const sets = [
@@ -55,11 +59,13 @@ function testRun(model, estimate, input, { queued, isShort, keepsSize, timesList
     `Its objects consist of a text and small records. These are chosen for the stored size and the memory of yours${input.structure ? '' : ', at the upper end of the range'}.`,
     differs(sizeRatio) && `They have ${amount(100 * sizeRatio)} % of that size, so the result for etcd's size does not apply to yours.`,
     differs(heapRatio) && `They need ${amount(100 * heapRatio)} % of that memory, so the results for memory do not apply to yours.`,
-    objects > input.objects && `It has the ${amount(objects, 12)} objects that yours will grow to.`,
+    planned > input.objects && `It stands for the ${amount(planned, 12)} objects that yours will grow to.`,
+    objects < planned && `It starts with ${amount(objects, 12)} objects, and old versions take the space of the others, because it cannot start on a full etcd.`,
+    quota > room && 'It has twice the quota, because it cannot start on a full etcd.',
     rate > 1.01 * input.writes && `Its rate of writes is ${rate}/s, which is more than you entered.`,
     !subscribers && 'It has one watcher, to see when the recovery ends.',
     differs(1 / shares / selected) && `Each watcher selects ${amount(100 / shares)} % of the objects.`,
-    input.shared && 'It has half of your quota, because other workloads need the rest.',
+    input.shared && quota === room && 'It has half of your quota, because other workloads need the rest.',
     input.memoryAssumed && `It gives the API server the ${size(input.memory)} that we advise.`,
     queued && !input.queued && 'It has the priority level.',
     isShort && 'It crashes the server after 30 s, so it tests only the recovery.',

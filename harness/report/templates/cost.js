@@ -1,5 +1,7 @@
 // The cost model in a browser. harness/verdict/src/cost computes the same, and explains the constants.
 
+const ETCD_SECONDS = 600;
+
 function shapeOf(object) {
   const isMap = (value) => value !== null && typeof value === "object" && !Array.isArray(value);
   const size = (text) => new TextEncoder().encode(text).length;
@@ -46,7 +48,7 @@ function extremes(bytes, fields) {
 
 function predict(model, workload) {
   const PAGE = 4096, PAGE_HEADER = 16, PAGE_FILL = 0.9, MIN_ENTRIES = 2, ENTRY_OVERHEAD = 110;
-  const ETCD_SECONDS = 600, CACHE_SECONDS = 75, MIN_CACHED = 100, MAX_CACHED = 102400, MAX_COMPARED = 10000;
+  const CACHE_SECONDS = 75, MIN_CACHED = 100, MAX_CACHED = 102400, MAX_COMPARED = 10000;
   const WRITE_HEAP = 15000, MAX_LISTS = 50, MAX_UNCOUNTED_LISTS = 400, MAX_QUEUED_LISTS = 4, COPIES_PER_LIST = 2, CACHE_FILL_LISTS = 8, FURTHER_CACHE_LISTS = 2;
   const RELIST_CPU = { object: 70e-6, byte: 20e-9 }, FILTER_CPU = 6e-6, SKIP_CPU = 0.5e-6;
   const { objects, bytes, fields, writes, subscribers, selected = 1, versions: caches = 1 } = workload;

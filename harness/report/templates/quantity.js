@@ -64,6 +64,8 @@ function readBytes(text, { unit, maxPlain = Infinity }) {
 }
 
 function readDays(text) {
+  const [, thousands, others] = text.match(/^([1-9]\d{0,2})\.(\d{3})(?![\d.])/) ?? [];
+  if (thousands) throw new Error(`Do you mean ${thousands}${others} or ${Number(`${thousands}.${others.slice(0, 2)}`)}? Write one of these.`);
   const [number, rest] = splitNumber(text, false);
   const unit = rest.length > 2 ? rest.replace(/s$/, '') : rest || 'day';
   // "6m" could mean minutes or months.

@@ -3,12 +3,15 @@
 const MAX_ANNOTATIONS = 256 * 1024;
 // These often come with the objects of an application, but say nothing about their size.
 const NO_SAMPLES = { CustomResourceDefinition: 'a CRD', Namespace: 'a Namespace', Status: 'an error message' };
-const MESSAGE_KEYS = /^(errors?|warning|fatal|message|reason|code|status|details?)$/i;
+const BUILT_IN = /^(v1|(apiextensions|meta)\.k8s\.io\/.*)$/;
+const MESSAGE_KEYS = /^(warning|fatal|message|reason|code|status|details?)$/i, ERROR_KEYS = /^(errors?|err|msg)$/i;
 
 // Returns the documents of `text`, with the items of each list in its place.
 function pastedDocuments(text) {
   const itemsOf = (value) => {
     if (Array.isArray(value)) return value.flatMap(itemsOf);
+    // The event of a watch.
+    if (value?.type && value.object?.kind && !value.kind) return [value.object];
     const isList = Array.isArray(value?.items) && String(value.kind).endsWith('List');
     return isList ? value.items.flatMap(itemsOf) : [value];
   };
@@ -18,11 +21,12 @@ function pastedDocuments(text) {
 // Says what `value` is if it is no sample. Most error messages are valid YAML.
 function whyNoSample(value, isJson) {
   if (typeof value !== 'object') return 'plain text';
-  if (Object.hasOwn(NO_SAMPLES, value.kind)) return NO_SAMPLES[value.kind];
+  if (Object.hasOwn(NO_SAMPLES, value.kind) && BUILT_IN.test(value.apiVersion ?? 'v1')) return NO_SAMPLES[value.kind];
   if (!shapeOf(value).fields) return 'an object without data';
   if ('apiVersion' in value) return '';
+  if ('openAPIV3Schema' in value || value.schema?.openAPIV3Schema || (value.spec ?? value).names?.plural) return 'a part of a CRD';
   const keys = Object.keys(value), isFlat = Object.values(value).every((inner) => typeof inner !== 'object');
-  const isMessage = keys.every((key) => MESSAGE_KEYS.test(key)) && (isFlat || keys.some((key) => /^error/i.test(key)));
+  const isMessage = keys.some((key) => ERROR_KEYS.test(key)) || (isFlat && keys.every((key) => MESSAGE_KEYS.test(key)));
   const isProse = !isJson && (keys.some((key) => /\s/.test(key)) || (isFlat && keys.length === 1));
   return isMessage || isProse ? 'a message' : '';
 }

@@ -1,6 +1,6 @@
 //! Tests which runs of a suite raise an alarm, and which become the reference.
 
-use kab_evidence::record::{RunState, Verdict};
+use kab_evidence::record::{CutShort, RunState, Verdict};
 use kab_evidence::suite::SuiteEntry;
 use kab_verdict::alarm::{Kind, Review, Status};
 use kab_verdict::results::RunResults;
@@ -217,4 +217,14 @@ fn only_a_measured_loss_marks_a_verdict() {
         );
         assert_eq!(verdict.shows_loss, is_lost);
     }
+}
+
+#[test]
+fn a_cell_that_runs_out_of_memory_is_a_crash_unless_it_did_so_in_the_reference() {
+    let killed = || {
+        let cut_short = CutShort { step: "fill".into(), reason: "connection refused".into() };
+        changed(good(), |run| run.record.cells[0].cut_short = Some(cut_short))
+    };
+    assert_eq!(first_run(&[good()], killed()).runs[0].symptoms[0].kind, Kind::Crash);
+    assert_eq!(first_run(&[killed()], killed()).runs[0].status, Status::Passed);
 }

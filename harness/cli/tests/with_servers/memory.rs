@@ -1,6 +1,6 @@
 //! Tests the memory limit of `local` with a real storm: kills are measurements, and no server outlives kab.
 
-use kab_evidence::record::Verdict;
+use kab_evidence::record::{RunState, Verdict};
 use rustix::process::Signal;
 use serde_json::Value;
 
@@ -82,6 +82,21 @@ fn a_kill_that_ends_the_steps_is_a_result_and_confirms_nothing_else() {
     );
     assert!(record.verdicts.iter().all(|one| one.verdict != Verdict::Confirmed));
     assert!(ended.stderr.contains("runs out of memory"), "{}", ended.stderr);
+}
+
+#[test]
+fn a_wrong_manifest_after_a_kill_is_not_blamed_on_the_memory() {
+    let sandbox = Sandbox::new();
+    let wrong = "steps.up={name: up, apply: {manifests: [{apiVersion: v1, kind: ConfigMap, metadata: {name: No_Name}}]}}";
+    let recovered = "steps.crash={name: crash, wait: {until: current, atMost: 5m}}";
+    let ended = start(&sandbox, &[FLOOD[0], FLOOD[1], recovered, wrong]).wait();
+    let record = sandbox.record();
+    assert!(!record.cells[0].memory_kills.is_empty(), "{}", ended.stderr);
+    assert!(
+        matches!(&record.state, RunState::Failed { reason } if reason.contains("422")),
+        "{}",
+        ended.stderr
+    );
 }
 
 #[test]

@@ -23,7 +23,7 @@ fn idle_writes_are_counted_deletes_continue_and_a_frozen_server_has_no_current_w
 #[test]
 fn a_load_that_mostly_changes_nothing_is_invalid_unless_a_claim_reads_that() {
     let sandbox = Sandbox::new();
-    let claims = "claims=[{ id: a, statement: b, confirmed: 'same.ops.ok > 0', refuted: 'same.ops.ok == 0' }]";
+    let claims = "claims=[{ id: a, statement: b, confirmed: 'whole.ops.unchanged == 0', refuted: 'same.ops.ok == 0' }]";
     let output = sandbox.run(&[SCENARIO], &[claims]).wait();
     let record = sandbox.completed_record(&output);
     let problems: Vec<_> = validity_problems(&record.cells[0]).collect();

@@ -111,6 +111,14 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
             size(storm.memory - saved)
         ));
     }
+    if cores > RULES.tested_cores {
+        out.leave_incomplete();
+        out.note(format!(
+            "The writes of custom resources and their events use about {cores:.1} CPU cores, and our recoveries were tested with \
+             at most {}. To test your load, use `kab run budgets`.",
+            RULES.tested_cores
+        ));
+    }
     // `api-server-memory` reports a server that is too full even without a storm.
     let is_open = limit.is_none() || (exceeded.is_some() && !lacks_memory);
     if let Some(one) = largest.filter(|_| is_open) {

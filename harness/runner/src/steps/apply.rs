@@ -39,7 +39,7 @@ pub enum ApplyError {
     #[error(transparent)]
     Ask(#[from] RequestError),
     #[error("{method} {path} failed: {why}")]
-    Rejected { method: String, path: String, why: String },
+    Rejected { method: String, path: String, status: Option<u16>, why: String },
     #[error(
         "{0} already exists in the cluster and does not belong to kab, which would change and then \
          delete it. kab did not change it; use another name or namespace"
@@ -225,7 +225,12 @@ impl Applier<'_> {
         if response.class != Class::Applied && !gone {
             let status = response.status.map_or_else(String::new, |status| format!("{status}: "));
             let why = format!("{status}{}", response.excerpt);
-            return Err(ApplyError::Rejected { method: method.to_owned(), path: full, why });
+            return Err(ApplyError::Rejected {
+                method: method.to_owned(),
+                path: full,
+                status: response.status,
+                why,
+            });
         }
         let ready = match self.step.until {
             Some(until) => Some(self.wait(until, &path, &object, response.done).await?),

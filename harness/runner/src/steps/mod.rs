@@ -142,9 +142,7 @@ impl<'a> Steps<'a> {
         self.recorder.warn(format!("step {step}: {reason}"));
         // On kind, this notices a kill by the kernel.
         self.cluster.track_processes();
-        let is_own_fault =
-            matches!(error, StepError::Evidence(_) | StepError::Record(_) | StepError::Pods(_));
-        if is_own_fault || !self.cluster.memory.has_killed() {
+        if !error.can_follow_outage() || !self.cluster.memory.has_killed() {
             return RunState::Failed { reason: format!("step {step}: {reason}") };
         }
         self.recorder.notice("a server has run out of memory, so the remaining steps cannot run");
@@ -406,6 +404,33 @@ pub enum StepError {
 }
 
 impl StepError {
+    /// Returns false for mistakes in the scenario, and for failures of kab itself.
+    fn can_follow_outage(&self) -> bool {
+        use apply::ApplyError::{Foreign, NotACrd, Rejected};
+        let is_mistake = |status: u16| [400, 405, 413, 415, 422].contains(&status);
+        match self {
+            Self::Api { source, .. } => {
+                !matches!(&**source, kube::Error::Api(status) if is_mistake(status.code))
+            }
+            Self::Apply(Rejected { status, .. }) => !status.is_some_and(is_mistake),
+            Self::Apply(Foreign(_) | NotACrd { .. })
+            | Self::Ask(_)
+            | Self::Bulk(_)
+            | Self::Condition(_)
+            | Self::Evidence(_)
+            | Self::Invalid(_)
+            | Self::NoDatabase
+            | Self::NoServer(_)
+            | Self::NotAnAccount(_)
+            | Self::NotAudited
+            | Self::Objective(_)
+            | Self::Pods(_)
+            | Self::Record(_)
+            | Self::Search(_) => false,
+            _ => true,
+        }
+    }
+
     /// Returns a function for `map_err` that adds the failed `action` to an API error.
     pub(crate) fn api(action: &str) -> impl FnOnce(kube::Error) -> Self + use<> {
         let action = action.to_owned();

@@ -82,7 +82,7 @@ fn constant_write(request: &SingleRequest, step: &Node) -> Option<Problem> {
 
 /// A load skips the objects that earlier loads have deleted, but not those that it or a parallel load deletes.
 fn repeated_deletes(step: &Step, load: &Load, spec: &Spec, node: &Node) -> Option<Problem> {
-    let keys = load.traffic.keys.as_ref().filter(|_| deletes(load) > 0.0)?;
+    let keys = load.traffic.keys.as_ref()?;
     let place = node.at("/load/keys")?;
     let runs_beside = |other: &Step| other.systems == step.systems && other.arms == step.arms;
     let deletes_of = |other: &Step| match &other.verb {
@@ -104,7 +104,16 @@ fn repeated_deletes(step: &Step, load: &Load, spec: &Spec, node: &Node) -> Optio
     let group = Step::groups(&spec.steps)
         .find(|group| group.iter().any(|other| other.name == step.name))?;
     let all = earlier(&spec.steps) + deletes(load);
-    let (message, help) = if all > created as f64 {
+    let updates = load.share(|kind| [OpKind::Update, OpKind::Patch].contains(&kind));
+    let (message, help) = if deletes(load) == 0.0 {
+        if updates == 0.0 || all <= earlier(group) {
+            return None;
+        }
+        (
+            "these writes can pick objects that an earlier load has deleted".to_owned(),
+            "give them a `seed` step of their own",
+        )
+    } else if all > created as f64 {
         let message = format!(
             "`{}` creates {created} objects, but the loads up to this one delete {all:.0}",
             keys.of
@@ -115,7 +124,9 @@ fn repeated_deletes(step: &Step, load: &Load, spec: &Spec, node: &Node) -> Optio
             "a parallel load deletes the same objects".to_owned(),
             "give each load a `seed` step of its own",
         )
-    } else if keys.pick != Pick::Sequential && load.share(|kind| kind == OpKind::Delete) >= 1.0 {
+    } else if keys.pick != Pick::Sequential
+        && updates + load.share(|kind| kind == OpKind::Get) == 0.0
+    {
         (
             "these deletes can pick an object twice, and then fail with 404".to_owned(),
             "add `pick: sequential`",
@@ -168,6 +179,23 @@ mod tests {
         };
         assert!(message("{namespace}").contains("writes the same"));
         assert_eq!(message("{i}"), "");
+    }
+
+    #[test]
+    fn writes_after_deletes_get_a_warning_but_reads_do_not() {
+        let message = |kind: &str| {
+            let load = |kind| {
+                format!(
+                    "load: {{ rate: 5/s, duration: 1s, mix: {{ {kind}: 1 }}, keys: {{ of: fill, pick: sequential }} }}"
+                )
+            };
+            with_steps(&format!(
+                "{{ name: fill, seed: {{ count: 9 }} }}, {{ name: a, {} }}, {{ name: b, {} }}",
+                load("delete"),
+                load(kind)
+            ))
+        };
+        assert!(message("patch").contains("has deleted") && message("get").is_empty());
     }
 
     #[test]

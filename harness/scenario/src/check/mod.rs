@@ -189,10 +189,20 @@ fn views(steps: &[Node]) -> Vec<StepView<'_>> {
     steps.iter().take(MAX_ITEMS).map(view).collect()
 }
 
+/// Warns about braces that may be a misspelt placeholder.
+pub fn possible_typos(root: &Node) -> Vec<Problem> {
+    let Some(spec) = root.get("spec") else { return Vec::new() };
+    let steps = views(spec_items(root, "steps"));
+    let mut problems = placeholders::problems(spec, &steps, systems::instances(spec));
+    problems.retain(|problem| !problem.is_error());
+    problems
+}
+
 /// Runs each verb's own checks.
 fn verb_problems(spec: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
     let instances = systems::instances(spec);
     let mut problems = placeholders::problems(spec, steps, instances);
+    problems.retain(Problem::is_error);
     for (index, step) in steps.iter().enumerate() {
         let Some((verb, node)) = step.verb else { continue };
         let context =

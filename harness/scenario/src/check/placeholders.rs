@@ -1,7 +1,7 @@
 //! Rejects each placeholder that its step would send as it is written.
 //!
 //! Bodies and manifests also have braces that are not meant for kab, as in CEL, SQL or a shell script. So outside of
-//! paths, only the names that kab knows count as placeholders, and words that look like a typo of these.
+//! paths, only the names that kab knows count as placeholders. Words that look like a typo of these get a warning.
 
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::Place;
@@ -61,6 +61,8 @@ const ALL: [&str; 14] = [
     "digits",
     "oneOf",
 ];
+
+const WITH_ARGUMENT: [&str; 4] = ["number", "digits", "oneOf", "repeat"];
 
 /// In these fields, braces have no other use.
 const PATHS: [&str; 5] = ["path", "bodyFrom", "of", "before/path", "until/otherThan"];
@@ -133,15 +135,20 @@ impl Check<'_> {
         place: impl Fn(std::ops::Range<usize>) -> Place,
     ) {
         let expanded = self.expanded_in(field);
-        for (inside, range) in placeholders(text) {
-            // `${name}` and `{{name}}` belong to other tools.
-            let is_foreign = text[..range.start].ends_with(['$', '%'])
-                || (text[..range.start].ends_with('{') && text[range.end..].starts_with('}'));
+        let well_formed = placeholders(text);
+        for (inside, range) in braced_words(text) {
+            let is_well_formed = well_formed.iter().any(|(_, other)| *other == range);
+            if is_well_formed && self.is_expanded(inside, expanded) || is_repeated && inside == "n"
+            {
+                continue;
+            }
             let is_path = PATHS.contains(&field) && !expanded.is_empty();
-            let is_fine = self.is_expanded(inside, expanded) || (is_repeated && inside == "n");
-            if !is_fine && (is_path || !is_foreign && self.looks_like_placeholder(inside)) {
-                let (message, help) = self.explain(inside, expanded);
-                self.problems.push(Problem::new(place(range), message).help(help));
+            let is_certain = is_path || self.is_placeholder(inside);
+            let is_foreign = !is_path && is_foreign(&text[..range.start], &text[range.end..]);
+            if !is_foreign && (is_certain || self.resembles_placeholder(inside)) {
+                let (message, help) = self.explain(inside, expanded, is_well_formed);
+                let problem = Problem::new(place(range), message).help(help);
+                self.problems.push(if is_certain { problem } else { problem.warning() });
             }
         }
     }
@@ -174,24 +181,39 @@ impl Check<'_> {
         self.earlier.iter().filter(selects).filter_map(|step| step.name)
     }
 
-    fn looks_like_placeholder(&self, inside: &str) -> bool {
-        let steps = self.steps.iter().filter_map(|step| step.name);
-        let mut known = steps.chain(ALL);
+    fn is_placeholder(&self, inside: &str) -> bool {
+        let mut requests = self.steps.iter().filter(|step| step.is(&["request"]));
         match inside.split_once(':') {
-            // CEL has maps such as `{name:1}`.
-            Some((_, argument)) => argument.contains("..") || inside.starts_with(LITERAL),
+            // CEL has maps such as `{name:1}` and `{number: 5}`.
+            Some((name, argument)) => {
+                let is_range = argument
+                    .split_once("..")
+                    .is_some_and(|(low, _)| low.trim().parse::<f64>().is_ok());
+                is_range
+                    || inside.starts_with(LITERAL)
+                    || (WITH_ARGUMENT.contains(&name) && !argument.starts_with(' '))
+            }
             None => {
-                instance_of(inside).is_some() || known.any(|name| is_same_or_typo(inside, name))
+                instance_of(inside).is_some()
+                    || ALL.contains(&inside)
+                    || requests.any(|step| step.name == Some(inside))
             }
         }
     }
 
+    fn resembles_placeholder(&self, inside: &str) -> bool {
+        let word = inside.trim().to_lowercase();
+        ALL.into_iter()
+            .chain(self.selecting_steps())
+            .any(|name| is_same_or_typo(&word, &name.to_lowercase()))
+    }
+
     /// Returns the message and the help for a placeholder that is not among those `expanded`.
-    fn explain(&self, inside: &str, expanded: &[&str]) -> (String, String) {
-        let name = inside.split(':').next().unwrap_or_default();
+    fn explain(&self, inside: &str, expanded: &[&str], can_escape: bool) -> (String, String) {
+        let name = inside.split(':').next().unwrap_or_default().trim();
         let shown = quoted(&format!("{{{inside}}}"));
         let own = || expanded.iter().copied().filter(|name| *name != EARLIER);
-        let escape = match expanded.contains(&"namespace") {
+        let escape = match can_escape && expanded.contains(&"namespace") {
             true => format!("; for the text itself, write `{{{LITERAL}{inside}}}`"),
             false => String::new(),
         };
@@ -224,8 +246,29 @@ impl Check<'_> {
             return (format!("kab does not expand {shown} here"), help);
         }
         let similar = suggestion(name, self.selecting_steps().chain(own())).unwrap_or_default();
-        (format!("no earlier `request` is named {}", quoted(name)), similar + &escape)
+        (
+            format!("no earlier `request` is named {}", quoted(name)),
+            (similar + &escape).replace("?; for", "? For"),
+        )
     }
+}
+
+/// Like [`placeholders`], but also finds those with spaces or other wrong characters.
+fn braced_words(text: &str) -> impl Iterator<Item = (&str, std::ops::Range<usize>)> {
+    text.match_indices('{').filter_map(|(open, _)| {
+        let rest = &text[open + 1..];
+        let end = rest.find(['{', '}']).filter(|end| rest[*end..].starts_with('}'))?;
+        let name = rest[..end].split(':').next()?.trim();
+        let is_word = name.starts_with(|c: char| c.is_ascii_alphabetic())
+            && name.chars().all(|c| c.is_ascii_alphanumeric() || "_-".contains(c));
+        is_word.then_some((&rest[..end], open..open + end + 2))
+    })
+}
+
+/// Returns true for the braces of other tools, by the text around them: `${name}`, `{{name}}` and GraphQL's `{items{name}}`.
+fn is_foreign(before: &str, after: &str) -> bool {
+    before.ends_with(['$', '%'])
+        || (after.trim_start().starts_with('}') && !before.trim_end().ends_with(':'))
 }
 
 /// Returns 2 for `namespace2`.
@@ -258,6 +301,10 @@ mod tests {
     fn a_placeholder_that_would_be_sent_as_text_is_rejected_in_any_field() {
         for (step, expected) in [
             ("request: { path: '/shelf-{number:0..3}' }", "use `namespaces`"),
+            ("request: { path: '/shelf-{number: 0..3}' }", "use `namespaces`"),
+            ("request: { path: '/{Namespace}' }", "did you mean `namespace`"),
+            ("request: { path: '/{ i }' }", "does not expand"),
+            ("request: { path: /, body: 'a-{digits:4}' }", "does not expand"),
             ("request: { path: '/{unheard}' }", "no earlier `request`"),
             ("request: { path: /, body: { a: ['x-{name}'] } }", "does not expand `{name}` here"),
             ("request: { path: /, body: { '{op}': 1 } }", "`{op}`"),
@@ -293,12 +340,23 @@ mod tests {
     }
 
     #[test]
+    fn a_possible_typo_in_a_body_is_only_a_warning() {
+        let starts = ["filter", "name"].map(|word| {
+            message(&format!("request: {{ path: /, body: '{{{word}}}' }}"))
+                .trim_start()
+                .chars()
+                .next()
+        });
+        assert_eq!(starts, [Some('!'), Some('x')]);
+    }
+
+    #[test]
     fn expanded_placeholders_and_other_braces_pass() {
         for text in [
             "{namespace}/{made}/{i}/{filler}",
             "{literal:name}",
             "size({name:1}) > 0 && self.a.orValue({}) == {number: 5} && Object{spec: {id}}",
-            "^[a-z]{2,5}$ ${name} {{name}} {.metadata.name}",
+            "^[a-z]{2,5}$ ${name} {{name}} {.metadata.name} {orders{id items{name}}}",
         ] {
             for step in [
                 format!("request: {{ path: /, body: '{text}' }}"),

@@ -18,12 +18,12 @@ pub(crate) fn note(cell: &CellRecord) -> Option<String> {
     ))
 }
 
-/// Keeps only the verdicts that report the kills.
+/// Keeps only the verdicts that report the kills, or a lost write.
 pub(crate) fn withdraw_others(record: &mut RunRecord, claims: &[Claim]) {
     for cell in record.cells.iter().filter(|cell| cell.limit.is_none()) {
         let Some(CutShort { step, .. }) = &cell.cut_short else { continue };
         for verdict in record.verdicts.iter_mut().filter(|verdict| verdict.cell == cell.id) {
-            if !reports_kills(verdict, claims) {
+            if !reports_harm(verdict, claims) {
                 verdict.verdict = Verdict::Inconclusive;
                 verdict.summary = None;
                 verdict.reason = format!(
@@ -35,9 +35,9 @@ pub(crate) fn withdraw_others(record: &mut RunRecord, claims: &[Claim]) {
     }
 }
 
-fn reports_kills(verdict: &VerdictRecord, claims: &[Claim]) -> bool {
+fn reports_harm(verdict: &VerdictRecord, claims: &[Claim]) -> bool {
     let claim = claims.iter().find(|claim| claim.id == verdict.claim);
     let is_good_news = claim.is_some_and(|claim| Tone::of(claim, verdict.verdict) == Tone::Good);
     let reads_kills = verdict.measurements.keys().any(|path| path.contains("memory.kills"));
-    verdict.verdict != Verdict::Inconclusive && reads_kills && !is_good_news
+    verdict.verdict != Verdict::Inconclusive && (reads_kills || verdict.shows_loss) && !is_good_news
 }

@@ -292,18 +292,19 @@ fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<
 }
 
 /// Reports each load that mostly wrote what was stored already, because the API server then stores and sends nothing.
-/// A scenario whose `claims` read that count has meant it.
+/// A scenario whose `claims` read that count of the step has meant it.
 pub fn idle_writes(measured: &CellMeasurements, claims: &[Claim]) -> Vec<String> {
-    let reads_count = |claim: &Claim| {
-        let mut expressions = claim.needs.iter().chain([&claim.confirmed, &claim.refuted]);
-        expressions.any(|expression| expression.contains(".ops.unchanged"))
+    let is_read = |step: &str| {
+        let expressions = claims
+            .iter()
+            .flat_map(|claim| claim.needs.iter().chain([&claim.confirmed, &claim.refuted]));
+        let mut paths =
+            expressions.flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && c != '.'));
+        paths.any(|path| path.split('.').next() == Some(step) && path.ends_with(".unchanged"))
     };
-    if claims.iter().any(reads_count) {
-        return Vec::new();
-    }
     let problem = |step: &StepMeasurements| {
         let updates = step.kinds.iter().filter(|of| of.kind.has_payload()).map(|of| of.ops.ok);
-        let ops = step.ops.as_ref()?;
+        let ops = step.ops.as_ref().filter(|_| !is_read(&step.name))?;
         let writes = if step.kinds.is_empty() { ops.ok } else { updates.sum() };
         (ops.unchanged as f64 > MAX_UNCHANGED_SHARE * writes as f64).then(|| {
             format!(

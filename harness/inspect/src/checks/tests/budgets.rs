@@ -129,7 +129,7 @@ proptest! {
         prop_assert_eq!(size_after("the API server needs about ", &remedy), size_after("the server then needs about ", &notes));
     }
 
-    /// The calculator's test compares its answers with the same three conditions.
+    /// The calculator's test compares its answers with the same conditions.
     #[test]
     fn a_check_passes_exactly_if_the_rules_find_no_risk(load in loads(1.5)) {
         let Shape { bytes, fields, structure } = Shape::of(&load.object());
@@ -141,7 +141,7 @@ proptest! {
         let is_quick = RULES.time_of_recovery(predicted.restart.cpu, predicted.cores) <= RULES.recovery_seconds;
         let expected = [
             fits(predicted.resident),
-            fits(predicted.resident + predicted.restart.lists) && is_quick,
+            fits(predicted.resident + predicted.restart.lists) && is_quick && predicted.cores <= RULES.tested_cores,
             predicted.etcd_objects + predicted.etcd_versions < RULES.safe_in_etcd(load.quota as f64),
         ];
         prop_assert_eq!(load.answers().map(|answer| answer == 0), expected);

@@ -53,6 +53,7 @@ const CASES: &[(&str, &str, &str)] = &[
     ("objects=10000&size=100&TEXT&memory=64&shared=on", OVER, "a cluster of its own"),
     ("TEXT&quota=55 MB", "Yes,", "The limit is 55 MB, which is your quota"),
     ("TEXT&quota=30 MB", UNKNOWN, "too close to the limit"),
+    ("TEXT&quota=13 MB", OVER, "It starts with 2,521 objects"),
     ("writes=200&subscribers=100000", "No:", "cannot check this case"),
     // Typed numbers give a range. The same numbers decide once a sample has given their structure.
     ("objects=10000&size=4&fields=200", UNKNOWN, "Paste a sample object"),
@@ -165,6 +166,8 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("retention", "36h", "= 1.5 days"),
     ("retention", "6m", "Write a time such as 12 h, 7 days or 6 months."),
     ("retention", "forever", ""),
+    ("retention", "1.095", "Do you mean 1095 or 1.09? Write one of these."),
+    ("growth", "unknown", "Write a number that is not negative."),
     ("selected", "1", "= 1 of the objects"),
     ("selected", "2,5%", "= 2.5 % of the objects"),
     ("selected", "1/500", "= 0.2 % of the objects"),

@@ -153,7 +153,7 @@ fn the_figure_of_a_remedy_is_what_the_form_finds_with_that_remedy() {
     }
 }
 
-/// The test of `kab inspect` compares its checks with the same three conditions.
+/// The test of `kab inspect` compares its checks with the same conditions.
 #[needs(chromium)]
 #[test]
 fn a_budget_fits_exactly_if_the_rules_find_no_risk() {
@@ -191,6 +191,11 @@ fn a_budget_fits_exactly_if_the_rules_find_no_risk() {
             fits(predicted.resident + predicted.restart.lists) && is_quick,
         ];
         let fitting = Vec::from_iter(ranks(&answer)[..3].iter().map(|rank| *rank == 0));
+        assert!(predicted.cores > RULES.tested_cores || answer.text.contains("✓ CPU"), "{input}");
+        assert!(
+            predicted.cores <= RULES.tested_cores || !answer.verdict.starts_with("Yes"),
+            "{input}"
+        );
         assert_eq!(fitting, expected, "{input}: {:#?}", answer.budgets);
     }
 }

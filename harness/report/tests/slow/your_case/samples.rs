@@ -10,6 +10,10 @@ fn object(kind: &str, name: &str, spec: Value) -> Value {
     json!({ "apiVersion": "a.example.com/v1", "kind": kind, "metadata": { "name": name }, "spec": spec })
 }
 
+fn crd(spec: &Value) -> Value {
+    json!({ "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "spec": spec })
+}
+
 fn with_records(name: &str, count: usize) -> Value {
     object(
         "Crate",
@@ -33,7 +37,7 @@ fn pasted(sample: &str) -> Value {
 fn the_largest_object_counts_and_is_named() {
     let (large, small) = (with_records("full", 150), with_records("light", 1));
     let namespace = "apiVersion: v1\nkind: Namespace\nmetadata: { name: shop, labels: { a: b } }";
-    let crd = object("CustomResourceDefinition", "crates", json!({ "text": "x".repeat(50_000) }));
+    let crd = crd(&json!({ "text": "x".repeat(50_000) }));
     let samples = [
         (large.to_string(), "Read the Crate “full”"),
         (format!("{namespace}\n---\n{large}"), "Skipped a Namespace"),
@@ -69,13 +73,17 @@ fn the_largest_object_counts_and_is_named() {
 #[needs(chromium)]
 #[test]
 fn a_crd_or_an_error_message_is_no_sample() {
-    let crd = object("CustomResourceDefinition", "crates", json!({ "group": "a" })).to_string();
+    let crd = crd(&json!({ "group": "a" })).to_string();
     let others = [
         &crd,
         "Error from server (Forbidden): crates is forbidden",
         r#"error: the server doesn't have a resource type "crate""#,
         "No resources found in default namespace.",
         "zsh: no matches found",
+        "Error: UPGRADE FAILED\nUsage: helm upgrade",
+        "openAPIV3Schema: { type: object }",
+        r#"{"timestamp":"t","status":404,"error":"Not Found","path":"/o"}"#,
+        r#"{"type":"ERROR","object":{"kind":"Status","apiVersion":"v1","code":410}}"#,
         r#"{"kind":"Status","apiVersion":"v1","status":"Failure","code":404}"#,
         r#"{"error":{"code":401,"message":"expired"}}"#,
         "apiVersion: v1\nkind: List\nitems: []",

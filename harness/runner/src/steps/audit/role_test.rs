@@ -181,7 +181,12 @@ async fn request(admin: &Client, request: &HttpRequest) -> Result<Value, ApplyEr
     let response = send(admin, request, TIMEOUT).await?;
     if !matches!(response.status, Some(200..300)) {
         let HttpRequest { method, path, .. } = request.clone();
-        return Err(ApplyError::Rejected { method, path, why: response.excerpt });
+        return Err(ApplyError::Rejected {
+            method,
+            path,
+            status: response.status,
+            why: response.excerpt,
+        });
     }
     Ok(serde_json::from_slice(&response.body).unwrap_or_default())
 }

@@ -28,6 +28,9 @@ const NAMES: [&str; 14] = [
     "spec/entity/manifest/spec/versions/*/name",
 ];
 
+/// A longer number with a letter after it can be a password.
+const MAX_DIGITS: usize = 4;
+
 /// Returns the `credentials` that are settings of `variant`, too.
 pub(super) fn find(variant: &Node, fields: &[Field], credentials: &Credentials) -> Vec<String> {
     let is_own_field = |node: &Node| {
@@ -57,7 +60,9 @@ pub(super) fn find(variant: &Node, fields: &[Field], credentials: &Credentials) 
 /// Returns true for a size, a duration or a rate. A claim can have one inside, as in `duration("1500ms")`.
 pub(super) fn is_quantity(text: &str) -> bool {
     let has_unit = text.contains(char::is_alphabetic);
+    let digits = text.chars().filter(char::is_ascii_digit).count();
     has_unit
+        && digits <= MAX_DIGITS
         && (text.parse::<Bytes>().is_ok()
             || text.parse::<Span>().is_ok()
             || text.parse::<Rate>().is_ok())

@@ -137,14 +137,17 @@ steps:
           kind: Secret
           metadata: { name: s }
           data: { limit: NjQwS2lC }
-          stringData: { wait: 2500ms, step: fillFirst, kind: configMap, claim: all-stored, objective: 1500ms, pw: /hook/Xy-77 }
+          stringData: { wait: 2500ms, step: fillFirst, kind: configMap, claim: all-stored, objective: 1500ms, pw: /hook/Xy-77, pin: 73910482s }
   - { name: fillFirst, seed: { count: 2, resource: configMap, payload: { size: 640KiB } } }
-  - { name: b, request: { path: /hook/Xy-77, select: /hook/Xy-77, until: { status: 200, atMost: 2500ms } } }
+  - { name: b, request: { path: /hook/Xy-77/73910482s, select: /hook/Xy-77, until: { status: 200, atMost: 2500ms } } }
 claims:
   - { id: all-stored, statement: s, confirmed: 'fillFirst.response.max < duration("1500ms")', refuted: '!run.valid' }"#;
     let original = loaded(&yaml(more), &[]).unwrap();
     let (text, sets) = original.stored();
-    assert!(!text.contains("Xy-77") && !text.contains("NjQwS2lC"), "{text}");
+    assert!(
+        !text.contains("Xy-77") && !text.contains("NjQwS2lC") && !text.contains("73910482"),
+        "{text}"
+    );
     let again = load_stored(text.clone(), &sets, &crate::load::sha256(&text)).unwrap();
     let [before, after] = [original, again].map(|loaded| loaded.scenario.spec);
     assert_eq!((&after.steps[1], &after.claims), (&before.steps[1], &before.claims));

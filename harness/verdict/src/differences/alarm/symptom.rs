@@ -1,9 +1,10 @@
 //! Finds what looks worse in one run.
 
-use kab_evidence::record::{RunState, Verdict, VerdictRecord};
+use kab_evidence::record::{CellRecord, RunState, Verdict, VerdictRecord};
 use kab_scenario::model::Claim;
 use serde::Serialize;
 
+use crate::claims::cut_short;
 use crate::differences::change::{Changes, Gap, NumberChange, Trend, depends_on_speed, was_busy};
 use crate::findings::results::RunResults;
 use crate::findings::tone::Tone;
@@ -129,6 +130,7 @@ pub(super) fn all(
         return vec![Symptom::of_run(Kind::Crash, "The run left no report; see the log.")];
     };
     let mut all = crashes(run);
+    all.extend(cells_cut_short(earlier, run));
     if all.is_empty() {
         all.extend(earlier.and_then(|earlier| lost_coverage(earlier, run)));
     }
@@ -195,6 +197,22 @@ fn crashes(run: &RunResults) -> Vec<Symptom> {
         Some(Symptom { cell: cell.id.clone(), ..Symptom::of_run(Kind::Crash, exit) })
     });
     exits.collect()
+}
+
+/// A cell that runs out of memory is valid, but has tested less than in a reference in which it did not.
+fn cells_cut_short(earlier: Option<&RunResults>, run: &RunResults) -> Vec<Symptom> {
+    let is_known = |id: &str| match earlier {
+        Some(earlier) => {
+            earlier.record.cells.iter().any(|cell| cell.id == id && cell.cut_short.is_some())
+        }
+        None => decided(run).any(|verdict| verdict.cell == id),
+    };
+    let cells = run.record.cells.iter().filter(|cell| cell.limit.is_none() && !is_known(&cell.id));
+    let symptom = |cell: &CellRecord| {
+        let detail = cut_short::note(cell)?;
+        Some(Symptom { cell: cell.id.clone(), ..Symptom::of_run(Kind::Crash, &detail) })
+    };
+    cells.filter_map(symptom).collect()
 }
 
 /// Finds what the reference has tested, and `run` has not.

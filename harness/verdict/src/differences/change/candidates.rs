@@ -81,6 +81,8 @@ impl Candidate<'_> {
         let large = self.large_factor(a, b);
         let has_changed = large.is_some() || changed(self.kind, &self.a, &self.b, all);
         self.slowdowns.retain(|slowdown| large.is_none_or(|factor| factor <= slowdown.max_factor));
+        self.slowdowns
+            .retain(|slowdown| slowdown.explains_limit || search_of(&self.path).is_none());
         // On the same machine, a control that became faster is no regression of this cell.
         let control_ratio = self.control_ratio.filter(|ratio| {
             (has_changed || self.slowdowns.iter().any(Slowdown::is_other_machine))

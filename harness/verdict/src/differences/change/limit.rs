@@ -81,6 +81,8 @@ impl Limit {
             Some((of(a)?, of(b)?))
         });
         let slowdowns = pair.map(|(of_a, of_b)| slowdowns((&a.record, of_a), (&b.record, of_b)));
+        let mut slowdowns = slowdowns.unwrap_or_default();
+        slowdowns.retain(|slowdown| slowdown.explains_limit);
         let others = self.others.iter().map(|(axis, value)| format!("-{axis}={}", plain(value)));
         Some(NumberChange {
             run: self.run.clone(),
@@ -94,7 +96,7 @@ impl Limit {
             ratio: Some(self.ratio),
             control_ratio: None,
             trend,
-            machine: explanation(&slowdowns.unwrap_or_default(), trend),
+            machine: explanation(&slowdowns, trend),
         })
     }
 }

@@ -18,6 +18,8 @@ const MIN_EXTRA_STEAL: f64 = 0.1;
 /// A disk is slower if etcd's fsync takes this many times as long, and at least [`MIN_EXTRA_FSYNC_SECONDS`] longer.
 const SLOW_DISK_FACTOR: f64 = 1.5;
 const MIN_EXTRA_FSYNC_SECONDS: f64 = 0.001;
+/// A search saturates the CPU, so a regression makes etcd's syncs look slower, too.
+const MIN_EXTRA_FSYNC_OF_SEARCH: f64 = 0.005;
 
 /// The CPU is slower if every process used this many times the CPU time per request. A software
 /// change rarely affects all processes alike.
@@ -43,6 +45,8 @@ pub(super) struct Slowdown {
     times: Option<f64>,
     /// The largest change that this can explain, as a factor.
     pub max_factor: f64,
+    /// Whether this can explain another result of a search.
+    pub explains_limit: bool,
 }
 
 /// Returns true if a slower machine alone can change the verdict of `claim`.
@@ -112,6 +116,7 @@ pub(super) fn slowdowns(a: RunCell<'_>, b: RunCell<'_>) -> Vec<Slowdown> {
             why: "another machine".to_owned(),
             times: None,
             max_factor: MAX_FACTOR,
+            explains_limit: true,
         });
     }
     if let Some((a, b)) = pressure(a).zip(pressure(b)) {
@@ -122,6 +127,7 @@ pub(super) fn slowdowns(a: RunCell<'_>, b: RunCell<'_>) -> Vec<Slowdown> {
                     why,
                     times: None,
                     max_factor: f64::INFINITY,
+                    explains_limit: true,
                 });
             }
         };
@@ -178,6 +184,7 @@ fn slower_processors([a, b]: [(BTreeMap<&str, f64>, f64); 2]) -> Option<Slowdown
         why,
         times: in_b,
         max_factor: MAX_FACTOR,
+        explains_limit: true,
     })
 }
 
@@ -197,12 +204,25 @@ fn slower_disk(means: [Nanos; 2]) -> Option<Slowdown> {
     let is_slower = more > less * SLOW_DISK_FACTOR && more - less >= MIN_EXTRA_FSYNC_SECONDS;
     let why = format!("a sync to disk took {} in A, {} in B", means[0], means[1]);
     let max_factor = MAX_FACTOR.max(MAX_FACTOR_PER_DISK_FACTOR * more / less);
-    is_slower.then_some(Slowdown { amounts: Some([a, b]), why, times: None, max_factor })
+    let explains_limit = more - less >= MIN_EXTRA_FSYNC_OF_SEARCH;
+    is_slower.then_some(Slowdown {
+        amounts: Some([a, b]),
+        why,
+        times: None,
+        max_factor,
+        explains_limit,
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_much_slower_disk_explains_a_lower_limit() {
+        let explains = |nanos| slower_disk([Nanos(800_000), Nanos(nanos)]).unwrap().explains_limit;
+        assert_eq!([explains(2_000_000), explains(9_000_000)], [false, true]);
+    }
 
     #[test]
     fn a_slower_disk_accounts_for_slower_writes_and_not_for_faster_ones() {

@@ -4,16 +4,15 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: conflict-rate
-  title: Concurrent updates of one object without backoff often fail with conflicts
-  summary: How often do concurrent updates of one object conflict, and which ones get lost?
+  title: Concurrent patches of one object lose updates without any error
+  summary: Which concurrent updates of one object get lost, and which does a client give up?
 spec:
   risk: conflict-rate
-  severity: minor
+  severity: major
   question: >-
-    The API server cannot increment a number. A client reads an object, changes it and writes it
-    back with its version. Up to 16 clients do this to one object, without a pause or backoff. In
-    PostgreSQL, they do the same to one row. How often must they retry? Which ways of writing lose
-    updates?
+    The API server cannot increment a number, so a client reads an object, changes it and writes it back. Up to 16
+    clients do this to one object. Which ways of writing lose updates? If clients send the resourceVersion, how many
+    updates does client-go's `RetryOnConflict` give up, and which backoff helps? In PostgreSQL, the clients do the same to one row.
   evidence:
     - says: In Karmada, 10 to 35 % of a controller's updates failed with a conflict
       url: https://github.com/karmada-io/karmada/issues/4093
@@ -22,29 +21,47 @@ spec:
     - says: Kubernetes issue about conflicts between writers
       url: https://github.com/kubernetes/kubernetes/issues/107417
   mitigation: >-
-    Always send the resourceVersion that you read, and retry after a 409. Not tested: backoff between
-    retries. If many clients count,
-    give each its own object, or use a database that can increment.
-  impact: delay
+    Always send the resourceVersion that you read, and retry after a 409 with exponential backoff and jitter. If many
+    clients count, give each its own object, or use a database that can increment.
+  impact: dataLoss
   affects: { when: several clients update the same object at the same time }
   headline:
-    what: update attempts rejected with a conflict, 16 writers of one counter with version checks
-    value: put.with.w16.conflictRate
-    for: { conventional: version.with.w16.conflictRate }
+    what: acknowledged updates that were lost, with 16 writers of one counter
+    value: mergePatch.lost
+    of: mergePatch.acknowledged
+    for: { conventional: blindRow.lost }
   picture:
-    shows: 16 writers add 1 to a counter. Each line is a writer, and each dash an attempt. Of those that read the same version, one wins.
-    note: Half a second from the middle of each load. The percentages cover the whole load. Writers retry without backoff.
+    shows: 16 writers add 1 to a counter. Without a version check, updates get lost; with one, a client can give them up.
+    note: In a burst, each writer makes one update. `RetryOnConflict` makes 5 attempts, 10 ms apart; the backoff makes up to 8, and doubles its delay.
     setups:
-      - { label: "Kubernetes, one object", during: [put], says: "{put.with.w16.conflictRate} rejected" }
-      - { label: "PostgreSQL, version check", in: conventional, during: [version], says: "{version.with.w16.conflictRate} rejected" }
-      - { label: "Kubernetes, an object per writer", in: object-per-writer, during: [put], says: "{put.with.w16.conflictRate} rejected" }
-      - { label: "PostgreSQL, atomic increment", in: conventional, during: [increment], says: "{increment.with.w16.conflictRate} rejected" }
-    timeline:
-      rows: [{ requests: [put, version, increment], lanes: true, words: [stored, conflicts] }]
+      - { label: Kubernetes }
+      - { label: With resourceVersion and backoff, in: version-and-backoff }
+      - { label: "PostgreSQL, read and write", in: conventional }
+    steps:
+      - { label: "Updates that the server acknowledged, by default as patches without a version", value: mergePatch.acknowledged, for: { conventional: blindRow.acknowledged } }
+      - { label: "Of these, lost", value: mergePatch.lost, for: { conventional: blindRow.lost }, harm: above 0 }
+      - { label: "With a version check, in bursts" }
+      - { label: Given up by 8 writers with RetryOnConflict, value: bursts.with.w8.givenUpRate, for: { conventional: rowBursts.with.w8.givenUpRate }, harm: above 0 }
+      - { label: Given up by 16 writers with RetryOnConflict, value: bursts.with.w16.givenUpRate, for: { conventional: rowBursts.with.w16.givenUpRate }, harm: above 0 }
+      - { label: Given up by 16 writers with exponential backoff, value: backoff.with.w16.givenUpRate, harm: above 0 }
+      - { label: "Their slowest update, with RetryOnConflict", value: bursts.with.w16.latency.max }
+      - { label: "Their slowest update, with backoff", value: backoff.with.w16.latency.max }
+      - { label: "Conflicts of a single writer that reads from its cache", value: cached.with.w1.conflictRate, harm: above 0 }
   tier: nightly
   systems: [hardened, conventional]
 
   remedies:
+    - name: version-and-backoff
+      what: >-
+        Send the resourceVersion, here in a PUT, and make up to 8 attempts with exponential backoff and jitter. In client-go, that is
+        `wait.Backoff{Steps: 8, Duration: 10 * time.Millisecond, Factor: 2, Jitter: 1}`.
+      cost: Single updates wait for a second or more, and a client must still expect to run out of attempts.
+      managed: true
+      system: hardened
+      set:
+        steps.mergePatch.contend: { strategy: put, writers: [16], for: 4s, retry: exponential, attempts: 8 }
+      overhead: { what: slowest update of 16 writers without a pause, value: mergePatch.with.w16.latency.max }
+      expect: refuted
     - name: object-per-writer
       what: Split the counter into one object for each writer. This cannot enforce a limit on the total.
       cost: >-
@@ -57,11 +74,14 @@ spec:
         steps.put.contend.writers: [16]
         steps.put.contend.keys: 16
         steps.put.contend.pick: sequential
+        steps.mergePatch.contend.keys: 16
+        steps.mergePatch.contend.pick: sequential
       expect: refuted
 
   steps:
     # The way that Kubernetes' API conventions recommend.
     - name: put
+      arms: [problem, object-per-writer]
       systems: [naive, hardened]
       contend: { strategy: put, writers: [1, 4, 16], for: 4s }
     # The same number of writers, but 64 objects.
@@ -78,7 +98,6 @@ spec:
       systems: [naive, hardened]
       contend: { strategy: jsonPatch, writers: [16], for: 4s }
     - name: mergePatch
-      arms: [problem]
       systems: [naive, hardened]
       contend: { strategy: mergePatch, writers: [16], for: 4s }
     - name: apply
@@ -98,6 +117,25 @@ spec:
       arms: [problem]
       systems: [naive, hardened]
       contend: { strategy: blindPut, counter: configMap, writers: [16], for: 4s }
+
+    # As controllers write: now and then, several at the same time.
+    - name: bursts
+      arms: [problem]
+      systems: [naive, hardened]
+      contend: { strategy: put, writers: [8, 16], for: 6s, retry: clientGo, bursts: { pause: 200ms } }
+    - name: backoff
+      arms: [problem]
+      systems: [naive, hardened]
+      contend: { strategy: put, writers: [16], for: 8s, retry: exponential, attempts: 8, bursts: { pause: 200ms } }
+    # One writer updates twice in a row.
+    - name: cached
+      arms: [problem]
+      systems: [naive, hardened]
+      contend: { strategy: put, writers: [1], for: 3s, retry: clientGo, bursts: { updates: 2, pause: 50ms }, cached: true }
+    - name: uncached
+      arms: [problem]
+      systems: [naive, hardened]
+      contend: { strategy: put, writers: [1], for: 2s, retry: clientGo, bursts: { updates: 2, pause: 50ms } }
 
     # A client applies an object that was deleted in the meantime.
     - name: made
@@ -141,12 +179,84 @@ spec:
     - name: increment
       systems: [conventional]
       contend: { strategy: sqlIncrement, writers: [16], for: 4s }
+    - name: rowBursts
+      systems: [conventional]
+      contend: { strategy: sqlVersion, writers: [8, 16], for: 3s, retry: clientGo, bursts: { pause: 200ms } }
     - name: blindRow
       systems: [conventional]
       contend: { strategy: sqlBlind, writers: [16], for: 4s }
 
   claims:
+    - id: merge-patches-lose-updates
+      statement: 16 writers of one counter lose increments that the API server has acknowledged.
+      otherwise: 16 writers lose no increment that the API server has acknowledged.
+      problem: confirmed
+      systems: [naive, hardened]
+      needs: [mergePatch.acknowledged >= 50]
+      confirmed: mergePatch.lost > 0
+      refuted: mergePatch.lost == 0
+      threshold: Without a remedy, they send merge patches without a resourceVersion. One missing increment confirms this.
+      expect: { naive: confirmed, hardened: confirmed }
+
+    - id: blind-updates-are-lost-too
+      statement: 16 writers that read a database row and write it back without a version lose acknowledged increments.
+      otherwise: 16 writers that read a database row and write it back without a version lose no acknowledged increment.
+      problem: confirmed
+      systems: [conventional]
+      needs: [blindRow.acknowledged >= 50]
+      confirmed: blindRow.lost > 0
+      refuted: blindRow.lost == 0
+
+    - id: increments-are-lost
+      statement: 16 writers that increment one database row lose or give up updates.
+      otherwise: 16 writers that increment one database row neither lose nor give up an update.
+      problem: confirmed
+      systems: [conventional]
+      needs: [increment.acknowledged >= 50]
+      confirmed: increment.lost + increment.with.w16.givenUp > 0
+      refuted: increment.lost + increment.with.w16.givenUp == 0
+      baselineVariant: with an atomic increment
+      shows: { what: lost updates, value: increment.lost, of: increment.acknowledged }
+
+    - id: retries-give-up
+      arms: [problem]
+      statement: In bursts of 16 writers, client-go's `RetryOnConflict` gives up at least 5 % of the updates.
+      otherwise: In bursts of 16 writers, client-go's `RetryOnConflict` gives up less than 5 % of the updates.
+      problem: confirmed
+      systems: [naive, hardened]
+      needs: [bursts.with.w16.acknowledged + bursts.with.w16.givenUp >= 48]
+      confirmed: bursts.with.w16.givenUpRate >= 0.05
+      refuted: bursts.with.w16.givenUpRate < 0.05
+      shows: { what: updates given up, value: bursts.with.w16.givenUpRate }
+      threshold: Chosen by kab. The caller gets an error for these updates, so they are lost only if it ignores that.
+
+    - id: backoff-gives-up
+      arms: [problem]
+      statement: In bursts of 16 writers, 8 attempts with exponential backoff give up at least 5 % of the updates.
+      otherwise: In bursts of 16 writers, 8 attempts with exponential backoff give up less than 5 % of the updates.
+      problem: confirmed
+      systems: [naive, hardened]
+      needs: [backoff.with.w16.acknowledged + backoff.with.w16.givenUp >= 32]
+      confirmed: backoff.with.w16.givenUpRate >= 0.05
+      refuted: backoff.with.w16.givenUpRate < 0.05
+      shows: { what: slowest update, value: backoff.with.w16.latency.max }
+      threshold: As above.
+
+    - id: a-cache-conflicts-with-its-writer
+      arms: [problem]
+      statement: A single writer that reads from a cache conflicts with its own earlier write, but not if it reads from the server.
+      otherwise: A single writer that reads from a cache has no conflict.
+      problem: confirmed
+      chance: true
+      systems: [naive, hardened]
+      needs: [cached.acknowledged >= 20, uncached.acknowledged >= 10]
+      confirmed: cached.conflicts > 0 && uncached.conflicts == 0
+      refuted: cached.conflicts == 0
+      shows: { what: attempts with a conflict, value: cached.with.w1.conflictRate }
+      threshold: The writer updates twice in a row, and its watch can be slower than the response to its first write.
+
     - id: counting-conflicts
+      arms: [problem, object-per-writer]
       statement: >-
         With 16 writers of one counter, at least 10 % of the update attempts fail with a conflict.
       otherwise: >-
@@ -186,7 +296,6 @@ spec:
       needs: [increment.with.w16.attempts >= 100]
       confirmed: increment.with.w16.conflictRate >= 0.1
       refuted: increment.with.w16.conflictRate < 0.1
-      baselineVariant: with an atomic increment
       shows: { what: conflicts, value: increment.with.w16.conflictRate }
       threshold: As above.
 
@@ -235,17 +344,6 @@ spec:
       threshold: >-
         Chosen by kab. The model does not know when exactly the server reads the object, which
         explains a few percentage points.
-
-    - id: merge-patches-lose-updates
-      arms: [problem]
-      statement: Writers that send merge patches without a resourceVersion lose acknowledged increments.
-      otherwise: Writers that send merge patches without a resourceVersion lose no acknowledged increment.
-      problem: confirmed
-      systems: [naive, hardened]
-      needs: [mergePatch.acknowledged >= 50]
-      confirmed: mergePatch.lost > 0
-      refuted: mergePatch.lost == 0
-      threshold: One acknowledged increment that is missing in the counter confirms this.
 
     - id: forced-apply-loses-updates
       arms: [problem]
@@ -311,6 +409,15 @@ spec:
       refuted: >-
         system.webhook ? put.lost + put.invented + jsonPatch.lost + jsonPatch.invented > 0
         : version.lost + version.invented + increment.lost + increment.invented > 0
+
+    - id: the-version-holds
+      arms: [version-and-backoff]
+      statement: The writers conflict, and the counter has no more than the acknowledged increments.
+      otherwise: The writers never conflict, or the counter has more than the acknowledged increments.
+      control: true
+      systems: [naive, hardened]
+      confirmed: mergePatch.conflicts > 0 && mergePatch.invented == 0
+      refuted: mergePatch.conflicts == 0 || mergePatch.invented > 0
 
     - id: the-parts-add-up
       arms: [object-per-writer]

@@ -72,7 +72,18 @@ spec:
         manifests:
           - { apiVersion: v1, kind: Namespace, metadata: { name: "{namespace}", labels: { shop.example.com/tenant: "true" } } }
           - design/role.yaml
+          - design/split-roles.yaml
           - design/tenant/account.yaml
+          - apiVersion: rbac.authorization.k8s.io/v1
+            kind: RoleBinding
+            metadata: { name: checkout }
+            roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: shop-place-orders }
+            subjects: [{ kind: ServiceAccount, name: checkout }]
+          - apiVersion: rbac.authorization.k8s.io/v1
+            kind: RoleBinding
+            metadata: { name: payments }
+            roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: shop-order-status }
+            subjects: [{ kind: ServiceAccount, name: payments }]
           - apiVersion: rbac.authorization.k8s.io/v1
             kind: RoleBinding
             metadata: { name: velero }
@@ -84,6 +95,7 @@ spec:
         manifests:
           - design-guards/keep-fields.yaml
           - design-guards/metadata.yaml
+          - design-guards/owners.yaml
           - design-guards/keep-data.yaml
           - design/priority.yaml
           - design-templates/tenant-priority.yaml
@@ -198,6 +210,24 @@ spec:
     - { name: cascaded, request: { path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/dependent-0", until: { status: 404, atMost: 1m } } }
     - { name: orphaned, request: { path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/owner-1", until: { status: 404, atMost: 1m } } }
     - { name: orphan, request: { path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/dependent-1" } }
+
+    # Two services with the split roles share an order.
+    - name: placed
+      request:
+        <<: *app
+        headers: &checkout { impersonate-user: "system:serviceaccount:{namespace}:checkout" }
+        body: { apiVersion: shop.example.com/v1, kind: Order, metadata: { name: split }, spec: { number: split, customer: ann, quantity: 1 }, status: { phase: Paid } }
+        select: /status/phase
+    - { name: amended, request: &amend { as: admin, headers: *checkout, method: PATCH, path: &split "/apis/shop.example.com/v1/namespaces/{namespace}/orders/split", body: { spec: { quantity: 2 } } } }
+    - { name: selfPaid, request: &pay { <<: *amend, path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/split/status", body: { status: { phase: Paid } } } }
+    - { name: paymentRecorded, request: { <<: *pay, headers: &payments { impersonate-user: "system:serviceaccount:{namespace}:payments" } } }
+    - { name: paymentAmends, request: { <<: *amend, headers: *payments } }
+    - name: disowned
+      request: &disown { <<: *amend, body: { metadata: { ownerReferences: [{ apiVersion: shop.example.com/v1, kind: Order, name: old, uid: wrong }] } } }
+    # A write of the status ignores the metadata.
+    - name: disownedByStatus
+      request: { <<: *disown, headers: *payments, path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/split/status", select: /metadata/ownerReferences }
+    - { name: adopted, request: { <<: *disown, headers: { impersonate-user: *account }, path: "/apis/shop.example.com/v1/namespaces/{namespace}/orders/split?dryRun=All" } }
 
     # A faulty tenant tries to enlarge its orders, and fills its quota with orders of 10 kB.
     - name: huge
@@ -396,13 +426,20 @@ spec:
     - name: removed
       request: { as: admin, path: /api/v1/namespaces/leaving, until: { status: 404, atMost: 2m } }
 
+    # A tenant moves its account into a namespace of its own.
+    - { name: moved, apply: { manifests: [design-templates/separate-account.yaml] } }
+    - name: oldAccount
+      request: { <<: *other, until: { status: 403, atMost: 30s } }
+    - name: newAccount
+      request: { <<: *other, headers: { impersonate-user: "system:serviceaccount:{namespace}-app:app" } }
+
     # Each round deletes all files of the folder `design`.
     - name: uninstalled
-      apply: { delete: true, manifests: [design/role.yaml, design/priority.yaml, design/tenant/account.yaml, design/tenant/quota.yaml] }
+      apply: { delete: true, manifests: [design/role.yaml, design/split-roles.yaml, design/priority.yaml, design/tenant/account.yaml, design/tenant/quota.yaml] }
     - name: crdDeleted
       request: { as: admin, method: DELETE, path: *crd }
     - name: uninstalledAgain
-      apply: { delete: true, manifests: [design/role.yaml, design/priority.yaml, design/tenant/account.yaml, design/tenant/quota.yaml] }
+      apply: { delete: true, manifests: [design/role.yaml, design/split-roles.yaml, design/priority.yaml, design/tenant/account.yaml, design/tenant/quota.yaml] }
     - name: crdDeletedAgain
       request: { as: admin, method: DELETE, path: *crd }
     - name: kept
@@ -452,6 +489,26 @@ spec:
       needs: [dependents.outcomes.applied == 2, inBackground.status == 200, orphaning.status == 200]
       confirmed: cascaded.status == 404 && orphaned.status == 404 && orphan.status == 200
       refuted: cascaded.status != 404 || orphaned.status != 404 || orphan.status != 200
+      expect: { bare: confirmed }
+
+    - id: the-roles-stay-apart
+      statement: With the split roles, one service places and changes an order, and only the other marks it as paid. Neither can change its owner, but the tenant's account can.
+      otherwise: A service with a split role cannot do its own work, or can do more.
+      problem: refuted
+      confirmed: >-
+        placed.status == 201 && !placed.found && !disownedByStatus.found && [amended.status, paymentRecorded.status, adopted.status].all(status, status == 200)
+        && [selfPaid.status, paymentAmends.status, disowned.status].all(status, status == 403)
+      refuted: >-
+        placed.status != 201 || placed.found || disownedByStatus.found || [amended.status, paymentRecorded.status, adopted.status].exists(status, status != 200)
+        || [selfPaid.status, paymentAmends.status, disowned.status].exists(status, status != 403)
+      expect: { bare: confirmed }
+
+    - id: the-account-can-move
+      statement: After its account has moved to a separate namespace, only the new account reads the tenant's orders.
+      otherwise: The old account keeps its access, or the new one has none.
+      problem: refuted
+      confirmed: oldAccount.status == 403 && newAccount.status == 200
+      refuted: oldAccount.status != 403 || newAccount.status != 200
       expect: { bare: confirmed }
 
     - id: a-faulty-tenant-is-bounded

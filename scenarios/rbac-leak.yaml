@@ -16,12 +16,15 @@ spec:
     design binds them to `cluster-admin` in that namespace; this is its mistake, not a default of
     Kubernetes. kab tries every verb on every resource. What is allowed beyond the intent? A
     RoleBinding cannot reach another namespace, so the count shows what this role includes, and is no
-    leak between tenants. A control check tests two tenants.
+    leak between tenants. A control check tests two tenants. kab tries only direct requests of these accounts;
+    `indirect-access` takes the detours.
     PostgreSQL gets a role for one tenant, and then the same mistake: the permissions of the
     schema's owner. etcd runs without fsync; nothing is timed.
   evidence:
     - says: Kubernetes' list of permissions that allow privilege escalation
       url: https://kubernetes.io/docs/concepts/security/rbac-good-practices/
+    - says: GKE's viewer has `container.thirdPartyObjects.get`, which covers all custom resources (not tested)
+      url: https://cloud.google.com/kubernetes-engine/docs/reference/api-permissions
     - says: >-
         CVE-2022-3162: users who could read one custom resource could read others of the same API
         group
@@ -36,7 +39,10 @@ spec:
     Give each account its own role that names verbs and resources. Use one namespace per tenant,
     because RBAC has no rules by the content of an object, such as its owner.
     Test the intended permissions in CI, as this scenario does. Some write permissions include
-    reading: patch, deletecollection, and creating pods.
+    reading: patch, deletecollection, and creating pods. Also check who has access before you grant any, with `kab inspect`.
+    By default, 7 of 20 popular add-ons can read a new kind: Argo CD, Flux, Velero, Headlamp, Rancher's agent, Gatekeeper and KEDA.
+    But 17 of the 20 can read every Secret, and so a database's password, although they need a network path to use it. GKE's role
+    `container.viewer` reads custom resources, and no Secrets. We applied the add-ons' default roles without running them, and the 20 are no random sample.
   impact: exposure
   affects: { when: the application's accounts have a role such as cluster-admin }
   remedies:

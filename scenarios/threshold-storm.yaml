@@ -34,6 +34,8 @@ spec:
   steps:
     - { name: fill, seed: { count: 2000 } }
     - { name: listen, subscribe: { count: 30, client: raw, relist: list } }
+    # client-go takes a watch that ends within a second for a failure, and then lists without trying to resume.
+    - { name: settled, wait: { until: elapsed, atMost: 2s } }
     # Other kinds change all the time, so that the watchers cannot resume after a restart.
     - { name: others, seed: { count: 5, resource: lease } }
     - { name: crash, fault: { kill: kube-apiserver } }

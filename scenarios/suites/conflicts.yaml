@@ -10,6 +10,7 @@ spec:
     - title: Consistency
       run:
         - { scenario: conflict-rate }
+        - { scenario: old-client-erases }
         - { scenario: uniqueness-race }
         - { scenario: no-transactions }
         - { scenario: finalizer-race }

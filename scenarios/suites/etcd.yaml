@@ -17,4 +17,5 @@ spec:
         - { scenario: crd-count-cost }
         - { scenario: entity-count-cost }
         - { scenario: memory-crash-loop }
+        - { scenario: own-api-server }
         - { scenario: postgresql-limits }

@@ -9,6 +9,8 @@ spec:
   parts:
     - title: Permissions and data protection
       run:
+        - { scenario: indirect-access }
+        - { scenario: confused-controller }
         - { scenario: rbac-leak }
         - { scenario: cluster-admin-operator }
         - { scenario: revocation-latency }

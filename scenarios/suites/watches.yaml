@@ -10,6 +10,7 @@ spec:
     - title: Watches and events
       run:
         - { scenario: watch-storm }
+        - { scenario: rolling-restart-storm }
         - { scenario: watch-fan-out }
         - { scenario: restart-thundering-herd }
         - { scenario: schema-change-drops-subscribers }

@@ -57,6 +57,8 @@ pub async fn run(name: &str, config: &Path) -> Result<(), AppError> {
         }
         "hook" => hook::run(read(config)?).boxed_local().await,
         "probe" => probe::run(read(config)?).boxed_local().await,
+        // In place of a file, it gets the path of an object.
+        "reader" => fixtures::reader::run(config).boxed_local().await,
         // No spans, because the scenario kills this client.
         "transfer" => transfer::run(read(config)?).boxed_local().await,
         // Its configuration file is a kubeconfig, as for any operator under test.

@@ -159,7 +159,7 @@ fn load_account(index: u16) -> String {
     format!("load-{index}")
 }
 
-async fn install_crd(client: &Client, definition: &Value) -> Result<(), DeployError> {
+pub(crate) async fn install_crd(client: &Client, definition: &Value) -> Result<(), DeployError> {
     let definitions: Api<CustomResourceDefinition> = Api::all(client.clone());
     let name = definition["metadata"]["name"].as_str().unwrap_or_default();
     apply(&definitions, MANAGER, name, &without_server_fields(definition)).await?;
@@ -175,9 +175,11 @@ async fn await_served(
     let gvk = GroupVersionKind::gvk(&entity.group, &entity.version, &entity.kind);
     let resource = ApiResource::from_gvk_with_plural(&gvk, &entity.plural);
     let namespace = entity.namespaced.then_some(spec.namespace.as_str());
-    let entities = entities(client, namespace, &resource);
     let one = ListParams::default().limit(1);
-    retry_until_ok(format!("{name} is served"), async || entities.list(&one).await).await?;
+    for client in spec.with_replicas(client).await? {
+        let entities = entities(&client, namespace, &resource);
+        retry_until_ok(format!("{name} is served"), async || entities.list(&one).await).await?;
+    }
     Ok(resource)
 }
 

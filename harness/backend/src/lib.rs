@@ -20,6 +20,7 @@
 //! The processes themselves are in `kab-apps`, because they are measured: only they are fully
 //! optimised.
 
+pub mod aggregation;
 pub mod app;
 pub mod bare;
 pub mod controller;

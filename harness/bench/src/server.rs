@@ -131,6 +131,7 @@ impl Cluster {
             prefix: String::new(),
             program: PathBuf::new(),
             leading_args: Vec::new(),
+            replicas: Vec::new(),
             work_dir: dir.join("bench"),
             spans_dir: dir.join("bench"),
             logs_dir: dir.join("bench"),

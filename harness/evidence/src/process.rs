@@ -8,11 +8,15 @@ pub const KINDS: [&str; 7] =
 /// The kind of `kube-apiserver`, the only one that is not part of the application.
 pub const APISERVER: &str = "apiserver";
 
-/// Returns true if a scenario's memory limit applies to this process. In a cell with an API server, it applies only
-/// to that.
+/// The second API server of `cluster.aggregated`, and its etcd.
+pub const AGGREGATED_APISERVER: &str = "apiextensions-apiserver";
+pub const AGGREGATED_ETCD: &str = "apiextensions-etcd";
+
+/// Returns true if a scenario's memory limit applies to this process. In a cell with API servers, it applies only
+/// to these.
 pub fn has_memory_limit(name: &str, has_apiserver: bool) -> bool {
     match has_apiserver {
-        true => kind_of(name) == Some(APISERVER),
+        true => kind_of(name) == Some(APISERVER) || name == AGGREGATED_APISERVER,
         false => ["postgres", "nats-server"].contains(&name),
     }
 }

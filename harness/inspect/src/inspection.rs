@@ -30,6 +30,8 @@ pub struct Inspection {
     pub(crate) safe_changes: Vec<String>,
     pub(crate) checks: Vec<CheckResult>,
     pub(crate) storage: Option<Storage>,
+    /// Access to the whole cluster comes first.
+    pub(crate) access: Vec<Access>,
     pub(crate) notes: Vec<String>,
 }
 
@@ -155,6 +157,30 @@ pub enum CheckStatus {
     Incomplete,
 }
 
+/// What one account can do with some kinds of custom resources.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Access {
+    pub kinds: Vec<String>,
+    /// Its kind and its name, such as `ServiceAccount shop/app`.
+    pub account: String,
+    pub reads: bool,
+    pub changes: bool,
+    pub deletes: bool,
+    /// Such as `patch` and `patch status`.
+    pub verbs: Vec<String>,
+    /// `None` for the whole cluster.
+    pub namespaces: Option<Vec<String>>,
+    /// The rule has `resourceNames`.
+    pub only_named: bool,
+    /// The account's own bindings that allow this.
+    pub bindings: Vec<String>,
+    /// The accounts that have the permissions, if this one must act as them.
+    pub acts_as: Vec<String>,
+    /// How it acts as them: `token`, `impersonation` or `pod`.
+    pub way: Option<&'static str>,
+}
+
 /// What fills etcd.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -205,6 +231,7 @@ impl Inspection {
             safe_changes: Vec::new(),
             checks: Vec::new(),
             storage: None,
+            access: Vec::new(),
             notes: Vec::new(),
         }
     }
@@ -277,6 +304,10 @@ impl Findings<'_> {
 
     pub fn warning(&mut self, subject: &str, title: String) -> &mut Finding {
         self.add(Severity::Warning, subject, title)
+    }
+
+    pub fn access(&mut self, rows: Vec<Access>) {
+        self.inspection.access = rows;
     }
 
     pub fn safe_change(&mut self, sentence: String) {

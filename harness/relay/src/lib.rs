@@ -1,8 +1,10 @@
-//! TCP relays that simulate network partitions and latency between local cluster members.
+//! TCP relays that simulate network partitions and latency between local cluster members, and a load [`Balancer`].
 //!
 //! A relay knows its destination, and finds the member that opened each connection in `/proc`. Like
 //! a real partition, isolation neither loses data nor resets connections: traffic stalls, and
 //! arrives late if the link recovers before a peer times out.
+
+mod balancer;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -16,6 +18,8 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
+
+pub use balancer::{Backend, Balancer};
 
 /// The size of one read, and how many reads are buffered per direction.
 const CHUNK_BYTES: usize = 64 << 10;

@@ -167,6 +167,7 @@ fn kind_runs_every_nightly_scenario_with_one_etcd_and_one_api_server() {
         "design-size-replicated",
         "no-multi-region",
         "quota-write-cost",
+        "rolling-restart-storm",
         "stale-cache-delete",
         "stale-reads",
     ];

@@ -34,6 +34,8 @@ pub struct WatchSpec {
     pub selector: Option<String>,
     /// After this many watchers, `{i}` starts at 0 again.
     pub shares: Option<NonZeroU32>,
+    /// Gives each watcher a connection of its own, so that a load balancer can place it.
+    pub own_connections: bool,
 }
 
 /// How a watcher gets all objects when it cannot resume.
@@ -106,6 +108,7 @@ mod tests {
             max_concurrent_lists: None,
             selector: None,
             shares: None,
+            own_connections: false,
         };
         assert_eq!(spec.path(), "/apis/example.com/v1/namespaces/here/todos");
         spec.namespace = None;

@@ -81,7 +81,7 @@ pub(crate) async fn grant_in(
     binding["subjects"] = accounts.iter().map(|account| subject(home, account)).collect();
     apply(&roles, MANAGER, name, &role(home, name, rules)).await?;
     apply(&bindings, MANAGER, name, &binding).await?;
-    await_authorized(client, &user(home, first), other, rules).await
+    await_authorized(spec, client, &user(home, first), other, rules).await
 }
 
 /// Like [`grant`], but binds `cluster-admin` within the namespace.
@@ -162,7 +162,7 @@ async fn create_account(
     let accounts: Api<ServiceAccount> = Api::namespaced(client.clone(), namespace);
     apply(&accounts, manager, name, &account(namespace, name)).await?;
     let token = token(&accounts, name).await?;
-    await_authorized(client, &user(namespace, name), namespace, rules).await?;
+    await_authorized(spec, client, &user(namespace, name), namespace, rules).await?;
     let path = spec.work_dir.join(format!("{name}.kubeconfig"));
     write_json(&path, &kubeconfig(&spec.kubeconfig, namespace, name, &token)?)?;
     Ok(path)
@@ -228,14 +228,17 @@ pub(crate) async fn token(
 
 /// Waits until the authorizer, which sees new roles after a short delay, allows all `rules`.
 async fn await_authorized(
+    spec: &DeploySpec,
     client: &Client,
     user: &str,
     namespace: &str,
     rules: &[Rule],
 ) -> Result<(), DeployError> {
-    let reviews: Api<SubjectAccessReview> = Api::all(client.clone());
-    for rule in rules {
-        for verb in rule.verbs {
+    for client in spec.with_replicas(client).await? {
+        let reviews: Api<SubjectAccessReview> = Api::all(client);
+        for (rule, verb) in
+            rules.iter().flat_map(|rule| rule.verbs.iter().map(move |verb| (rule, verb)))
+        {
             let review = review(user, namespace, rule, verb);
             let what = format!("{user} may {verb} {}", rule.resource);
             let allowed = async || {

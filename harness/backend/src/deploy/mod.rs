@@ -8,7 +8,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use kab_apps::informer::Delivery;
+use kab_cluster::client::connect_at;
 use kab_scenario::model::System;
+use kube::Client;
 
 use crate::defect::Defects;
 
@@ -49,6 +51,8 @@ pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub struct DeploySpec {
     /// An administrator's kubeconfig. Unused by a system without a cluster.
     pub kubeconfig: PathBuf,
+    /// The URLs of the API servers, if the kubeconfig names a load balancer in front of them.
+    pub replicas: Vec<String>,
     /// The system under test to deploy.
     pub variant: System,
     /// The enabled defects; usually those of the variant.
@@ -70,6 +74,21 @@ pub struct DeploySpec {
     pub spans_dir: PathBuf,
     /// Folder for the apps' logs.
     pub logs_dir: PathBuf,
+}
+
+impl DeploySpec {
+    /// Returns `client` and one for each replica. Each API server learns of a new role or CRD in its own time.
+    pub(crate) async fn with_replicas(&self, client: &Client) -> Result<Vec<Client>, DeployError> {
+        let mut clients = vec![client.clone()];
+        for url in &self.replicas {
+            let replica = connect_at(&self.kubeconfig, url).await?;
+            // A fault may have stopped it.
+            if replica.apiserver_version().await.is_ok() {
+                clients.push(replica);
+            }
+        }
+        Ok(clients)
+    }
 }
 
 /// Limits and optional rules that a scenario can override. The naive system has no quota or

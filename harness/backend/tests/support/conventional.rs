@@ -145,6 +145,7 @@ pub fn spec(tenant: &str, dir: &Path) -> DeploySpec {
         namespace: tenant.to_owned(),
         program: env!("CARGO_BIN_EXE_kab_app").into(),
         leading_args: Vec::new(),
+        replicas: Vec::new(),
         work_dir: dir.join("work"),
         spans_dir: dir.join("spans"),
         logs_dir: dir.join("logs"),

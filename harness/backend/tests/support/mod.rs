@@ -135,6 +135,7 @@ fn spec(plane: &ControlPlane, system: &SystemConfig, namespace: &str, dir: &Path
         prefix: String::new(),
         program: env!("CARGO_BIN_EXE_kab_app").into(),
         leading_args: Vec::new(),
+        replicas: Vec::new(),
         work_dir: dir.join("work"),
         spans_dir: dir.join("spans"),
         logs_dir: dir.join("logs"),

@@ -2,6 +2,7 @@
 
 mod files;
 mod with_servers {
+    mod access;
     mod balanced;
     mod change;
     mod cluster;

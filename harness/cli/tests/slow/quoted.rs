@@ -74,6 +74,27 @@ const VERDICTS: &[(&str, &str, &str, &str, Verdict)] = &[
         Confirmed,
     ),
     (
+        NEEDS,
+        "a user who can deploy beside the application can read its objects",
+        "published/indirect-access",
+        "detours-work",
+        Confirmed,
+    ),
+    (
+        NEEDS,
+        "An API server of its own protects the cluster from it, but has no quotas",
+        "published/own-api-server",
+        "the-quota-is-ignored",
+        Confirmed,
+    ),
+    (
+        CALCULATOR,
+        "A second API server does not reduce the budget for a recovery",
+        "published/rolling-restart-storm",
+        "one-server-gets-all",
+        Confirmed,
+    ),
+    (
         "docs/design.md",
         "With a crash, only 50 watchers are proven",
         "published/design-bad-day",

@@ -195,5 +195,5 @@ fn the_folder_of_the_application_contains_no_guard(shop: &Shop<'_>) {
     let bindings =
         shop.cluster.get("/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings");
     // Those of the guards, and the withdrawn one.
-    assert_eq!(bindings["items"].as_array().unwrap().len(), 5);
+    assert_eq!(bindings["items"].as_array().unwrap().len(), 6);
 }

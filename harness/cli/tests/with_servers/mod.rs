@@ -27,6 +27,7 @@ mod planted_anomalies;
 mod proxies;
 mod quickstart;
 mod random_faults;
+mod second_server;
 mod server_containers;
 mod server_metrics;
 mod suite;

@@ -107,6 +107,7 @@ fn a_suite_has_a_front_page_and_the_exit_code_of_its_worst_run() {
 fn only_a_request_that_accompanies_other_steps_ends_with_them() {
     let sandbox = Sandbox::new();
     let steps = "    - { name: beside, parallel: true, request: { path: /api/todo, repeat: 9000, rate: 20/s, whileOthersRun: true } }
+    - { name: alsoBeside, parallel: true, request: { path: /api/todo, repeat: 9000, rate: 20/s, whileOthersRun: true } }
     - { name: longer, parallel: true, request: { path: /api/todo, repeat: 10, rate: 10/s } }";
     let (file, out) = (scenario(&sandbox, "beside", 200, steps), sandbox.out());
     assert_exit(
@@ -115,7 +116,8 @@ fn only_a_request_that_accompanies_other_steps_ends_with_them() {
     );
     let cell = kab_verdict::evaluate(&RunFolder::open(&out).unwrap()).unwrap().cells.remove(0);
     let sent = |step| cell.attempts.iter().find(|of| of.step == step).unwrap().attempts;
-    assert!(sent("longer") == 10 && (2..9000).contains(&sent("beside")), "{:?}", cell.attempts);
+    let have_ended = ["beside", "alsoBeside"].map(|step| (2..9000).contains(&sent(step)));
+    assert_eq!((sent("longer"), have_ended), (10, [true; 2]), "{:?}", cell.attempts);
 }
 
 #[test]

@@ -22,7 +22,7 @@ pub struct Attempt {
     pub key: u32,
     /// `Applied` means that the increment was acknowledged.
     pub outcome: Class,
-    /// `None` if the strategy does not read first.
+    /// `None` if the writer sent no read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub read: Option<Exchange>,
     /// `None` if the read failed.

@@ -14,6 +14,9 @@ pub struct Round {
     pub acknowledged: u64,
     /// Increments for which every attempt failed.
     pub given_up: u64,
+    /// `givenUp` as a share of all increments.
+    #[schemars(transform = Measure::Share)]
+    pub given_up_rate: Option<f64>,
     /// Attempts with an unknown outcome.
     pub indeterminate: u64,
     /// Attempts that failed for another reason than a conflict.

@@ -1,15 +1,16 @@
 //! Accounts that can delete a CRD, and with it all its objects.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::admissionregistration::v1::{MatchResources, ValidatingAdmissionPolicy};
+use kab_report::display::numbers::counted;
 use serde_json::{Value, json};
 
 use super::code_list;
-use super::rbac::{Account, Grant, crds_in_use, grants};
+use super::rbac::{Account, Grant, Grants, crds_in_use};
 use crate::evidence;
 use crate::inspection::{About, Findings};
-use crate::names::Examples;
+use crate::names::{Examples, MAX_NAMES};
 use crate::read::Snapshot;
 
 pub const ABOUT: About = About {
@@ -37,7 +38,13 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
                 && !policies.iter().any(|policy| forbids(policy, verb, crd))
         })
     };
-    for (Account { kind, name }, grants) in grants(snapshot, out) {
+    let accounts = Grants::cluster_wide(snapshot, out).reported;
+    let is_guarded =
+        crds.iter().any(|crd| policies.iter().any(|policy| forbids(policy, "delete", crd)));
+    if is_guarded {
+        note_who_can_remove_policies(&accounts, out);
+    }
+    for (Account { kind, name }, grants) in accounts {
         let exposed = crds.iter().filter(|crd| grants.iter().any(|one| can_delete(one, crd)));
         let exposed: Examples = exposed.collect();
         if exposed.count == 0 {
@@ -54,6 +61,33 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         .objects(exposed)
         .remedy("Forbid the deletion with an admission policy, which you must remove before you uninstall a CRD. Or remove the permission, if the account does not need it.")
         .manifest("keep-crds", &policy(&crds));
+    }
+}
+
+/// This is no warning, because some account must manage the policies, and the removal is a deliberate second step.
+fn note_who_can_remove_policies(
+    accounts: &BTreeMap<Account, Vec<Grant<'_>>>,
+    out: &mut Findings<'_>,
+) {
+    let removes = |grant: &Grant<'_>| {
+        ["validatingadmissionpolicies", "validatingadmissionpolicybindings"].iter().any(
+            |resource| {
+                let mut verbs = VERBS.iter().chain(&["update", "patch"]);
+                verbs.any(|verb| grant.allows(verb, "admissionregistration.k8s.io", resource))
+            },
+        )
+    };
+    let deletes = |grant: &Grant<'_>| VERBS.iter().any(|verb| grant.allows(verb, GROUP, RESOURCE));
+    let able = accounts
+        .iter()
+        .filter(|(_, grants)| grants.iter().any(removes) && grants.iter().any(deletes));
+    let names: Vec<_> = able.map(|(account, _)| &account.name).collect();
+    if !names.is_empty() {
+        out.note(format!(
+            "A policy protects CRDs, but {} can remove it and then delete them: {}.",
+            counted(names.len() as u64, "account"),
+            code_list(names.iter().take(MAX_NAMES))
+        ));
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! A check reaches what kab read through [`Findings::seen`], so it cannot pass without its input.
 
+mod access_table;
 mod admission_webhooks;
 mod api_server_memory;
 mod ca_bundles;
@@ -17,6 +18,7 @@ mod old_versions;
 mod owner_references;
 mod priority_level;
 mod rbac;
+mod reach;
 mod readable_versions;
 mod rewrites;
 mod storage_version;
@@ -30,11 +32,14 @@ mod webhook_scope;
 
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod with_servers;
 
 use kab_report::display::numbers::counted;
 
 use crate::crd::{ClientConfig, Crd};
 use crate::inspection::{About, Findings, Inspection};
+use crate::names::MAX_NAMES;
 use crate::read::Snapshot;
 use crate::read::kinds::{Custom, Kind};
 
@@ -82,6 +87,13 @@ pub fn check_cluster(snapshot: &Snapshot, inspection: &mut Inspection) {
                 inspection.check(about, |out| crds(snapshot, out).iter().for_each(|c| run(c, out)));
             }
         }
+    }
+    let aggregated = snapshot.aggregated_kinds();
+    if !aggregated.is_empty() {
+        inspection.notes.push(format!(
+            "kab does not examine the kinds of aggregated API servers, such as {}.",
+            code_list(aggregated.iter().take(MAX_NAMES))
+        ));
     }
 }
 

@@ -7,13 +7,15 @@ use kab_report::output::html::STYLE;
 use kab_report::plot::{self, Bar, Plot};
 use kab_verdict::value::grouped;
 
-use super::{evidence_file, name_list, totals};
+use super::{access, evidence_file, name_list, totals};
 use crate::inspection::{CheckResult, CheckStatus, Finding, Gap, KindUsage, Severity, Storage};
 use crate::names::MAX_NAMES;
 use crate::{Inspection, Outcome};
 
 const MAX_BARS: usize = 10;
 const MAX_ROWS: usize = 25;
+const MAX_ACCESS_ROWS: usize = 200;
+const MAX_NAMES_IN_CELL: usize = 4;
 
 #[derive(Template)]
 #[template(path = "inspection.html")]
@@ -93,6 +95,15 @@ impl Page<'_> {
 
     fn evidence(&self, finding: &Finding) -> String {
         evidence_file(finding.evidence.scenario)
+    }
+
+    const fn access_headings(&self) -> [&'static str; 5] {
+        access::HEADINGS
+    }
+
+    fn access_rows(&self) -> Vec<[String; 5]> {
+        let rows = self.inspection.access.iter().take(MAX_ACCESS_ROWS);
+        rows.map(|row| access::cells(row, MAX_NAMES_IN_CELL)).collect()
     }
 
     fn describe(&self, storage: &Storage) -> String {

@@ -23,7 +23,10 @@ pub fn junit(inspection: &Inspection) -> Result<String, SerializeError> {
             status.set_message(format!("{state}: {} ({})", gap.subject, gap.why));
         } else if check.status == CheckStatus::Incomplete {
             status = TestCaseStatus::skipped();
-            status.set_message("no API server validated the files");
+            status.set_message(match inspection.is_validated {
+                Some(false) => "no API server validated the files",
+                _ => "incomplete; see the notes in the report",
+            });
         }
         let mut case = TestCase::new(check.id, status);
         if !findings.is_empty() {

@@ -8,6 +8,7 @@
 //! evidence/         the published reports that the page links to
 //! ```
 
+mod access;
 mod html;
 mod junit;
 mod terminal;

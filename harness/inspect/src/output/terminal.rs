@@ -1,6 +1,6 @@
 //! The terminal text. It shortens long lists; the page and the JSON file have them whole.
 
-use super::{name_list, totals, unseen_by_reason};
+use super::{access, name_list, totals, unseen_by_reason};
 use crate::Inspection;
 use crate::inspection::{Finding, Severity};
 
@@ -10,6 +10,7 @@ const MAX_NAMES: usize = 3;
 /// For each check and severity.
 const MAX_FINDINGS: usize = 5;
 const MAX_SAFE_CHANGES: usize = 10;
+const MAX_ACCESS_ROWS: usize = 8;
 
 pub fn terminal(inspection: &Inspection) -> String {
     let mut blocks = vec![wrapped("", "", &inspection.scope.join(" "))];
@@ -22,6 +23,7 @@ pub fn terminal(inspection: &Inspection) -> String {
                 .push(format!("{sign}The report has {more} more of the check `{}`.\n", next.check));
         }
     }
+    blocks.push(access_rows(inspection));
     let safe = &inspection.safe_changes;
     let mark = if inspection.is_validated == Some(false) { "- " } else { "✓ " };
     let mut lines: String =
@@ -45,6 +47,22 @@ pub fn terminal(inspection: &Inspection) -> String {
     blocks.retain(|block| !block.is_empty());
     blocks.push(totals(inspection));
     blocks.join("\n")
+}
+
+fn access_rows(inspection: &Inspection) -> String {
+    let rows = &inspection.access;
+    let mut text = match rows.len() {
+        0 => return String::new(),
+        1..=MAX_ACCESS_ROWS => "Who can reach each kind:\n".to_owned(),
+        all => {
+            format!("Who can reach each kind ({MAX_ACCESS_ROWS} of {all} rows; see the report):\n")
+        }
+    };
+    for row in rows.iter().take(MAX_ACCESS_ROWS) {
+        let [kinds, who, may, place, through] = access::cells(row, MAX_NAMES);
+        text += &wrapped("- ", "  ", &format!("{kinds}: {who} may {may}; {place}; {through}"));
+    }
+    text
 }
 
 const fn sign(severity: Severity) -> &'static str {

@@ -28,7 +28,7 @@ use k8s_openapi::api::admissionregistration::v1::{
 };
 use k8s_openapi::api::core::v1::ResourceQuota;
 use k8s_openapi::api::flowcontrol::v1::{FlowSchema, PriorityLevelConfiguration};
-use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding};
+use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, Role, RoleBinding};
 use kab_cluster::discovery::{ServedApis, discover};
 use kab_cluster::{client, kubeconfig};
 use kab_evidence::clock::{Mono, wall};
@@ -142,11 +142,21 @@ pub struct Snapshot {
     pub quotas: Seen<Vec<ResourceQuota>>,
     pub roles: Seen<Vec<ClusterRole>>,
     pub bindings: Seen<Vec<ClusterRoleBinding>>,
+    pub namespaced_roles: Seen<Vec<Role>>,
+    pub namespaced_bindings: Seen<Vec<RoleBinding>>,
     pub policies: Seen<Vec<ValidatingAdmissionPolicy>>,
     pub policy_bindings: Seen<Vec<ValidatingAdmissionPolicyBinding>>,
 }
 
 impl Snapshot {
+    /// Returns the kinds that are not built in and have no CRD, so that an aggregated API server must serve them.
+    pub fn aggregated_kinds(&self) -> Vec<String> {
+        let Ok(crds) = &self.crds else { return Vec::new() };
+        let mut kinds = role::guess_custom(self.apis.supporting("list").cloned().collect());
+        kinds.retain(|(group, _)| crds.iter().all(|crd| crd.spec.group != *group));
+        kinds.iter().map(|(group, resource)| kinds::qualified(resource, group)).collect()
+    }
+
     pub async fn read(cluster: &Cluster, progress: &dyn Progress) -> Result<Self, InspectError> {
         progress.status(&format!("reading the CRDs of context {:?}", cluster.context));
         let apis = cluster.discover().await?;
@@ -184,6 +194,8 @@ impl Snapshot {
             quotas: cluster.list_all("/api/v1/resourcequotas").await,
             roles: cluster.list_all(&format!("{RBAC}/clusterroles")).await,
             bindings: cluster.list_all(&format!("{RBAC}/clusterrolebindings")).await,
+            namespaced_roles: cluster.list_all(&format!("{RBAC}/roles")).await,
+            namespaced_bindings: cluster.list_all(&format!("{RBAC}/rolebindings")).await,
             policies: cluster.list_all(&policies).await,
             policy_bindings: cluster.list_all(&policy_bindings).await,
             flow_schemas: cluster.list_all(&format!("{FLOW_CONTROL}/flowschemas")).await,

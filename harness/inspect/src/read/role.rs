@@ -25,7 +25,7 @@ rules:
       - validatingadmissionpolicies
       - validatingadmissionpolicybindings
     verbs: [list]
-  - { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles, clusterrolebindings], verbs: [list] }
+  - { apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles, clusterrolebindings, roles, rolebindings], verbs: [list] }
   - { apiGroups: [apiregistration.k8s.io], resources: [apiservices], verbs: [get] }
   - { apiGroups: [flowcontrol.apiserver.k8s.io], resources: [flowschemas, prioritylevelconfigurations], verbs: [list] }
   - { apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list] }
@@ -76,7 +76,8 @@ pub async fn role(cluster: Option<&Cluster>) -> Result<String, InspectError> {
 /// Pairs of a group and a resource.
 type Resources = BTreeSet<(String, String)>;
 
-fn guess_custom(served: Vec<ServedResource>) -> Resources {
+/// Returns the resources whose groups are not those of Kubernetes itself.
+pub(super) fn guess_custom(served: Vec<ServedResource>) -> Resources {
     let is_custom = |group: &str| {
         let is_built_in = !group.contains('.')
             || (group.ends_with(".k8s.io") && group.matches('.').count() <= 2)

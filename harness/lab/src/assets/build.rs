@@ -185,10 +185,10 @@ fn build_published(
     let go_version = go.prepare(&[("go.mod", "module kab.dev/tool\n\ngo 1.26.0\n")])?;
     let source = format!("{package}@{version}");
     progress.status(&format!(
-        "building {source} with {go_version}: the first build takes about a minute"
+        "building {source} with {go_version}: the first build takes one to four minutes"
     ));
     go.run(&["get", &source])?;
-    go.run(&["build", "-buildvcs=false", "-o", "tool", package])?;
+    go.run(&["build", "-trimpath", "-buildvcs=false", "-o", "tool", package])?;
     Ok((folder.join("tool"), format!("built from {source} with {go_version}")))
 }
 

@@ -3,6 +3,7 @@
 //! [`Finder`] resolves the control plane, [`ServerFinder`] resolves PostgreSQL and NATS, and
 //! [`GoProgram`] the others. Each describes its program to the one search in `search.rs`.
 
+mod apiextensions;
 mod build;
 mod cache;
 mod download;

@@ -9,7 +9,7 @@
 //!   (`etcd_binary_checksums`) and openstack/kolla.
 //! - nats-server: the Dockerfile of the official Alpine image, in nats-io/nats-docker.
 //! - kind: the release's `.sha256sum` files, as quoted identically by several unrelated projects.
-//! - kine, and etcdutl for an etcd that the user installed: the release's checksum file, which kab
+//! - kine, apiextensions-apiserver, and etcdutl for an etcd that the user installed: the release's checksum file, which kab
 //!   reads at each download.
 //! - Node images: the release notes of kind v0.33.0.
 //!
@@ -216,6 +216,13 @@ pub(super) fn etcdutl(version: &str, arch: &str) -> ReleaseFile {
     let checksum = component_digest(Etcd, version, arch)
         .unwrap_or_else(|| Checksum::ListedIn(format!("{version}/SHA256SUMS")));
     in_etcd_archive("etcdutl", version, arch, checksum)
+}
+
+pub(super) fn apiextensions(version: &str, arch: &str) -> ReleaseFile {
+    let name = kab_evidence::process::AGGREGATED_APISERVER;
+    let path = format!("{version}/bin/linux/{arch}/{name}");
+    let checksum = Checksum::ListedIn(format!("{path}.sha256"));
+    ReleaseFile { name, site: Site::KUBERNETES, path, checksum, content: Content::Binary }
 }
 
 pub(super) fn nats(arch: &str) -> ReleaseFile {

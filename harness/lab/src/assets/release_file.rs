@@ -149,10 +149,10 @@ fn unpack_jar(jar: &Path, home: &Path) -> io::Result<()> {
     tar::Archive::new(files.as_slice()).unpack(home)
 }
 
-/// Looks up `file` in the output of `sha256sum`.
+/// Looks up `file` in the output of `sha256sum`. Kubernetes publishes one list for each file, with only the digest.
 fn listed_sha256(list: &str, file: &str) -> Option<String> {
     list.lines().find_map(|line| {
-        let (sha256, name) = line.split_once(' ')?;
+        let (sha256, name) = line.split_once(' ').unwrap_or((line, file));
         let is_digest = sha256.len() == 64 && sha256.bytes().all(|byte| byte.is_ascii_hexdigit());
         let name = name.trim().trim_start_matches('*').trim_start_matches("./");
         (is_digest && name == file).then(|| sha256.to_ascii_lowercase())
@@ -216,5 +216,6 @@ mod tests {
         let list = format!("{other}  kine-arm64\r\n{wanted} *kine-arm\r\n../x  kine-amd64\n");
         assert_eq!(listed_sha256(&list, "kine-arm"), Some(wanted));
         assert_eq!(listed_sha256(&list, "kine-amd64"), None);
+        assert_eq!(listed_sha256(&other, "apiextensions-apiserver"), Some(other.clone()));
     }
 }

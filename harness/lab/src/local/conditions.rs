@@ -62,7 +62,9 @@ pub(super) async fn conditions(
 fn settings(plan: &Plan<'_>) -> BTreeMap<String, String> {
     let fsync = if plan.spec.etcd.fsync { "on" } else { "OFF" };
     let fsync = plan.spec.kine.is_none().then(|| ("etcd fsync".to_owned(), fsync.to_owned()));
-    fsync.into_iter().chain(plan.spec.features.settings()).collect()
+    let checks = "round robin; checks /readyz each second, and drops a server after two failures";
+    let balancer = plan.spec.load_balancer.then(|| ("load balancer".to_owned(), checks.to_owned()));
+    fsync.into_iter().chain(balancer).chain(plan.spec.features.settings()).collect()
 }
 
 /// Describes for the report how this setup differs from production.

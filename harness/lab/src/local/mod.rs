@@ -6,6 +6,7 @@
 //!
 //! The test conditions are the versions, settings and host that a report lists.
 
+mod aggregated;
 mod backup;
 pub(crate) mod client;
 mod conditions;
@@ -19,6 +20,7 @@ mod spec;
 mod start;
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::Duration;
@@ -33,10 +35,11 @@ use crate::process::{Child, ChildSpec, kill_and_wait, locked};
 use crate::state::{LabDir, StateError};
 
 pub use crate::host::host;
+pub use aggregated::{AGGREGATED_SERVICE, AggregatedSpec};
 pub use client::{Client, ClientError};
 pub use error::LabError;
 pub use kab_relay::LinkState;
-use kab_relay::Links;
+use kab_relay::{Balancer, Links};
 pub use pki::{Identity, PkiError};
 pub(crate) use spec::numbered;
 pub use spec::{ComponentSpec, EtcdSpec, Flags, KineSpec, LocalSpec};
@@ -52,7 +55,9 @@ pub struct Local {
     kubeconfig: PathBuf,
     /// The URL of each API server.
     servers: Vec<String>,
+    address: SocketAddr,
     links: Option<Links>,
+    balancer: Option<Balancer>,
     admin: Identity,
     controller_manager: String,
     etcd: Etcd,
@@ -79,9 +84,23 @@ impl Local {
         self.servers.get(index).map(String::as_str)
     }
 
+    /// Returns the URLs of all API servers.
+    pub fn servers(&self) -> &[String] {
+        &self.servers
+    }
+
     /// Returns the URL of the API server for client `index`, if the clients take the servers in turn.
     pub fn server_in_turn(&self, index: usize) -> &str {
         &self.servers[index % self.servers.len()]
+    }
+
+    /// Returns the address of the first API server.
+    pub const fn address(&self) -> SocketAddr {
+        self.address
+    }
+
+    pub const fn has_load_balancer(&self) -> bool {
+        self.balancer.is_some()
     }
 
     /// Isolates, delays or restores the connections between a member, such as `etcd-1`, and the

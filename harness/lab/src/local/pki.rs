@@ -32,6 +32,11 @@ impl Identity {
         self.folder.join(format!("{}.crt", self.ca_name))
     }
 
+    /// Returns that CA certificate, as PEM.
+    pub fn authority(&self) -> &str {
+        &self.pem.authority
+    }
+
     pub fn cert_file(&self) -> PathBuf {
         self.folder.join(format!("{}.crt", self.name))
     }
@@ -50,6 +55,8 @@ pub(super) struct Pki {
     pub apiserver: Identity,
     pub controller_manager: Identity,
     pub admin: Identity,
+    /// With it, the API server forwards requests to an aggregated one.
+    pub front_proxy: Identity,
     /// The private key that signs service account tokens.
     pub service_accounts: PathBuf,
     /// The public key that verifies them.
@@ -57,8 +64,8 @@ pub(super) struct Pki {
 }
 
 impl Pki {
-    /// Generates the credentials and writes them to `folder`.
-    pub(super) fn generate(folder: &Path, service_ip: &str) -> Result<Self, PkiError> {
+    /// Generates the credentials and writes them to `folder`. `hosts` are further names of the API server.
+    pub(super) fn generate(folder: &Path, hosts: &[String]) -> Result<Self, PkiError> {
         fs::create_dir_all(folder)
             .map_err(|source| PkiError::Write { path: folder.to_owned(), source })?;
         let etcd = Issuer::new(folder, "etcd-ca")?;
@@ -70,15 +77,16 @@ impl Pki {
         write_secret(&service_accounts, &private)?;
         write(&service_accounts_public, &public, 0o644)?;
         let loopback = ["localhost", "127.0.0.1"];
-        let apiserver = [
+        let mut apiserver = vec![
             "localhost",
             "127.0.0.1",
             "kubernetes",
             "kubernetes.default",
             "kubernetes.default.svc",
             "kubernetes.default.svc.cluster.local",
-            service_ip,
         ];
+        apiserver.extend(hosts.iter().map(String::as_str));
+        let proxies = Issuer::new(folder, "front-proxy-ca")?;
         Ok(Self {
             // Members also use this as their client certificate for peers.
             etcd_server: etcd.issue("etcd", "etcd", None, &loopback)?,
@@ -91,6 +99,7 @@ impl Pki {
                 &loopback,
             )?,
             admin: cluster.issue("admin", "kab-admin", Some("system:masters"), &[])?,
+            front_proxy: proxies.issue("front-proxy-client", "front-proxy-client", None, &[])?,
             service_accounts,
             service_accounts_public,
         })

@@ -1,6 +1,9 @@
 //! Turns a [`LocalSpec`] into the ports, paths and command line of each control plane process.
 
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
+
+use kab_evidence::process::{AGGREGATED_APISERVER, AGGREGATED_ETCD};
 
 use super::flags::{command_line, merged};
 use super::pki::Pki;
@@ -74,9 +77,17 @@ impl Plan<'_> {
 
     /// Returns the URL of each API server.
     pub(super) fn servers(&self) -> Vec<String> {
+        self.server_addresses().iter().map(|address| format!("https://{address}")).collect()
+    }
+
+    pub(super) fn server_addresses(&self) -> Vec<SocketAddr> {
+        let host =
+            self.spec.aggregated.as_ref().map_or(Ipv4Addr::LOCALHOST.into(), |spec| spec.host);
         let more = self.ports.iter().skip(PORTS + 2 * (self.members() - 1));
-        let ports = std::iter::once(&self.ports[2]).chain(more);
-        ports.map(|port| format!("https://127.0.0.1:{port}")).collect()
+        std::iter::once(&self.ports[2])
+            .chain(more)
+            .map(|port| SocketAddr::new(host, *port))
+            .collect()
     }
 
     fn members(&self) -> usize {
@@ -118,6 +129,17 @@ impl Plan<'_> {
 
     /// Returns all processes in start order.
     pub(super) fn processes(&self) -> Result<Vec<PlannedProcess<'_>>, LabError> {
+        if let Some(spec) = &self.spec.aggregated {
+            let both = [
+                (AGGREGATED_ETCD, &self.assets.etcd, self.etcd(0)),
+                (AGGREGATED_APISERVER, &spec.program, self.aggregated_apiserver(spec)),
+            ];
+            return Ok(Vec::from(both.map(|(name, asset, flags)| PlannedProcess {
+                name: name.to_owned(),
+                args: command_line(&asset.leading_args, &flags),
+                asset,
+            })));
+        }
         let mut all = Vec::new();
         match &self.spec.kine {
             Some(kine) => all.push((0, &kine.program, self.kine())),
@@ -158,7 +180,7 @@ impl Plan<'_> {
             // A flag would expose the password in process listings.
             return child.env("KINE_ENDPOINT", endpoint);
         }
-        if asset.name != Component::Apiserver.name() {
+        if ![Component::Apiserver.name(), AGGREGATED_APISERVER].contains(&asset.name.as_str()) {
             return child;
         }
         let environment = self.spec.features.environment().into_iter();
@@ -252,6 +274,9 @@ impl Plan<'_> {
             &self.spec.apiserver.flags,
         );
         flags.insert("etcd-servers".into(), etcd_urls.collect::<Vec<_>>().join(","));
+        if self.spec.front_proxy {
+            flags.extend(self.front_proxy());
+        }
         // Each API server needs its own file, or they would overwrite each other's entries.
         let audit_log = self.logs.join(format!("{}.log", numbered(apiserver::AUDIT, index)));
         flags.extend(self.spec.features.flags(&apiserver::folder(self.dir), &audit_log));
@@ -283,6 +308,6 @@ impl Plan<'_> {
     }
 }
 
-fn text(path: PathBuf) -> String {
+pub(super) fn text(path: PathBuf) -> String {
     path.to_string_lossy().into_owned()
 }

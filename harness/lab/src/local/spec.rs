@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use super::LabError;
+use super::{AggregatedSpec, LabError};
 use crate::apiserver::{self, Features};
 use crate::assets::{Asset, Component};
 
@@ -20,6 +20,12 @@ pub struct LocalSpec {
     pub features: Features,
     /// The number of API servers in addition to the first.
     pub more_apiservers: u32,
+    /// Puts a load balancer in front of the API servers. The kubeconfigs then have its address.
+    pub load_balancer: bool,
+    /// Lets the API servers forward requests to an aggregated one.
+    pub front_proxy: bool,
+    /// Makes this the control plane of an aggregated API server.
+    pub aggregated: Option<AggregatedSpec>,
     /// `None` runs no controller manager.
     pub controller_manager: Option<ComponentSpec>,
     /// The log folder. Defaults to `logs` in the lab's folder.

@@ -276,6 +276,16 @@ impl LabDir {
         self.write_record(None, pids)
     }
 
+    /// Records further processes, beside those that `lab.json` has already.
+    pub fn add_processes(&self, mut pids: BTreeMap<String, u32>) -> Result<(), StateError> {
+        let text = fs::read(self.path.join("lab.json")).unwrap_or_default();
+        let Ok(earlier) = serde_json::from_slice::<LabRecord>(&text) else {
+            return self.write_record(None, pids);
+        };
+        pids.extend(earlier.processes.into_iter().map(|(name, process)| (name, process.pid)));
+        self.write_record(earlier.server.as_deref().zip(earlier.kubeconfig.as_deref()), pids)
+    }
+
     /// Writes `lab.json`. `access` is the API server URL and the kubeconfig.
     pub(crate) fn write_record(
         &self,

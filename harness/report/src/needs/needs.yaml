@@ -152,25 +152,35 @@ needs:
     concerns: sharedCluster
     harm: critical
     run: etcd-quota-brownout
-    open:
-      label: "Open: no quota limits updates"
-      brief: "After the application filled etcd, {plain} node heartbeats failed. A quota stops creates, but updates can still fill etcd."
-      says: No admission policy can limit their rate either, so each client must do that itself.
     advice:
       remedy: a ResourceQuota and size limits, and let each client limit its rate of updates
-      remains: "One risk remains: a client that updates in a loop can still fill etcd, which stops all writes of the cluster."
+      remains: >-
+        One risk remains: a client that updates in a loop can still fill etcd, which stops all writes of the cluster. If you
+        cannot rule that out, use a database. An API server of its own protects the cluster from it, but has no quotas.
     plain: { cell: hardened, metIf: { business-data-stop-the-cluster: refuted } }
     yes: After too many creates, {plain} Lease renewals (node heartbeats) failed.
     no: Even with limits, {remedy} Lease renewals (node heartbeats) failed.
     remedy:
       test: { cell: hardened-with_remedy=count-and-size-limits, metIf: { business-data-stop-the-cluster: refuted } }
       with: With a ResourceQuota and size limits, if clients limit their updates
-      brief: "After the application filled etcd, {plain} node heartbeats failed. With limits on number and size, {remedy} did. Updates can still fill etcd."
+      brief: >-
+        After the application filled etcd, {plain} node heartbeats failed. A quota stops creates, but updates can still fill etcd. So share
+        only if you control all clients; otherwise a database is simpler than an API server of its own.
       says: >-
         Too many objects blocked {plain} Lease renewals (node heartbeats); with limits, {remedy}. Updates still
         filled etcd, which keeps old versions for up to 600 s. So the budget for etcd's size counts the writes, too.
+        No admission policy can limit their rate, so each client must do that itself.
     noBaseline: does not use the cluster's etcd
     notes:
+      - test: { run: rolling-restart-storm, cell: bare, metIf: { all-list-again: confirmed } }
+        says: With two API servers, a rolling restart made the watchers list again, unless a probe kept the kind loaded on both.
+      - test:
+          run: own-api-server
+          cell: bare-with_remedy=own-server
+          metIf: { the-cluster-suffers: refuted, the-quota-is-ignored: confirmed, other-namespaces-stay: confirmed }
+        says: >-
+          With the kind on an API server of its own, {test} Lease renewals failed in a storm and with a full etcd. But quotas
+          stopped working, and while that server hung, an unrelated namespace could not be deleted.
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { the-quota-fails-creates: confirmed } }
         says: >-
           With two API servers, the quota made {test:many.outcomes.conflict + manyOther.outcomes.conflict} of
@@ -266,17 +276,20 @@ needs:
     remedy:
       test: { cell: hardened, metIf: { who-looks-loses-nothing: confirmed } }
       with: With resourceVersion and retries
-      brief: "Patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} updates. With resourceVersion and retries, none was lost, but {remedy} of the attempts of 16 writers conflicted."
+      brief: "Patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} updates. With the resourceVersion, none was lost. But in bursts of 8 writers, client-go's default retries gave up {remedy:bursts.with.w8.givenUpRate} of the updates, so use backoff."
       says: >-
         Plain patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} increments. With the version,
-        none was lost, but 16 writers without backoff had {remedy} conflicts.
+        none was lost, but 16 writers without backoff had {remedy:put.with.w16.conflictRate} conflicts.
+    notes:
+      - test: { run: old-client-erases, cell: bare, metIf: { the-field-is-erased: confirmed } }
+        says: Despite the version, an older client's PUT erased a newer field in {test} objects, so send patches with the version.
     baseline:
       test: { cell: conventional, metIf: { adding-conflicts: refuted, who-looks-loses-nothing: confirmed } }
-      yes: "{baseline:increment.with.w16.conflictRate} conflicts with the usual atomic increment, {baseline} with a version column"
+      yes: "{baseline:increment.with.w16.conflictRate} conflicts with the usual atomic increment, {baseline:version.with.w16.conflictRate} with a version column"
       no: conflicts or lost updates, even with an atomic increment
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { no-update-is-lost: confirmed } }
-        yes: The recommended design lost none of {test:counter.acknowledged}, and its optional role allows no patch.
+        yes: The recommended design lost none of {test:counter.acknowledged}.
         no: The recommended design lost updates, or allowed a patch.
 
   - id: tenant-data
@@ -292,10 +305,17 @@ needs:
         cell: hardened
         metIf: { more-than-was-meant: refuted, nothing-is-reported-where-nothing-is-wrong: confirmed }
       with: With a namespace and a narrow role each
-      brief: "With a namespace and a narrow role for each tenant, {remedy:clean.requests} requests found {remedy:clean.leaks} leaks. RBAC cannot decide by an object's content."
+      brief: >-
+        With a namespace and a narrow role for each tenant, {remedy:clean.requests} direct requests found {remedy:clean.leaks} leaks. That leaves out detours:
+        a user who can deploy beside the application can read its objects, and so can some add-ons.
       says: >-
-        Two tenants had {remedy:clean.leaks} leaks in {remedy:clean.requests} requests. The namespace is the boundary:
+        Two tenants had {remedy:clean.leaks} leaks in {remedy:clean.requests} direct requests, without detours or add-ons. The namespace is the boundary:
         RBAC has no rules by an object's content, such as “only the owner may read”.
+    notes:
+      - test: { run: indirect-access, cell: bare, metIf: { detours-work: confirmed } }
+        says: By detours, a developer with the built-in role “edit” read an order, and an account that may only update deleted one.
+      - test: { run: confused-controller, cell: bare, metIf: { the-controller-copies-it: confirmed } }
+        says: A shared controller copied another tenant's data.
     baseline:
       test: { cell: conventional, metIf: { the-owner-reads-everything: refuted } }
       yes: even with the owner's role
@@ -305,7 +325,7 @@ needs:
         says: with a role each and row security; the owner's role read another tenant's rows
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { tenants-are-separate: confirmed } }
-        yes: The roles of the recommended design had {test:rights.leaks} leaks.
+        yes: In direct requests, the roles of the recommended design had {test:rights.leaks} leaks.
         no: The roles of the recommended design did not give the intended permissions.
 
   - id: schema-changes

@@ -18,8 +18,8 @@ risks:
     from: etcd holds 2 GiB by default, and keeps each update for up to ten minutes. Above 0.5 GB, its compactions can already stall requests.
     warning: Alerts `EtcdHalfFull` and `EtcdFillingFast`; checks `etcd-size`, `growth` and `old-versions`. No warning for the stalls.
     remedy: A ResourceQuota, and size limits in the CRD and in an admission policy.
-    remains: Updates have no remedy. A loop of them can still fill etcd, and before an alert fires.
-    runs: [etcd-quota-brownout, revision-growth, update-rate-limit]
+    remains: Updates have no remedy. A loop of them can fill etcd before an alert fires, so share a cluster only if you control all clients.
+    runs: [etcd-quota-brownout, revision-growth, update-rate-limit, own-api-server]
 
   - risk: One large kind keeps the API server in a crash loop
     severity: critical
@@ -33,11 +33,11 @@ risks:
   - risk: "Watch storm: all watchers list again, and exhaust the API server's memory"
     severity: critical
     harm: The whole cluster is down, and each restart starts the next storm.
-    from: Many clients watch all objects, and the server restarts or the CRD changes. With 20 MB of objects and 4 GiB, 16 watchers caused kills, and 30 a crash loop.
+    from: Many clients watch all objects, and the server restarts or the CRD changes. With 20 MB of objects and 4 GiB, 16 watchers caused kills, and 30 a crash loop. With two API servers, the crash of one caused no storm, but a rolling restart did.
     warning: Alert `TooManyWatchers` and check `watch-storm`, in advance; the alert can miss a storm that only saturates a few cores. The storm itself is too fast for an alert.
-    remedy: Queue LISTs and watches in a small priority level for each tenant (API Priority and Fairness). Also use label selectors, and streamed lists (WatchList).
+    remedy: Queue LISTs and watches in a small priority level for each tenant (API Priority and Fairness). Also use label selectors, and streamed lists (WatchList). For rolling restarts, keep the kind loaded on every server.
     remains: After a restart, watchers are behind for minutes. On two busy cores, 100 watchers did not always catch up within five. Three hung clients block their level, and many levels together can delay controllers.
-    runs: [watch-storm, restart-thundering-herd, schema-change-drops-subscribers]
+    runs: [watch-storm, rolling-restart-storm, restart-thundering-herd, schema-change-drops-subscribers]
 
   - risk: One request deletes all data
     severity: critical
@@ -87,20 +87,22 @@ risks:
   - risk: Concurrent writers lose updates, or store duplicates
     severity: major
     harm: Data stay wrong, and no client gets an error.
-    from: Several clients write one object, or a value other than the name must be unique.
+    from: Several clients write one object, an older client PUTs it, or a value other than the name must be unique.
     warning: No warning. Once clients send the resourceVersion, the alert `UpdatesConflict` shows contention.
-    remedy: Send the resourceVersion, and retry. Use the unique value as the name. Set finalizers at creation.
+    remedy: Send patches with the resourceVersion, and retry with backoff; client-go's default gives up in bursts. Use the unique value as the name. Set finalizers at creation.
     remains: Only one value can be unique. One race between finalizers and deletes has no remedy.
-    runs: [conflict-rate, uniqueness-race, finalizer-race]
+    runs: [conflict-rate, old-client-erases, uniqueness-race, finalizer-race]
 
   - risk: Access is broader, and lasts longer, than you intend
     severity: major
     harm: Tenants' data are exposed.
-    from: Tenants share a kind, an account has a broad role, or you revoke access.
-    warning: Check `tenant-access`, for ClusterRoleBindings only. No warning for a broad role within a namespace, or for open watches.
-    remedy: A namespace and a narrow role for each tenant.
-    remains: Open watches keep receiving changes after a revocation. RBAC cannot decide by an object's content.
-    runs: [rbac-leak, cluster-admin-operator, revocation-latency]
+    from: >-
+      Before you grant anything, 7 of 20 popular add-ons (no random sample) and GKE's viewer can read a new kind; but 17 of the 20 can read every Secret, and so a
+      database's password. Users who can deploy beside the application can act as it. A shared controller follows references to other tenants.
+    warning: Check `tenant-access` lists who can reach each kind. No warning for references, or for open watches.
+    remedy: A namespace and a narrow role for each tenant, with its account elsewhere. A policy on owner references. No namespace in references.
+    remains: An account that may patch can read. Open watches outlast a revocation. RBAC cannot decide by an object's content.
+    runs: [indirect-access, confused-controller, rbac-leak, cluster-admin-operator, revocation-latency]
 
   - risk: Subscribers miss changes
     severity: major
@@ -133,15 +135,18 @@ alternatives:
   - name: Records in PostgreSQL, and only configuration in custom resources
     removes: For the records, 1 to 3, 6 and the scans of 13; 11 with an outbox and a broker; 5 if the database is outside the cluster. Constraints and roles reduce 8 to 10 and 12. `DROP` still deletes data, as in 4 and 7.
     measured: Mostly. The reports show PostgreSQL with NATS beside Kubernetes. kab did not run both stores in one application.
+  - name: Keep the custom resources, and copy them to SQL
+    removes: The scans of 13; and 1 to 3 get smaller if you then delete finished objects. Six projects that we read do this; only one moved to an API server of its own.
+    measured: No. The copy can miss changes, as in 11.
   - name: A control plane of the application's own
     removes: None. But 1 to 3 no longer harm other workloads, and you can set the quota, the memory and the flags.
     measured: In part. kab's provider `local` is such a control plane, without nodes. kcp and vcluster were not tested.
   - name: kine, with SQL or NATS instead of etcd
     removes: Only etcd's quota in 1. The API server, and so every other risk, stays the same.
     measured: Not the quota. In `suite:consistency`, kine on PostgreSQL lost acknowledged creates, which is a new risk.
-  - name: An aggregated API server with its own database
-    removes: 1, 2 and 7, and with your own code 5, 12 and 13. The API still has no transactions, and a watch is no log.
-    measured: No.
+  - name: An aggregated API server of its own
+    removes: None, but 1 to 3 no longer stop the cluster. Quotas stop working, and its outage blocks the deletion of namespaces. A database is simpler.
+    measured: 1 and 3, in `own-api-server`, with the stock server and a second etcd. Not with your own code or database.
 
 warnings:
   apply-after-version-removal: Check `managed-fields`.

@@ -270,16 +270,23 @@ pub fn select(body: &[u8], select: &str, stream: bool) -> Option<Selected> {
 }
 
 /// The sum of all values of the metric `/NAME` in a text: lines such as `NAME{a="b"} 1` of Prometheus, or
-/// `# NAME = 1` of a Go profile.
+/// `# NAME = 1` of a Go profile. `/NAME/a=b` counts only the samples with that label.
 fn metric(body: &[u8], select: &str) -> Option<f64> {
-    let name = select.strip_prefix('/').filter(|name| !name.is_empty())?;
-    let values =
-        std::str::from_utf8(body).ok()?.lines().filter_map(|line| {
-            match exposition::parse(line.as_bytes()).ok()? {
-                Line::Sample(sample) => (sample.name == name).then_some(sample.value),
-                _ => line.strip_prefix("# ")?.strip_prefix(name)?.strip_prefix(" = ")?.parse().ok(),
+    let mut parts = select.strip_prefix('/')?.split('/');
+    let name = parts.next().filter(|name| !name.is_empty())?;
+    let wanted: Vec<_> = parts.map(|label| label.split_once('=')).collect::<Option<_>>()?;
+    let values = std::str::from_utf8(body).ok()?.lines().filter_map(|line| {
+        match exposition::parse(line.as_bytes()).ok()? {
+            Line::Sample(sample) if sample.name == name => {
+                let has = |&(key, text): &(&str, &str)| {
+                    sample.labels.iter().any(|(label, value)| label == key && value == text)
+                };
+                // A label that has not occurred yet counts as 0.
+                Some(if wanted.iter().all(has) { sample.value } else { 0.0 })
             }
-        });
+            _ => line.strip_prefix("# ")?.strip_prefix(name)?.strip_prefix(" = ")?.parse().ok(),
+        }
+    });
     values.reduce(|sum, value| sum + value).filter(|sum| sum.is_finite())
 }
 
@@ -346,6 +353,8 @@ mod tests {
     fn a_metric_is_selected_from_a_text_by_its_whole_name() {
         let body = b"# HELP calls 9\ncalls{a=\"b c\"} 2\ncalls 1e1\ncalls_sum 5\n# HeapAlloc = 7\n";
         assert_eq!(select(body, "/calls", false), Some(Selected::Number(12.0)));
+        assert_eq!(select(body, "/calls/a=b c", false), Some(Selected::Number(2.0)));
+        assert_eq!(select(body, "/calls/a=b", false), Some(Selected::Number(0.0)));
         assert_eq!(select(body, "/HeapAlloc", false), Some(Selected::Number(7.0)));
         assert_eq!((select(body, "/Heap", false), select(body, "/", false)), (None, None));
     }

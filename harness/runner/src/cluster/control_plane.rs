@@ -3,11 +3,11 @@
 //! Most steps need only an administrator's kubeconfig. Scenarios that need more than their provider
 //! offers, such as direct access to etcd, are rejected before anything starts.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 
 use kab_lab::etcd::Etcd;
-use kab_lab::kind::{Kind, processes};
+use kab_lab::kind::{Kind, KindError, processes};
 use kab_lab::local::Local;
 
 /// A control plane that is ready.
@@ -39,6 +39,15 @@ impl ControlPlane {
             Self::Local(local) => local.kubeconfig(),
             Self::Kind(kind) => kind.kubeconfig(),
             Self::ApiOnlyCluster(cluster) => &cluster.kubeconfig,
+        }
+    }
+
+    /// Returns the address at which the API server and pods reach this machine.
+    pub fn host(&self) -> Result<IpAddr, KindError> {
+        match self {
+            Self::Local(_) => Ok(Ipv4Addr::LOCALHOST.into()),
+            Self::Kind(kind) => kind.host_address(),
+            Self::ApiOnlyCluster(cluster) => Ok(cluster.host),
         }
     }
 

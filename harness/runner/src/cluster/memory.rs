@@ -152,7 +152,7 @@ async fn supervise(name: &str, memory: Memory, cluster: &Cluster<'_>, recorder: 
 async fn start_again(name: &str, cluster: &Cluster<'_>) -> Result<(), StepError> {
     let (servers, supervisor) = (cluster.servers.as_ref(), cluster.supervisor);
     let database = servers.and_then(Servers::postgres).filter(|it| it.child().name() == name);
-    match (cluster.local(), database, servers.and_then(Servers::nats)) {
+    match (cluster.owner_of(name), database, servers.and_then(Servers::nats)) {
         // It may exceed the limit before it is ready.
         (Some(local), ..) => local.spawn_again(name, supervisor)?.announce(supervisor),
         (_, Some(database), _) => database.restart(supervisor).await?,

@@ -38,6 +38,8 @@ pub const IMAGES: [&str; 2] = ["kab:1.0.0", "kab:1.1.0"];
 pub struct Cluster<'a> {
     /// `None` for the conventional system, unless it runs in pods.
     pub plane: Option<ControlPlane>,
+    /// The second API server of `cluster.aggregated`, and its etcd.
+    pub aggregated: Option<Local>,
     /// PostgreSQL and NATS, for the conventional system or as the API server's datastore.
     pub servers: Option<Servers>,
     /// Starts and stops kab's child processes.
@@ -64,6 +66,7 @@ impl<'a> Cluster<'a> {
         pids.add("kab", std::process::id());
         Self {
             plane: None,
+            aggregated: None,
             servers: None,
             supervisor,
             program,
@@ -88,8 +91,9 @@ impl<'a> Cluster<'a> {
         self.plane.as_ref().map(ControlPlane::kubeconfig).ok_or(DeployError::NoApiserver)
     }
 
+    /// Returns the etcd that has the scenario's objects.
     pub fn etcd(&self) -> Option<&Etcd> {
-        self.plane.as_ref()?.etcd()
+        self.aggregated.as_ref().map(Local::etcd).or_else(|| self.plane.as_ref()?.etcd())
     }
 
     pub fn audit_logs(&self) -> Option<&Path> {
@@ -114,17 +118,19 @@ impl<'a> Cluster<'a> {
 
     /// Returns the servers that are child processes of kab.
     pub fn children(&self) -> Vec<Child> {
-        let plane = self.local().into_iter().flat_map(Local::children);
-        plane.chain(self.servers.iter().flat_map(Servers::children)).collect()
+        let planes = self.local().into_iter().chain(&self.aggregated).flat_map(Local::children);
+        planes.chain(self.servers.iter().flat_map(Servers::children)).collect()
+    }
+
+    /// Returns the local control plane that has the process `name`.
+    pub fn owner_of(&self, name: &str) -> Option<&Local> {
+        let mut planes = self.local().into_iter().chain(&self.aggregated);
+        planes.find(|plane| plane.children().iter().any(|child| child.name() == name))
     }
 
     /// Returns the address at which the API server and pods reach this machine.
     pub fn host(&self) -> Result<IpAddr, KindError> {
-        match &self.plane {
-            Some(ControlPlane::ApiOnlyCluster(cluster)) => Ok(cluster.host),
-            Some(ControlPlane::Kind(kind)) => kind.host_address(),
-            _ => Ok(Ipv4Addr::LOCALHOST.into()),
-        }
+        self.plane.as_ref().map_or(Ok(Ipv4Addr::LOCALHOST.into()), ControlPlane::host)
     }
 
     /// Returns true if the cluster still exists after the run.
@@ -197,6 +203,9 @@ impl<'a> Cluster<'a> {
     pub async fn stop(self) {
         if let Some(ControlPlane::Local(local)) = self.plane {
             local.stop_now().await;
+        }
+        if let Some(aggregated) = self.aggregated {
+            aggregated.stop_now().await;
         }
         if let Some(servers) = self.servers {
             servers.stop_now().await;

@@ -14,7 +14,7 @@ use kab_scenario::model::{Cluster, EtcdMinor, Maintenance, Minor, Step, System, 
 use kab_scenario::plan::Cell;
 
 use crate::environment::images;
-use crate::error::RunError;
+use crate::error::{CellError, RunError};
 use crate::request::Request;
 use crate::stop::Stop;
 
@@ -29,6 +29,15 @@ pub struct Binaries {
     pub kine: Option<Asset>,
     /// The paths of `etcdutl`, etcd's tool for restores. Empty unless a step needs it.
     pub etcdutl: BTreeMap<Versions, PathBuf>,
+    /// The second API server. Empty unless a cell has `cluster.aggregated`.
+    pub apiextensions: BTreeMap<Versions, Asset>,
+}
+
+impl Binaries {
+    pub fn control_plane(&self, cluster: &Cluster) -> Result<&Assets, CellError> {
+        let found = self.assets.iter().find(|(versions, _)| *versions == Versions::of(cluster));
+        found.map(|(_, assets)| assets).ok_or(CellError::NoBinaries)
+    }
 }
 
 /// The versions that a cell requests; `None` means the default.
@@ -90,6 +99,7 @@ pub(super) struct Wanted {
     controller_manager: bool,
     /// The control planes that need it, also those of kind.
     etcdutl: BTreeSet<Versions>,
+    apiextensions: BTreeSet<Versions>,
     kine: bool,
     /// PostgreSQL and NATS as processes.
     servers: bool,
@@ -103,6 +113,10 @@ impl Wanted {
         let all = || cells.iter().copied();
         let local = || all().filter(|cell| cell.spec.cluster.provider.is_local());
         let planes = || local().filter(|cell| cell.system.has_apiserver());
+        // Beside kind, too, the second API server needs an etcd on this machine.
+        let aggregated =
+            || all().filter(|cell| cell.spec.cluster.aggregated && cell.system.has_apiserver());
+        let versions = |cell: &Cell| Versions::of(&cell.spec.cluster);
         let servers =
             all().find(|cell| uses_servers(cell) && cell.spec.servers.run_in.is_processes());
         // Servers in containers cannot have separate disks.
@@ -115,9 +129,10 @@ impl Wanted {
         finder.features.extend(local().flat_map(features));
         Self {
             finder,
-            control_planes: planes().map(|cell| Versions::of(&cell.spec.cluster)).collect(),
+            control_planes: planes().chain(aggregated()).map(versions).collect(),
+            apiextensions: aggregated().map(versions).collect(),
             controller_manager: all().any(|cell| cell.spec.cluster.controller_manager.is_some()),
-            etcdutl: all().filter(bumps).map(|cell| Versions::of(&cell.spec.cluster)).collect(),
+            etcdutl: all().filter(bumps).map(versions).collect(),
             kine: planes().any(|cell| !cell.spec.cluster.datastore.is_etcd()),
             servers: servers.is_some(),
             fallback: servers.filter(|_| !disks).map(|cell| images(&cell.spec.servers)),
@@ -134,6 +149,9 @@ impl Wanted {
         for versions in &self.etcdutl {
             let version = versions.select(&self.finder).etcd_version();
             missing.extend(GoProgram::etcdutl(&version).missing(others));
+        }
+        for versions in &self.apiextensions {
+            missing.extend(versions.select(&self.finder).missing_apiextensions());
         }
         if self.kine {
             missing.extend(GoProgram::kine().missing(others));
@@ -158,9 +176,14 @@ impl Wanted {
             let version = version.unwrap_or_else(|| versions.select(&self.finder).etcd_version());
             etcdutl.insert(versions, GoProgram::etcdutl(&version).find(&others, progress)?.program);
         }
+        let mut apiextensions = BTreeMap::new();
+        for &versions in &self.apiextensions {
+            apiextensions
+                .insert(versions, versions.select(&self.finder).find_apiextensions(progress)?);
+        }
         let servers = if self.servers { self.find_servers(&others, progress)? } else { None };
         let kine = self.kine.then(|| GoProgram::kine().find(&others, progress)).transpose()?;
-        Ok(Binaries { assets, servers, kine, etcdutl })
+        Ok(Binaries { assets, servers, kine, etcdutl, apiextensions })
     }
 
     /// Finds PostgreSQL and NATS. Returns `None` to fall back to containers.

@@ -132,6 +132,10 @@ async fn lacks(kind: &Kind, planned: &Cell, spec: &KindSpec) -> Result<Vec<Strin
     if cluster.disk.is_some() {
         lacks.push("a separate disk for etcd".to_owned());
     }
+    // If the second server stopped, its APIService would block the deletion of every namespace.
+    if cluster.aggregated {
+        lacks.push("an aggregated API server".to_owned());
+    }
     // An operator has an audit log by default, which only the step `audit` reads.
     let has = |is_it: fn(&Verb) -> bool| planned.spec.steps.iter().any(|step| is_it(&step.verb));
     let mut needed = spec.features.clone();

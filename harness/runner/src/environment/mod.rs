@@ -2,6 +2,7 @@
 //!
 //! The provider `local` is in this file; the others are in `kind` and `api_only`.
 
+mod aggregated;
 mod api_only;
 pub mod binaries;
 mod blockers;
@@ -90,7 +91,9 @@ pub async fn start<'a>(
             receiver = Some(Receiver::start(&apiserver::folder(dir.path()), &folder.spans_dir())?);
         }
         let plane = plane(args, cluster.servers.as_ref());
-        cluster.plane = Some(plane.boxed_local().await?);
+        let (plane, aggregated) = plane.boxed_local().await?;
+        cluster.plane = Some(plane);
+        cluster.aggregated = aggregated;
     }
     if !has_apiserver {
         let servers = servers(args, cluster.kind());
@@ -100,8 +103,11 @@ pub async fn start<'a>(
     Ok((cluster, receiver))
 }
 
-/// Starts the control plane with the scenario's provider, and records its conditions.
-async fn plane(args: StartArgs<'_>, servers: Option<&Servers>) -> Result<ControlPlane, CellError> {
+/// Starts the control plane with the scenario's provider, and the servers of `cluster.aggregated`. Records their conditions.
+async fn plane(
+    args: StartArgs<'_>,
+    servers: Option<&Servers>,
+) -> Result<(ControlPlane, Option<Local>), CellError> {
     let StartArgs { cx, planned, supervisor, dir, folder } = args;
     let cluster = &planned.spec.cluster;
     let (plane, conditions) = match cluster.provider {
@@ -137,11 +143,15 @@ async fn plane(args: StartArgs<'_>, servers: Option<&Servers>) -> Result<Control
     recorder.event(EventKind::Ready { what: "control plane".into() });
     let mut conditions = Conditions { calibration: request.calibration.clone(), ..conditions };
     memory::describe(cluster.memory, cluster.provider == Provider::Kind, &mut conditions);
+    let aggregated = match planned.system.has_apiserver() {
+        true => aggregated::start(args, &plane, &mut conditions).boxed_local().await?,
+        false => None,
+    };
     let versions = conditions.versions.iter().rev();
     let versions: Vec<_> = versions.map(|(name, version)| format!("{name} {version}")).collect();
     progress.status(&format!("control plane ready: {}", versions.join(", ")));
     recorder.conditions(conditions)?;
-    Ok(plane)
+    Ok((plane, aggregated))
 }
 
 /// Returns the settings of kine, which replaces etcd for other datastores.
@@ -180,9 +190,7 @@ fn kine(
 async fn local(args: StartArgs<'_>, kine: Option<KineSpec>) -> Result<Local, CellError> {
     let StartArgs { cx, planned, supervisor, dir, folder } = args;
     let CellContext { binaries, progress, .. } = *cx;
-    let versions = Versions::of(&planned.spec.cluster);
-    let assets = binaries.assets.iter().find(|(of, _)| *of == versions);
-    let (_, assets) = assets.ok_or(CellError::NoBinaries)?;
+    let assets = binaries.control_plane(&planned.spec.cluster)?;
     let mut spec = local_spec(&planned.spec.cluster, Some(folder.logs_dir()));
     spec.kine = kine;
     let store = spec.kine.as_ref().map_or("etcd", |_| "kine");
@@ -260,6 +268,9 @@ fn local_spec(cluster: &model::Cluster, logs: Option<PathBuf>) -> LocalSpec {
         apiserver: ComponentSpec { flags: cluster.apiserver.flags.clone() },
         features: features(cluster),
         more_apiservers: cluster.apiserver.replicas.saturating_sub(1),
+        load_balancer: cluster.apiserver.load_balancer,
+        front_proxy: cluster.aggregated,
+        aggregated: None,
         controller_manager: cluster
             .controller_manager
             .as_ref()

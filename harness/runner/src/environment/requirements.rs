@@ -111,7 +111,9 @@ fn missing_memory(cells: &[&Cell], available: u64) -> Option<Requirement> {
                 .memory?
                 .limit
                 .get()
-                .saturating_mul(cluster.apiserver.replicas.into())
+                .saturating_mul(
+                    u64::from(cluster.apiserver.replicas) + u64::from(cluster.aggregated),
+                )
                 .saturating_add(others),
         )
     });

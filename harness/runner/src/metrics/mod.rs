@@ -56,7 +56,7 @@ impl Metrics {
         let warn = Box::new(move |text| events.event(EventKind::Warning { text }));
         let sink = Sink { series: Arc::clone(&series), warn };
         let servers = match &cluster.plane {
-            Some(plane) => endpoints(plane)?,
+            Some(plane) => endpoints(plane, cluster)?,
             None => Vec::new(),
         };
         let scraper = Scraper::start(servers, sink)?;
@@ -92,16 +92,14 @@ impl Metrics {
     }
 }
 
-/// Returns the metrics endpoints of a control plane.
-fn endpoints(plane: &ControlPlane) -> Result<Vec<Server>, ScrapeError> {
-    let apiserver = match plane {
-        ControlPlane::Local(local) => {
-            Source::Direct(Box::new(Client::new(local.server(), local.admin())?))
-        }
-        _ => Source::Kubeconfig(plane.kubeconfig().to_owned(), None),
+/// Returns the metrics endpoints of the servers that have the scenario's objects.
+fn endpoints(plane: &ControlPlane, cluster: &Cluster<'_>) -> Result<Vec<Server>, ScrapeError> {
+    let apiserver = match cluster.aggregated.as_ref().or(cluster.local()) {
+        Some(local) => Source::Direct(Box::new(Client::new(local.server(), local.admin())?)),
+        None => Source::Kubeconfig(plane.kubeconfig().to_owned(), None),
     };
     let mut servers = vec![Server::apiserver(apiserver)];
-    if let Some(etcd) = plane.etcd() {
+    if let Some(etcd) = cluster.etcd() {
         servers.push(Server::etcd(Source::Direct(Box::new(etcd.client()?)), "/metrics"));
     }
     Ok(servers)

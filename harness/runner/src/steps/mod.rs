@@ -70,7 +70,7 @@ pub struct Steps<'a> {
     recorder: &'a CellRecorder<'a>,
     stop: &'a Stop,
     injector: Injector<'a>,
-    /// How many steps of the current group have not ended.
+    /// How many steps of the current group have not ended, without those that only accompany the others.
     unfinished: Cell<usize>,
 }
 
@@ -103,12 +103,12 @@ impl<'a> Steps<'a> {
                 return RunState::Interrupted;
             }
             let names: Vec<_> = group.iter().map(|step| step.name.as_str()).collect();
-            self.unfinished.set(names.len());
+            self.unfinished.set(group.iter().filter(|step| !accompanies(step)).count());
             let running = &RefCell::new(names);
             let after_the_group = &RefCell::new(None);
             let parallel = group.iter().map(|step| async move {
                 let result = self.run_step(step, metrics).await;
-                self.unfinished.set(self.unfinished.get() - 1);
+                self.unfinished.set(self.unfinished.get() - usize::from(!accompanies(step)));
                 // The status is repeated during a silence, so it must not name a finished step.
                 let status = still_running(&mut running.borrow_mut(), &step.name);
                 if let Some(status) = status.filter(|_| result.is_ok() && !self.stop.requested()) {
@@ -229,7 +229,7 @@ impl<'a> Steps<'a> {
             }
             Verb::Etcd(spec) => self.abortable(etcd::run(name, *spec, cluster, system, recorder)),
             Verb::Request(spec) => {
-                let is_alone = || self.unfinished.get() == 1;
+                let is_alone = || self.unfinished.get() == 0;
                 self.abortable(request::run(
                     name, spec, cluster, system, workload, recorder, is_alone,
                 ))
@@ -264,6 +264,10 @@ impl<'a> Steps<'a> {
             self.stop.interrupt(verb).await.unwrap_or_else(|| Ok(StepResults::default()))
         })
     }
+}
+
+const fn accompanies(step: &Step) -> bool {
+    matches!(&step.verb, Verb::Request(request) if request.while_others_run)
 }
 
 /// Removes the step that `ended` from the `running` steps of its group, and names the others.

@@ -16,6 +16,7 @@ use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_cluster::client::connect;
 use kab_evidence::results::SubscribeResults;
 use kab_evidence::tenant;
+use kab_lab::local::Local;
 use kab_load::Subscriber;
 use kab_scenario::condition::Condition;
 use kab_scenario::describe::counted;
@@ -71,6 +72,7 @@ pub async fn run(
     let is_gentle = is_raw && is_protected(&planned.spec.cluster);
     let relist = if is_gentle { Relist::Metadata } else { step.relist.unwrap_or_default() };
     let mut spec = spec(name, step, relist, system, recorder).await;
+    spec.own_connections = cluster.local().is_some_and(Local::has_load_balancer);
     if is_gentle {
         spec.max_concurrent_lists = Some(MAX_GENTLE_LISTS);
         if step.relist != Some(relist) {
@@ -235,6 +237,7 @@ async fn spec(
             _ => Some(format!("{SHARE_LABEL}={{i}}")),
         },
         shares: NonZeroU32::new(step.shares).filter(|shares| shares.get() > 1),
+        own_connections: false,
         stall: step.stall.map(|stall| Stall {
             after: stall.after.duration(),
             time: stall.time.map(|time| time.duration()),

@@ -51,12 +51,17 @@ impl System {
         work_dir: &Path,
     ) -> Result<Self, CellError> {
         let (variant, supervisor) = (planned.system, cluster.supervisor);
+        let replicas = match cluster.local() {
+            Some(local) if local.has_load_balancer() => local.servers().to_vec(),
+            _ => Vec::new(),
+        };
         let spec = DeploySpec {
             variant,
             defects: Defects::switched(variant, &planned.spec.defects),
             limits: Limits { unique_messages: planned.spec.unique_messages, ..Limits::default() },
             // Unused by a system without an API server.
             kubeconfig: cluster.admin().map(Path::to_owned).unwrap_or_default(),
+            replicas,
             host: cluster.host()?,
             namespace: NAMESPACE.to_owned(),
             prefix: String::new(),
@@ -75,7 +80,8 @@ impl System {
         let mut others = Vec::new();
         let first = match (cluster.kind(), planned.spec.deployed_by) {
             _ if variant == model::System::Bare => {
-                let is_installed = planned.spec.cluster.use_installed_crd.is_some();
+                let is_installed = planned.spec.cluster.use_installed_crd.is_some()
+                    || cluster.aggregated.is_some();
                 instances::bare(&spec, entity, is_installed).boxed_local().await?
             }
             (Some(kind), _) => {

@@ -35,8 +35,7 @@ pub fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
     let has_baseline = systems.iter().any(|system| system.text() == Some("conventional"));
     let says_which = |step: &Node| step.get("systems").is_some();
     let has_operator = spec.get("operator").is_some();
-    let is_baseline =
-        has_baseline && !has_operator && spec.items_of("steps").iter().all(says_which);
+    let is_baseline = has_baseline && spec.items_of("steps").iter().all(says_which);
     let Some(bare) = bare else {
         let entity = entity.filter(|_| !is_baseline || systems.len() > 1);
         let message = "this system stores Todos, not your own objects";

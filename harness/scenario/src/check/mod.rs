@@ -2,6 +2,7 @@
 //! [`problems`] the rest: unique names, references between steps, and supported combinations. The
 //! checks read the syntax tree, so they work even if other parts of the file are invalid.
 
+mod aggregated;
 mod claim;
 pub mod crd_references;
 mod curve;
@@ -88,6 +89,7 @@ pub fn problems(root: &Node) -> Vec<Problem> {
     problems.extend(datastore::problems(root, &views));
     problems.extend(servers::problems(root));
     problems.extend(memory::problems(root));
+    problems.extend(aggregated::problem(root, &views));
     problems.extend(root.get("spec").iter().flat_map(|spec| risk::problems(spec, &views)));
     problems
 }

@@ -12,7 +12,9 @@ use crate::parse::tree::Node;
 pub fn problems(spec: &Node) -> Vec<Problem> {
     let Some(operator) = spec.get("operator") else { return Vec::new() };
     let mut problems = Vec::new();
-    if spec.get("systems").is_some_and(|systems| systems.to_json() != json!(["bare"])) {
+    // As a baseline, the conventional system runs without the operator.
+    let supported = [json!(["bare"]), json!(["bare", "conventional"])];
+    if spec.get("systems").is_some_and(|systems| !supported.contains(&systems.to_json())) {
         let message = "only the system `bare` can run your own operator";
         problems.push(operator.problem(message).help("write `systems: [bare]`"));
     }

@@ -318,12 +318,12 @@ const CONTEND_WITH_MODEL: Kind = Group(&[
     ("conflictRate", Share), ("difference", Double),
 ]);
 const CONTEND_WITH: Kind = Each(&[
-    ("writers", Int), ("acknowledged", Int), ("givenUp", Int), ("indeterminate", Int),
-    ("refused", Int), ("attempts", Int), ("conflicts", Int), ("conflictRate", Share),
-    ("attemptsPerSuccess", Double), ("goodput", Double), ("requests", Int), ("wastedRequests", Int),
-    ("bytes", Bytes), ("wastedBytes", Bytes), ("lost", Int), ("lostAtMost", Int),
-    ("lostRate", Share), ("invented", Int), ("generations", Int), ("unchanged", Int),
-    ("latency", CONTEND_WITH_LATENCY), ("window", CONTEND_WITH_WINDOW),
+    ("writers", Int), ("acknowledged", Int), ("givenUp", Int), ("givenUpRate", Share),
+    ("indeterminate", Int), ("refused", Int), ("attempts", Int), ("conflicts", Int),
+    ("conflictRate", Share), ("attemptsPerSuccess", Double), ("goodput", Double), ("requests", Int),
+    ("wastedRequests", Int), ("bytes", Bytes), ("wastedBytes", Bytes), ("lost", Int),
+    ("lostAtMost", Int), ("lostRate", Share), ("invented", Int), ("generations", Int),
+    ("unchanged", Int), ("latency", CONTEND_WITH_LATENCY), ("window", CONTEND_WITH_WINDOW),
     ("model", CONTEND_WITH_MODEL),
 ]);
 const CONTEND_CURVE: Kind = Group(&[

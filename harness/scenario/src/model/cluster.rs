@@ -61,6 +61,10 @@ pub struct Cluster {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Memory")]
     pub memory: Option<Memory>,
+    /// Serves the entity's CRD from the stock `apiextensions-apiserver` with an etcd of its own, behind an APIService.
+    /// That server has the same memory limit, and its etcd the same quota. Only for the system `bare`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub aggregated: bool,
     /// Database of the API server.
     #[serde(default, skip_serializing_if = "Datastore::is_etcd")]
     pub datastore: Datastore,
@@ -208,6 +212,10 @@ pub struct Apiserver {
     #[serde(default = "one", skip_serializing_if = "is_one")]
     #[schemars(range(min = 1, max = 3))]
     pub replicas: u32,
+    /// Puts one address in front of the replicas, which checks `/readyz` and takes the ready ones in turn. Each plain
+    /// watcher then has its own connection.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub load_balancer: bool,
     /// Number of CPU cores that each API server can use, like the limit of a container [default: all].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "u32", range(min = 1, max = 1024))]
@@ -235,7 +243,16 @@ pub struct Apiserver {
 impl Default for Apiserver {
     fn default() -> Self {
         let (cpus, go_mem_limit, tracing, encryption, audit, flags) = Default::default();
-        Self { replicas: 1, cpus, go_mem_limit, tracing, encryption, audit, flags }
+        Self {
+            replicas: 1,
+            load_balancer: false,
+            cpus,
+            go_mem_limit,
+            tracing,
+            encryption,
+            audit,
+            flags,
+        }
     }
 }
 
@@ -281,6 +298,7 @@ settings! {
         worker_pods: "/workerPods" => EXISTING,
         disk: "/disk" => Support::MANAGED,
         memory: "/memory" => Support::MANAGED,
+        aggregated: "/aggregated" => Support::MANAGED,
         datastore: "/datastore" => Support::LOCAL,
         etcd: "/etcd" => Support::EVERYWHERE,
         apiserver: "/apiserver" => Support::EVERYWHERE,
@@ -296,6 +314,7 @@ settings! {
     }
     Apiserver {
         replicas: "/apiserver/replicas" => Support::LOCAL,
+        load_balancer: "/apiserver/loadBalancer" => Support::LOCAL,
         cpus: "/apiserver/cpus" => Support::MANAGED,
         go_mem_limit: "/apiserver/goMemLimit" => Support::MANAGED,
         tracing: "/apiserver/tracing" => Support::MANAGED,

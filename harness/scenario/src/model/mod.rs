@@ -55,7 +55,7 @@ pub use steps::apply::{Apply, Manifest, Ready};
 pub use steps::audit::{AuditCount, RoleTest};
 pub use steps::boundary::{Before, Boundary, Filler};
 pub use steps::check::Check;
-pub use steps::contend::{Contend, Counter, Strategy};
+pub use steps::contend::{Bursts, Contend, Counter, Retry, Strategy};
 pub use steps::copy::Copies;
 pub use steps::disturb::Disturb;
 pub use steps::etcd::Maintenance;

@@ -79,5 +79,5 @@ pub struct KindConfig(pub Map<String, Value>);
 
 /// Returns true if `name` is a process of the control plane.
 pub(crate) fn is_control_plane_process(name: &str) -> bool {
-    name.starts_with("etcd") || name.starts_with("kube-")
+    ["etcd", "kube-", "apiextensions-"].iter().any(|start| name.starts_with(start))
 }

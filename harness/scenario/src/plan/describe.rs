@@ -204,7 +204,11 @@ fn cluster(out: &mut String, cluster: &Cluster) -> std::fmt::Result {
         .map_or(String::new(), |audit| format!(", with an audit log of level {}", audit.level()));
     let more = flags(&cluster.apiserver.flags);
     let apiserver = several(cluster.apiserver.replicas, "kube-apiserver");
-    writeln!(out, "  {apiserver}{traced}{encrypted}{audit}{more}")?;
+    let balanced = if cluster.apiserver.load_balancer { ", behind a load balancer" } else { "" };
+    writeln!(out, "  {apiserver}{balanced}{traced}{encrypted}{audit}{more}")?;
+    if cluster.aggregated {
+        writeln!(out, "  apiextensions-apiserver with an etcd of its own, for the CRD")?;
+    }
     match &cluster.controller_manager {
         Some(manager) => writeln!(out, "{}", component("kube-controller-manager", manager)),
         None => Ok(()),

@@ -123,7 +123,10 @@ impl Plan {
                 let mut spec: Spec =
                     serde_json::from_value(spec).map_err(|why| bad(why.to_string()))?;
                 spec.steps = steps_for(system, &combination.axes, spec.steps);
-                spec.entity = spec.entity.filter(|_| system != System::Conventional);
+                if system == System::Conventional {
+                    spec.entity = None;
+                    spec.operator = None;
+                }
                 aggregation::enable_if_needed(&mut spec);
                 bulk::disable_if_unsupported(system, &mut spec);
                 let missing = targets::missing(system, &spec)

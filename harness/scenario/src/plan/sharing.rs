@@ -30,6 +30,7 @@ fn changes_settings(cluster: &Cluster) -> bool {
         flags.any(|flag| !["controllers", "use-service-account-credentials"].contains(&&**flag));
     let default = Cluster::default();
     has_flags
+        || cluster.aggregated
         || cluster.disk.is_some()
         || cluster.memory.is_some()
         || etcd != default.etcd

@@ -129,7 +129,7 @@ pub fn crashes(record: &RunRecord, index: usize, events: &[Event]) -> Vec<String
 }
 
 fn is_store_or_apiserver(name: &str) -> bool {
-    let servers = ["etcd", "kine", "kube-apiserver", "postgres", "nats-server"];
+    let servers = ["apiextensions-", "etcd", "kine", "kube-apiserver", "postgres", "nats-server"];
     servers.iter().any(|server| name.starts_with(server))
 }
 

@@ -90,15 +90,14 @@ fn send(
     now: Mono,
 ) -> Vec<ClosedConnection> {
     while pool.has_capacity() {
-        let Some(pending) = watchers.next_request(now) else { break };
+        let Some(pending) = watchers.next_request(now, |tag| pool.can_send(tag)) else { break };
         match pending.with_request(|request| pool.send(pending.tag(), request)) {
             Some(slot) => watchers.on_sent(&pending, slot),
             None => break,
         }
     }
-    if watchers.waiting() > 0
-        && let Err(error) = pool.grow(reactor, watchers.waiting())
-    {
+    let grown = pool.grow(reactor, watchers.waiting());
+    if let Err(error) = grown {
         watchers.on_connect_error(now, &error.to_string());
     }
     pool.flush(reactor)

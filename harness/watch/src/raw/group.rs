@@ -111,9 +111,10 @@ impl Group {
         self.opened
     }
 
-    /// How many requests wait to be sent.
-    pub fn waiting(&self) -> usize {
-        self.streams.len() + self.lists.len().min(self.free_lists())
+    /// Returns the tags of the requests that wait to be sent.
+    pub fn waiting(&self) -> impl Iterator<Item = u64> {
+        let lists = self.lists.iter().take(self.free_lists());
+        self.streams.iter().chain(lists).map(|(w, _)| u64::from(*w))
     }
 
     fn free_lists(&self) -> usize {
@@ -145,10 +146,18 @@ impl Group {
         if kind.is_list() { &mut self.lists } else { &mut self.streams }.push_back((w, kind));
     }
 
-    /// Takes the next queued request.
-    pub fn next_request(&mut self, now: Mono) -> Option<PendingRequest> {
-        let list = if self.free_lists() > 0 { self.lists.pop_front() } else { None };
-        let (w, kind) = list.or_else(|| self.streams.pop_front())?;
+    /// Takes the next queued request whose tag `can_send` accepts.
+    pub fn next_request(
+        &mut self,
+        now: Mono,
+        can_send: impl Fn(u64) -> bool,
+    ) -> Option<PendingRequest> {
+        let take = |queue: &mut VecDeque<(Watcher, RequestKind)>| {
+            let index = queue.iter().position(|(w, _)| can_send(u64::from(*w)))?;
+            queue.remove(index)
+        };
+        let list = if self.free_lists() > 0 { take(&mut self.lists) } else { None };
+        let (w, kind) = list.or_else(|| take(&mut self.streams))?;
         let watcher = &self.watchers[w as usize];
         let from = match &watcher.list.page {
             Some((_, token)) => Position::Page(token),

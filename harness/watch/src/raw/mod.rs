@@ -2,7 +2,7 @@
 //!
 //! All watchers of a group start at the collection's revision when the first connection opens.
 //! After a stream ends, its watcher resumes or lists again as client-go does, so the API server has the same work. With
-//! HTTP/2, each connection carries as many streams as the server allows.
+//! HTTP/2, each connection carries as many streams as the server allows, unless each watcher has its own.
 //!
 //! A group can simulate a hung process with a [`crate::Stall`], during which it reads no socket.
 
@@ -49,8 +49,8 @@ pub fn start(spec: &WatchSpec, mut peer: Peer) -> Result<Watchers, WatchError> {
             }
         };
         let _ = started.send(reactor.waker());
+        let pool = pool::Pool::new(peer, spec.own_connections);
         let watchers = group::Group::new(spec, log, Arc::clone(&thread_progress));
-        let pool = pool::Pool::new(peer);
         // The receiver may have been dropped.
         let _ = result_sender.send(driver::drive(
             reactor,

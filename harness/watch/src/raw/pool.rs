@@ -1,5 +1,7 @@
 //! The connection pool of the raw watchers. It fills one connection with streams before it uses the
 //! next, and opens new ones on demand. Connections are identified by their slot in the pool.
+//!
+//! A dedicated pool instead has one connection for each watcher, whose slot is the tag of the watcher's requests.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -25,6 +27,7 @@ pub(super) struct Pool {
     dirty: Vec<usize>,
     connecting: usize,
     is_http1: bool,
+    is_dedicated: bool,
 }
 
 struct Link {
@@ -45,7 +48,7 @@ pub(super) struct ClosedConnection {
 }
 
 impl Pool {
-    pub fn new(peer: Peer) -> Self {
+    pub fn new(peer: Peer, is_dedicated: bool) -> Self {
         Self {
             peer: Rc::new(peer),
             links: Vec::new(),
@@ -54,32 +57,55 @@ impl Pool {
             dirty: Vec::new(),
             connecting: 0,
             is_http1: false,
+            is_dedicated,
         }
     }
 
-    /// Starts enough connections for `waiting` more requests.
-    pub fn grow(&mut self, reactor: &Reactor, waiting: usize) -> Result<(), ConnectionError> {
+    /// Starts enough connections for the requests that wait, which have the tags `waiting`.
+    pub fn grow(
+        &mut self,
+        reactor: &Reactor,
+        mut waiting: impl Iterator<Item = u64>,
+    ) -> Result<(), ConnectionError> {
+        if self.is_dedicated {
+            return waiting.try_for_each(|tag| self.ensure_own(reactor, slot_of(tag)));
+        }
         let per_connection = if self.is_http1 { 1 } else { EXPECTED_STREAMS };
-        while self.connecting < waiting.div_ceil(per_connection).min(MAX_CONNECTING) {
+        let needed = waiting.take(MAX_CONNECTING * per_connection).count().div_ceil(per_connection);
+        while self.connecting < needed {
             let slot = self.vacant.pop().unwrap_or_else(|| {
                 self.links.push(None);
                 self.links.len() - 1
             });
-            match Connection::open(reactor, slot as u64, &self.peer) {
-                Ok(connection) => {
-                    let health = Health::read_at(Mono::now());
-                    let link =
-                        Link { connection, open: false, is_free: false, is_dirty: false, health };
-                    self.links[slot] = Some(link);
-                    self.connecting += 1;
-                }
-                Err(error) => {
-                    self.vacant.push(slot);
-                    return Err(error);
-                }
-            }
+            self.connect(reactor, slot).inspect_err(|_| self.vacant.push(slot))?;
         }
         Ok(())
+    }
+
+    fn ensure_own(&mut self, reactor: &Reactor, slot: usize) -> Result<(), ConnectionError> {
+        if self.links.len() <= slot {
+            self.links.resize_with(slot + 1, || None);
+        }
+        if self.links[slot].as_ref().is_some_and(|link| !link.connection.is_closing()) {
+            return Ok(());
+        }
+        self.remove(slot);
+        self.connect(reactor, slot)
+    }
+
+    fn connect(&mut self, reactor: &Reactor, slot: usize) -> Result<(), ConnectionError> {
+        let connection = Connection::open(reactor, slot as u64, &self.peer)?;
+        let health = Health::read_at(Mono::now());
+        self.links[slot] =
+            Some(Link { connection, open: false, is_free: false, is_dirty: false, health });
+        self.connecting += 1;
+        Ok(())
+    }
+
+    /// Whether the request with `tag` can be sent now, given that [`Self::has_capacity`] is true.
+    pub fn can_send(&self, tag: u64) -> bool {
+        let own = self.links.get(slot_of(tag)).and_then(Option::as_ref);
+        !self.is_dedicated || own.is_some_and(|link| link.open && link.connection.capacity() > 0)
     }
 
     /// Whether a request can be sent now.
@@ -102,7 +128,7 @@ impl Pool {
         if !self.has_capacity() {
             return None;
         }
-        let slot = *self.free.front()?;
+        let slot = if self.is_dedicated { slot_of(tag) } else { *self.free.front()? };
         self.links[slot].as_mut()?.connection.send(tag, request);
         self.mark_dirty(slot);
         Some(slot)
@@ -213,10 +239,16 @@ impl Pool {
     fn remove(&mut self, slot: usize) -> Option<Link> {
         let link = self.links[slot].take()?;
         self.connecting -= usize::from(!link.open);
-        self.vacant.push(slot);
+        if !self.is_dedicated {
+            self.vacant.push(slot);
+        }
         if link.is_free {
             self.free.retain(|free| *free != slot);
         }
         Some(link)
     }
+}
+
+fn slot_of(tag: u64) -> usize {
+    usize::try_from(tag).unwrap_or_default()
 }

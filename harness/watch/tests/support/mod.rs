@@ -142,6 +142,7 @@ impl Fixture {
             max_concurrent_lists: None,
             selector: None,
             shares: None,
+            own_connections: false,
         }
     }
 

@@ -65,6 +65,7 @@ impl Fixture {
             namespace: namespace.to_owned(),
             program: env!("CARGO_BIN_EXE_kab_app").into(),
             leading_args: Vec::new(),
+            replicas: Vec::new(),
             work_dir: dir.path().join("work"),
             spans_dir: dir.path().join("spans"),
             logs_dir: dir.path().join("logs"),

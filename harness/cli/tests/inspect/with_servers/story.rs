@@ -91,6 +91,7 @@ async fn deploy_hardened(plane: &Plane) -> KubernetesSystem {
         prefix: String::new(),
         program: env!("CARGO_BIN_EXE_kab").into(),
         leading_args: Vec::new(),
+        replicas: Vec::new(),
         work_dir: dir.join("work"),
         spans_dir: dir.join("spans"),
         logs_dir: dir.join("logs"),

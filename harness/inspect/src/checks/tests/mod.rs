@@ -6,6 +6,7 @@ mod memory;
 mod objects;
 mod schemas;
 mod storage;
+mod tenants;
 mod webhooks;
 
 use std::collections::BTreeMap;
@@ -37,7 +38,7 @@ fn built_in(group: &str, resource: &str) -> ServedResource {
 }
 
 /// Each version has its name and further keys. `more` has further keys of the `spec`.
-fn orders(versions: &[(&str, &str)], more: &str) -> Crd {
+pub(super) fn orders(versions: &[(&str, &str)], more: &str) -> Crd {
     let version = |(name, keys): &(&str, &str)| {
         let mut version: Value = parse(&format!("{{ name: {name}, served: true, {keys} }}"));
         let field = version["field"].as_str().unwrap_or("text");
@@ -54,7 +55,7 @@ fn orders(versions: &[(&str, &str)], more: &str) -> Crd {
 }
 
 /// A healthy cluster with the CRD `crd`, but no objects.
-fn cluster_with(crd: Crd) -> Snapshot {
+pub(super) fn cluster_with(crd: Crd) -> Snapshot {
     let mut metrics = Metrics::default();
     metrics.file_bytes = Some(1 << 20);
     Snapshot {
@@ -85,6 +86,8 @@ fn cluster_with(crd: Crd) -> Snapshot {
         quotas: Ok(Vec::new()),
         roles: Ok(Vec::new()),
         bindings: Ok(Vec::new()),
+        namespaced_roles: Ok(Vec::new()),
+        namespaced_bindings: Ok(Vec::new()),
         policies: Ok(Vec::new()),
         policy_bindings: Ok(Vec::new()),
     }
@@ -105,7 +108,7 @@ fn seconds_ago(seconds: i64) -> Timestamp {
     Timestamp::from_second(NOW.parse::<Timestamp>().unwrap().as_second() - seconds).unwrap()
 }
 
-fn inspect(snapshot: &Snapshot) -> Inspection {
+pub(super) fn inspect(snapshot: &Snapshot) -> Inspection {
     let mut inspection = Inspection::new(String::new());
     super::check_cluster(snapshot, &mut inspection);
     inspection
@@ -139,4 +142,16 @@ fn a_check_without_input_does_not_count_as_passed() {
     assert!(text.ends_with("4 checks passed, 17 checks had nothing to look at."), "{text}");
     add_object(&mut snapshot.kinds[0], "a", "", 0);
     assert!(!is_empty(&snapshot));
+}
+
+#[test]
+fn a_kind_without_a_crd_is_noted_as_aggregated() {
+    let mut snapshot = cluster();
+    let listable =
+        |group| ServedResource { verbs: vec!["list".into()], ..built_in(group, "orders") };
+    snapshot.apis.served.extend(["shop.example.com", "apps"].map(listable));
+    assert_eq!(inspect(&snapshot).notes, Vec::<String>::new());
+    snapshot.apis.served.push(listable("own.example.com"));
+    let notes = inspect(&snapshot).notes.concat();
+    assert!(notes.contains("aggregated API servers, such as `orders.own.example.com`."), "{notes}");
 }

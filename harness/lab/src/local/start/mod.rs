@@ -19,7 +19,7 @@ use super::kubeconfig::kubeconfig;
 use super::pki::{Pki, write_secret};
 use super::plan::{Plan, SEEN_FOLDER, SERVICE_IP};
 use super::spec::numbered;
-use super::{LabError, Local, LocalSpec, Running};
+use super::{AggregatedSpec, LabError, Local, LocalSpec, Running};
 use crate::apiserver;
 use crate::assets::{Assets, Component};
 use crate::disk::Disk;
@@ -27,7 +27,7 @@ use crate::etcd::Etcd;
 use crate::ports;
 use crate::process::{Child, Supervisor};
 use crate::progress::Progress;
-use kab_relay::{Links, Relay};
+use kab_relay::{Backend, Balancer, Links, Relay};
 
 /// How many times to try when another process takes one of the ports.
 const MAX_ATTEMPTS: usize = 5;
@@ -64,7 +64,11 @@ impl Local {
         spec.check()?;
         fs::create_dir_all(dir).map_err(failed("creating the folder", dir))?;
         let dir = dir.canonicalize().map_err(failed("finding", dir))?;
-        let pki = Pki::generate(&dir.join("pki"), SERVICE_IP)?;
+        let hosts = spec
+            .aggregated
+            .as_ref()
+            .map_or_else(|| vec![SERVICE_IP.to_owned()], AggregatedSpec::hosts);
+        let pki = Pki::generate(&dir.join("pki"), &hosts)?;
         let logs = spec.logs.clone().unwrap_or_else(|| dir.join("logs"));
         if let Some(bytes) = spec.etcd.disk_bytes {
             for name in spec.etcd_names() {
@@ -106,8 +110,13 @@ async fn attempt(
         }
     }
     let server = plan.server();
-    write_secret(&plan.kubeconfig(), &kubeconfig(&server, &plan.pki.admin))?;
-    let manager = kubeconfig(&server, &plan.pki.controller_manager);
+    let balancer = plan.spec.load_balancer.then(|| start_balancer(plan)).transpose()?;
+    let address = match &balancer {
+        Some(balancer) => format!("https://127.0.0.1:{}", balancer.port()),
+        None => server.clone(),
+    };
+    write_secret(&plan.kubeconfig(), &kubeconfig(&address, &plan.pki.admin))?;
+    let manager = kubeconfig(&address, &plan.pki.controller_manager);
     write_secret(&plan.controller_manager_kubeconfig(), &manager)?;
     let folder = apiserver::folder(plan.dir);
     plan.spec.features.write(&folder, SEEN_FOLDER).map_err(failed("writing to", &folder))?;
@@ -122,7 +131,7 @@ async fn attempt(
         // The log of an earlier attempt would give a misleading error.
         let _ = fs::remove_file(log);
         if Plan::is_manager(process.asset) {
-            let api = Client::new(&server, &plan.pki.admin)?;
+            let api = Client::new(&address, &plan.pki.admin)?;
             wait_ready(&plan.logs, &api, "/readyz", &running.children()).await?;
         }
         let child = supervisor.spawn(spec.clone())?;
@@ -131,7 +140,7 @@ async fn attempt(
         }
         running.0.push(super::RunningProcess { spec, child });
     }
-    for server in plan.servers() {
+    for server in plan.servers().into_iter().chain([address.clone()]) {
         let api = Client::new(&server, &plan.pki.admin)?;
         wait_ready(&plan.logs, &api, "/readyz", &running.children()).await?;
     }
@@ -143,13 +152,15 @@ async fn attempt(
     let etcd = Client::new(&plan.etcd_url(), &plan.pki.etcd_client)?;
     let conditions = conditions(plan, &processes, &api, &etcd).await?;
     running.children().iter().for_each(|child| child.announce(supervisor));
-    progress.status(&format!("the control plane is ready at {server}"));
+    progress.status(&format!("the control plane is ready at {address}"));
     Ok(Local {
         running: Mutex::new(running),
         logs: plan.logs.clone(),
         kubeconfig: plan.kubeconfig(),
         servers: plan.servers(),
+        address: plan.server_addresses()[0],
         links,
+        balancer,
         admin: plan.pki.admin.clone(),
         controller_manager: plan.controller_manager_url(),
         etcd: Etcd::new(plan.etcd_urls(), plan.pki.etcd_client.pem.clone()),
@@ -158,6 +169,18 @@ async fn attempt(
         audit_logs: plan.spec.features.audit.is_some().then(|| plan.logs.clone()),
         conditions,
     })
+}
+
+fn start_balancer(plan: &Plan<'_>) -> Result<Balancer, LabError> {
+    let mut backends = Vec::new();
+    for (address, server) in plan.server_addresses().into_iter().zip(plan.servers()) {
+        let client = Client::new(&server, &plan.pki.admin)?;
+        backends.push(Backend::new(address.port(), move || {
+            let client = client.clone();
+            async move { matches!(client.get("/readyz").await, Ok((StatusCode::OK, _))) }
+        }));
+    }
+    Balancer::start(backends).map_err(LabError::Ports)
 }
 
 /// Starts relays in front of each etcd member if needed, and adds their ports to the plan.

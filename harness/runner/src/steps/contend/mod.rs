@@ -4,6 +4,7 @@
 //! The counters are Kubernetes `objects` or PostgreSQL `rows`. Every attempt is logged (`records`),
 //! and `tally` computes a round's measurements from those records.
 
+mod cache;
 mod objects;
 mod rows;
 mod tally;
@@ -21,7 +22,7 @@ use kab_load::draw::Draws;
 use kab_load::keys::Keys;
 use kab_load::payload::resource_name;
 use kab_scenario::describe::counted;
-use kab_scenario::model::Contend;
+use kab_scenario::model::{Bursts, Contend, Retry};
 use kab_stats::contention::{Curve, Point};
 use serde_json::json;
 
@@ -100,6 +101,8 @@ struct RoundState<'a> {
     writers: u32,
     /// The maximum number of attempts per increment.
     max_attempts: u32,
+    retry: Retry,
+    jitter: Draws,
     counters: Counters,
     names: Vec<String>,
     keys: Keys,
@@ -109,22 +112,58 @@ struct RoundState<'a> {
 
 impl RoundState<'_> {
     /// Increments counters until the round ends, and returns all attempts of `writer`.
-    async fn count(&self, writer: u32) -> Result<Vec<Attempt>, StepError> {
+    async fn without_pause(&self, writer: u32) -> Result<Vec<Attempt>, StepError> {
         let mut attempts = Vec::new();
         let mut increment = 0;
         while Mono::now() < self.until {
-            let key = self.keys.entity(increment * u64::from(self.writers) + u64::from(writer));
-            for number in 1..=self.max_attempts {
-                let attempt = self.attempt(writer, increment, number, key).await?;
-                self.file.append(attempt.clone());
-                let outcome = attempt.outcome;
-                attempts.push(attempt);
-                // A retry after an unknown outcome could increment twice.
-                if matches!(outcome, Class::Applied | Class::Indeterminate) {
-                    break;
-                }
-            }
+            attempts.extend(self.increment(writer, increment).await?);
             increment += 1;
+        }
+        Ok(attempts)
+    }
+
+    /// Repeats bursts until the round ends, and returns the attempts of all writers.
+    async fn in_bursts(&self, bursts: Bursts) -> Result<Vec<Attempt>, StepError> {
+        let mut attempts = Vec::new();
+        let mut first = 0;
+        while Mono::now() < self.until {
+            let next = first + u64::from(bursts.updates);
+            let burst = (0..self.writers).map(async |writer| {
+                let mut attempts = Vec::new();
+                for increment in first..next {
+                    attempts.extend(self.increment(writer, increment).await?);
+                }
+                Ok::<_, StepError>(attempts)
+            });
+            attempts.extend(try_join_all(burst).await?.concat());
+            first = next;
+            tokio::time::sleep(bursts.pause.duration().min(self.until.since(Mono::now()))).await;
+        }
+        Ok(attempts)
+    }
+
+    /// Makes the attempts of one increment.
+    async fn increment(&self, writer: u32, increment: u64) -> Result<Vec<Attempt>, StepError> {
+        let index = increment * u64::from(self.writers) + u64::from(writer);
+        let key = self.keys.entity(index);
+        let mut jitter = self.jitter.at(index);
+        let mut attempts = Vec::new();
+        for number in 1..=self.max_attempts {
+            let attempt = self.attempt(writer, increment, number, key).await?;
+            self.file.append(attempt.clone());
+            let is_repeated = match attempt.outcome {
+                // A retry after an unknown outcome could increment twice.
+                Class::Applied | Class::Indeterminate => false,
+                Class::Conflict => true,
+                _ => self.retry.is_immediate(),
+            };
+            attempts.push(attempt);
+            if !is_repeated || number == self.max_attempts {
+                break;
+            }
+            if !self.retry.is_immediate() {
+                tokio::time::sleep(self.retry.delay(number, jitter.unit())).await;
+            }
         }
         Ok(attempts)
     }
@@ -182,17 +221,23 @@ async fn round(
         step: name,
         writers,
         max_attempts: step.attempts,
+        retry: step.retry,
+        jitter: Draws::new(workload.seed, &format!("{name}/{writers}/jitter")),
         counters: Counters::set_up(&names, step, writers, system).await?,
         names,
         keys: Keys::new(keys, popularity(step.pick)?, draws).map_err(InvalidLoad::from)?,
         file: JsonlWriter::append_to(&recorder.folder.contend_path())?,
         until: Mono::now().plus(step.time.duration()),
     };
-    let attempts = try_join_all((0..writers).map(|writer| state.count(writer))).await?.concat();
+    let attempts = match step.bursts {
+        Some(bursts) => state.in_bursts(bursts).await?,
+        None => {
+            try_join_all((0..writers).map(|writer| state.without_pause(writer))).await?.concat()
+        }
+    };
     let finals = state.read_final().await?;
     state.file.finish()?;
-    let optimistic = step.strategy.is_optimistic();
-    let round = count(writers, step.attempts, optimistic, workload.seed, &attempts, &finals);
+    let round = count(writers, step.attempts, step.fits_model(), workload.seed, &attempts, &finals);
     recorder.notice(&summary(name, &round));
     let file = JsonlWriter::append_to(&recorder.folder.counters_path())?;
     finals.into_iter().for_each(|counter| file.append(counter));
@@ -204,10 +249,11 @@ fn summary(name: &str, round: &Round) -> String {
     let percent = round.conflict_rate.map_or(0.0, |rate| rate * 100.0);
     let lost = round.balance.map_or("an unknown number".to_owned(), |h| h.lost.to_string());
     format!(
-        "{name}, {}: {} increments acknowledged, {lost} of them lost; {percent:.0} % of {} \
+        "{name}, {}: {} increments acknowledged, {lost} of them lost; {} given up; {percent:.0} % of {} \
          attempts had a conflict",
         counted(round.writers.into(), "writer"),
         round.acknowledged,
+        round.given_up,
         round.attempts
     )
 }

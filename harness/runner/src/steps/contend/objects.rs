@@ -11,9 +11,11 @@ use kab_evidence::attempt::Class;
 use kab_evidence::contend::Exchange;
 use kab_scenario::model::{Contend, Counter, Outline, Strategy};
 use kube::Client;
+use kube::api::ApiResource;
 use serde_json::{Value, json};
 
 use super::AttemptOutcome;
+use super::cache::Cache;
 use crate::api::{HttpRequest, HttpResponse, send};
 use crate::steps::StepError;
 use crate::system::System;
@@ -32,6 +34,7 @@ pub struct Objects {
     strategy: Strategy,
     kind: Kind,
     deadline: Duration,
+    cache: Option<Cache>,
 }
 
 /// A kind of object, and where it stores the counter.
@@ -93,6 +96,17 @@ impl Kind {
         }
     }
 
+    fn resource(&self) -> ApiResource {
+        let (group, version) = self.api_version.split_once('/').unwrap_or(("", &self.api_version));
+        ApiResource {
+            group: group.to_owned(),
+            version: version.to_owned(),
+            api_version: self.api_version.clone(),
+            kind: self.name.clone(),
+            plural: self.path.rsplit('/').next().unwrap_or_default().to_owned(),
+        }
+    }
+
     /// The suffix of the object's path for writing the counter.
     fn subresource(&self) -> &'static str {
         if self.field.starts_with("/status/") { "/status" } else { "" }
@@ -140,11 +154,12 @@ impl Objects {
     ) -> Result<Self, StepError> {
         let account = system.read().await.load_account(0).await?;
         let namespace = system.namespace().await;
-        let objects = Self {
+        let mut objects = Self {
             client: connect(&account).await?,
             strategy: step.strategy,
             kind: Kind::of(&step.counter, system.entity.as_ref(), &namespace),
             deadline: step.deadline.duration(),
+            cache: None,
         };
         for names in names.chunks(MAX_CONCURRENT) {
             try_join_all(names.iter().map(|name| objects.create(name))).await?;
@@ -152,6 +167,13 @@ impl Objects {
         // Open a connection per writer now, so that connecting is not measured.
         if let Some(name) = names.first() {
             join_all((0..writers).map(|_| objects.get(name))).await;
+        }
+        if step.cached {
+            let Self { client, kind, deadline, .. } = &objects;
+            let is_namespaced = kind.path.contains(&format!("/namespaces/{namespace}/"));
+            let namespace = is_namespaced.then_some(namespace);
+            let cache = Cache::start(client.clone(), kind.resource(), namespace, *deadline).await?;
+            objects.cache = Some(cache);
         }
         Ok(objects)
     }
@@ -186,6 +208,11 @@ impl Objects {
 
     /// Makes one attempt to increment the counter `name`: reads it, and writes the next value.
     pub async fn add(&self, writer: u32, name: &str) -> Result<AttemptOutcome, StepError> {
+        if let Some(object) = self.cache.as_ref().and_then(|cache| cache.get(name))
+            && let Some(value) = self.kind.value(&object)
+        {
+            return self.write_next(writer, name, object, value).await;
+        }
         let read = self.get(name).await?;
         let before = exchange(&read, 0);
         let object = parse_json(&read.body).ok();
@@ -205,13 +232,24 @@ impl Objects {
                 message,
             });
         };
+        let written = self.write_next(writer, name, object, value).await?;
+        Ok(AttemptOutcome { read: Some(before), ..written })
+    }
+
+    async fn write_next(
+        &self,
+        writer: u32,
+        name: &str,
+        object: Value,
+        value: u64,
+    ) -> Result<AttemptOutcome, StepError> {
         let request = self.write(writer, name, object, value);
         let sent = request.body.len();
         let written = self.send(request).await?;
         let outcome = self.outcome(&written);
         Ok(AttemptOutcome {
             outcome,
-            read: Some(before),
+            read: None,
             write: Some(exchange(&written, sent)),
             value: Some(value + 1),
             message: if outcome == Class::Applied { String::new() } else { written.excerpt },

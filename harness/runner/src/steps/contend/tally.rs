@@ -11,7 +11,7 @@ use kab_stats::contention::{Contention, simulate};
 /// Enough simulated attempts to predict the conflict rate within one percent.
 const SIMULATED: u64 = 20_000;
 
-/// Computes a round's measurements. `optimistic` means that the database rejects stale writes.
+/// Computes a round's measurements. `optimistic` means that the model of optimistic concurrency applies.
 pub fn count(
     writers: u32,
     max_attempts: u32,
@@ -31,6 +31,7 @@ pub fn count(
     let total_bytes: Option<u64> = attempts.iter().map(bytes).sum();
     let wasted = || attempts.iter().filter(|a| a.outcome != Class::Applied);
     let increments = increments(attempts);
+    let given_up = (increments.len() as u64).saturating_sub(acknowledged + indeterminate);
     let generations: Option<u64> = finals.iter().map(|h| h.generations).sum();
     let conflict_rate = share(conflicts, total - indeterminate);
     let model = (optimistic && writers > 0)
@@ -44,7 +45,8 @@ pub fn count(
         writers,
         acknowledged,
         indeterminate,
-        given_up: (increments.len() as u64).saturating_sub(acknowledged + indeterminate),
+        given_up,
+        given_up_rate: share(given_up, increments.len() as u64),
         refused: total - acknowledged - conflicts - indeterminate,
         attempts: total,
         conflicts,

@@ -71,7 +71,9 @@ pub async fn run(
     let (names, last) = (NamePattern::of(name), step.from.saturating_add(step.count - 1));
     let began = Mono::now();
     // The clean-up finds copies by a label, which the original does not have.
-    let bytes = match cluster.etcd().filter(|_| !cluster.outlives_run()) {
+    // With two etcds, only the API server knows which of them has the original's kind.
+    let is_direct = !cluster.outlives_run() && cluster.aggregated.is_none();
+    let bytes = match cluster.etcd().filter(|_| is_direct) {
         Some(etcd) => {
             let original = Original::read(&path, etcd).await?;
             names.check(last, &original.value)?;

@@ -98,8 +98,7 @@ impl Injector<'_> {
         }
         let database = self.cluster.servers.as_ref().and_then(Servers::postgres);
         let broker = self.cluster.servers.as_ref().and_then(Servers::nats);
-        let own = |local: &&Local| local.children().iter().any(|child| child.name() == name);
-        if let Some(local) = self.cluster.local().filter(own) {
+        if let Some(local) = self.cluster.owner_of(name) {
             local.restart(name, self.cluster.supervisor).await?;
         } else if let Some(database) = database.filter(|server| server.child().name() == name) {
             database.restart(self.cluster.supervisor).await?;

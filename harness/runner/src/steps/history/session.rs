@@ -278,7 +278,12 @@ async fn servers(cluster: &Cluster<'_>, deployed: &Deployed) -> Result<Vec<Serve
         return Ok(vec![server("gateway".to_owned(), plain(&deployed.gateway_url()?)?)]);
     }
     let account = deployed.load_account(0).await?;
-    let mut all = vec![server("kube-apiserver".to_owned(), connect(&account).await?)];
+    // A history names the server of each request, so it bypasses a load balancer.
+    let first = match cluster.local() {
+        Some(local) => connect_at(&account, local.server()).await?,
+        None => connect(&account).await?,
+    };
+    let mut all = vec![server("kube-apiserver".to_owned(), first)];
     while let Some(url) = cluster.local().and_then(|local| local.server_of(all.len())) {
         all.push(server(format!("kube-apiserver-{}", all.len()), connect_at(&account, url).await?));
     }

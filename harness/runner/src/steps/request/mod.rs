@@ -254,11 +254,11 @@ pub(super) async fn client(
         Identity::Load => system.read().await.load_account(0).await?,
         Identity::Watcher => system.read().await.watch_account().await?,
     };
-    if step.server == 0 {
+    let (Some(number), Some(local)) = (step.server, cluster.local()) else {
         return Ok(connect(&account).await?);
-    }
-    let server = usize::try_from(step.server).ok().and_then(|n| cluster.local()?.server_of(n));
-    let server = server.ok_or_else(|| StepError::NoServer(step.server))?;
+    };
+    let server = usize::try_from(number).ok().and_then(|number| local.server_of(number));
+    let server = server.ok_or(StepError::NoServer(number))?;
     Ok(connect_at(&account, server).await?)
 }
 

@@ -153,7 +153,7 @@ impl Boundary {
     fn base_request(&self) -> SingleRequest {
         SingleRequest {
             stall: None,
-            server: 0,
+            server: None,
             via: self.via,
             identity: self.identity,
             method: Method::Get,

@@ -46,6 +46,16 @@ pub struct Contend {
     #[serde(default = "five")]
     #[schemars(range(min = 1, max = 1_000))]
     pub attempts: u32,
+    /// How long a writer waits before its next attempt.
+    #[serde(default, skip_serializing_if = "Retry::is_immediate")]
+    pub retry: Retry,
+    /// Lets all writers start together, again and again [default: each writes without a pause].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Bursts")]
+    pub bursts: Option<Bursts>,
+    /// Reads the counters from a cache that a watch fills, as a controller does [default: from the server].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub cached: bool,
     /// Timeout of each request.
     #[serde(default = "ten_seconds")]
     pub deadline: Span,
@@ -53,6 +63,51 @@ pub struct Contend {
 
 const fn five() -> u32 {
     5
+}
+
+/// How long a writer waits before its next attempt.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum Retry {
+    /// Not at all.
+    #[default]
+    Immediate,
+    /// 10 to 11 ms, as client-go's `RetryOnConflict` does with `DefaultRetry`. It repeats only conflicts.
+    ClientGo,
+    /// 10 to 20 ms, then twice as long each time, up to 1 to 2 s. It repeats only conflicts.
+    Exponential,
+}
+
+impl Retry {
+    pub const fn is_immediate(&self) -> bool {
+        matches!(self, Self::Immediate)
+    }
+
+    /// Returns the delay after the failed `attempt`, counted from 1. `random` is from 0 to 1.
+    pub fn delay(self, attempt: u32, random: f64) -> Duration {
+        const FIRST: Duration = Duration::from_millis(10);
+        const LONGEST: Duration = Duration::from_secs(1);
+        match self {
+            Self::Immediate => Duration::ZERO,
+            Self::ClientGo => FIRST.mul_f64(1.0 + 0.1 * random),
+            Self::Exponential => {
+                let factor = 2u32.saturating_pow(attempt.saturating_sub(1));
+                FIRST.saturating_mul(factor).min(LONGEST).mul_f64(1.0 + random)
+            }
+        }
+    }
+}
+
+/// In a burst, all writers start at the same time. The next burst begins when all have finished, and after a pause.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Bursts {
+    /// Increments of each writer in one burst.
+    #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[schemars(range(min = 1, max = 1_000))]
+    pub updates: u32,
+    /// Time between two bursts.
+    pub pause: Span,
 }
 
 /// How a counter is written.
@@ -129,6 +184,14 @@ impl Counter {
 }
 
 impl Contend {
+    /// Returns true if the model of optimistic concurrency describes these writers.
+    pub const fn fits_model(&self) -> bool {
+        self.strategy.is_optimistic()
+            && self.retry.is_immediate()
+            && self.bursts.is_none()
+            && !self.cached
+    }
+
     /// Returns the time of all rounds together.
     pub fn total_duration(&self) -> Duration {
         let rounds = u32::try_from(self.writers.len()).unwrap_or(u32::MAX);
@@ -155,8 +218,15 @@ impl Action for Contend {
             Counter::ConfigMap => " (ConfigMap)".to_owned(),
             Counter::Field(field) => format!(" in {field}"),
         };
+        let bursts = if self.bursts.is_some() { ", in bursts" } else { "" };
+        let cache = if self.cached { ", reading from a cache" } else { "" };
+        let retry = match self.retry {
+            Retry::Immediate => "",
+            Retry::ClientGo => ", with client-go's delay",
+            Retry::Exponential => ", with exponential backoff",
+        };
         format!(
-            "{} writers on {counters}{place} with {}, {} each; at most {} attempts per increment",
+            "{} writers on {counters}{place} with {}{bursts}{cache}, {} each; at most {} attempts per increment{retry}",
             writers.join(", then "),
             self.strategy.name(),
             self.time,
@@ -180,7 +250,7 @@ impl Action for Contend {
     }
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
-        wrong_counter(step, context).into_iter().collect()
+        wrong_counter(step, context).into_iter().chain(cached_rows(step)).collect()
     }
 
     fn needs_api_server(step: &Node) -> Option<&Node> {
@@ -194,6 +264,12 @@ impl Action for Contend {
 
 fn is_sql(step: &Node) -> bool {
     step.text_at("strategy").is_some_and(|strategy| strategy.starts_with("sql"))
+}
+
+/// Reports `cached` with a strategy for PostgreSQL.
+fn cached_rows(step: &Node) -> Option<Problem> {
+    let cached = step.get("cached").filter(|cached| cached.to_json() == true)?;
+    is_sql(step).then(|| cached.problem("kab has no cache for rows").help("remove `cached`"))
 }
 
 /// Reports a counter that the scenario's objects do not have.
@@ -218,5 +294,37 @@ fn wrong_counter(step: &Node, context: &Context<'_>) -> Option<Problem> {
             Some(Problem::new(place, "this scenario has no Todos").help(help))
         }
         None => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{load_errors, scenario};
+
+    #[test]
+    fn client_go_keeps_its_delay_and_the_exponential_backoff_doubles_it_up_to_a_second() {
+        let millis = |retry: Retry, random| {
+            [1, 2, 4, 8, 1_000].map(|attempt| retry.delay(attempt, random).as_millis())
+        };
+        assert_eq!(millis(Retry::Immediate, 1.0), [0; 5]);
+        assert_eq!(
+            (millis(Retry::ClientGo, 0.0), millis(Retry::ClientGo, 1.0)),
+            ([10; 5], [11; 5])
+        );
+        assert_eq!(millis(Retry::Exponential, 0.0), [10, 20, 80, 1_000, 1_000]);
+        assert_eq!(millis(Retry::Exponential, 1.0), [20, 40, 160, 2_000, 2_000]);
+    }
+
+    #[test]
+    fn only_objects_have_a_cache() {
+        let errors = |system: &str, strategy: &str| {
+            let step = format!("{{ strategy: {strategy}, writers: [1], for: 1s, cached: true }}");
+            load_errors(scenario(&format!(
+                "systems: [{system}], steps: [{{ name: s, contend: {step} }}]"
+            )))
+        };
+        assert_eq!(errors("naive", "put"), "");
+        assert!(errors("conventional", "sqlVersion").contains("no cache for rows"));
     }
 }

@@ -23,8 +23,15 @@ const KINDS: [ProcessKind; 6] = [
 ];
 
 /// The servers that a fault can target.
-const SERVERS: [&str; 5] =
-    ["etcd", "kube-apiserver", "kube-controller-manager", "postgres", "nats-server"];
+const SERVERS: [&str; 7] = [
+    "apiextensions-apiserver",
+    "apiextensions-etcd",
+    "etcd",
+    "kube-apiserver",
+    "kube-controller-manager",
+    "postgres",
+    "nats-server",
+];
 
 /// Stops or changes a process, a node or a subscriber. Exits that follow from it do not make the
 /// run invalid.

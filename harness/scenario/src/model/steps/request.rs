@@ -14,7 +14,7 @@ use super::{
 };
 use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
-use crate::model::defaults::{is_one, is_zero, one, ten_seconds};
+use crate::model::defaults::{is_one, one, ten_seconds};
 use crate::model::traffic::{CopyChoice, Via};
 use crate::model::unit::{Bytes, Rate, Span};
 use crate::parse::tree::Node;
@@ -35,9 +35,10 @@ pub struct SingleRequest {
     #[serde(default, rename = "as", skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Identity")]
     pub identity: Option<Identity>,
-    /// Number of the API server, from 0, if there are several.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub server: u32,
+    /// Number of the API server, from 0, if there are several [default: the load balancer, or else the first].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u32")]
+    pub server: Option<u32>,
     /// HTTP method.
     #[serde(default)]
     pub method: Method,
@@ -58,7 +59,8 @@ pub struct SingleRequest {
     pub headers: BTreeMap<String, String>,
     /// Value to select from a JSON response: a JSON pointer (RFC 6901) such as `/items/0/id`, or an
     /// empty text for the whole response. The response of a watch is a list of its events. In
-    /// Prometheus metrics or a Go profile, `/NAME` selects the sum of the values with this name.
+    /// Prometheus metrics or a Go profile, `/NAME` selects the sum of the values with this name, and
+    /// `/NAME/LABEL=VALUE` that of the values with this label.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String", regex(pattern = r"^(/.*)?$"))]
     pub select: Option<String>,
@@ -214,12 +216,14 @@ impl SingleRequest {
 
     /// Describes the target for `--dry-run`.
     pub(super) fn receiver(&self) -> String {
-        match self.via {
-            Via::Gateway => "the gateway".to_owned(),
-            Via::Apiserver if self.server > 0 => {
-                format!("API server {} as {}", self.server, self.effective_identity().name())
+        match (self.via, self.server) {
+            (Via::Gateway, _) => "the gateway".to_owned(),
+            (Via::Apiserver, Some(server)) => {
+                format!("API server {server} as {}", self.effective_identity().name())
             }
-            Via::Apiserver => format!("the API server as {}", self.effective_identity().name()),
+            (Via::Apiserver, None) => {
+                format!("the API server as {}", self.effective_identity().name())
+            }
         }
     }
 

@@ -11,6 +11,9 @@ use crate::model::{Cluster, Datastore, Provider, Spec, Step, SubscribeClient, Sy
 const NODE_PROCESSES: [&str; 5] =
     ["containerd", "coredns", "kube-proxy", "kube-scheduler", "kubelet"];
 
+/// The processes of `cluster.aggregated`.
+const AGGREGATED: [&str; 2] = ["apiextensions-apiserver", "apiextensions-etcd"];
+
 /// Help text for a process that only other systems have.
 const HELP_OTHER_SYSTEMS: &str =
     "name one of these, or select other systems for the step with `systems`";
@@ -42,7 +45,7 @@ pub(crate) fn missing(system: System, spec: &Spec) -> Option<(&str, String)> {
             Verb::Fault(Fault::Subscriber(fault)) => cell.missing_subscriber(fault.index),
             Verb::Fault(fault) => cell.missing_process(fault.process()?),
             Verb::History(step) => step.faults.iter().find_map(|one| one.missing(system, spec)),
-            Verb::Request(request) => cell.missing_apiserver(request.server),
+            Verb::Request(request) => cell.missing_apiserver(request.server?),
             _ => None,
         };
         Some((step.name.as_str(), why?))
@@ -160,6 +163,9 @@ impl Targets<'_> {
     fn missing_process(&self, name: &str) -> Option<String> {
         let mut existing = self.apps();
         existing.extend(self.servers());
+        if self.spec.cluster.aggregated && !self.is_conventional() {
+            existing.extend(AGGREGATED.map(str::to_owned));
+        }
         (!existing.iter().any(|one| one == name)).then(|| match existing.is_empty() {
             true => {
                 format!("kab reaches no process `{name}` there; run it with `--provider local`")
@@ -177,6 +183,9 @@ impl Targets<'_> {
         let cluster = &self.spec.cluster;
         let is_store = name == "kine" || name.starts_with("etcd");
         match self.provider() {
+            _ if AGGREGATED.contains(&name) && !self.is_conventional() => {
+                "`cluster: { aggregated: true }` adds this server"
+            }
             Provider::Kind => HELP_OTHER_SYSTEMS,
             _ if is_store && !cluster.datastore.is_etcd() && !self.is_conventional() => {
                 "write `etcd`: with this datastore, that is the name of kine"

@@ -45,6 +45,7 @@ fn every_attempt_is_counted_once_and_under_its_own_name() {
     let round = count(1, 2, false, 1, &attempts, &[finals(0, Some(2))]);
     let counts = [round.acknowledged, round.given_up, round.indeterminate, round.refused];
     assert_eq!(counts, [2, 1, 1, 1]);
+    assert_eq!(round.given_up_rate, Some(0.25));
     assert_eq!((round.attempts, round.conflicts), (6, 2));
     assert_eq!(round.conflict_rate, Some(2.0 / 5.0));
     assert_eq!((round.requests, round.wasted_requests), (12, 8));

@@ -1,0 +1,14 @@
+# `shop-orders` lets the service that places an order mark it as paid. If different services do these two things, bind each to
+# one of these roles instead. Neither can delete an order, as long as design-guards/owners.yaml is installed.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: shop-place-orders }
+rules:
+  - { apiGroups: [shop.example.com], resources: [orders], verbs: [get, list, watch, create, update, patch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: shop-order-status }
+rules:
+  - { apiGroups: [shop.example.com], resources: [orders], verbs: [get, list, watch] }
+  - { apiGroups: [shop.example.com], resources: [orders/status], verbs: [update, patch] }

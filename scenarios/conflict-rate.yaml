@@ -32,7 +32,7 @@ spec:
     for: { conventional: blindRow.lost }
   picture:
     shows: 16 writers add 1 to a counter. Without a version check, updates get lost; with one, a client can give them up.
-    note: In a burst, each writer makes one update. `RetryOnConflict` makes 5 attempts, 10 ms apart; the backoff makes up to 8, and doubles its delay.
+    note: In a burst, each writer makes one update. RetryOnConflict makes 5 attempts, 10 ms apart; the backoff makes up to 8, and doubles its delay.
     setups:
       - { label: Kubernetes }
       - { label: With resourceVersion and backoff, in: version-and-backoff }

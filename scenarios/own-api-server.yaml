@@ -94,8 +94,7 @@ spec:
         method: PATCH
         path: &small "/apis/shop.example.com/v1/namespaces/{namespace}/shipments/small"
         body: { spec: { note: "update-{i}" } }
-        rate: 40/s
-        repeat: 400
+        repeat: 1000
 
     - { name: guards, arms: &all [problem, own-server], apply: { manifests: [design-guards/keep-data.yaml, design-guards/owners.yaml] } }
     # Otherwise, the controller manager can need five minutes to count the new kind.

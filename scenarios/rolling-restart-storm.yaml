@@ -179,7 +179,9 @@ spec:
       needs: [first.took < duration("15s")]
       confirmed: listenRolling.expired * 2 > listenRolling.watchers
       refuted: listenRolling.relists == 0 && afterRolling.missing == 0
-      threshold: The API server tells more than half of the watchers that their position is too old, or none has to list.
+      threshold: >-
+        The API server tells more than half of the watchers that their position is too old, or none has to list. With HAProxy and 40 client-go
+        informers, writes did not prevent the lists either, unless the kind happened to have etcd's last write.
       expect: { bare: confirmed }
 
     - id: a-server-runs-out
@@ -221,6 +223,7 @@ spec:
       confirmed: listenChange.expired > 0
       refuted: listenChange.reconnects >= listenChange.watchers && listenChange.expired == 0
       shows: { what: kills for lack of memory, value: duringChange.server.memory.kills }
+      threshold: With writes, chance decides. Runs of this scenario have come out both ways.
 
     - id: one-server-gets-all
       arms: [probe, probe-and-writes]

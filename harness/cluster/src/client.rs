@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use async_recursion::async_recursion as boxed;
-use http::Uri;
+use http::{Uri, Version};
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use kube::Client;
 use kube::client::{Body, ConfigExt};
@@ -48,6 +48,12 @@ pub async fn connect(path: &Path) -> Result<Client, ClientError> {
         };
     }
     connect_to(path).await
+}
+
+/// Like [`connect`], but all requests share one HTTP/2 connection, as those of client-go do.
+#[boxed]
+pub async fn connect_with_http2(path: &Path) -> Result<Client, ClientError> {
+    client(&config(path).await?, Version::HTTP_2).map_err(unusable(path))
 }
 
 /// Creates a client with the service account of this pod.
@@ -99,7 +105,7 @@ pub async fn connect_with(kubeconfig: Kubeconfig) -> Result<Client, ClientError>
 
 /// Creates a client for the plain HTTP server at `base`. Fails if no TLS provider is installed.
 pub fn connect_plain(base: Uri) -> Result<Client, RouteError> {
-    client(&Config::new(base))
+    client(&Config::new(base), Version::HTTP_11)
 }
 
 /// Loads the current context of the kubeconfig at `path`.
@@ -139,15 +145,22 @@ async fn current_context(kubeconfig: Kubeconfig) -> Result<Config, KubeconfigErr
 
 /// Builds a client. Errors name `path` as the source of `config`.
 fn client_for(path: &Path, config: &Config) -> Result<Client, ClientError> {
-    client(config).map_err(|source| ClientError::Credentials {
-        path: path.to_owned(),
-        source: Box::new(source),
-    })
+    client(config, Version::HTTP_11).map_err(unusable(path))
 }
 
-fn client(config: &Config) -> Result<Client, RouteError> {
+fn unusable(path: &Path) -> impl FnOnce(RouteError) -> ClientError {
+    |source| ClientError::Credentials { path: path.to_owned(), source: Box::new(source) }
+}
+
+/// `version` is the highest that the client offers.
+fn client(config: &Config, version: Version) -> Result<Client, RouteError> {
     let route = Route::of(config)?;
-    let https = route.https().enable_http1().wrap_connector(route.dialer());
+    let https = match version {
+        Version::HTTP_2 => {
+            route.https().enable_http1().enable_http2().wrap_connector(route.dialer())
+        }
+        _ => route.https().enable_http1().wrap_connector(route.dialer()),
+    };
     let http = hyper_util::client::legacy::Client::builder(TokioExecutor::new())
         .pool_timer(TokioTimer::new())
         .build::<_, Body>(https);

@@ -41,6 +41,8 @@ const BACKOFF_RESET: Duration = Duration::from_secs(600);
 #[derive(Debug, Default)]
 pub struct Kills {
     count: AtomicU64,
+    /// How many of them kab did itself.
+    by_kab: AtomicU64,
     /// The kernel's count of kills that are explained; `None` unless the kernel enforces a limit.
     of_kernel: Mutex<Option<u64>>,
     /// Processes that a fault has killed, and that no step restarts.
@@ -110,7 +112,7 @@ async fn observe_nodes(cluster: &Cluster<'_>, recorder: &CellRecorder<'_>) {
     loop {
         sleep(NODE_POLL_INTERVAL).await;
         cluster.track_processes();
-        let count = cluster.memory.count.load(Relaxed);
+        let count = cluster.memory.count.load(Relaxed) - cluster.memory.by_kab.load(Relaxed);
         if std::mem::replace(&mut reported, count) < count {
             recorder.notice("the kernel killed kube-apiserver: it exceeded its memory limit");
         }
@@ -130,6 +132,7 @@ async fn supervise(name: &str, memory: Memory, cluster: &Cluster<'_>, recorder: 
         } else if charged(child.pid()).is_some_and(|bytes| bytes > memory.limit.get()) {
             child.kill();
             cluster.record_memory_kill(name.to_owned(), child.pid());
+            cluster.memory.by_kab.fetch_add(1, Relaxed);
             recorder.notice(&format!(
                 "killed {name}: it exceeded its memory limit of {}",
                 memory.limit

@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::future::{join_all, try_join_all};
 use kab_backend::entity::{API_VERSION, KIND, PLURAL};
 use kab_clients::http::parse_json;
-use kab_cluster::client::connect;
+use kab_cluster::client::{connect, connect_with_http2};
 use kab_evidence::attempt::Class;
 use kab_evidence::contend::Exchange;
 use kab_scenario::model::{Contend, Counter, Outline, Strategy};
@@ -145,7 +145,7 @@ impl Kind {
 }
 
 impl Objects {
-    /// Creates the counters `names` at 0, and opens a connection for each writer.
+    /// Creates the counters `names` at 0, and opens the connections of the writers.
     pub async fn set_up(
         names: &[String],
         step: &Contend,
@@ -155,7 +155,11 @@ impl Objects {
         let account = system.read().await.load_account(0).await?;
         let namespace = system.namespace().await;
         let mut objects = Self {
-            client: connect(&account).await?,
+            // On one connection, the writers stay in step, and so they give up more updates.
+            client: match step.retry.is_immediate() {
+                true => connect(&account).await?,
+                false => connect_with_http2(&account).await?,
+            },
             strategy: step.strategy,
             kind: Kind::of(&step.counter, system.entity.as_ref(), &namespace),
             deadline: step.deadline.duration(),

@@ -11,8 +11,7 @@ spec:
   severity: major
   question: >-
     The API server cannot increment a number, so a client reads an object, changes it and writes it back. Up to 16
-    clients do this to one object. Which ways of writing lose updates? If clients send the resourceVersion, how many
-    updates does client-go's `RetryOnConflict` give up, and which backoff helps? In PostgreSQL, the clients do the same to one row.
+    clients do this to one object, or to one row of PostgreSQL. Which ways of writing lose updates?
   evidence:
     - says: In Karmada, 10 to 35 % of a controller's updates failed with a conflict
       url: https://github.com/karmada-io/karmada/issues/4093
@@ -21,8 +20,8 @@ spec:
     - says: Kubernetes issue about conflicts between writers
       url: https://github.com/kubernetes/kubernetes/issues/107417
   mitigation: >-
-    Always send the resourceVersion that you read, and retry after a 409 with exponential backoff and jitter. If many
-    clients count, give each its own object, or use a database that can increment.
+    Send the resourceVersion that you read, and retry after a 409 with backoff. If many clients count, give each its own
+    object, or use a database.
   impact: dataLoss
   affects: { when: several clients update the same object at the same time }
   headline:
@@ -31,22 +30,19 @@ spec:
     of: mergePatch.acknowledged
     for: { conventional: blindRow.lost }
   picture:
-    shows: 16 writers add 1 to a counter. Without a version check, updates get lost; with one, a client can give them up.
-    note: In a burst, each writer makes one update. RetryOnConflict makes 5 attempts, 10 ms apart; the backoff makes up to 8, and doubles its delay.
+    shows: 16 writers add 1 to a counter, without a version check and with one.
+    note: In a burst, each writer makes one update. RetryOnConflict makes 5 attempts, 10 ms apart; the backoff makes 8, with doubling delays.
     setups:
       - { label: Kubernetes }
       - { label: With resourceVersion and backoff, in: version-and-backoff }
       - { label: "PostgreSQL, read and write", in: conventional }
     steps:
-      - { label: "Updates that the server acknowledged, by default as patches without a version", value: mergePatch.acknowledged, for: { conventional: blindRow.acknowledged } }
+      - { label: "Acknowledged updates, by default patches without a version", value: mergePatch.acknowledged, for: { conventional: blindRow.acknowledged } }
       - { label: "Of these, lost", value: mergePatch.lost, for: { conventional: blindRow.lost }, harm: above 0 }
       - { label: "With a version check, in bursts" }
       - { label: Given up by 8 writers with RetryOnConflict, value: bursts.with.w8.givenUpRate, for: { conventional: rowBursts.with.w8.givenUpRate }, harm: above 0 }
       - { label: Given up by 16 writers with RetryOnConflict, value: bursts.with.w16.givenUpRate, for: { conventional: rowBursts.with.w16.givenUpRate }, harm: above 0 }
-      - { label: Given up by 16 writers with exponential backoff, value: backoff.with.w16.givenUpRate, harm: above 0 }
-      - { label: "Their slowest update, with RetryOnConflict", value: bursts.with.w16.latency.max }
-      - { label: "Their slowest update, with backoff", value: backoff.with.w16.latency.max }
-      - { label: "Conflicts of a single writer that reads from its cache", value: cached.with.w1.conflictRate, harm: above 0 }
+      - { label: Given up by 16 writers with backoff, value: backoff.with.w16.givenUpRate, harm: above 0 }
   tier: nightly
   systems: [hardened, conventional]
 
@@ -55,7 +51,7 @@ spec:
       what: >-
         Send the resourceVersion, here in a PUT, and make up to 8 attempts with exponential backoff and jitter. In client-go, that is
         `wait.Backoff{Steps: 8, Duration: 10 * time.Millisecond, Factor: 2, Jitter: 1}`.
-      cost: Single updates wait for a second or more, and a client must still expect to run out of attempts.
+      cost: Single updates wait for a second or more, and can still run out of attempts.
       managed: true
       system: hardened
       set:
@@ -63,10 +59,9 @@ spec:
       overhead: { what: slowest update of 16 writers without a pause, value: mergePatch.with.w16.latency.max }
       expect: refuted
     - name: object-per-writer
-      what: Split the counter into one object for each writer. This cannot enforce a limit on the total.
+      what: Split the counter into one object for each writer.
       cost: >-
-        Readers must list and add the parts. This works for sums, but cannot enforce a limit on the
-        total, such as a stock. PostgreSQL avoids the conflicts in one row, with an atomic increment.
+        Readers must add the parts, and nothing can limit the total, such as a stock.
       managed: true
       system: hardened
       # With as many keys as writers, `sequential` gives each writer its own key.
@@ -258,9 +253,9 @@ spec:
     - id: counting-conflicts
       arms: [problem, object-per-writer]
       statement: >-
-        With 16 writers of one counter, at least 10 % of the update attempts fail with a conflict.
+        With 16 writers of one counter, at least 10 % of the attempts conflict.
       otherwise: >-
-        With 16 writers of one counter, fewer than 10 % of the update attempts fail with a conflict.
+        With 16 writers of one counter, fewer than 10 % of the attempts conflict.
       systems: [naive, hardened]
       problem: confirmed
       needs: [put.with.w16.attempts >= 100]
@@ -271,11 +266,9 @@ spec:
 
     - id: a-database-conflicts-as-well
       statement: >-
-        With 16 writers that read a database row and write it back with its version, at least 10 %
-        of the attempts fail with a conflict.
+        In PostgreSQL with a version column, at least 10 % of the attempts of 16 writers conflict.
       otherwise: >-
-        With 16 writers that read a database row and write it back with its version, fewer than 10 %
-        of the attempts fail with a conflict.
+        In PostgreSQL with a version column, fewer than 10 % of the attempts of 16 writers conflict.
       problem: confirmed
       systems: [conventional]
       needs: [version.with.w16.attempts >= 100]
@@ -286,11 +279,9 @@ spec:
     # The difference between the systems: only the database has an atomic increment.
     - id: adding-conflicts
       statement: >-
-        With 16 writers that increment one database row, at least 10 % of the attempts fail with a
-        conflict.
+        With PostgreSQL's atomic increment, at least 10 % of the attempts of 16 writers conflict.
       otherwise: >-
-        With 16 writers that increment one database row, fewer than 10 % of the attempts fail with a
-        conflict.
+        With PostgreSQL's atomic increment, fewer than 10 % of the attempts of 16 writers conflict.
       problem: confirmed
       systems: [conventional]
       needs: [increment.with.w16.attempts >= 100]
@@ -347,7 +338,7 @@ spec:
 
     - id: forced-apply-loses-updates
       arms: [problem]
-      statement: Writers that use server-side apply with `force` and no resourceVersion lose acknowledged increments.
+      statement: Server-side apply with `force` and no resourceVersion loses acknowledged increments.
       otherwise: Writers that use server-side apply with `force` and no resourceVersion lose no acknowledged increment.
       problem: confirmed
       systems: [naive, hardened]
@@ -359,8 +350,7 @@ spec:
     - id: apply-loses-updates
       arms: [problem]
       statement: >-
-        Writers that use server-side apply without `force` or a resourceVersion lose acknowledged increments when two
-        apply the same value.
+        Server-side apply without `force` or a resourceVersion loses increments when two writers apply the same value.
       otherwise: Writers that use server-side apply without `force` or a resourceVersion lose no acknowledged increment.
       problem: confirmed
       systems: [naive, hardened]

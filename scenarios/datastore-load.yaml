@@ -11,6 +11,7 @@ spec:
     stored, does any fail, and how late do the events arrive? A slower database receives fewer writes,
     because each client waits for its response. kab injects no fault, so this does not test durability.
     It restarts an API server that exits.
+    A 429 response counts as a failure, although many client libraries retry it.
   evidence:
     - says: On PostgreSQL through kine, 9 to 15 % of the writes of many hosted clusters failed
       url: https://docs.k0smotron.io/head/benchmarks/
@@ -66,8 +67,7 @@ spec:
       confirmed: write.kinds.create.ops.ok * 100 < write.kinds.create.ops.sent * 99
       refuted: write.kinds.create.ops.ok * 100 >= write.kinds.create.ops.sent * 99
       threshold: >-
-        Updates can conflict with each other, so only creates count. A 429 response counts as a
-        failure, although many client libraries retry it.
+        Updates can conflict with each other, so only creates count.
 
     - id: the-api-server-exits
       statement: The API server exits.

@@ -16,6 +16,7 @@ spec:
     kab stores the 100 MB. `VACUUM FULL` blocks one table, but defragmentation blocks all kinds. Neither
     database starts this by itself. PostgreSQL's headline is for its routine maintenance, a plain `VACUUM`, which runs
     afterwards on the rewritten table, and does not shrink the file. In the remedies, the three members share one disk.
+    Tools that shrink a table without blocking it, such as pg_repack, are not tested.
   evidence:
     - says: Defragmentation blocks the member, by design
       url: https://github.com/etcd-io/etcd/issues/9222
@@ -155,8 +156,7 @@ spec:
       confirmed: duringVacuum.response.max + duringVacuum.response.max >= vacuumFull.took
       refuted: duringVacuum.response.max + duringVacuum.response.max < vacuumFull.took
       threshold: >-
-        Half, as for etcd. Plain `VACUUM` only makes space reusable, as etcd's compaction does. Tools that shrink a
-        table without blocking it, such as pg_repack, are not tested.
+        Half, as for etcd. Plain `VACUUM` only makes space reusable, as etcd's compaction does.
 
     - id: writes-wait-for-vacuum-full
       systems: [conventional]

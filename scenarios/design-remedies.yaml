@@ -15,6 +15,7 @@ spec:
     and the roles, to show that the steps do harm without the policies, the quota and the priority level. kab lowers
     etcd's quota from 2 GiB to 96 MiB. It sends the deletions and the changes of the CRD as dry runs, which pass through
     the same admission; `cascade-delete`, `namespace-deletion` and `schema-evolution-loss` send real ones.
+    The limits do not cover frequent updates, which `revision-growth` tests.
   picture:
     shows: Each provoked problem, without and with the policies, the quota and the priority level.
     note: The CRD and the roles are the same in both columns.
@@ -339,7 +340,6 @@ spec:
       refuted: >-
         total.number >= 20000.0 || large.outcomes.applied > 0 || renewed.outcomes.applied < 10
       oneOutcome: The control check of the cluster without the guards shows the other outcome.
-      threshold: The limits do not cover frequent updates, which `revision-growth` tests.
       expect: { bare: confirmed }
 
     - id: deletions-are-rejected

@@ -15,6 +15,8 @@ spec:
     acknowledged finalizer still exist?
     PostgreSQL has no finalizers. There, a row with a foreign key blocks the delete, and two sessions
     follow the same schedule.
+    The share of lost races depends on kab's schedule and on the speed of etcd, so it does not say how often they occur in
+    production.
   evidence:
     - says: The API server reads the finalizers first, and then deletes without checking them again
       url: https://github.com/kubernetes/kubernetes/issues/77988
@@ -275,8 +277,7 @@ spec:
       confirmed: left.count < guard.outcomes.applied
       refuted: left.count == guard.outcomes.applied
       threshold: >-
-        One deleted object confirms this. The share depends on kab's schedule and on the speed of
-        etcd. It does not say how often the race occurs in production.
+        One deleted object confirms this.
       expect: { bare: confirmed }
 
     - id: the-foreign-key-is-ignored

@@ -15,6 +15,7 @@ spec:
     afterwards? In between, kab forces a checkpoint and a new write-ahead log file in PostgreSQL only; kab does
     not measure how soon that would happen by itself. After you free space, is every acknowledged
     write still there?
+    Both databases are new. An etcd file with free pages from compactions may last longer.
   evidence:
     - says: etcd "promptly died" on a full disk
       url: https://github.com/etcd-io/etcd/issues/4744
@@ -125,7 +126,6 @@ spec:
       refuted: full.kinds.get.ops.ok * 10 > full.kinds.get.ops.sent * 9
       threshold: >-
         Half of the reads, because the first ones succeed until the database needs more space.
-        Both databases are new. An etcd file with free pages from compactions may last longer.
       expect: { hardened: confirmed, conventional: refuted }
 
     - id: the-disk-is-full

@@ -14,6 +14,7 @@ spec:
     are the leaders. Then one application stops responding while clients update ten objects repeatedly,
     and kab kills and restarts both its replicas. Which changes does an
     application get several times, or never?
+    A run without duplicates does not prove exactly-once delivery.
   evidence:
     - says: Each replica of a controller receives all events; server-side sharding is new, and alpha
       url: https://github.com/kubernetes/enhancements/issues/5866

@@ -14,6 +14,8 @@ spec:
     writes one object at a time. With PostgreSQL, the client uses a transaction. kab kills 30
     clients, each at a random time while it transfers without a pause. Do readers then see correct totals?
     Can a later repair correct the wrong ones?
+    The clients do nothing but transfer, so the share of half-done transfers is higher than among crashes of a real
+    application.
   evidence:
     - says: Kubernetes has no transactions over several objects
       url: https://github.com/kubernetes/kubernetes/issues/49658
@@ -78,8 +80,7 @@ spec:
       refuted: killed.halfDone == 0
       threshold: >-
         One wrong total, one second after the last client was killed, confirms this. kab repairs only
-        after this read; a running controller would shorten that time, but not to zero. The clients
-        do nothing but transfer, so the share is higher than among crashes of a real application.
+        after this read; a running controller would shorten that time, but not to zero.
       expect: { naive: confirmed, hardened: confirmed, conventional: refuted }
 
     - id: half-a-transfer-stays

@@ -13,6 +13,7 @@ spec:
     behind an APIService. The server with the objects has 2 GiB and crashes once, while 80 clients watch 1,200 objects of
     10 kB. Then updates fill its etcd, whose quota is 64 MiB. Does a controller of the cluster still renew its Lease? And what
     happens to quotas, to the design's guards, to the latency, and to the deletion of other namespaces? All servers share two cores.
+    kab does not test the guards of the CRD, which needs a direct connection to the second server.
   evidence:
     - says: 1.6 million reports (9.5 GB) made a managed cluster read-only, and Kyverno now offers a server of its own for them
       url: https://github.com/kyverno/kyverno/issues/8974
@@ -219,7 +220,6 @@ spec:
       problem: refuted
       confirmed: deleteAll.status == 403 && deleteAll.value.contains("shop-keep-tenants") && disowned.status == 403 && disowned.value.contains("shop-owners")
       refuted: deleteAll.status == 200 || disowned.status == 200
-      threshold: kab does not test the guards of the CRD, which needs a direct connection to the second server.
 
     - id: the-deletion-continues
       arms: [own-server]

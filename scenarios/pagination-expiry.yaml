@@ -11,6 +11,8 @@ spec:
     A client reads 500 ConfigMaps in pages, and pauses after the first page. The API server compacts
     etcd every 10 s, instead of every 5 min, and etcd runs without fsync. Does the continue token
     expire? Can the client still read the remaining objects?
+    After an expiry, the new token reads the latest state, so the pages are no longer one snapshot. The effect of that is
+    not tested.
   documented:
     says: A continue token expires, by default after 5 min, and the API server then returns 410
     url: https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
@@ -70,8 +72,7 @@ spec:
       confirmed: rest.count != 400
       refuted: rest.count == 400
       threshold: >-
-        Only the count is checked, and no listed object changes during the pause. The new token reads the
-        latest state, so the pages are no longer one snapshot. The effect of that is not tested.
+        Only the count is checked, and no listed object changes during the pause.
       expect: { bare: refuted }
 
     - id: without-a-pause-all-is-seen

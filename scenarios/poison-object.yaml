@@ -15,6 +15,7 @@ spec:
     still start? etcd runs without fsync.
     In PostgreSQL, kab drops a CHECK constraint and stores the time `infinity`, which the gateway's type
     cannot hold. kab then requests five lists from the gateway.
+    Not tested: a malformed NATS message.
   evidence:
     - says: A typed watcher fails if one object cannot be deserialised
       url: https://github.com/kube-rs/kube/issues/774
@@ -131,7 +132,7 @@ spec:
       confirmed: lists.outcomes.applied == 0
       refuted: lists.outcomes.applied == 5
       threshold: >-
-        All or none of the five lists. Not tested: a malformed NATS message.
+        All or none of the five lists.
 
     - id: lists-fail-despite-the-constraint
       systems: [conventional]

@@ -9,7 +9,7 @@ spec:
   question: >-
     PostgreSQL and NATS get the rows and requests of `design-size`, and 100 subscribers, for the same 15 minutes. Do they meet
     the same objectives? The requests pass through a REST gateway, and NATS sends only the id and revision of a change.
-    Neither uses TLS, and no quota or policy checks the writes.
+    Neither uses TLS, and no quota or policy checks the writes. An update is one PUT, while on Kubernetes it is a GET and a PUT.
   headline: { what: "response time of creates and updates, p99", value: write.response.p99 }
   picture:
     shows: Writes, reads and subscribers together for 15 minutes, on PostgreSQL and NATS.

@@ -14,6 +14,7 @@ spec:
     and 16 at once? Do creates fail when two API servers update the same quota? No controller manager
     runs, so kab writes the first status of the quota.
     In PostgreSQL, a trigger counts the rows in a second table, whose constraint sets the same limit.
+    In PostgreSQL, concurrent inserts wait for the counter's lock; this wait is not measured.
   evidence:
     - says: Creates fail with a conflict on the ResourceQuota
       url: https://github.com/kubernetes/kubernetes/issues/67761
@@ -230,8 +231,7 @@ spec:
       confirmed: idAfter.number - idBefore.number >= 200.0
       refuted: idAfter.number - idBefore.number <= 120.0
       threshold: >-
-        As for etcd. PostgreSQL also writes two rows, but by design it commits them together. Concurrent
-        inserts wait for the counter's lock; this wait is not measured.
+        As for etcd. PostgreSQL also writes two rows, but by design it commits them together.
 
     - id: creates-conflict
       systems: [bare]

@@ -16,6 +16,7 @@ spec:
     In the conventional system, the administrator restores the volumes of both PostgreSQL and NATS, and
     ten subscribers keep running. Unlike the watchers, they keep their position on the server, so the
     restore resets it, too.
+    Not tested with NATS: subscribers that store their own position, and a restore of only one server.
   evidence:
     - says: After a restore, nodes missed changes for hours, because their watches were ahead of the database
       url: https://github.com/kubernetes/kubernetes/issues/107457
@@ -189,8 +190,7 @@ spec:
       threshold: >-
         One missed message confirms this. NATS stores the position of each durable consumer, so the
         restore resets it, too. As in Kubernetes, the writes since the backup are lost, and nothing
-        announces that. Not tested: subscribers that store their own position, and a restore of only one
-        server.
+        announces that.
 
     - id: watchers-keep-undone-objects
       systems: [naive, hardened, hardenedPolicy]

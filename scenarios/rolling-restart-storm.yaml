@@ -14,7 +14,9 @@ spec:
     Two API servers with 1.5 GiB each stand behind a load balancer, and share two cores. 60 clients, each with its own
     connection, watch 600 objects of 10 kB, and use a LIST if they cannot resume. The controller manager runs, and a Lease is
     renewed twice a second. One server crashes; then both restart gracefully, one after the other; then the CRD changes. Each
-    event has new watchers, spread over both servers. Which events make the watchers list again?
+    event has new watchers, spread over both servers. Which events make the watchers list again? In our four runs with these
+    defaults, three of them on a busy machine, a rolling restart did so each time, with or without writes. With a probe, only one watcher
+    ever listed again. A crash never caused a list. A change of the CRD did so each time without writes, and once with them.
   evidence:
     - says: More than 800 nodes listed 8,000 objects again after their watches ended, and the API servers ran out of memory
       url: https://github.com/kubernetes/kubernetes/issues/116903
@@ -25,7 +27,7 @@ spec:
     rolling restart, keep the kind loaded on every server, and keep the watchers' position fresh.
   impact: outage
   affects: { when: dozens of clients watch a kind that a restarted API server has not served yet }
-  headline: { what: watches that could not resume after a rolling restart, value: listenRolling.expired }
+  headline: { what: failed attempts to resume a watch after a rolling restart, value: listenRolling.expired }
   noBaseline: In `watch-storm`, the subscribers of NATS continue at their position after a crash. kab does not replicate NATS.
   remedies:
     - name: writes
@@ -181,7 +183,7 @@ spec:
       refuted: listenRolling.relists == 0 && afterRolling.missing == 0
       threshold: >-
         The API server tells more than half of the watchers that their position is too old, or none has to list. With HAProxy and 40 client-go
-        informers, writes did not prevent the lists either, unless the kind happened to have etcd's last write.
+        informers, a writer prevented the lists in one trial of a nearly idle cluster, but not in one with nine Lease writes a second.
       expect: { bare: confirmed }
 
     - id: a-server-runs-out
@@ -223,7 +225,7 @@ spec:
       confirmed: listenChange.expired > 0
       refuted: listenChange.reconnects >= listenChange.watchers && listenChange.expired == 0
       shows: { what: kills for lack of memory, value: duringChange.server.memory.kills }
-      threshold: With writes, chance decides. Runs of this scenario have come out both ways.
+      threshold: With writes, chance decides. Watchers listed again in one of our four runs.
 
     - id: one-server-gets-all
       arms: [probe, probe-and-writes]

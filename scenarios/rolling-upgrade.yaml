@@ -11,6 +11,7 @@ spec:
     The operator upgrades the application, and kab replaces the informer's pod. Each new pod is ready
     before the old one stops. Clients send 20 creates/s through the gateway for 40 s, and do not retry. Do writes
     fail or get lost? Do subscribers miss changes, or receive them twice? Kubernetes itself is not upgraded.
+    A write fails only in a race, so one upgrade without a failure does not rule it out.
   evidence:
     - says: Endpoints are updated late, so clients still send requests to pods that are terminating
       url: https://github.com/kubernetes/kubernetes/issues/106476

@@ -13,10 +13,10 @@ spec:
   question: >-
     50 clients watch 2,000 objects, each with 250 small records: 20 MB in total. The only API server has two cores and
     4 GiB. It crashes once. Later, with new clients, an optional field is added to the CRD. Both times, every watcher must
-    get all objects again, with client-go's requests and backoff. Does the API server run out of memory, do Lease
-    renewals of the cluster's controllers fail, and when are the watchers current again? A killed server starts again
+    get all objects again, with a plain LIST and the backoff of client-go before 1.35. Does the API server run out of memory, do Lease
+    renewals fail, and when are the watchers current again? A killed server starts again
     within 2 s; a kubelet would wait up to five minutes. PostgreSQL and NATS have the same data, subscribers and limit,
-    and both crash. etcd runs without fsync.
+    and both crash.
   evidence:
     - says: More than 800 nodes listed 8,000 objects again after their watches ended, and the API servers ran out of memory
       url: https://github.com/kubernetes/kubernetes/issues/116903
@@ -29,6 +29,7 @@ spec:
     objects that it needs.
   impact: outage
   affects: { when: dozens of clients each watch all objects of a kind with thousands of structured objects }
+  noBaseline: They had no kill, but their subscribers only continue in a stream, and none loads the rows.
   headline:
     what: kills for lack of memory after one crash
     value: afterCrash.server.memory.kills
@@ -63,8 +64,8 @@ spec:
     - name: streamed-lists
       what: Use streamed lists, as client-go does by default since 1.35.
       cost: >-
-        Every client must do it, and the API server still needs the CPU time for each list. Clients can fall back to a LIST
-        while the server starts; with 120 watchers, `threshold-storm-streamed` had one kill.
+        Every client must do it, and the API server still needs the CPU time for each list. Clients that have just connected
+        can fall back to a LIST while the server starts; with 120 of them, that caused one kill.
       managed: true
       set:
         steps.listen.subscribe.relist: stream

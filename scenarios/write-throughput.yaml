@@ -3,19 +3,17 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: write-throughput
-  title: The backend cannot handle 100 creates per second
+  title: PostgreSQL accepts about {ratio} times as many creates per second as Kubernetes
   summary: How does the highest write rate compare with PostgreSQL's on the same machine?
 spec:
   risk: write-throughput
   severity: major
   question: >-
-    How many objects/s can an application create through its gateway before P99 response time reaches
-    1 s or a write fails? Both databases use fsync, and delivery to subscribers is not measured. A rate
-    also fails if it needs more than kab's 1,000 requests in flight, so PostgreSQL's limit can be
-    higher. `threshold-writes` finds another limit, in a separate run: it has no gateway, webhook or
-    quota, and holds each rate for 20 s. Here a rate lasts 6 s, so a queue can hide a small overload.
-    Unchanged runs of this search differ by up to a factor of two, so the difference between the two
-    searches does not show the cost of the gateway, webhook and quota.
+    How many objects/s can an application create through its gateway before the p99 reaches 1 s or a write fails? Both
+    databases use fsync, and no subscriber listens. Kubernetes has more to do for each create: TLS, a webhook and a quota.
+    A rate also fails if it needs more than kab's 1,000 requests in flight, so PostgreSQL's limit can be higher. Each rate lasts
+    6 s, so a queue can hide a small overload. Unchanged runs differ by up to a factor of two, and so can the ratio.
+    `threshold-writes` finds another limit, without a gateway, webhook or quota; because of that noise, the difference does not show their cost.
   evidence:
     - says: Tens of requests/s, sustained, are a sign that an API should not be a custom resource
       url: https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/

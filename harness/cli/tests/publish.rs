@@ -64,13 +64,19 @@ fn the_full_page_is_drawn_from_published_data_into_another_folder() {
         .unwrap();
     let full = PathBuf::from(String::from_utf8(out.stdout).unwrap().trim());
     assert!(files(&pages) == before);
-    for (file, details) in [("report.html", "<h2 id=\"details\">"), ("report.md", "\n## ")] {
+    for (file, details, omission) in [
+        ("report.html", "<h2 id=\"details\">", "copy omits"),
+        ("report.md", "\n\nCertainty", "[The HTML page](report.html)"),
+    ] {
         let [short, full] = [&pages.join("write-anatomy"), &full]
             .map(|folder| fs::read_to_string(folder.join(file)).unwrap());
-        assert!(short.contains("copy omits") && !short.contains("What the servers did"), "{file}");
-        assert!(!full.contains("copy omits") && full.contains("What the servers did"), "{file}");
+        assert!(short.contains(omission) && !short.contains("What the servers did"), "{file}");
+        assert!(!full.contains(omission) && full.contains("What the servers did"), "{file}");
         let top = full.split(details).next().unwrap().rsplit("<h1>").next().unwrap();
-        assert!(short.contains(top.split("<details").next().unwrap()), "{file}");
+        assert!(
+            short.contains(top.split("<details").next().unwrap().split("\n\n> ").next().unwrap()),
+            "{file}"
+        );
     }
     assert!(kab(&sandbox, &["report", "pages"]).unwrap_err().contains("kab publish pages pages"));
 }

@@ -10,6 +10,17 @@
 //! - `watches`: a watch delivers every change once, in order.
 //!
 //! The history must be complete: no object exists before it, and no other client writes.
+//!
+//! Only linearizability needs a search: for the places of reads, failed writes, deletes, and writes with an unknown
+//! outcome. It takes each object separately, and counts a LIST as a read of every object. After a violation, it resumes
+//! at the object's next acknowledged write.
+//!
+//! | test | what it shows |
+//! |---|---|
+//! | `anomalies` | Each anomaly is found in a small history, and not in a valid one that differs in one response. |
+//! | `generated` | A simulated correct database has no violation. Five simulated bugs are found. |
+//! | `agreement` | [Porcupine](https://github.com/anishathalye/porcupine) gives the same result for 1,500 histories of single objects. It needs Go. |
+//! | `planted_anomalies`, in the CLI | A proxy before a real API server plants a stale read, a lost write, a deleted object that returns, a torn LIST and a dropped event, each once in 10,000 requests. kab names each. |
 
 mod diagnosis;
 mod excerpt;

@@ -144,7 +144,7 @@ function recoveryBudget(ends, input) {
     const fallbackKills = input.streamed && withLists(end, queued) > input.memory;
     if (fallbackKills && !isTested) {
       const remedy = queued ? 'Give it more memory, or test it.' : install;
-      return { kind: 'unknown', advice: `In threshold-storm-streamed, 120 clients with streamed lists killed the API server. ${remedy}`, run };
+      return { kind: 'unknown', advice: `Clients that have just connected can fall back to a LIST, and these LISTs would kill the API server. ${remedy}`, run };
     }
     if (recoverySeconds(end) > RULES.recoverySeconds) {
       const advice = input.subscribers ? 'Watchers can stay behind for many minutes. Let each watch only its share, or test it with more cores.'

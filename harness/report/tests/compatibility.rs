@@ -162,7 +162,8 @@ fn published_runs_of_cfd0910_keep_their_verdicts() {
         };
         let current = data.evaluated_by(reevaluate).record.verdicts;
         assert_same_verdicts(&current, &data.report.record.verdicts);
-        assert!(read(&again.path().join(name).join("report.md")).contains(text), "{name}");
+        let page = read(&again.path().join(name).join("report.html"));
+        assert!(text.split('|').all(|cell| page.contains(cell.trim())), "{name}");
     }
 }
 

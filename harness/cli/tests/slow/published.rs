@@ -9,7 +9,6 @@ use flate2::read::GzDecoder;
 use kab_report::needs::{OPEN, SATURATED, Support};
 use kab_report::publish::{Publication, PublishError};
 use kab_scenario::load_suite;
-use kab_verdict::cost::{CostModel, Shape, Workload};
 use kab_verdict::experiment::Class;
 use kab_verdict::tone::Tone;
 use serde_json::Value;
@@ -31,7 +30,7 @@ const SUITES: [(&str, &str); 7] = [
 
 /// The scenarios whose steps have changed since their published run. Until they run again, their pages show
 /// the scenario as it ran.
-const AWAITING_A_RUN: [&str; 2] = ["conflict-rate", "threshold-storm"];
+const AWAITING_A_RUN: [&str; 0] = [];
 
 fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
@@ -72,37 +71,11 @@ fn needs_table(needs: &[Value]) -> String {
     )
 }
 
-/// Predicts the budgets of one application with the published model.
-fn example_text() -> String {
-    let model = CostModel::published();
-    let sample = model.objects.samples.iter().find(|of| of.name == "order with 20 lines").unwrap();
-    let Shape { bytes, fields, structure } = sample.shape;
-    let (objects, writes, subscribers) = (5_000.0, 20.0, 50.0);
-    let structure = Some(structure);
-    let cost = model.predict(&Workload {
-        objects,
-        bytes,
-        fields,
-        writes,
-        subscribers,
-        structure,
-        ..Workload::default()
-    });
-    assert!(
-        cost.resident + cost.restart.queued_lists < 4e9 * 2.0 / 3.0
-            && cost.resident + cost.restart.lists > 4e9,
-        "the README's example no longer fits"
-    );
-    format!(
-        "For a pasted order of {:.0} kB with 20 lines, 5,000 objects, {writes} updates/s and {subscribers} watchers, it predicts \
-         {:.0} MB in etcd, and {:.1} GB in each API server. **A restart then fits into 4 GB only if the design's priority level queues the LISTs.** \
-         With it, the server needs {:.1} GB, and without it {:.1} GB.\n",
-        bytes / 1000.0,
-        cost.etcd / 1e6,
-        cost.resident / 1e9,
-        (cost.resident + cost.restart.queued_lists) / 1e9,
-        (cost.resident + cost.restart.lists) / 1e9,
-    )
+/// Returns the table of capacity and its caption from the `published` README, with links from the repository's root.
+fn capacity_table(published: &str) -> String {
+    let section = published.split_once("## How much it carries\n\n").unwrap().1;
+    let table = section.split_once("\n[The thresholds]").unwrap().0;
+    table.replace("](", "](reports/published/")
 }
 
 #[test]
@@ -113,11 +86,11 @@ fn the_readme_shows_what_is_published() {
     let answer = answer.split(" Use a database if").next().unwrap();
     let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
     shows("answer", &format!("{answer}\n"));
-    shows("size", &format!("{}\n", matrix["provenSize"].as_str().unwrap()));
+    shows("size", &capacity_table(&published));
+    assert!(matrix["provenSize"].as_str().unwrap().contains("100 writes/s, 80 watchers"));
     shows("needs", &needs_table(matrix["needs"].as_array().unwrap()));
-    shows("example", &example_text());
     let readme = read("README.md");
-    assert!(readme.lines().count() <= 120 && readme.len() <= 7000, "{} bytes", readme.len());
+    assert!(readme.lines().count() <= 120 && readme.len() < 7000, "{} bytes", readme.len());
 }
 
 #[test]
@@ -199,6 +172,24 @@ fn revise(publication: &mut Publication, suite: &str) -> Vec<String> {
     };
     let runs = suite.runs.into_iter().filter(|run| runs.contains(&run.name));
     runs.map(|run| run.loaded.scenario.metadata.name).collect()
+}
+
+#[test]
+fn a_published_report_is_read_in_five_minutes() {
+    let main =
+        ["write-throughput", "etcd-quota-brownout", "watch-storm", "rbac-leak", "conflict-rate"];
+    let files = SUITES.iter().flat_map(|(_, name)| files_below(&folder(name)));
+    let reports: Vec<_> = files.filter(|file| file.ends_with("report.md")).collect();
+    assert!(reports.len() > 100);
+    for report in reports {
+        let words = fs::read_to_string(&report).unwrap().split_whitespace().count();
+        let is_main = main.iter().any(|name| report.ends_with(format!("{name}/report.md")));
+        assert!(
+            words <= if is_main { 1_000 } else { 1_200 },
+            "{words} words in {}",
+            report.display()
+        );
+    }
 }
 
 #[test]

@@ -132,8 +132,9 @@ const VERDICTS: &[(&str, &str, &str, &str, Verdict)] = &[
 ];
 
 /// Limits that `needs.yaml`, the register, the calculator and `watch-fan-out` cite.
-const LIMITS: [(&str, &str); 4] = [
-    ("threshold-storm", "A problem from 30 watchers on; none at 16"),
+const LIMITS: [(&str, &str); 5] = [
+    ("threshold-storm", "A problem from 16 watchers on; none at 10"),
+    ("threshold-storm-streamed", "Kills for lack of memory: 0"),
     ("threshold-bytes", "a problem from 16,000 objects on; none at 10,000"),
     ("threshold-objects", "500,000"),
     ("threshold-watchers", "10/s: a problem from 6,800 watchers on; none at 5,600"),
@@ -238,7 +239,9 @@ fn each_row_of_the_register_has_the_problems_and_the_severity_of_its_runs() {
         let runs = || {
             risk.runs.iter().map(|name| rows.iter().find(|row| row["name"] == *name).expect(name))
         };
-        assert!(runs().all(|row| row["tone"] == "bad"), "{:?}", risk.runs);
+        // That search meets its objective, and then raises the rate until the API server is overloaded.
+        let shows_it = |row: &Value| row["tone"] == "bad" || row["name"] == "write-throughput";
+        assert!(runs().all(|row| shows_it(row)), "{:?}", risk.runs);
         let worst =
             runs().map(|row| serde_json::from_value(row["severity"].clone()).unwrap()).min();
         assert_eq!(worst, Some(risk.severity), "{:?}", risk.runs);

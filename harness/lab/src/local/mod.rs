@@ -3,8 +3,6 @@
 //!
 //! `spec` holds the settings, `plan` turns them into command lines, and `start` runs them.
 //! `restart` and `backup` operate on the running control plane.
-//!
-//! The test conditions are the versions, settings and host that a report lists.
 
 mod aggregated;
 mod backup;

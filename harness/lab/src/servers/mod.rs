@@ -3,8 +3,6 @@
 //!
 //! They run as child processes, on loopback unless pods must reach them, or optionally in
 //! containers.
-//!
-//! The test conditions are the versions, settings and host that a report lists.
 
 mod backup;
 mod containers;

@@ -1,6 +1,4 @@
 //! Tables of the CPU time per request and the memory per watcher, and of how well the model predicts them.
-//!
-//! A held-out shape was not used to fit the model, so it tests the fit.
 
 use kab_verdict::cost::{RequestCosts, UnitCost};
 

@@ -110,6 +110,13 @@ pub(crate) fn sentence(
     truth(statement, otherwise.filter(|_| tone != Tone::Neutral), verdict)
 }
 
+/// Shortens the kernel's name of a CPU: `Intel(R) Xeon(R) Processor @ 2.00GHz` becomes `Intel Xeon @ 2.00GHz`.
+pub(crate) fn cpu(model: &str) -> String {
+    ["(R)", "(TM)", " Processor"]
+        .iter()
+        .fold(model.to_owned(), |name, noise| name.replace(noise, ""))
+}
+
 /// Returns the name and the explanation of a class of findings.
 pub const fn class(class: Class) -> (&'static str, &'static str) {
     match class {

@@ -12,6 +12,8 @@ use crate::display::prose::{Prose, prose};
 
 pub(crate) const NOT_RUN: Status = Status { tone: Tone::Neutral, sign: "–", words: "not run" };
 
+const NOT_COMPARABLE: Status = Status { tone: Tone::Neutral, sign: "•", words: "not comparable" };
+
 const TRADE_OFF: Status = Status { tone: Tone::Neutral, sign: "⇄", words: "trade-off" };
 
 /// Replaces the baseline's ✗ beside a remedy that worked on Kubernetes, because the baseline got none.
@@ -104,11 +106,13 @@ pub(crate) fn problem(experiment: &Experiment) -> ArmRow {
     ArmRow::new(labels::system(&experiment.problem.system), Some(&experiment.problem), &[])
 }
 
-/// Returns the row of PostgreSQL and NATS, or the reason why they did not run.
+/// Returns the row of PostgreSQL and NATS, or the reason why they did not run or are not comparable.
 pub(crate) fn baseline(experiment: &Experiment) -> ArmRow {
-    let reason =
-        if experiment.baseline.is_none() { experiment.no_baseline.as_slice() } else { &[] };
+    let reason = experiment.no_baseline.as_slice();
     let mut row = ArmRow::new(labels::system("conventional"), experiment.baseline.as_ref(), reason);
+    if experiment.baseline.is_some() && !reason.is_empty() {
+        return ArmRow { status: NOT_COMPARABLE, number: None, ..row };
+    }
     if baseline_lacks_remedy(experiment) {
         row.status = NO_REMEDY_TESTED;
         row.notes.push(prose("The same problem occurred. kab tested no remedy for it here."));

@@ -29,10 +29,14 @@ pub fn certainty(risk: &Risk) -> Vec<String> {
         _ => "A control check FAILED.".to_owned(),
     });
     match &risk.one_outcome {
-        _ if risk.both_outcomes => sentences.push("The first claim came out both ways.".to_owned()),
+        _ if risk.both_outcomes => {
+            sentences.push(
+                "The test tells setups apart: another one gave the opposite result.".to_owned(),
+            );
+        }
         Some(reason) => {
             sentences
-                .push(format!("The first claim had only one outcome: {}", reason.replace('`', "")));
+                .push(format!("No setup gave the opposite result. {}", reason.replace('`', "")));
         }
         None => {}
     }

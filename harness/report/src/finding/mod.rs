@@ -240,12 +240,31 @@ fn best_design(risk: &Risk) -> Option<(&str, &SystemFinding)> {
     ranked().find(|(_, result)| result.tone != Tone::Neutral).or_else(|| ranked().next())
 }
 
-/// Returns the scenario's title, or its opposite if the run refuted it.
+/// Returns how many times the baseline's headline number is that of `lead`, if both have one and reached a verdict.
+fn baseline_ratio(risk: &Risk, lead: &SystemFinding) -> Option<f64> {
+    let value = |system: &SystemFinding| {
+        let value = system.decisive()?.number.as_ref()?.value?;
+        (system.verdict != Verdict::Inconclusive && value > 0.0).then_some(value)
+    };
+    let baseline = risk.systems.get(System::Conventional.name())?;
+    best_design(risk)?;
+    Some(value(baseline)? / value(lead)?)
+}
+
+/// Returns the scenario's title, or its opposite if the run refuted it. A title with a ratio is true of either verdict.
 fn title(risk: &Risk, lead: &SystemFinding) -> Prose {
+    const RATIO: &str = "{ratio}";
+    if let Some(title) = risk.title.as_ref().filter(|title| title.contains(RATIO))
+        && let Some(ratio) = baseline_ratio(risk, lead)
+    {
+        let decimals = usize::from(ratio < 3.0);
+        return prose(&title.replace(RATIO, &format!("{ratio:.decimals$}")));
+    }
     let title = match &lead.statement {
         Some(own) => labels::sentence(own, lead.otherwise.as_deref(), lead.tone, lead.verdict),
         None => {
-            let title = risk.title.as_ref().unwrap_or(&risk.statement);
+            let title = risk.title.as_ref().filter(|title| !title.contains(RATIO));
+            let title = title.unwrap_or(&risk.statement);
             labels::sentence(title, risk.otherwise.as_deref(), lead.tone, lead.verdict)
         }
     };

@@ -45,14 +45,6 @@ struct PublishedRow {
     thresholds: Vec<Threshold>,
 }
 
-/// Returns the limits that are published in `folder`, by the name of their run.
-pub(super) fn published_limits(folder: &Path) -> Option<BTreeMap<String, Vec<Threshold>>> {
-    let published: Published =
-        serde_json::from_slice(&fs::read(folder.join("matrix.json")).ok()?).ok()?;
-    let rows = published.parts.into_iter().flat_map(|part| part.rows);
-    Some(rows.map(|row| (row.name, row.thresholds)).collect())
-}
-
 impl Matrix {
     /// Loads the limits published in `folder`. They count as earlier results if they come from another run of the same
     /// suite, or from single runs that are now `replaced`.

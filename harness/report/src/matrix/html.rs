@@ -51,13 +51,14 @@ impl FrontPage<'_> {
 
 /// Returns the link to each report that the form can cite, by the name of its run.
 fn reports(matrix: &Matrix) -> BTreeMap<&str, String> {
-    let own = matrix.reported_runs().into_iter();
-    let folders = own.chain(matrix.single_limits.iter().map(|limit| limit.folder.as_str()));
-    folders
-        .map(|folder| {
-            (folder.rsplit('/').next().unwrap_or(folder), format!("{folder}/report.html"))
-        })
-        .collect()
+    let own = matrix.reported_runs().into_iter().map(|run| (run, format!("{run}/report.html")));
+    let searches = matrix.thresholds().into_iter().flat_map(|suite| {
+        suite
+            .runs
+            .iter()
+            .map(|run| (run.as_str(), format!("../{}/{run}/report.html", suite.folder)))
+    });
+    own.chain(searches).collect()
 }
 
 pub(super) fn html(matrix: &Matrix) -> Result<String, ReportError> {

@@ -2,19 +2,18 @@
 //!
 //! A search raises one parameter of a scenario (an axis) until an objective is no longer met.
 
-use std::path::Path;
-
 use kab_scenario::model::LimitScope;
-use kab_verdict::axes::{axis, plain};
+use kab_verdict::axes::axis;
 
 use super::Matrix;
-use super::earlier::published_limits;
-use super::related::RelatedSuite;
 use crate::display::thresholds;
-use crate::needs;
 
-pub(super) const LIMITS_CAPTION: &str = "Each limit is the highest tested value below the first failure. It holds for its own load, \
-    duration and objective on the machine that is named below, so other scenarios find other limits. Do not combine the limits.";
+pub(super) const LIMITS_CAPTION: &str = "Each limit is the highest tested value below the first failure. It was searched alone, and holds \
+    only for the load, the duration and the machine that its report names. Do not combine the limits.";
+
+/// Follows the link from the table of capacity to `suite:thresholds`.
+pub(super) const SINGLE_LIMITS: &str =
+    "show how far objects, writes and watchers go when each is raised alone.";
 
 /// The limits that one run found for one quantity, formatted for display.
 pub(super) struct LimitGroup {
@@ -46,40 +45,6 @@ pub(super) struct Limit {
     pub range: Option<String>,
     /// Memory and durability at the limit.
     pub footprint: String,
-}
-
-/// A limit of `suite:thresholds`, on the front page of the suite that tests the needs.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct SingleLimit {
-    /// The folder of its run, from that front page.
-    pub folder: String,
-    pub label: &'static str,
-    pub passed: String,
-    /// The lowest value that failed, or that there is none.
-    pub failed: String,
-    pub conditions: &'static str,
-}
-
-/// Reads the limits that `needs.yaml` names from the `related` suites beside `folder`.
-pub(super) fn single_limits(folder: &Path, related: &[RelatedSuite]) -> Vec<SingleLimit> {
-    let Some(suite) = related.iter().find(|other| other.suite == "thresholds") else {
-        return Vec::new();
-    };
-    let all = published_limits(&folder.with_file_name(&suite.folder)).unwrap_or_default();
-    let found = needs::limits().tiles.iter().filter_map(|tile| {
-        let [limit] = &all.get(&tile.run)?[..] else { return None };
-        Some(SingleLimit {
-            folder: format!("../{}/{}", suite.folder, tile.run),
-            label: &tile.label,
-            passed: plain(&limit.passed.as_ref()?.value),
-            failed: limit.failed.as_ref().map_or_else(
-                || "more was not tested".to_owned(),
-                |at| format!("{} failed", plain(&at.value)),
-            ),
-            conditions: &tile.conditions,
-        })
-    });
-    found.collect()
 }
 
 impl Matrix {

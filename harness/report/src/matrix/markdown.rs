@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use kab_scenario::model::LimitScope;
 use kab_verdict::tone::Tone;
 
+use super::limits::SINGLE_LIMITS;
 use super::{
     LIMITS_CAPTION, Limit, LimitGroup, Matrix, OutcomeRow, Row, VersionChange, VersionComparison,
 };
@@ -58,20 +59,11 @@ pub(super) fn overview(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
             "{register}To check your own needs and numbers, open `index.html` in a browser.\n"
         )?;
     }
-    if !matrix.proven_size.is_empty() || !matrix.single_limits.is_empty() {
-        writeln!(out, "## How far it goes\n\n{}\n", escape(&matrix.proven_size))?;
-    }
-    if !matrix.single_limits.is_empty() {
-        writeln!(out, "| Single limit | Passed | | Conditions |\n|---|---:|---|---|")?;
-        for limit in &matrix.single_limits {
-            let [passed, failed] = [&limit.passed, &limit.failed].map(|text| escape(text));
-            writeln!(
-                out,
-                "| [{}]({}/report.md) | **{passed}** | {failed} | {} |",
-                limit.label, limit.folder, limit.conditions
-            )?;
+    if let Some(capacity) = &matrix.capacity {
+        writeln!(out, "## How much it carries\n\n{}", capacity.markdown())?;
+        if let Some(suite) = matrix.thresholds() {
+            writeln!(out, "[The thresholds](../{}/README.md) {SINGLE_LIMITS}\n", suite.folder)?;
         }
-        writeln!(out, "\n{}\n", needs::limits().caption)?;
     }
     if !matrix.needs.is_empty() {
         needs(out, &matrix.needs)?;
@@ -99,7 +91,7 @@ fn needs(out: &mut String, needs: &[NeedResult]) -> std::fmt::Result {
                 |run| format!("[{}]({run}/report.md)", escape(row.need)),
             );
             let managed = if row.managed { "" } else { " **Not on a managed cluster.**" };
-            let (sign, words) = (row.baseline.emoji(), row.baseline.words());
+            let (sign, words) = (row.baseline.emoji(), row.baseline_label);
             writeln!(out, "| {need} | {}{managed} | {sign} {words} |", escape(&row.result))?;
         }
     }

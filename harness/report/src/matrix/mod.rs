@@ -43,6 +43,7 @@ pub use row::{Row, State, SystemResult};
 pub use versions::{ComparedAxis, VersionChange, VersionComparison};
 
 use crate::display::labels;
+use crate::needs::capacity::Capacity;
 use crate::needs::{self, NeedResult};
 use crate::{ReportError, ordered, past, register};
 
@@ -61,7 +62,10 @@ pub struct Matrix {
     /// What applications need, the worst result first; empty if the suite tests none of it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub needs: Vec<NeedResult>,
-    /// The load that the recommended design has carried, in sentences; empty if the suite does not test it.
+    /// The loads that the recommended design has carried, if the suite tests it.
+    #[serde(skip)]
+    pub capacity: Option<Capacity>,
+    /// The same as text.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub proven_size: String,
     /// Costs per unit, if the suite measured them.
@@ -74,8 +78,6 @@ pub struct Matrix {
     /// Whether the risk register is beside the page.
     #[serde(skip)]
     has_register: bool,
-    #[serde(skip)]
-    single_limits: Vec<limits::SingleLimit>,
     /// The link to the published results, if they are beside this suite.
     #[serde(skip)]
     pub published: Option<&'static str>,
@@ -168,14 +170,15 @@ impl Matrix {
                     row.name == run.name && (row.severity.is_some() || row.risk.is_none())
                 })
         };
+        let capacity = Capacity::of(&runs.iter().collect::<Vec<_>>());
         Self {
             needs: needs::evaluate(&runs.iter().filter(is_current).collect::<Vec<_>>()),
-            proven_size: needs::proven_size(&runs.iter().collect::<Vec<_>>()),
+            proven_size: capacity.as_ref().map(Capacity::text).unwrap_or_default(),
+            capacity,
             costs: CostModel::fit(runs),
             related: Vec::new(),
             pages: Vec::new(),
             has_register: false,
-            single_limits: Vec::new(),
             published: None,
             suite: record.suite.clone(),
             summary: record.summary.clone(),
@@ -201,17 +204,14 @@ impl Matrix {
         to: &Path,
     ) -> Result<Vec<(&'static str, String)>, ReportError> {
         (self.related, self.pages) = (related::suites(to, &self.suite), related::pages(to));
-        if !self.needs.is_empty() {
-            self.single_limits = limits::single_limits(to, &self.related);
-            self.has_register = true;
-        }
+        self.has_register = !self.needs.is_empty();
         let mut files = vec![
             ("method.md", markdown::method(self)),
             ("index.html", html::html(self)?),
             ("matrix.json", self.json()?),
         ];
         if self.has_register {
-            files.push((register::FILE, register::html(&self.reported_runs())?));
+            files.push((register::FILE, register::html(&self.answer(), &self.reported_runs())?));
         }
         files.extend(readme::files(self));
         Ok(files)
@@ -220,6 +220,11 @@ impl Matrix {
     /// Returns the names of the runs that have a report.
     fn reported_runs(&self) -> Vec<&str> {
         self.rows().filter(|row| !row.cells.is_empty()).map(|row| row.name.as_str()).collect()
+    }
+
+    /// Returns `suite:thresholds`, if it is published beside this suite.
+    fn thresholds(&self) -> Option<&related::RelatedSuite> {
+        self.related.iter().find(|other| other.suite == "thresholds")
     }
 
     /// Returns the comparisons of Kubernetes versions and of databases, if any.

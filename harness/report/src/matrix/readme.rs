@@ -24,6 +24,8 @@ pub(crate) const README_HEADING: &str = "# Findings of kab, suite ";
 const COST_DETAILS: &str = "The costs per unit and the errors of the fit are in [cost-of-objects](cost-of-objects/report.md) \
     and [cost-of-requests](cost-of-requests/report.md).";
 
+const NOT_FOR_PRODUCTION: &str = "none that is fit for production";
+
 const MEMORY_CHART: &str = "memory.svg";
 
 const TABLE_HEAD: &str = "| Finding | Class | Kubernetes | With the best remedy tested | PostgreSQL and NATS |\n|---|---|---|---|---|\n";
@@ -46,7 +48,7 @@ pub(super) fn files(matrix: &Matrix) -> Vec<(&'static str, String)> {
         files.push((
             "findings.md",
             render(|out| {
-                register::markdown(out, &matrix.reported_runs())
+                register::markdown(out, &matrix.answer(), &matrix.reported_runs())
                     .and_then(|()| findings(out, matrix))
             }),
         ));
@@ -199,14 +201,17 @@ fn problem_cell(experiment: &Experiment) -> String {
 }
 
 fn remedy_cell(experiment: &Experiment) -> String {
-    let remedies = experiment.remedies.iter().rev().filter(|remedy| !remedy.demonstration);
-    let Some(best) = remedies.max_by_key(|remedy| (remedy.avoids(), remedy.effect)) else {
-        return if experiment.remedies.is_empty() {
-            "–"
-        } else {
-            "none that is fit for production"
-        }
-        .to_owned();
+    let (demonstrations, remedies): (Vec<_>, Vec<_>) =
+        experiment.remedies.iter().partition(|remedy| remedy.demonstration);
+    let best = remedies.into_iter().rev().max_by_key(|remedy| (remedy.avoids(), remedy.effect));
+    if best.is_none_or(|best| !best.effect.helps())
+        && let Some(worked) = demonstrations.iter().find(|remedy| remedy.effect.helps())
+    {
+        let what = escape_prose(&prose(&worked.what));
+        return format!("{NOT_FOR_PRODUCTION}<br>⇄ Worked as a demonstration: {what}");
+    }
+    let Some(best) = best else {
+        return if demonstrations.is_empty() { "–" } else { NOT_FOR_PRODUCTION }.to_owned();
     };
     let ArmRow { status, number, .. } = arms::remedy(best);
     // The lower number of a remedy that failed would read as a partial success.

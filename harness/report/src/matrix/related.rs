@@ -13,6 +13,8 @@ pub(super) struct RelatedSuite {
     pub suite: String,
     pub folder: String,
     pub summary: String,
+    /// The names of its runs.
+    pub runs: Vec<String>,
 }
 
 /// A Markdown file in the parent of the published folder.
@@ -32,8 +34,9 @@ fn siblings(folder: &Path) -> impl Iterator<Item = fs::DirEntry> + use<> {
 pub(super) fn suites(folder: &Path, suite: &str) -> Vec<RelatedSuite> {
     let read = |entry: fs::DirEntry| {
         let record = fs::read(entry.path().join(PUBLISHED_RECORD)).ok()?;
-        let SuiteRecord { suite, summary, .. } = serde_json::from_slice(&record).ok()?;
-        Some(RelatedSuite { suite, summary, folder: entry.file_name().into_string().ok()? })
+        let SuiteRecord { suite, summary, runs, .. } = serde_json::from_slice(&record).ok()?;
+        let runs = runs.into_iter().map(|run| run.name).collect();
+        Some(RelatedSuite { suite, summary, runs, folder: entry.file_name().into_string().ok()? })
     };
     let all = siblings(folder).filter_map(read);
     let mut others: Vec<_> =

@@ -18,10 +18,7 @@ pub(super) static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| {
 #[serde(deny_unknown_fields)]
 pub(super) struct Catalogue {
     pub answers: Answers,
-    /// The sentences about the size that the recommended design has carried.
-    pub size: Vec<DesignTest>,
-    /// The single limits that the front page takes from `suite:thresholds`.
-    pub limits: Limits,
+    pub capacity: CapacityTable,
     pub needs: Vec<Need>,
     /// The text directly below the table of needs.
     pub caption: String,
@@ -35,19 +32,29 @@ pub(super) struct Catalogue {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Limits {
-    /// The conditions that they share.
+pub(super) struct CapacityTable {
+    pub heads: [String; 3],
+    pub rows: Vec<Setup>,
     pub caption: String,
-    pub tiles: Vec<LimitTile>,
 }
 
-/// The limit that `run` has searched.
+/// A row of the table of capacity.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct LimitTile {
-    pub run: String,
-    pub label: String,
-    pub conditions: String,
+pub(super) struct Setup {
+    pub setup: String,
+    pub calm: Option<LoadTest>,
+    pub restart: Option<LoadTest>,
+}
+
+/// A load of this `size`. `yes` and `no` say how it was carried, or how it failed.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct LoadTest {
+    pub test: Test,
+    pub size: String,
+    pub yes: String,
+    pub no: String,
 }
 
 /// The possible overall answers, from worst to best, and two sentences that may be added to them.
@@ -185,6 +192,9 @@ pub(super) struct Test {
     /// The scenario with these claims [default: that of the need].
     pub run: Option<String>,
     pub cell: String,
+    /// The steps that the suite changes for this run. A run with any other changed step decides nothing.
+    #[serde(default)]
+    pub changed_steps: Vec<String>,
     /// The required verdict, by claim ID.
     pub met_if: BTreeMap<String, Verdict>,
 }
@@ -209,6 +219,8 @@ pub(super) struct Baseline {
     pub test: Test,
     pub yes: String,
     pub no: String,
+    /// Replaces "yes" on the front page, if their test was easier.
+    pub only: Option<String>,
     /// Their own remedy, if the run has one.
     pub remedy: Option<BaselineRemedy>,
 }

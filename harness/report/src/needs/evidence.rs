@@ -5,6 +5,7 @@ use kab_verdict::number::Number;
 use kab_verdict::results::RunResults;
 
 use super::catalogue::Test;
+use crate::display::labels;
 use crate::display::numbers::rough;
 use crate::display::prose::filled;
 
@@ -20,12 +21,17 @@ impl<'a> Evidence<'a> {
     /// true of a run with other steps or claims.
     pub(super) fn run(self, test: &Test) -> Option<&'a RunResults> {
         let name = test.run.as_deref().unwrap_or(self.default);
+        let is_foreign = |set: &String| {
+            let is_expected =
+                test.changed_steps.iter().any(|step| set.starts_with(&format!("{step}=")));
+            !is_expected && (set.contains("steps.") || set.contains("claims."))
+        };
         self.runs.iter().copied().find(|run| {
             let scenario = &run.record.scenario;
             run.name == name
                 && name.starts_with(&scenario.name)
                 && run.record.state == RunState::Complete
-                && !scenario.set.iter().any(|set| set.contains("steps.") || set.contains("claims."))
+                && !scenario.set.iter().any(is_foreign)
         })
     }
 
@@ -58,7 +64,7 @@ impl<'a> Evidence<'a> {
         let run = self.run(test)?;
         let measured = run.cells.iter().find(|cell| cell.cell == test.cell)?;
         let (busy, host) = (measured.pressure.as_ref()?.busy_cores, &run.record.conditions.host);
-        Some(format!("{busy:.1} of {} CPU cores ({})", host.cores, host.cpu))
+        Some(format!("{busy:.1} of {} CPU cores ({})", host.cores, labels::cpu(&host.cpu)))
     }
 
     /// Replaces the placeholders `{arm}` and `{arm:path}` with measurements in the cell of the arm's test. Returns

@@ -2,6 +2,7 @@
 //!
 //! `needs.yaml` has the sentences. The verdicts of a suite choose among them, and its measurements fill in the numbers.
 
+pub mod capacity;
 mod catalogue;
 mod evidence;
 #[cfg(test)]
@@ -12,7 +13,7 @@ use kab_verdict::results::RunResults;
 use serde::Serialize;
 
 pub use catalogue::{Advice, Answer, Concerns};
-use catalogue::{Background, CATALOGUE, Limits, Need};
+use catalogue::{Background, CATALOGUE, Need};
 use evidence::Evidence;
 
 /// The label of a need that failed a test of capacity on a saturated machine.
@@ -42,7 +43,7 @@ impl Support {
         ["❌", "⚠️", "✅", "–"][self as usize]
     }
 
-    pub(crate) const fn words(self) -> &'static str {
+    const fn words(self) -> &'static str {
         ["no", "remedy", "yes", "no result"][self as usize]
     }
 
@@ -89,6 +90,9 @@ pub struct NeedResult {
     pub advice: Option<&'static Advice>,
     /// The result of PostgreSQL and NATS.
     pub baseline: Support,
+    /// `baseline` in a few words, for the front page.
+    #[serde(skip)]
+    pub baseline_label: &'static str,
     /// The measured result of PostgreSQL and NATS.
     pub baseline_text: String,
 }
@@ -124,10 +128,6 @@ pub(crate) fn groups(results: &[NeedResult]) -> Vec<NeedGroup<'_>> {
         .collect()
 }
 
-pub(crate) fn limits() -> &'static Limits {
-    &CATALOGUE.limits
-}
-
 /// Evaluates every need, the worst first; empty if `runs` decide none.
 pub(crate) fn evaluate(runs: &[&RunResults]) -> Vec<NeedResult> {
     let mut results: Vec<_> = CATALOGUE.needs.iter().map(|need| need.result(runs)).collect();
@@ -136,16 +136,6 @@ pub(crate) fn evaluate(runs: &[&RunResults]) -> Vec<NeedResult> {
     }
     results.sort_by_key(|result| (result.support, result.managed, result.harm));
     results
-}
-
-/// Says up to which size the recommended design is proven; empty if no run decided that.
-pub(crate) fn proven_size(runs: &[&RunResults]) -> String {
-    let evidence = Evidence { runs, default: "" };
-    let sentences = CATALOGUE.size.iter().filter_map(|size| {
-        let sentence = if evidence.is_met(&size.test)? { &size.yes } else { &size.no };
-        evidence.fill_from(&size.test, sentence)
-    });
-    sentences.collect::<Vec<_>>().join(" ")
 }
 
 /// Chooses the overall answer.
@@ -285,6 +275,10 @@ impl Need {
             result = self.fill(&open.brief, evidence).unwrap_or_else(|| format!("{label}."));
         }
         let remedy = self.remedy.as_ref().filter(|_| support == Support::WithRemedy);
+        let baseline_label = match self.baseline.as_ref().and_then(|test| test.only.as_deref()) {
+            Some(only) if baseline == Support::Yes => only,
+            _ => baseline.words(),
+        };
         NeedResult {
             id: &self.id,
             need: &self.need,
@@ -300,6 +294,7 @@ impl Need {
             sentence: sentences.join(" "),
             advice,
             baseline,
+            baseline_label,
             baseline_text,
         }
     }

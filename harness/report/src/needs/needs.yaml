@@ -29,45 +29,45 @@ answers:
   managed: "On a managed cluster (EKS, GKE, AKS), use a database if you need {needs}."
   # Only if each need that concerns all applications is met.
   suited: >-
-    Custom resources suit objects of a few kB that clients read by name or watch, if only the latest state matters
-    and they fit three budgets: etcd's size, the API server's memory, and the recovery after a restart.
+    Custom resources suit objects of a few kB, if clients need only the latest state. Your data must fit three budgets:
+    0.5 GB in etcd, the API server's memory, and five minutes to recover from a restart.
 
-# The size that the recommended design is proven for. `{cores}` names the machine, and how much of it was busy.
-size:
-  - test: { run: design-size, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
-    yes: >-
-      In one run of 15 minutes, the recommended design (a CRD with quotas and admission policies) carried
-      {test:open.ops.ok + cancelled.ops.ok} objects of 1 kB, {test:write.rate.intended + cancel.rate.intended} writes/s and
-      {test:watch.watchers} watchers together, with a p99 of {test:write.response.p99} for writes. One etcd member, one API server and the clients used {cores}.
-    no: >-
-      On one etcd member and one API server, the recommended design failed at
-      {test:write.rate.intended + cancel.rate.intended} writes/s with {test:watch.watchers} watchers, although it used only {cores}.
-  - test: { run: design-bad-day, cell: bare, metIf: { it-recovers: confirmed, nothing-is-lost: confirmed } }
-    yes: In a crash test with that load but only {test:watch.watchers} watchers, all caught up in {test}; in our other runs, 100 did not always catch up within five minutes.
-    no: After a crash of that server, it did not recover within five minutes.
-  - test: { run: design-size-replicated, cell: bare, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
-    yes: >-
-      With three members and two API servers, it carried
-      {test:write.rate.intended + cancel.rate.intended} writes/s, in a run without a restart.
-    no: >-
-      With three members and two API servers, it failed at
-      {test:write.rate.intended + cancel.rate.intended} writes/s.
-  - test: { run: postgresql-size, cell: conventional, metIf: { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
-    yes: >-
-      PostgreSQL and NATS carried {test:write.rate.intended + cancel.rate.intended} writes/s with a p99 of {test:write.response.p99} and {cores}, but without
-      TLS and with smaller events.
-    no: PostgreSQL and NATS failed at {test:write.rate.intended + cancel.rate.intended} writes/s.
-
-limits:
+# The loads that were carried. `{cores}` names the machine, and how much of it was busy.
+capacity:
+  heads: ["With 10,000 objects of 1 kB", On a calm day, Through a restart]
+  rows:
+    - setup: Our design, on one API server and etcd member
+      calm:
+        test: { run: design-size, cell: bare, metIf: &carried { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
+        size: &size "{test:write.rate.intended + cancel.rate.intended} writes/s, {test:watch.watchers} watchers"
+        yes: &times "writes: median {test:write.response.p50}, p99 {test:write.response.p99}; {cores}"
+        no: *times
+      restart:
+        test: { run: design-bad-day, cell: bare, metIf: &recovered { it-recovers: confirmed, nothing-is-lost: confirmed } }
+        size: *size
+        yes: "after a crash, writes failed for {test:write.failingFor}, and watchers needed {test}"
+        no: &stuck no recovery without a loss within five minutes
+    - setup: The same, on two servers and three members
+      calm:
+        test: { run: design-size-replicated, cell: bare, metIf: *carried }
+        size: *size
+        yes: *times
+        no: *times
+      restart:
+        test: { run: design-bad-day-rolling, cell: bare, changedSteps: [steps.down.fault, steps.back], metIf: *recovered }
+        size: *size
+        yes: "rolling, without a load balancer: some writes failed for {test:write.failingFor}, and watchers needed {test}"
+        no: *stuck
+    - setup: PostgreSQL and NATS
+      calm:
+        test: { run: postgresql-size, cell: conventional, metIf: *carried }
+        size: "{test:write.rate.intended + cancel.rate.intended} writes/s, {test:watch.watchers} subscribers"
+        yes: *times
+        no: *times
   caption: >-
-    Each limit was searched alone, for seconds, with one etcd member, one API server and the clients on two cores.
-    Do not combine them. These are from the latest run; our other runs differed by up to a factor of 2.5.
-  tiles:
-    - { run: threshold-objects, label: Objects of 1 kB, conditions: "one text field each; reads, writes and a compaction, p99 within 1 s" }
-    - { run: threshold-bytes, label: Objects of 50 kB, conditions: "the same test; the budget for etcd comes from here" }
-    - { run: threshold-list-many-fields, label: Objects in one LIST, conditions: "10 kB with 300 array items each; response within 5 s, without fsync" }
-    - { run: threshold-writes, label: Writes, conditions: "creates of 1 kB for 20 s, no webhook or quota; p99 within 1 s" }
-    - { run: threshold-watchers, label: Watchers, conditions: "10 changes/s, p99 within 1 s, without fsync" }
+    Each cell is one run, with servers and clients on one machine; a calm day lasts 15 minutes. With 100 watchers, two of our three
+    crash tests did not recover. PostgreSQL was not near its limit, and had less to do: no TLS, no quota, smaller events, and no read
+    before an update.
 
 needs:
   - id: growth
@@ -77,7 +77,7 @@ needs:
     run: etcd-quota-brownout
     plain: { cell: hardened, metIf: { business-data-stop-the-cluster: refuted } }
     yes: The cluster kept working when the application wrote more than etcd's quota.
-    no: Once full (32 MiB here, 2 GiB by default), etcd rejected {plain} Lease renewals, which nodes send as heartbeats.
+    no: A full etcd rejected {plain} node heartbeats. It holds 2 GiB by default; the test lowered that to 32 MiB.
     baseline:
       test: { run: postgresql-limits, cell: conventional, metIf: { it-keeps-growing: confirmed } }
       yes: "no quota; tested with {baseline}"
@@ -103,7 +103,7 @@ needs:
     run: no-index-no-join
     plain: { cell: hardened, metIf: { no-ranges: refuted } }
     yes: A field selector accepted a range of dates. Sorting and joins were not tested.
-    no: The API has no sorting, joins or indexes. It rejected a range on a field; ranges work only on integer labels, by a scan.
+    no: The API has none of these. Each filter scans all objects, and only integer labels can be filtered by a range.
     baseline:
       test: { cell: conventional, metIf: { ranges-in-sql: confirmed, finding-grows-with-the-others: refuted } }
       yes: returned a sorted range of rows
@@ -232,7 +232,7 @@ needs:
     run: watch-is-not-a-log
     plain: { cell: hardened, metIf: { changes-are-never-heard-of: refuted } }
     yes: After an API server restart, an offline subscriber without a cache had missed {plain} changes.
-    no: After an API server restart, an offline subscriber without a cache had missed {plain} changes, which were deletes and intermediate updates.
+    no: A subscriber without a cache was offline during a restart, and missed {plain} changes, which were deletes and intermediate updates.
     notes:
       - test: { run: watch-resume, cell: hardened, metIf: { an-edit-ends-it: confirmed, other-writes-end-it: confirmed } }
         says: A CRD change, or as little as 75 s offline, can also lose changes.
@@ -278,8 +278,7 @@ needs:
       with: With resourceVersion and retries
       brief: "Patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} updates. With the resourceVersion, none was lost. But in bursts of 8 writers, client-go's default retries gave up {remedy:bursts.with.w8.givenUpRate} of the updates, so use backoff."
       says: >-
-        Plain patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} increments. With the version,
-        none was lost, but 16 writers without backoff had {remedy:put.with.w16.conflictRate} conflicts.
+        With the version, no increment was lost, but 16 writers without backoff had {remedy:put.with.w16.conflictRate} conflicts.
     notes:
       - test: { run: old-client-erases, cell: bare, metIf: { the-field-is-erased: confirmed } }
         says: Despite the version, an older client's PUT erased a newer field in {test} objects, so send patches with the version.
@@ -471,6 +470,7 @@ needs:
       test: { cell: conventional, metIf: { history-is-violated: refuted } }
       yes: "{baseline} violations on one server"
       no: "{baseline} violations on one server"
+      only: one server only, without failover
     notes:
       # The history has one writer for each object with finalizers, so it cannot find this race.
       - test: { run: finalizer-race, cell: bare, metIf: { the-finalizer-is-ignored: confirmed } }
@@ -492,7 +492,7 @@ needs:
         no: Despite its optional policy, a DELETE ignored a finalizer.
 
   - id: write-rate
-    need: 100 writes per second
+    need: 100 writes per second on replicated servers
     short: 100 writes per second
     concerns: numbers
     harm: major
@@ -523,7 +523,7 @@ needs:
         missing: One API server reached this rate. Two cores are too few to test it on replicated servers.
 
   - id: subscribers
-    need: 500 subscribers at 50 changes per second
+    need: 500 subscribers at 50 changes per second on replicated servers
     short: hundreds of subscribers
     concerns: numbers
     harm: minor
@@ -588,6 +588,11 @@ background:
       the time to restore thousands of objects through the quota, or a migration to SQL. PostgreSQL offers point-in-time
       recovery, which kab has not tested either.
     url: https://www.postgresql.org/docs/current/continuous-archiving.html
+  - title: A slow disk (not tested)
+    text: >-
+      etcd syncs each write to disk. Many writes on a slow disk can delay its heartbeats, so that it loses its leader. No fault
+      of kab slows the disk down, and CPU time, not the disk, limited the rates here.
+    url: https://etcd.io/docs/v3.5/tuning/#disk
   - title: One schema for all tenants and stages (not tested)
     text: >-
       A CRD belongs to no namespace, so all tenants and stages in a cluster share its schema and migrate together.

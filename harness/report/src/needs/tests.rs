@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 
 use kab_evidence::record::{RunState, Verdict};
 
+use super::capacity::Capacity;
 use super::catalogue::Test;
 use super::*;
 use crate::publish::RunData;
@@ -17,8 +18,7 @@ static FROZEN: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
         let design = need.design.iter().map(|design| &design.test);
         notes.chain(design).chain(need.baseline.iter().map(|baseline| &baseline.test))
     });
-    let others =
-        others.chain(CATALOGUE.size.iter().map(|size| &size.test)).flat_map(|test| &test.run);
+    let others = others.chain(load_tests()).flat_map(|test| &test.run);
     let names: BTreeSet<_> = CATALOGUE.needs.iter().map(|need| &need.run).chain(others).collect();
     let read = |name: &String| {
         let data = RunData::read(&folder.join(name)).unwrap().unwrap();
@@ -26,6 +26,11 @@ static FROZEN: LazyLock<Vec<RunResults>> = LazyLock::new(|| {
     };
     names.into_iter().map(read).collect()
 });
+
+fn load_tests() -> impl Iterator<Item = &'static Test> {
+    let rows = CATALOGUE.capacity.rows.iter();
+    rows.flat_map(|row| row.calm.iter().chain(&row.restart)).map(|load| &load.test)
+}
 
 fn set_verdicts(runs: &mut [RunResults], name: &str, test: &Test, met: Option<bool>) {
     let name = test.run.as_deref().unwrap_or(name);
@@ -167,14 +172,24 @@ fn an_open_need_has_no_verdict_for_either_system() {
 }
 
 #[test]
-fn the_proven_size_follows_the_verdicts() {
+fn the_table_of_capacity_follows_the_verdicts() {
     let mut runs = FROZEN.clone();
-    let [proven, failed, undecided] = [Some(true), Some(false), None].map(|met| {
-        CATALOGUE.size.iter().for_each(|size| set_verdicts(&mut runs, "", &size.test, met));
-        proven_size(&runs.iter().collect::<Vec<_>>())
+    let [carried, failed, undecided] = [Some(true), Some(false), None].map(|met| {
+        load_tests().for_each(|test| set_verdicts(&mut runs, "", test, met));
+        Capacity::of(&runs.iter().collect::<Vec<_>>()).map(|table| table.markdown())
     });
-    assert!(proven.contains("carried 10,000 objects") && !proven.contains("failed"), "{proven}");
-    assert_eq!((failed.matches("failed").count(), undecided.as_str()), (3, ""));
+    let [carried, failed] = [carried, failed].map(Option::unwrap);
+    assert!(carried.contains("[**100 writes/s, 100 subscribers**](postgresql-size/"), "{carried}");
+    assert_eq!(["report.md", "Failed"].map(|text| carried.matches(text).count()), [5, 0]);
+    assert_eq!((failed.matches("Failed").count(), undecided), (5, None));
+}
+
+#[test]
+fn postgresql_gets_no_plain_yes_from_an_easier_test() {
+    let (need, mut runs) = (need("consistency"), FROZEN.clone());
+    assert_eq!(row(need, &runs).baseline_label, "one server only, without failover");
+    set_verdicts(&mut runs, &need.run, &need.baseline.as_ref().unwrap().test, None);
+    assert_eq!(row(need, &runs).baseline_label, "no result");
 }
 
 #[test]

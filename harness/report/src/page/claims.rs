@@ -20,6 +20,8 @@ pub struct Card {
     pub claim: String,
     /// True for a control check, which tests the scenario itself.
     pub control: bool,
+    /// Whether its verdicts are those in the finding's table of remedies.
+    pub decides_an_arm: bool,
     /// The distinct results, the worst first. Never empty.
     pub outcomes: Vec<Outcome>,
     /// Sentences that say at which axis values the problem starts.
@@ -35,6 +37,20 @@ pub struct Card {
     /// The claim's expressions, each with a label.
     pub rules: Vec<(&'static str, Prose)>,
     pub cells: Vec<Detail>,
+}
+
+impl Card {
+    /// Returns true if this control check passed in every cell.
+    pub fn has_passed(&self) -> bool {
+        self.outcomes.iter().all(|outcome| outcome.status.words == "passed")
+    }
+
+    /// Returns true if a verdict is inconclusive or unexpected, or depends on an axis.
+    pub fn needs_attention(&self) -> bool {
+        self.outcomes.iter().any(Outcome::is_undecided)
+            || !self.surprises.is_empty()
+            || !self.extent.is_empty()
+    }
 }
 
 /// A result that one or more matrix cells share.
@@ -138,6 +154,7 @@ fn card(evaluation: &Evaluation, claim: &Claim) -> Option<Card> {
         number,
         claim: claim.id.clone(),
         control: claim.control,
+        decides_an_arm: decides_an_arm(evaluation, claim),
         extent: if claim.control { Vec::new() } else { extents(&all) },
         grid,
         threshold: claim.threshold.as_deref().map(prose),
@@ -148,6 +165,22 @@ fn card(evaluation: &Evaluation, claim: &Claim) -> Option<Card> {
     };
     all.sort_by_key(|entry| entry.status.tone);
     (!all.is_empty()).then(|| Card { outcomes: outcomes(&all), ..card })
+}
+
+/// The table of remedies shows the scenario's first claim and, where they have a number, the first claim about the
+/// baseline and its variants.
+fn decides_an_arm(evaluation: &Evaluation, claim: &Claim) -> bool {
+    let Some(risk) = evaluation.risk.as_ref().filter(|risk| risk.also.is_none()) else {
+        return false;
+    };
+    let is_first = risk.statement == claim.statement;
+    let is_baseline =
+        risk.systems.values().any(|system| system.statement.as_ref() == Some(&claim.statement));
+    let has_number = risk.headline.is_some()
+        && risk.experiment.as_ref().is_some_and(|arms| arms.no_baseline.is_none());
+    is_first
+        || (is_baseline && has_number)
+        || (claim.baseline_variant.is_some() && claim.shows.is_some())
 }
 
 /// Describes for each system at which axis values the problem starts.
@@ -198,7 +231,7 @@ fn outcomes(all: &[CellVerdict<'_>]) -> Vec<Outcome> {
             cells: match whole == group.len() {
                 true if group.len() == all.len() => String::new(),
                 true => systems.into_iter().map(labels::system).collect::<Vec<_>>().join("; "),
-                false if same_reason && group.len() <= 4 => {
+                false if group.len() <= if same_reason { 4 } else { 2 } => {
                     group.iter().map(|entry| name(entry)).collect::<Vec<_>>().join("; ")
                 }
                 false => format!("{} of {} combinations", group.len(), all.len()),

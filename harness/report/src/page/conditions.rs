@@ -179,6 +179,12 @@ pub(super) fn programs(record: &RunRecord) -> Vec<Program> {
     names.into_iter().map(program).collect()
 }
 
+/// Describes how the test cluster differs from production. The record repeats a sentence for each system that it is true of.
+pub(super) fn fidelity(record: &RunRecord) -> String {
+    let sentences = record.conditions.fidelity.split_inclusive(". ").map(str::trim_end);
+    crate::ordered::unique(sentences).join(" ")
+}
+
 /// Summarizes versions and hardware in one line.
 pub(super) fn valid_for(record: &RunRecord) -> String {
     let conditions = &record.conditions;
@@ -189,7 +195,8 @@ pub(super) fn valid_for(record: &RunRecord) -> String {
         // This machine's hardware is not the cluster's.
         parts.push("the tested cluster".to_owned());
     } else if conditions.host.cores > 0 {
-        parts.push(format!("{} CPU cores for everything", conditions.host.cores));
+        let cpu = labels::cpu(&conditions.host.cpu);
+        parts.push(format!("{} CPU cores for everything ({cpu})", conditions.host.cores));
         parts.push(format!("{} of memory", byte_size(conditions.host.memory_bytes)));
     }
     if conditions.has_etcd() && last_remedy(record).is_none() {

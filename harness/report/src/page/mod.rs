@@ -226,7 +226,7 @@ impl Page {
             incidents: events::incidents(evaluation),
             events: events::all(evaluation),
             conditions: conditions::conditions(record),
-            fidelity: record.conditions.fidelity.clone(),
+            fidelity: conditions::fidelity(record),
             programs: conditions::programs(record),
             command: reproduce::command(record),
             input: reproduce::input(record),
@@ -270,10 +270,7 @@ impl Page {
 
     /// Summarizes the control checks: `All 3 control checks passed`.
     pub fn checks(&self) -> String {
-        let failed = self
-            .controls
-            .iter()
-            .filter(|card| card.outcomes.iter().any(|outcome| outcome.status.words != "passed"));
+        let failed = self.controls.iter().filter(|card| !card.has_passed());
         match (self.controls.len(), failed.count()) {
             (1, 0) => "The control check passed".to_owned(),
             (all, 0) => format!("All {all} control checks passed"),

@@ -221,9 +221,7 @@ fn revision_note(then: &[Claim], now: &[Claim]) -> String {
     let changed = now.iter().chain(then).filter(|claim| !in_both(claim));
     let ids = ordered::unique(changed.map(|claim| claim.id.as_str()));
     if ids.is_empty() {
-        return "Texts of the scenario were revised after this run. Its steps, its measurements and the rules of its \
-            claims are unchanged."
-            .to_owned();
+        return "The scenario's texts were revised after this run; the rules of its claims are unchanged.".to_owned();
     }
     format!(
         "The scenario was revised after this run, and these claims were added, changed or removed: {}. Its steps \

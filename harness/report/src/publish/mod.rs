@@ -8,7 +8,7 @@
 //! published.json     the runs of the suite, as in `suite.json`
 //! report.css         the style of the pages of all runs
 //! NAME/report.html   the page of each run, without large details
-//! NAME/report.md     the same, with its charts as SVG files beside it
+//! NAME/report.md     its summary, with the charts as SVG files beside it
 //! NAME/data.json.gz  what both are drawn from; `kab report NAME` draws all details
 //! ```
 
@@ -218,10 +218,8 @@ impl Publication {
 /// Renders the files of one run, as name and content.
 fn page_files(mut page: Page) -> Result<Vec<(String, String)>, ReportError> {
     let omitted = details::shorten(&mut page)?;
-    let mut text = markdown::markdown(&page);
-    text.extend(omitted.iter().map(|omitted| format!("\n## More details\n\n{omitted}\n")));
     let mut files = page.chart_files();
-    files.push(("report.md".to_owned(), text));
+    files.push(("report.md".to_owned(), markdown::summary(&page)));
     files.push(("report.html".to_owned(), html::published(&page, omitted.as_deref())?));
     Ok(files)
 }

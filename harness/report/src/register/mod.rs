@@ -2,6 +2,7 @@
 //!
 //! `register.yaml` has the sentences. A test compares them with the published verdicts.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::sync::LazyLock;
 
@@ -9,11 +10,14 @@ use askama::Template;
 use kab_scenario::model::Severity;
 use serde::Deserialize;
 
-use crate::display::markdown::escape_prose;
+use crate::display::markdown::{escape, escape_prose};
 use crate::display::prose::{Prose, prose};
+use crate::needs::Answer;
 
 /// The printable page of a published suite.
 pub(crate) const FILE: &str = "risks.html";
+
+const TITLE: &str = "Risk register: can custom resources be your database?";
 
 const NO_WARNING: &str = "No warning.";
 
@@ -27,13 +31,23 @@ pub static REGISTER: LazyLock<Register> = LazyLock::new(|| {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Register {
-    introduction: String,
+    /// What readers ask first.
+    questions: Vec<Question>,
+    /// The heading of each group of risks.
+    severities: BTreeMap<Severity, String>,
     /// The worst first.
     pub risks: Vec<Risk>,
     caption: String,
     alternatives: Vec<Alternative>,
     /// The warning signs of single scenarios, if they differ from those of their row, or have none.
-    pub warnings: std::collections::BTreeMap<String, String>,
+    pub warnings: BTreeMap<String, String>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Question {
+    question: String,
+    answer: String,
 }
 
 #[derive(Debug, Deserialize)]
@@ -59,7 +73,7 @@ struct Alternative {
     measured: String,
 }
 
-const RISK_HEADS: [&str; 4] = ["Concerns you", "Warning sign", "Remedy", "What remains"];
+const RISK_HEADS: [&str; 4] = ["Concerns you", "Remedy", "What remains", "Warning sign"];
 const ALTERNATIVE_HEADS: [&str; 3] =
     ["Alternative", "Risks that it removes", "Did kab measure that?"];
 
@@ -79,9 +93,21 @@ pub(crate) fn warning(scenario: &str) -> Option<Prose> {
         .then(|| prose(warning.map_or(NO_WARNING, String::as_str)))
 }
 
+impl Register {
+    /// Returns each heading with its risks, the worst first.
+    fn groups(&self) -> Vec<(&str, Vec<&Risk>)> {
+        let risks =
+            |severity: Severity| self.risks.iter().filter(move |risk| risk.severity == severity);
+        self.severities
+            .iter()
+            .map(|(severity, heading)| (heading.as_str(), risks(*severity).collect()))
+            .collect()
+    }
+}
+
 impl Risk {
     fn cells(&self) -> [Prose; 4] {
-        [&self.from, &self.warning, &self.remedy, &self.remains].map(|text| prose(text))
+        [&self.from, &self.remedy, &self.remains, &self.warning].map(|text| prose(text))
     }
 
     fn reports<'a>(&'a self, published: &[&str]) -> Vec<&'a String> {
@@ -98,14 +124,16 @@ impl Alternative {
 #[derive(Template)]
 #[template(path = "register.html")]
 struct RegisterPage<'a> {
+    answer: &'a Answer,
     register: &'a Register,
     published: &'a [&'a str],
     style: &'static str,
 }
 
 /// Renders [`FILE`], with links to the `published` runs.
-pub(crate) fn html(published: &[&str]) -> askama::Result<String> {
+pub(crate) fn html(answer: &Answer, published: &[&str]) -> askama::Result<String> {
     RegisterPage {
+        answer,
         register: &REGISTER,
         published,
         style: include_str!("../../templates/style.css"),
@@ -113,32 +141,29 @@ pub(crate) fn html(published: &[&str]) -> askama::Result<String> {
     .render()
 }
 
-pub(crate) fn markdown(out: &mut String, published: &[&str]) -> std::fmt::Result {
+pub(crate) fn markdown(out: &mut String, answer: &Answer, published: &[&str]) -> std::fmt::Result {
     let text = |text: &str| escape_prose(&prose(text));
     let row = |cells: &[Prose]| {
         cells.iter().map(|cell| escape_prose(cell)).collect::<Vec<_>>().join(" | ")
     };
-    writeln!(out, "# Risk register\n\n{}\n", text(&REGISTER.introduction))?;
-    writeln!(
-        out,
-        "| | Risk | Severity | {} |\n|---|---|---|---|---|---|---|",
-        RISK_HEADS.join(" | ")
-    )?;
-    for (index, risk) in REGISTER.risks.iter().enumerate() {
-        let links: Vec<_> = risk
-            .reports(published)
-            .into_iter()
-            .map(|run| format!("[{run}]({run}/report.md)"))
-            .collect();
-        let links =
-            if risk.runs.is_empty() { "*Not measured*".to_owned() } else { links.join(", ") };
-        let (rank, severity, cells) = (index + 1, severity_name(risk.severity), row(&risk.cells()));
+    writeln!(out, "# {TITLE}\n\n**{}** {}\n", escape(&answer.verdict), escape(&answer.reason))?;
+    for Question { question, answer } in &REGISTER.questions {
+        writeln!(out, "- **{}** {}", text(question), text(answer))?;
+    }
+    for (heading, risks) in REGISTER.groups() {
         writeln!(
             out,
-            "| {rank} | **{}**<br>{links} | **{severity}**<br>{} | {cells} |",
-            text(&risk.risk),
-            text(&risk.harm)
+            "\n## {heading}\n\n| Risk | {} |\n|---|---|---|---|---|",
+            RISK_HEADS.join(" | ")
         )?;
+        for risk in risks {
+            let reports = risk.reports(published).into_iter();
+            let links: Vec<_> = reports.map(|run| format!("[{run}]({run}/report.md)")).collect();
+            let links =
+                if risk.runs.is_empty() { "*Not measured*".to_owned() } else { links.join(", ") };
+            let (name, harm) = (text(&risk.risk), text(&risk.harm));
+            writeln!(out, "| **{name}**<br>{harm}<br>{links} | {} |", row(&risk.cells()))?;
+        }
     }
     writeln!(out, "\n{}\n\n## What to do instead\n", text(&REGISTER.caption))?;
     writeln!(out, "| {} |\n|---|---|---|", ALTERNATIVE_HEADS.join(" | "))?;

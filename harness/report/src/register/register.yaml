@@ -1,30 +1,55 @@
 # The risks, the worst first. A row's severity is the worst of its scenarios, and each of these must have found its problem.
 # In `warning`, a name in backticks is an alert of scenarios/design-monitoring/alerts.yaml, or a check of `kab inspect`.
+# The page must fit on two sheets of A4; a test prints it.
 
-introduction: >-
-  These are the risks of keeping an application's data in custom resources, the worst first. The rank is our judgement:
-  harm to the whole cluster comes before harm to the application, and what stays broken comes before what ends by itself.
-  It says nothing about how often a risk occurs, because kab provokes each one.
+questions:
+  - question: What is the best alternative?
+    answer: Keep the records in PostgreSQL, and only configuration in custom resources.
+  - question: May a small operator share a production cluster?
+    answer: >-
+      Yes, if it fits the budgets, has a quota and size limits, and you control all its clients. One client that updates in a
+      loop can still stop all writes of the cluster.
+  - question: Who else can read its objects?
+    answer: >-
+      Administrators; users who can run pods in the namespace of its ServiceAccount; accounts that may patch; add-ons such as
+      Argo CD, Flux and Velero; and readers of etcd's disk or backups.
+  - question: Is a rolling restart of the API servers dangerous?
+    answer: >-
+      Yes, with many watchers: they all move to one API server, and list again. Without a remedy, 60 plain LISTs of 6 MB killed a
+      server with 1.5 GiB. Size each server for all watchers.
+
+severities:
+  critical: "Critical: one event stops the cluster's API or destroys all data"
+  major: "Major: data are wrong, lost or exposed, or a common need is not met"
 
 caption: >-
-  Critical: one event stops the cluster or destroys all data. Major: data are wrong, lost or exposed, or a common need is
-  not met. The alerts are Prometheus rules in `scenarios/design-monitoring/alerts.yaml`, the checks are those of
-  `kab inspect`, and `docs/design.md` has the files of the remedies. kab measured on two cores, and on no managed cluster.
+  The order is our judgement of the harm. It does not say how often a risk occurs, because kab provokes each one. kab measured on
+  two cores, with no slow disk and no managed cluster. The alerts are in `scenarios/design-monitoring/alerts.yaml`, the checks are those of
+  `kab inspect`, and `docs/design.md` has the files of the remedies.
 
 risks:
+  - risk: The data die with the cluster
+    severity: critical
+    harm: You lose all data since the last export.
+    from: Always, and above all if you replace clusters to upgrade them.
+    warning: No warning.
+    remedy: Export the objects to a place outside the cluster, and practise the restore.
+    remains: An export of several kinds is not one snapshot. A managed cluster gives you no snapshots of etcd.
+    runs: []
+
   - risk: Objects or updates fill etcd
     severity: critical
-    harm: The whole cluster rejects creates and updates, until an administrator frees space and disarms etcd's alarm.
-    from: etcd holds 2 GiB by default, and keeps each update for up to ten minutes. Above 0.5 GB, its compactions can already stall requests.
+    harm: The whole cluster rejects creates and updates, until an administrator repairs etcd.
+    from: All data together can reach etcd's default of 2 GiB, or updates 3.6 MB per second. Above 0.5 GB, compactions can already stall requests.
     warning: Alerts `EtcdHalfFull` and `EtcdFillingFast`; checks `etcd-size`, `growth` and `old-versions`. No warning for the stalls.
     remedy: A ResourceQuota, and size limits in the CRD and in an admission policy.
-    remains: Updates have no remedy. A loop of them can fill etcd before an alert fires, so share a cluster only if you control all clients.
+    remains: Updates have no remedy. A loop of them can fill etcd before an alert fires.
     runs: [etcd-quota-brownout, revision-growth, update-rate-limit, own-api-server]
 
   - risk: One large kind keeps the API server in a crash loop
     severity: critical
-    harm: The whole cluster is down, even after the application has stopped.
-    from: Objects have many nested fields. 100 MB of them were too much for an API server with 2 GiB.
+    harm: The cluster's API stays down, even after the application has stopped. Running pods keep serving.
+    from: A kind is large for the server's memory. 100 MB of nested records were too much for 2 GiB, and 500,000 flat objects of 1 kB needed 4.65 GiB.
     warning: Alerts `CustomResourceGrowing` and `ApiServerMemoryHigh`; check `api-server-memory`.
     remedy: A ResourceQuota that fits the memory, and fewer nested fields. To end a loop, hide the large field in the CRD, and delete objects.
     remains: While the field is hidden, any write of an object erases it.
@@ -32,11 +57,13 @@ risks:
 
   - risk: "Watch storm: all watchers list again, and exhaust the API server's memory"
     severity: critical
-    harm: The whole cluster is down, and each restart starts the next storm.
-    from: Many clients watch all objects, and the server restarts or the CRD changes. With 20 MB of objects and 4 GiB, 16 watchers caused kills, and 30 a crash loop. With two API servers, the crash of one caused no storm, but a rolling restart did.
-    warning: Alert `TooManyWatchers` and check `watch-storm`, in advance; the alert can miss a storm that only saturates a few cores. The storm itself is too fast for an alert.
-    remedy: Queue LISTs and watches in a small priority level for each tenant (API Priority and Fairness). Also use label selectors, and streamed lists (WatchList). For rolling restarts, keep the kind loaded on every server.
-    remains: After a restart, watchers are behind for minutes. On two busy cores, 100 watchers did not always catch up within five. Three hung clients block their level, and many levels together can delay controllers.
+    harm: The cluster's API is down, and each restart starts the next storm.
+    from: >-
+      Many clients watch all objects, and a server restarts or the CRD changes. With plain LISTs of 20 MB and one server with 4 GiB,
+      10 watchers caused no kill, and 16 did; in one of two runs, the kills did not end. A second server alone helps only in a crash.
+    warning: Alert `TooManyWatchers` and check `watch-storm`, in advance. The alert can miss a storm that only saturates a few cores.
+    remedy: A small priority level for each tenant's LISTs and watches, label selectors, and streamed lists (client-go's default since 1.35). For rolling restarts, read an object each second over a new connection, and change one.
+    remains: Watchers are behind for minutes. Three hung clients fill such a level, and many levels can delay controllers.
     runs: [watch-storm, rolling-restart-storm, restart-thundering-herd, schema-change-drops-subscribers]
 
   - risk: One request deletes all data
@@ -47,15 +74,6 @@ risks:
     remedy: Admission policies that reject these deletions, installed apart from the application.
     remains: Deletes by name still pass, and an administrator can remove the policies.
     runs: [cascade-delete, namespace-deletion]
-
-  - risk: The data die with the cluster
-    severity: critical
-    harm: The application loses all data since its last export.
-    from: Always, and above all if you replace clusters to upgrade them.
-    warning: No warning.
-    remedy: Export the objects to a place outside the cluster, and practise the restore.
-    remains: An export of several kinds is not one snapshot. A managed cluster gives you no access to etcd's snapshots.
-    runs: []
 
   - risk: A client crash leaves a change of several objects half done
     severity: major
@@ -97,12 +115,21 @@ risks:
     severity: major
     harm: Tenants' data are exposed.
     from: >-
-      Before you grant anything, 7 of 20 popular add-ons (no random sample) and GKE's viewer can read a new kind; but 17 of the 20 can read every Secret, and so a
-      database's password. Users who can deploy beside the application can act as it. A shared controller follows references to other tenants.
+      Users who can deploy beside the application can act as it, and a shared controller follows references to other tenants. By default, 7 of 20
+      selected add-ons can read a new kind, as can GKE's viewer (not tested). 17 can read a database's password, too.
     warning: Check `tenant-access` lists who can reach each kind. No warning for references, or for open watches.
     remedy: A namespace and a narrow role for each tenant, with its account elsewhere. A policy on owner references. No namespace in references.
     remains: An account that may patch can read. Open watches outlast a revocation. RBAC cannot decide by an object's content.
     runs: [indirect-access, confused-controller, rbac-leak, cluster-admin-operator, revocation-latency]
+
+  - risk: Deleted data stay on disk
+    severity: major
+    harm: Readers of etcd's files or of the audit log see personal data, also after you delete them.
+    from: You store personal data, at any scale. PostgreSQL has this risk, too.
+    warning: No warning.
+    remedy: Encrypt custom resources at rest, and audit them only at the level `Metadata`.
+    remains: Encryption hides the data, but does not erase them. On a managed cluster, the provider decides both.
+    runs: [data-exposure]
 
   - risk: Subscribers miss changes
     severity: major
@@ -131,22 +158,33 @@ risks:
     remains: An informer's results can be stale. The API has no sorting and no joins.
     runs: [no-index-no-join, tenant-against-tenant]
 
+  - risk: Writes overload the API server
+    severity: major
+    harm: Requests wait or fail, and watchers can miss changes.
+    from: You write hundreds of objects per second.
+    warning: No warning.
+    remedy: "Not tested: combine changes, and keep counters in a database."
+    remains: PostgreSQL takes several times the rate on the same cores.
+    runs: [write-throughput]
+
 alternatives:
   - name: Records in PostgreSQL, and only configuration in custom resources
-    removes: For the records, 1 to 3, 6 and the scans of 13; 11 with an outbox and a broker; 5 if the database is outside the cluster. Constraints and roles reduce 8 to 10 and 12. `DROP` still deletes data, as in 4 and 7.
-    measured: Mostly. The reports show PostgreSQL with NATS beside Kubernetes. kab did not run both stores in one application.
+    removes: >-
+      A full etcd, the crash loop, the watch storm, half-done changes and scans. A database outside the cluster outlives it, and an outbox
+      with a broker delivers every change. `DROP` still deletes data, and access control stays your job.
+    measured: Mostly. The reports show PostgreSQL with NATS beside Kubernetes, but no application with both stores.
   - name: Keep the custom resources, and copy them to SQL
-    removes: The scans of 13; and 1 to 3 get smaller if you then delete finished objects. Six projects that we read do this; only one moved to an API server of its own.
-    measured: No. The copy can miss changes, as in 11.
+    removes: The scans. If you then delete finished objects, etcd and the API server hold less. Six projects that we read do this; only one moved to an API server of its own.
+    measured: No. The copy can miss changes, as any subscriber can.
   - name: A control plane of the application's own
-    removes: None. But 1 to 3 no longer harm other workloads, and you can set the quota, the memory and the flags.
-    measured: In part. kab's provider `local` is such a control plane, without nodes. kcp and vcluster were not tested.
-  - name: kine, with SQL or NATS instead of etcd
-    removes: Only etcd's quota in 1. The API server, and so every other risk, stays the same.
-    measured: Not the quota. In `suite:consistency`, kine on PostgreSQL lost acknowledged creates, which is a new risk.
+    removes: None. But a full etcd or a crash loop no longer harms other workloads, and you set the quota, the memory and the flags.
+    measured: In part. kab's provider `local` is one, without nodes. kcp and vcluster were not tested.
   - name: An aggregated API server of its own
-    removes: None, but 1 to 3 no longer stop the cluster. Quotas stop working, and its outage blocks the deletion of namespaces. A database is simpler.
-    measured: 1 and 3, in `own-api-server`, with the stock server and a second etcd. Not with your own code or database.
+    removes: None, but a full etcd or a storm no longer stops the cluster. Quotas stop working, and its outage blocks the deletion of namespaces. A database is simpler.
+    measured: Yes, in `own-api-server`, with the stock server and a second etcd. Not with your own code or database.
+  - name: kine, with SQL or NATS instead of etcd
+    removes: Only etcd's quota. The API server, and so every other risk, stays the same.
+    measured: Not the quota. In `suite:consistency`, kine on PostgreSQL lost acknowledged creates, which is a new risk.
 
 warnings:
   apply-after-version-removal: Check `managed-fields`.

@@ -50,6 +50,28 @@ pub(crate) fn chromium() -> PathBuf {
     named.or_else(|| all.find(|file| file.is_file())).expect("Chromium is not installed")
 }
 
+fn headless(chromium: &Path, profile: &Path) -> Command {
+    let mut command = Command::new(chromium);
+    command.args([
+        "--headless",
+        "--disable-gpu",
+        "--no-first-run",
+        "--disable-background-networking",
+        "--disable-component-update",
+        "--disable-sync",
+        // A probe changes the URL hundreds of times within seconds.
+        "--disable-ipc-flooding-protection",
+        "--allow-file-access-from-files",
+        "--enable-logging=stderr",
+    ]);
+    // Chromium's sandbox does not work as root.
+    if std::fs::metadata("/proc/self").unwrap().uid() == 0 {
+        command.arg("--no-sandbox");
+    }
+    command.arg(format!("--user-data-dir={}", profile.join("profile").display()));
+    command
+}
+
 /// Returns the layout of `page` on a phone, and the console's messages.
 fn inspect(chromium: &Path, page: &Path) -> (Layout, Vec<String>) {
     run_probe(chromium, PROBE, page)
@@ -64,25 +86,8 @@ pub(crate) fn run_probe<T: DeserializeOwned>(
     let profile = tempfile::tempdir().unwrap();
     let probe = profile.path().join("probe.html");
     std::fs::write(&probe, html.replace("PAGE", &format!("file://{}", page.display()))).unwrap();
-    let mut command = Command::new(chromium);
-    command.args([
-        "--headless",
-        "--disable-gpu",
-        "--no-first-run",
-        "--disable-background-networking",
-        "--disable-component-update",
-        "--disable-sync",
-        // A probe changes the URL hundreds of times within seconds.
-        "--disable-ipc-flooding-protection",
-        "--allow-file-access-from-files",
-        "--enable-logging=stderr",
-        "--dump-dom",
-    ]);
-    // Chromium's sandbox does not work as root.
-    if std::fs::metadata("/proc/self").unwrap().uid() == 0 {
-        command.arg("--no-sandbox");
-    }
-    command.arg(format!("--user-data-dir={}", profile.path().join("profile").display()));
+    let mut command = headless(chromium, profile.path());
+    command.arg("--dump-dom");
     let output = command.arg(format!("file://{}", probe.display())).output().unwrap();
     let (dom, log) = (String::from_utf8(output.stdout).unwrap(), output.stderr);
     let json = dom.split("<pre>").nth(1).and_then(|rest| rest.split("</pre>").next());
@@ -121,6 +126,21 @@ fn pages_fit_a_phone_and_load_no_external_resources() {
             assert!(target.is_file(), "{name} leads to {link}");
         }
     }
+}
+
+#[needs(chromium)]
+#[test]
+fn the_register_prints_on_two_pages() {
+    let dir = tempfile::tempdir().unwrap();
+    let pdf = dir.path().join("risks.pdf");
+    let mut command = headless(&chromium(), dir.path());
+    command.arg("--no-pdf-header-footer").arg(format!("--print-to-pdf={}", pdf.display()));
+    command
+        .arg(format!("file://{}", FRONT_PAGE.replace("index.html", "risks.html")))
+        .output()
+        .unwrap();
+    let pdf = String::from_utf8_lossy(&std::fs::read(pdf).unwrap()).into_owned();
+    assert_eq!(pdf.matches("/Type /Page\n").count(), 2);
 }
 
 #[needs(chromium)]

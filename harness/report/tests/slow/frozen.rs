@@ -4,7 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use kab_report::publish::Publication;
+use kab_report::page::Page;
+use kab_report::publish::{Publication, RunData};
 
 /// The data of two published suites, at commit ba0ff9a8.
 pub(crate) const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/frozen");
@@ -12,7 +13,7 @@ pub(crate) const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtur
 /// The folder with the pages of both.
 pub(crate) static PAGES: LazyLock<PathBuf> = LazyLock::new(|| {
     let pages = Path::new(env!("CARGO_TARGET_TMPDIR")).join("frozen");
-    // The front page takes its limits from the first.
+    // The front page links to the first.
     for suite in ["thresholds", "published"] {
         let publication = Publication::read(&Path::new(DATA).join(suite)).unwrap().unwrap();
         publication.write(&pages.join(suite), kab_verdict::reevaluate).unwrap();
@@ -52,4 +53,40 @@ fn the_register_links_only_the_reports_that_exist_and_each_has_its_warning_sign(
         "published/no-transactions/report.html",
         "major. <b>Warning sign:</b> No warning."
     ));
+}
+
+#[test]
+fn a_title_has_its_ratio_only_if_both_systems_ran() {
+    let data = RunData::read(&Path::new(DATA).join("published/write-throughput")).unwrap().unwrap();
+    let mut evaluation = data.evaluated_by(kab_verdict::reevaluate);
+    let risk = evaluation.risk.as_mut().unwrap();
+    risk.title = Some("PostgreSQL is {ratio} times as fast".to_owned());
+    for (system, rate) in [("hardened", 250.0), ("conventional", 1_900.0)] {
+        risk.systems.get_mut(system).unwrap().cells[0].number.as_mut().unwrap().value = Some(rate);
+    }
+    assert_eq!(Page::of(&evaluation).title(), "PostgreSQL is 8 times as fast");
+    evaluation.risk.as_mut().unwrap().systems.remove("conventional");
+    assert!(Page::of(&evaluation).title().starts_with("For 6 s, the backend handles"));
+}
+
+#[test]
+fn a_baseline_with_an_easier_task_gets_no_verdict() {
+    let data = RunData::read(&Path::new(DATA).join("published/watch-storm")).unwrap().unwrap();
+    let mut evaluation = data.evaluated_by(kab_verdict::reevaluate);
+    let [compared, easier] = [None, Some("It has less to do.".to_owned())].map(|reason| {
+        evaluation.risk.as_mut().unwrap().experiment.as_mut().unwrap().no_baseline = reason;
+        Page::of(&evaluation).finding.unwrap().arms.pop().unwrap()
+    });
+    assert_eq!([compared.value(), easier.value()], ["0", "not comparable"]);
+}
+
+#[test]
+fn a_summary_keeps_what_limits_its_finding_and_leaves_out_the_formulas() {
+    let says = |text| says("published/etcd-quota-brownout/report.md", text);
+    for limit in
+        ["updates between two compactions fill etcd", "clients can still read", "Measured once"]
+    {
+        assert!(says(limit), "{limit}");
+    }
+    assert!(!says("How this was decided") && !says("## Events"));
 }

@@ -2,8 +2,6 @@
 //!
 //! The phases are boxed futures. Otherwise they compile into one huge function, which is slow.
 //!
-//! A defect is a design mistake that is built into a system on purpose.
-//!
 //! The record also lists the system's limitations (`differences`): what it cannot do, such as
 //! transactions.
 

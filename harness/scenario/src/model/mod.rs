@@ -115,7 +115,8 @@ pub struct Metadata {
     /// One plain question, which `kab list` shows.
     pub summary: String,
     /// The finding, as the heading of reports: a sentence that is true if the first claim is
-    /// confirmed.
+    /// confirmed. A title with `{ratio}`, which is the baseline's headline number divided by that of Kubernetes, heads
+    /// every run that has both numbers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub title: Option<String>,
@@ -151,7 +152,7 @@ pub struct Spec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub no_remedy: Option<String>,
-    /// Why PostgreSQL and NATS do not run this scenario.
+    /// Why PostgreSQL and NATS do not run this scenario or, if they do, why their result is not comparable.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String")]
     pub no_baseline: Option<String>,

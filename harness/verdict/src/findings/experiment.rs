@@ -40,7 +40,7 @@ pub struct Experiment {
     /// Why only another system helps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub no_remedy: Option<String>,
-    /// Why there is no baseline.
+    /// Why there is no baseline, or why it is not comparable.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub no_baseline: Option<String>,
     /// Where Kubernetes documents the behaviour.

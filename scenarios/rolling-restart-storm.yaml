@@ -14,8 +14,8 @@ spec:
     Two API servers with 1.5 GiB each stand behind a load balancer, and share two cores. 60 clients, each with its own
     connection, watch 600 objects of 10 kB, and use a LIST if they cannot resume. The controller manager runs, and a Lease is
     renewed twice a second. One server crashes; then both restart gracefully, one after the other; then the CRD changes. Each
-    event has new watchers, spread over both servers. Which events make the watchers list again? In our four runs with these
-    defaults, three of them on a busy machine, a rolling restart did so each time, with or without writes. With a probe, only one watcher
+    event has new watchers, spread over both servers. Which events make the watchers list again? In our six runs with these
+    defaults, five of them on a busy machine, a rolling restart did so each time, with or without writes. With a probe, only one watcher
     ever listed again. A crash never caused a list. A change of the CRD did so each time without writes, and once with them.
   evidence:
     - says: More than 800 nodes listed 8,000 objects again after their watches ended, and the API servers ran out of memory
@@ -199,7 +199,8 @@ spec:
       statement: When the second server stops, the first has not loaded the kind since its restart.
       otherwise: When the second server stops, the first has loaded the kind again.
       problem: confirmed
-      needs: [cached.found]
+      # After a slower restart, the reading comes before the probe can have reached the server.
+      needs: [cached.found, first.took < duration("12s")]
       confirmed: cached.number == 0
       refuted: cached.number > 0
       threshold: >-
@@ -225,7 +226,7 @@ spec:
       confirmed: listenChange.expired > 0
       refuted: listenChange.reconnects >= listenChange.watchers && listenChange.expired == 0
       shows: { what: kills for lack of memory, value: duringChange.server.memory.kills }
-      threshold: With writes, chance decides. Watchers listed again in one of our four runs.
+      threshold: With writes, chance decides. Watchers listed again in one of our six runs.
 
     - id: one-server-gets-all
       arms: [probe, probe-and-writes]

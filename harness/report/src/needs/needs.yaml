@@ -232,7 +232,7 @@ needs:
     run: watch-is-not-a-log
     plain: { cell: hardened, metIf: { changes-are-never-heard-of: refuted } }
     yes: After an API server restart, an offline subscriber without a cache had missed {plain} changes.
-    no: A subscriber without a cache was offline during a restart, and missed {plain} changes, which were deletes and intermediate updates.
+    no: A subscriber without a cache was offline during an API server restart, and missed {plain} changes, which were deletes and intermediate updates.
     notes:
       - test: { run: watch-resume, cell: hardened, metIf: { an-edit-ends-it: confirmed, other-writes-end-it: confirmed } }
         says: A CRD change, or as little as 75 s offline, can also lose changes.

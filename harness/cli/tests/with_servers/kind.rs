@@ -105,7 +105,7 @@ fn no_container_leaks_after_a_signal_or_a_failed_start() {
     assert_eq!(sandbox.lab_files(), Vec::<std::path::PathBuf>::new());
 }
 
-#[needs(kind)]
+#[needs(long-kind)]
 #[test]
 fn a_reused_cluster_is_left_unchanged() {
     let sandbox = Sandbox::with_containers();

@@ -27,14 +27,14 @@ macro_rules! on_both_runtimes {
 
             use super::cluster::PodRuntime::Nodes;
 
-            #[needs(kind)]
+            #[needs(long-kind)]
             #[tokio::test]
             async fn operator_converges_despite_repeated_crashes() {
                 super::crash::operator_converges_despite_repeated_crashes(Nodes).await;
             }
 
             $(
-                #[needs(kind)]
+                #[needs(long-kind)]
                 #[tokio::test]
                 async fn $test() {
                     super::$module::$test(Nodes).await;

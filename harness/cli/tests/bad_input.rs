@@ -106,3 +106,16 @@ fn a_scenario_that_the_provider_cannot_run_is_rejected_in_one_line() {
         "{message}"
     );
 }
+
+#[test]
+fn kab_asks_to_allow_a_disruption_only_if_the_scenario_could_then_run() {
+    let on_my_cluster = |scenario| {
+        let args = ["run", scenario, "--provider=existing", "--context=mine", "--dry-run"];
+        assert_exit(&Sandbox::new().output(&args), 2)
+    };
+    let message = on_my_cluster("own-api-server");
+    assert_eq!(message.lines().count(), 1, "{message}");
+    assert!(!message.contains("--allow-disruptive"), "{message}");
+    let message = on_my_cluster("design-size");
+    assert!(message.contains("add `--allow-disruptive mine`"), "{message}");
+}

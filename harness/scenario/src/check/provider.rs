@@ -46,6 +46,7 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
             problems.push(mark_unsupported(provider, found.problem(message).help(support.help)));
         }
     }
+    let mut lacking_permission = Vec::new();
     // Requests per second of the steps that run at the same time.
     let mut total_rate = 0.0;
     for step in steps {
@@ -66,7 +67,7 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
             let context = text("context").unwrap_or("NAME");
             let message = format!("`{verb}` can disrupt your existing cluster: {why}");
             let help = format!("to allow it, add `--allow-disruptive {context}`");
-            problems.push(Problem::new(place(), message).help(help));
+            lacking_permission.push(Problem::new(place(), message).help(help));
         }
         if verb == "fault" {
             problems.extend(unmanaged_process(node, provider));
@@ -76,6 +77,10 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
             let disk = cluster.and_then(|cluster| cluster.node.get("disk"));
             problems.extend(missing_disk(fault).filter(|_| disk.is_none()));
         }
+    }
+    // Users must not be asked to allow a disruption for a scenario that cannot run anyway.
+    if !problems.iter().any(Problem::is_unsupported) {
+        problems.append(&mut lacking_permission);
     }
     if provider == Provider::Existing {
         problems.extend(worker_pods::problems(root));

@@ -75,6 +75,26 @@ fn a_closed_loop_has_no_intended_rate() {
     assert!(paths.get("write.rate.achieved").is_some());
 }
 
+#[test]
+fn a_closed_loop_is_noted_once_if_all_cells_have_it() {
+    let notes = |open_loops: [bool; 2]| {
+        let cells =
+            [("naive", open_loops[0]), ("hardened", open_loops[1])].map(|(system, open)| {
+                let mut run = Synthetic::flawless(200).of_system(system);
+                let results = &mut run.step_mut("write").results;
+                results.update(|load: &mut LoadResults| load.open_loop = Some(open));
+                run
+            });
+        let dir = tempfile::tempdir().unwrap();
+        let run = systems::save(&cells, dir.path());
+        let notes = kab_verdict::evaluate_claims(&run, &[]).unwrap().notes;
+        let subjects = notes.iter().filter_map(|note| note.split_once(" used a closed loop"));
+        subjects.map(|(subject, _)| subject.to_owned()).collect::<Vec<_>>()
+    };
+    assert_eq!(notes([false, false]), ["Step write of each setup"]);
+    assert_eq!(notes([true, false]), ["Step write of hardened"]);
+}
+
 /// With bursts, the time from the first operation to the last would give a wrong rate.
 #[test]
 fn the_schedules_own_mean_is_the_intended_rate() {

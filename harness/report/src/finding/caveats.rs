@@ -35,8 +35,8 @@ pub fn certainty(risk: &Risk) -> Vec<String> {
             );
         }
         Some(reason) => {
-            sentences
-                .push(format!("No setup gave the opposite result. {}", reason.replace('`', "")));
+            let reason = reason.replace('`', "");
+            sentences.push(format!("All setups agreed on the first claim. {reason}"));
         }
         None => {}
     }

@@ -168,19 +168,20 @@ fn card(evaluation: &Evaluation, claim: &Claim) -> Option<Card> {
 }
 
 /// The table of remedies shows the scenario's first claim and, where they have a number, the first claim about the
-/// baseline and its variants.
+/// baseline and its variants. It has a row for only one design on Kubernetes.
 fn decides_an_arm(evaluation: &Evaluation, claim: &Claim) -> bool {
     let Some(risk) = evaluation.risk.as_ref().filter(|risk| risk.also.is_none()) else {
         return false;
     };
-    let is_first = risk.statement == claim.statement;
+    let designs = risk.systems.keys().filter(|system| *system != "conventional");
+    if risk.statement == claim.statement {
+        return designs.count() <= 1;
+    }
     let is_baseline =
         risk.systems.values().any(|system| system.statement.as_ref() == Some(&claim.statement));
     let has_number = risk.headline.is_some()
         && risk.experiment.as_ref().is_some_and(|arms| arms.no_baseline.is_none());
-    is_first
-        || (is_baseline && has_number)
-        || (claim.baseline_variant.is_some() && claim.shows.is_some())
+    (is_baseline && has_number) || (claim.baseline_variant.is_some() && claim.shows.is_some())
 }
 
 /// Describes for each system at which axis values the problem starts.

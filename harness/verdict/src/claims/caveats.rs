@@ -1,7 +1,7 @@
 //! Notes that reports show before the numbers, regardless of the claims: the error of clocks, broken
 //! watch guarantees, writes that changed nothing, closed loops, and waits for a connection.
 
-use kab_evidence::record::{RunRecord, UNTESTED_VERSIONS};
+use kab_evidence::record::{CellRecord, RunRecord, StepRecord, UNTESTED_VERSIONS};
 use kab_evidence::results::LoadResults;
 
 use crate::claims::cut_short;
@@ -65,19 +65,13 @@ pub(crate) fn caveats(record: &RunRecord, cells: &[CellMeasurements]) -> Vec<Str
             }
         }
         for step in &cell.steps {
-            if is_closed_loop(step) {
-                caveats.push(format!(
-                    "Step {} of {} used a closed loop, so a slow server received fewer requests. \
-                     Its rate is a result. Its percentiles omit the requests that were not sent \
-                     because of that (coordinated omission).",
-                    step.name, cell.id
-                ));
-            }
+            let closed_loop = closed_loop_note(record, cell, step);
+            caveats.extend(closed_loop.filter(|note| !caveats.contains(note)));
             if let Some(waited) =
                 step.results_of::<LoadResults>().and_then(|load| load.waited_for_connection)
             {
                 caveats.push(format!(
-                    "In step {} of {}, operations waited for a free connection of kab ({waited:?}), \
+                    "In step {} of {}, operations waited for a free connection of kab ({waited}), \
                      which adds to their service time. Increase `connections` of the load.",
                     step.name, cell.id
                 ));
@@ -85,4 +79,21 @@ pub(crate) fn caveats(record: &RunRecord, cells: &[CellMeasurements]) -> Vec<Str
         }
     }
     caveats
+}
+
+/// If the step is a closed loop in each of several cells, they all get the same note, which names no cell.
+fn closed_loop_note(record: &RunRecord, cell: &CellRecord, step: &StepRecord) -> Option<String> {
+    if !is_closed_loop(step) {
+        return None;
+    }
+    let has_it = |cell: &CellRecord| {
+        cell.steps.iter().any(|other| other.name == step.name && is_closed_loop(other))
+    };
+    let is_shared = record.cells.len() > 1 && record.cells.iter().all(has_it);
+    Some(format!(
+        "Step {} of {} used a closed loop, so a slow server received fewer requests. Its rate is a result. Its \
+         percentiles omit the requests that were not sent because of that (coordinated omission).",
+        step.name,
+        if is_shared { "each setup" } else { &cell.id }
+    ))
 }

@@ -35,8 +35,11 @@ pub fn certainty(risk: &Risk) -> Vec<String> {
             );
         }
         Some(reason) => {
-            let reason = reason.replace('`', "");
-            sentences.push(format!("All setups agreed on the first claim. {reason}"));
+            let outcome = match risk.has_other_problem() {
+                true => "The first claim never had another result.",
+                false => "No setup gave the opposite result.",
+            };
+            sentences.push(format!("{outcome} {}", reason.replace('`', "")));
         }
         None => {}
     }

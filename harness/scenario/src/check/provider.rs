@@ -78,12 +78,12 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
             problems.extend(missing_disk(fault).filter(|_| disk.is_none()));
         }
     }
+    if provider == Provider::Existing {
+        problems.extend(worker_pods::problems(root));
+    }
     // Users must not be asked to allow a disruption for a scenario that cannot run anyway.
     if !problems.iter().any(Problem::is_unsupported) {
         problems.append(&mut lacking_permission);
-    }
-    if provider == Provider::Existing {
-        problems.extend(worker_pods::problems(root));
     }
     let lacks_context =
         provider == Provider::Existing && cluster.is_some_and(|c| c.node.get("context").is_none());

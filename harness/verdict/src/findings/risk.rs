@@ -87,10 +87,15 @@ pub struct Risk {
 }
 
 impl Risk {
+    /// Returns true if the finding is the problem in `also`, because the risk itself did not occur.
+    pub fn has_other_problem(&self) -> bool {
+        self.also_systems.values().any(|of| of.tone == Tone::Bad)
+    }
+
     /// Returns the finding to show first: the risk itself or, if it did not occur, the problem in
     /// `also`.
     pub fn found(&self) -> Cow<'_, Self> {
-        if self.also_systems.values().all(|of| of.tone != Tone::Bad) {
+        if !self.has_other_problem() {
             return Cow::Borrowed(self);
         }
         // Headline, limit and impact describe only the risk itself.

@@ -18,7 +18,7 @@ import() {
 
 mkdir "$work/nats"
 (cd "$here/../../harness/lab/broker" &&
-    CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "-s -w" -o "$work/nats/nats-server")
+    CGO_ENABLED=0 go build -trimpath -gcflags=all=-dwarf=false -buildvcs=false -ldflags "-s -w" -o "$work/nats/nats-server")
 import nats /nats-server 4222
 
 root=$work/postgres

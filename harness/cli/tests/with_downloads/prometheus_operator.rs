@@ -17,7 +17,7 @@ fn decode(rules: &str) -> Output {
     let command = MANUAL.split("```text\n").nth(1).unwrap().split("```").next().unwrap();
     let command = command.replace(
         "kubectl apply --filename -",
-        &format!("go run -C '{DECODER}' -trimpath -buildvcs=false ."),
+        &format!("go run -C '{DECODER}' -trimpath -gcflags=all=-dwarf=false -buildvcs=false ."),
     );
     let mut shell = Command::new("bash");
     shell.args(["-c", &command]).current_dir(&folder);

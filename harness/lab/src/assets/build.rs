@@ -15,6 +15,10 @@ use crate::digest::hex;
 use crate::process::{ChildSpec, ProcessError, Supervisor};
 use crate::progress::Progress;
 
+/// All builds use these flags, also those in `kind-config/`, so that they share Go's build cache. The linker drops
+/// the debug information, so the compiler need not write it.
+const BUILD: &[&str] = &["build", "-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false"];
+
 /// An embedded Go module and its build settings.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct GoModule {
@@ -166,9 +170,7 @@ fn build(
     let go = Go { program: go, folder, cgo };
     let version = go.prepare(files)?;
     progress.status(&format!("building {description} with {version}: {build_time}"));
-    // All builds use the same flags, so that they share Go's build cache.
-    let flags = ["build", "-trimpath", "-buildvcs=false", "-tags", tags, "-ldflags", ldflags];
-    go.run(&[&flags[..], &["-o", program, "."]].concat())?;
+    go.run(&[BUILD, &["-tags", tags, "-ldflags", ldflags, "-o", program, "."]].concat())?;
     Ok((folder.join(program), format!("built from {program}/ with {version}")))
 }
 
@@ -188,7 +190,7 @@ fn build_published(
         "building {source} with {go_version}: the first build takes one to four minutes"
     ));
     go.run(&["get", &source])?;
-    go.run(&["build", "-trimpath", "-buildvcs=false", "-o", "tool", package])?;
+    go.run(&[BUILD, &["-ldflags", "-w", "-o", "tool", package]].concat())?;
     Ok((folder.join("tool"), format!("built from {source} with {go_version}")))
 }
 

@@ -15,3 +15,5 @@ spec:
         - { scenario: no-transactions }
         - { scenario: finalizer-race }
         - { scenario: consistency }
+        - { scenario: generate-name-collision }
+        - { scenario: pagination-expiry }

@@ -12,8 +12,10 @@ spec:
         - { scenario: object-size-ceiling }
         - { scenario: etcd-quota-brownout }
         - { scenario: full-disk }
+        - { scenario: write-amplification }
         - { scenario: revision-growth }
         - { scenario: update-rate-limit }
+        - { scenario: defrag-stall }
         - { scenario: crd-count-cost }
         - { scenario: entity-count-cost }
         - { scenario: memory-crash-loop }

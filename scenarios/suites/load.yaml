@@ -10,9 +10,12 @@ spec:
     - title: Load
       run:
         - { scenario: write-throughput }
+        - { scenario: write-anatomy }
+        - { scenario: read-mix }
         - { scenario: no-index-no-join }
         - { scenario: list-memory-blowup }
         - { scenario: noisy-neighbour }
         - { scenario: tenant-against-tenant }
         - { scenario: stalled-clients }
         - { scenario: quota-write-cost }
+        - { scenario: client-throttling }

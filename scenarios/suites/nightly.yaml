@@ -7,6 +7,7 @@ metadata:
     Tests the risks of Kubernetes as an application backend: where it fails, from which load on,
     and what it costs.
 spec:
+  leavesTo: [details, large-machine]
   parts:
     - title: Basic checks
       run:

@@ -12,10 +12,13 @@ spec:
         - { scenario: watch-storm }
         - { scenario: rolling-restart-storm }
         - { scenario: watch-fan-out }
+        - { scenario: slow-consumer-eviction }
         - { scenario: restart-thundering-herd }
         - { scenario: schema-change-drops-subscribers }
         - { scenario: watch-is-not-a-log }
         - { scenario: watch-resume }
         - { scenario: no-consumer-semantics }
+        - { scenario: no-cross-resource-order }
+        - { scenario: stale-reads }
         - { scenario: stale-cache-delete }
         - { scenario: poison-object }

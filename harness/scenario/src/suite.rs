@@ -1,5 +1,6 @@
 //! Loads suites: lists of scenarios that run in sequence and share one report.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use crate::check::schema;
@@ -26,6 +27,8 @@ pub struct LoadedSuite {
     pub runs: Vec<SuiteRun>,
     /// Warnings for the scenarios and axis values that the provider does not support.
     pub left_out: Vec<Problem>,
+    /// The runs of the suites in `leavesTo`, each with the name of its suite.
+    pub moved: BTreeMap<String, String>,
 }
 
 impl LoadedSuite {
@@ -89,6 +92,7 @@ pub fn load_suite(
             }
         }
     }
+    let moved = file.moved()?;
     let SuiteFile { suite, root, .. } = file;
     if runs.is_empty() && !left_out.is_empty() {
         let message = "this provider can run none of the scenarios";
@@ -96,7 +100,7 @@ pub fn load_suite(
         problems.append(&mut left_out);
     }
     Problems::check(problems)?;
-    Ok(LoadedSuite { suite, runs, left_out })
+    Ok(LoadedSuite { suite, runs, left_out, moved })
 }
 
 /// Returns the runs of a suite without loading their scenarios, which is much quicker.
@@ -141,16 +145,36 @@ impl SuiteFile {
         Ok(Self { name, root, suite })
     }
 
+    /// Reads a suite that this one names at `node`. It cannot name a third one, which rules out circles.
+    fn other(&self, name: &str, node: &Node) -> Result<Self, Problems> {
+        let other = Self::read(&resolve_scenario(&self.name, name))?;
+        let SuiteSpec { parts, leaves_to, .. } = &other.suite.spec;
+        if parts.iter().any(|part| part.suite.is_some()) || !leaves_to.is_empty() {
+            let problem = node.problem(format!("`{name}` includes a suite itself"));
+            return Err(problem.help("include that one here instead").into());
+        }
+        Ok(other)
+    }
+
+    fn moved(&self) -> Result<BTreeMap<String, String>, Problems> {
+        let mut moved = BTreeMap::new();
+        for (name, node) in
+            self.suite.spec.leaves_to.iter().zip(self.root.items_at("/spec/leavesTo"))
+        {
+            let runs = self.other(name, node)?.list(&[], &[])?;
+            moved.extend(runs.into_iter().map(|run| (run.name, name.clone())));
+        }
+        Ok(moved)
+    }
+
     fn list(&self, sets: &[String], systems: &[String]) -> Result<Vec<Listed>, Problems> {
+        let moved = self.moved()?;
         let mut all = Vec::new();
         for (part, node) in self.suite.spec.parts.iter().zip(self.root.items_at("/spec/parts")) {
             if let Some(name) = &part.suite {
-                let included = Self::read(&resolve_scenario(&self.name, name))?;
-                if included.suite.spec.parts.iter().any(|part| part.suite.is_some()) {
-                    let problem = node.problem(format!("`{name}` includes a suite itself"));
-                    return Err(problem.help("include that one here instead").into());
-                }
-                let runs = included.list(&[&self.suite.spec.set, sets].concat(), systems)?;
+                let included = self.other(name, node)?;
+                let mut runs = included.list(&[&self.suite.spec.set, sets].concat(), systems)?;
+                runs.retain(|run| !moved.contains_key(&run.name));
                 all.extend(runs.into_iter().map(|run| Listed { part: part.title.clone(), ..run }));
             } else if part.run.is_empty() {
                 return Err(node

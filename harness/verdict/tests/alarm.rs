@@ -1,5 +1,7 @@
 //! Tests which runs of a suite raise an alarm, and which become the reference.
 
+use std::collections::BTreeMap;
+
 use kab_evidence::record::{CutShort, RunState, Verdict};
 use kab_evidence::suite::SuiteEntry;
 use kab_verdict::alarm::{Kind, Review, Status};
@@ -43,7 +45,7 @@ fn lost_write() -> RunResults {
 }
 
 fn first_run(reference: &[RunResults], run: RunResults) -> Review {
-    Review::of(&[entry("synthetic")], reference, &[run])
+    Review::of(&[entry("synthetic")], &BTreeMap::new(), reference, &[run])
 }
 
 #[test]
@@ -106,7 +108,7 @@ fn another_symptom_confirms_nothing_unless_one_run_broke() {
         review.add_repeat("synthetic", &reference, repeat.as_ref());
         assert_eq!(review.is_red(), is_red);
     }
-    let mut review = Review::of(&[entry("synthetic")], &reference, &[]);
+    let mut review = Review::of(&[entry("synthetic")], &BTreeMap::new(), &reference, &[]);
     review.add_repeat("synthetic", &reference, Some(&slow()));
     assert_eq!(review.runs[0].status, Status::Alarm, "a worse repeat cleared a crash");
 }
@@ -170,9 +172,9 @@ fn a_run_that_only_the_reference_has_is_red() {
         [SuiteEntry { not_run: Some("It needs Go.".into()), ..entry("synthetic") }, entry("other")];
     let other = [changed(good(), |run| run.name = "other".into())];
     for planned in [&skipped[..], &skipped[1..]] {
-        let review = Review::of(planned, &[good()], &other);
+        let review = Review::of(planned, &BTreeMap::new(), &[good()], &other);
         assert_eq!(review.with(Status::Alarm).next().unwrap().symptoms[0].kind, Kind::NoLongerRuns);
-        assert!(!Review::of(planned, &[], &other).is_red());
+        assert!(!Review::of(planned, &BTreeMap::new(), &[], &other).is_red());
     }
 }
 
@@ -227,4 +229,14 @@ fn a_cell_that_runs_out_of_memory_is_a_crash_unless_it_did_so_in_the_reference()
     };
     assert_eq!(first_run(&[good()], killed()).runs[0].symptoms[0].kind, Kind::Crash);
     assert_eq!(first_run(&[killed()], killed()).runs[0].status, Status::Passed);
+}
+
+#[test]
+fn a_run_that_has_moved_to_another_suite_is_a_note() {
+    let other = [changed(good(), |run| run.name = "other".into())];
+    for (name, is_noted) in [("synthetic", true), ("unrelated", false)] {
+        let moved = BTreeMap::from([(name.to_owned(), "weekly".to_owned())]);
+        let review = Review::of(&[entry("other")], &moved, &[good()], &other);
+        assert_eq!((review.is_red(), review.moved == moved), (!is_noted, is_noted));
+    }
 }

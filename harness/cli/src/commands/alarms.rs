@@ -63,7 +63,7 @@ pub(super) fn review(
         pages.as_ref().map(|pages| pages.results(kab_verdict::reevaluate)).unwrap_or_default();
     // An earlier call may have added these very runs.
     accepted.retain(|earlier| runs.iter().all(|run| run.record.run != earlier.record.run));
-    let mut review = Review::of(&record.runs, &accepted, &runs);
+    let mut review = Review::of(&record.runs, &record.moved, &accepted, &runs);
     while let Some(entry) =
         review.next_suspect().and_then(|name| record.runs.iter().find(|entry| entry.name == name))
     {

@@ -11,8 +11,11 @@ static SECONDS: LazyLock<BTreeMap<String, BTreeMap<String, u64>>> =
 
 /// Returns the minutes of these runs of `suite` together, unless more than a fifth of them were never published.
 pub(super) fn minutes<'a>(suite: &str, runs: impl IntoIterator<Item = &'a str>) -> Option<u64> {
-    let seconds = SECONDS.get(if FAMILIES.contains(&suite) { NIGHTLY } else { suite })?;
-    let all: Vec<_> = runs.into_iter().map(|name| seconds.get(name).copied()).collect();
+    let published: &[&str] =
+        if FAMILIES.contains(&suite) { &[NIGHTLY, "details"] } else { &[suite] };
+    let seconds =
+        |run: &str| published.iter().find_map(|suite| SECONDS.get(*suite)?.get(run).copied());
+    let all: Vec<_> = runs.into_iter().map(seconds).collect();
     let known: Vec<u64> = all.iter().flatten().copied().collect();
     (!known.is_empty() && known.len() * 5 >= all.len() * 4)
         .then(|| known.iter().sum::<u64>().div_ceil(60))

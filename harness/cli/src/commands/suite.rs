@@ -266,6 +266,7 @@ pub(super) fn record(suite: &LoadedSuite, began: ClockAnchor, seed: u64) -> Suit
         began,
         lacks_baseline: false,
         without_needs: suite.suite.spec.without_needs,
+        moved: suite.moved.clone(),
         runs: suite.runs.iter().map(|run| entry(run, seed)).collect(),
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! A suite is a list of scenarios that run in sequence and share one report.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use schemars::JsonSchema;
@@ -34,6 +35,9 @@ pub struct SuiteRecord {
     /// Whether its front page leaves out the table of needs.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub without_needs: bool,
+    /// The runs that it leaves to other suites, each with the name of that suite.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub moved: BTreeMap<String, String>,
     /// Its runs, in order.
     pub runs: Vec<SuiteEntry>,
 }

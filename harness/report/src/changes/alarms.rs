@@ -103,6 +103,14 @@ fn limits(out: &mut String, review: &Review) -> Result {
             .iter()
             .try_for_each(|(name, reason)| writeln!(out, "| {name} | {} |", shortened(reason)))?;
     }
+    for suite in ordered::unique(review.moved.values().map(String::as_str)) {
+        let runs = review.moved.iter().filter(|(_, to)| *to == suite).map(|(run, _)| run.as_str());
+        writeln!(
+            out,
+            "\nNot run, because they have moved to suite:{suite}: {}.",
+            Vec::from_iter(runs).join(", ")
+        )?;
+    }
     let mut list = |introduction: &str, applies: fn(&RunReview) -> bool| {
         let names = review.runs.iter().filter(|run| applies(run)).map(|run| run.name.as_str());
         match Vec::from_iter(names) {

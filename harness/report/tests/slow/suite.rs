@@ -116,6 +116,7 @@ pub(crate) fn record(runs: &[&str]) -> SuiteRecord {
     SuiteRecord {
         lacks_baseline: false,
         without_needs: false,
+        moved: Default::default(),
         schema_version: SchemaVersion(1),
         kab_version: "0.1.0".into(),
         suite: "test".into(),

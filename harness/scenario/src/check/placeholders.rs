@@ -1,7 +1,8 @@
-//! Rejects each placeholder that its step would send as it is written.
+//! Reports each placeholder that its step would send as it is written.
 //!
 //! Bodies and manifests also have braces that are not meant for kab, as in CEL, SQL or a shell script. So outside of
-//! paths, only the names that kab knows count as placeholders. Words that look like a typo of these get a warning.
+//! paths, only the names that kab knows, and typos of them, count as placeholders. These get a warning, because a route or
+//! a log format can have `{name}`, too. They are errors only where the text cannot be meant.
 
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::Place;
@@ -66,6 +67,9 @@ const WITH_ARGUMENT: [&str; 4] = ["number", "digits", "oneOf", "repeat"];
 
 /// In these fields, braces have no other use.
 const PATHS: [&str; 5] = ["path", "bodyFrom", "of", "before/path", "until/otherThan"];
+
+/// The API server rejects braces in these fields.
+const NAMES: [&str; 3] = ["manifests/metadata/name", "manifests/metadata/namespace", "selector"];
 
 /// Shorter words resemble each other by chance.
 const MIN_LETTERS_OF_TYPO: usize = 5;
@@ -143,9 +147,11 @@ impl Check<'_> {
                 continue;
             }
             let is_path = PATHS.contains(&field) && !expanded.is_empty();
-            let is_certain = is_path || self.is_placeholder(inside);
+            let is_placeholder = is_path || self.is_placeholder(inside);
+            let is_certain =
+                is_path || (is_placeholder && (NAMES.contains(&field) || is_only_for_kab(inside)));
             let is_foreign = !is_path && is_foreign(&text[..range.start], &text[range.end..]);
-            if !is_foreign && (is_certain || self.resembles_placeholder(inside)) {
+            if !is_foreign && (is_placeholder || self.resembles_placeholder(inside)) {
                 let (message, help) = self.explain(inside, expanded, is_well_formed);
                 let problem = Problem::new(place(range), message).help(help);
                 self.problems.push(if is_certain { problem } else { problem.warning() });
@@ -271,6 +277,14 @@ fn is_foreign(before: &str, after: &str) -> bool {
         || (after.trim_start().starts_with('}') && !before.trim_end().ends_with(':'))
 }
 
+/// Returns true for the forms that other languages do not have, such as `{number:1..5}`.
+fn is_only_for_kab(inside: &str) -> bool {
+    let has_range = inside
+        .split_once(':')
+        .is_some_and(|(name, argument)| WITH_ARGUMENT.contains(&name) && argument.contains(".."));
+    has_range || instance_of(inside).is_some()
+}
+
 /// Returns 2 for `namespace2`.
 fn instance_of(inside: &str) -> Option<u64> {
     inside.strip_prefix("namespace")?.parse().ok()
@@ -287,7 +301,7 @@ fn is_same_or_typo(word: &str, name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use crate::testing::with_steps;
+    use crate::testing::{load_errors, scenario, with_steps};
 
     /// `step` follows the request `made`, which selects a value, and `plain`, which does not.
     fn message(step: &str) -> String {
@@ -298,7 +312,7 @@ mod tests {
     const MAP: &str = "apiVersion: v1, kind: ConfigMap, metadata: { name: a }";
 
     #[test]
-    fn a_placeholder_that_would_be_sent_as_text_is_rejected_in_any_field() {
+    fn a_placeholder_that_would_be_sent_as_text_is_reported_in_any_field() {
         for (step, expected) in [
             ("request: { path: '/shelf-{number:0..3}' }", "use `namespaces`"),
             ("request: { path: '/shelf-{number: 0..3}' }", "use `namespaces`"),
@@ -340,14 +354,23 @@ mod tests {
     }
 
     #[test]
-    fn a_possible_typo_in_a_body_is_only_a_warning() {
-        let starts = ["filter", "name"].map(|word| {
-            message(&format!("request: {{ path: /, body: '{{{word}}}' }}"))
-                .trim_start()
-                .chars()
-                .next()
-        });
-        assert_eq!(starts, [Some('!'), Some('x')]);
+    fn a_plain_word_is_an_error_only_in_paths_and_names() {
+        let apply = |fields: &str| {
+            format!("apply: {{ manifests: [{{ apiVersion: v1, kind: ConfigMap, {fields} }}] }}")
+        };
+        for (step, sign) in [
+            ("request: { path: /, body: '{filter}' }", '!'),
+            ("request: { path: /, body: 'Dear {name}, {number:03d} {plain}' }", '!'),
+            ("scanFiles: { find: 'logged at {time}' }", '!'),
+            (&apply("metadata: { name: a }, data: { link: '/carts/{name}/{op}' }"), '!'),
+            (&apply("metadata: { name: 'a-{name}' }"), 'x'),
+            ("request: { path: '/carts/{name}' }", 'x'),
+            ("request: { path: /, body: '{number:1..5}' }", 'x'),
+        ] {
+            assert!(message(step).trim_start().starts_with(sign), "{step}: {}", message(step));
+        }
+        let sql = r#"systems: [conventional], steps: [{ name: a, sql: { statement: "select doc #> '{text}' from t" } }]"#;
+        assert_eq!(load_errors(scenario(sql)), "");
     }
 
     #[test]

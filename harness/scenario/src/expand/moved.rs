@@ -1,6 +1,7 @@
 //! Keeps old `--set` arguments working after a built-in scenario has changed, by translating paths
 //! that it no longer has.
 
+use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
 use crate::expand::path::Path;
 use crate::parse::tree::Node;
@@ -61,6 +62,36 @@ const MOVED: [(&str, &str, Replacement); 7] = [
         ]),
     ),
 ];
+
+/// A scenario, its steps that have no replacement, and the reason.
+const REMOVED: [(&str, &[&str], &str); 1] = [(
+    "update-rate-limit",
+    &["limited", "probe", "inForce"],
+    "it belonged to a policy against fast updates, which kab has withdrawn because it did harm",
+)];
+
+/// Drops the `sets` for steps that kab has removed from the scenario, and returns a warning for each.
+pub(crate) fn drop_removed(root: &Node, sets: &mut Vec<String>) -> Vec<Problem> {
+    let name = root.get("metadata").and_then(|metadata| metadata.text_at("name"));
+    let mut warnings = Vec::new();
+    for (_, steps, why) in REMOVED.iter().filter(|(scenario, ..)| Some(*scenario) == name) {
+        for step in *steps {
+            let path = format!("steps.{step}");
+            let is_for_step = |set: &String| {
+                set.strip_prefix(&path).is_some_and(|rest| rest.starts_with(['.', '=']))
+            };
+            let source = Source::new("--set", path.as_str());
+            let place = |range| Place::new(&source, range);
+            if sets.iter().any(is_for_step) && !Path::parse(&path, place).is_in(root) {
+                sets.retain(|set| !is_for_step(set));
+                let message =
+                    format!("kab ignores this setting, because the step `{step}` no longer exists");
+                warnings.push(Problem::new(place(0..path.len()), message).help(*why).warning());
+            }
+        }
+    }
+    warnings
+}
 
 /// Translates old paths in `sets`. Leaves them unchanged if `root` still has them, as the scenario
 /// of a stored run does.

@@ -165,7 +165,8 @@ fn load_with(
     let (unread, mut warnings): (Vec<_>, Vec<_>) = file_problems.partition(Problem::is_error);
     // `--set` looks for the current names; its values may have old ones, too.
     renamed::normalize(&mut root);
-    let current_sets = moved::translate(&root, sets);
+    let mut current_sets = moved::translate(&root, sets);
+    warnings.extend(moved::drop_removed(&root, &mut current_sets));
     let found = credentials::Found::of(&root, &current_sets);
     let hidden = |problems: Vec<Problem>| -> Vec<_> {
         problems.into_iter().map(|problem| problem.without(&found.credentials)).collect()

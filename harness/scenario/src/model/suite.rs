@@ -50,6 +50,10 @@ pub struct SuiteSpec {
     /// Leaves out the table of needs, because the suite tests only a few of them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub without_needs: bool,
+    /// Other suites, by name or path, whose scenarios this one does not take from the suites that it includes. If a
+    /// reference still has one of them, that is no alarm.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub leaves_to: Vec<String>,
     /// Groups of scenarios, each with a title in the report.
     #[schemars(length(min = 1, max = 50))]
     pub parts: Vec<Part>,

@@ -4,7 +4,8 @@
 use std::path::PathBuf;
 
 use kab_scenario::model::Spec;
-use kab_scenario::{Plan, Style, load, load_suite, load_text};
+use kab_scenario::suite::list_suite;
+use kab_scenario::{Plan, Style, load, load_suite, load_text, parse_yaml};
 
 #[test]
 fn old_scenarios_can_be_planned() {
@@ -49,12 +50,45 @@ fn old_suites_can_be_planned() {
     }
 }
 
-/// Each line of this file in `kept` is a built-in scenario and its `--set` arguments.
-fn assert_planned(file: &str) {
+fn lines_of(file: &str) -> Vec<String> {
     let path = format!("{}/tests/kept/{file}", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(path).unwrap();
-    let lines = text.lines().filter(|line| !line.starts_with('#'));
-    let errors: String = lines.filter_map(why_not_planned).collect();
+    text.lines().filter(|line| !line.starts_with('#')).map(str::to_owned).collect()
+}
+
+#[test]
+fn suites_keep_their_members_and_only_the_night_leaves_some_to_another() {
+    let names = |suite| Vec::from_iter(list_suite(suite).unwrap().into_iter().map(|run| run.name));
+    let details = names("details");
+    let lines = lines_of("88e403d8/members.txt");
+    for (suite, members) in lines.iter().map(|line| line.split_once(' ').unwrap()) {
+        let current = names(suite);
+        for member in members.split(' ').map(str::to_owned) {
+            let has_moved = suite == "nightly" && details.contains(&member);
+            assert_eq!(current.contains(&member), !has_moved, "{member} in suite:{suite}");
+        }
+    }
+}
+
+#[test]
+fn scenarios_keep_their_steps_or_say_why_not() {
+    for line in lines_of("88e403d8/steps.txt") {
+        let (scenario, steps) = line.split_once(' ').unwrap();
+        let path = format!("{}/../../scenarios/{scenario}.yaml", env!("CARGO_MANIFEST_DIR"));
+        let file = parse_yaml(&path, std::fs::read_to_string(&path).unwrap()).unwrap();
+        let current = file["spec"]["steps"].as_array().unwrap();
+        for lost in steps.split(' ').filter(|name| current.iter().all(|step| step["name"] != *name))
+        {
+            let loaded = load(scenario, &[format!("steps.{lost}.parallel=false")]);
+            let loaded = loaded.unwrap_or_else(|errors| panic!("{}", errors.render(Style::Plain)));
+            assert!(loaded.warnings[0].to_string().contains("no longer exists"));
+        }
+    }
+}
+
+/// Each line of this file in `kept` is a built-in scenario and its `--set` arguments.
+fn assert_planned(file: &str) {
+    let errors: String = lines_of(file).iter().filter_map(|line| why_not_planned(line)).collect();
     assert!(errors.is_empty(), "{errors}");
 }
 

@@ -5,6 +5,8 @@
 
 mod symptom;
 
+use std::collections::BTreeMap;
+
 use kab_evidence::record::{RunState, Verdict};
 use kab_evidence::suite::SuiteEntry;
 use serde::Serialize;
@@ -22,6 +24,8 @@ const MAX_ALARMS: usize = 5;
 #[serde(rename_all = "camelCase")]
 pub struct Review {
     pub runs: Vec<RunReview>,
+    /// The runs of the reference that the suite now leaves to another one, each with the name of that suite.
+    pub moved: BTreeMap<String, String>,
     /// True if no run decided a claim, for example because the machine was busy.
     pub decided_nothing: bool,
     /// How the first runs differ from the reference; none if they have nothing in common.
@@ -65,8 +69,13 @@ fn find<'a>(runs: &'a [RunResults], name: &str) -> Option<&'a RunResults> {
 }
 
 impl Review {
-    /// Reviews the `runs` of a suite that has `planned` them.
-    pub fn of(planned: &[SuiteEntry], reference: &[RunResults], runs: &[RunResults]) -> Self {
+    /// Reviews the `runs` of a suite that has `planned` them, and has `moved` others to another suite.
+    pub fn of(
+        planned: &[SuiteEntry],
+        moved: &BTreeMap<String, String>,
+        reference: &[RunResults],
+        runs: &[RunResults],
+    ) -> Self {
         let changes = changes(reference, runs);
         let review = |entry: &SuiteEntry| {
             let (earlier, run) = (find(reference, &entry.name), find(runs, &entry.name));
@@ -77,10 +86,16 @@ impl Review {
         };
         let removed =
             reference.iter().filter(|run| planned.iter().all(|entry| entry.name != run.name));
+        let moved: BTreeMap<_, _> = removed
+            .clone()
+            .filter_map(|run| Some((run.name.clone(), moved.get(&run.name)?.clone())))
+            .collect();
         let removed = removed
+            .filter(|run| !moved.contains_key(&run.name))
             .map(|run| RunReview::not_run(&run.name, true, "The suite no longer contains it."));
         Self {
             runs: planned.iter().map(review).chain(removed).collect(),
+            moved,
             decided_nothing: !runs.iter().any(symptom::decides),
             changes,
         }

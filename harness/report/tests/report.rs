@@ -213,3 +213,48 @@ fn a_successful_read_is_not_called_applied() {
     let text = read(&report(&folder).unwrap().markdown);
     assert!(text.contains("| 200 (succeeded) |") && !text.contains("200, applied"), "{text}");
 }
+
+/// Returns the start of the summary in the terminal, of the Markdown report and of the page.
+fn heads(run: &Synthetic) -> [String; 3] {
+    let dir = tempfile::tempdir().unwrap();
+    let rendered = report(&run.save(dir.path())).unwrap();
+    let terminal =
+        kab_report::output::terminal::verdicts(&kab_report::page::Page::of(&rendered.evaluation));
+    [
+        terminal.lines().take(2).collect(),
+        read(&rendered.markdown).lines().take(5).collect(),
+        read(&rendered.html).split_once("</header>").unwrap().0.to_owned(),
+    ]
+}
+
+#[test]
+fn a_change_of_the_test_is_named_below_the_verdict() {
+    let mut run = Synthetic::flawless(5);
+    run.add_scenario();
+    for (set, is_named) in
+        [("steps.write.load.duration=3s", true), ("cluster.provider=kind", false)]
+    {
+        run.record.scenario.set = vec![set.into()];
+        for head in heads(&run) {
+            assert_eq!(
+                [head.contains(set), head.contains("unchanged scenario")],
+                [is_named; 2],
+                "{head}"
+            );
+        }
+    }
+}
+
+#[test]
+fn invalid_requests_that_no_claim_counts_are_named_below_the_verdict() {
+    let mut run = small();
+    run.add_scenario();
+    for (class, is_named) in [("http-409", false), ("http-422", true)] {
+        run.ops[4].class = class.into();
+        for head in heads(&run) {
+            assert_eq!(head.contains("rejected 1 of the requests"), is_named, "{head}");
+        }
+    }
+    let counting = evaluated(&run, &[claim("write.ops.failed == 0", "write.ops.failed > 0")]);
+    assert!(kab_report::page::Page::of(&counting).reservations.is_empty());
+}

@@ -18,7 +18,7 @@ use crate::claims::unfinished::{self, finished};
 use crate::claims::validity::{
     add_problems, cell_problems, crashes, died, idle_writes, missing_evidence, run_problems,
 };
-use crate::claims::{control, cut_short, resumed, saturation};
+use crate::claims::{control, cut_short, exits, resumed, saturation};
 use crate::differences::side_by_side::{SideBySide, side_by_side};
 use crate::findings::risk::{Risk, risk};
 use crate::findings::threshold::{Threshold, thresholds};
@@ -171,6 +171,7 @@ fn evaluate_with(
     plan: Option<&Plan>,
 ) -> Result<Evaluation, FolderError> {
     let mut record = folder.read_record()?;
+    record.add_cores_to_pressure();
     // Discard stored problems: an earlier evaluation may have seen a half-copied folder.
     record.validity = Validity::default();
     let (events, unreadable) = match jsonl::read(&folder.events_path()) {
@@ -201,11 +202,7 @@ fn evaluate_with(
         measured.died = died(&record, index, &events);
         record.cells[index].validity = Validity::default();
         let crashes = crashes(&record, index, &events);
-        let mut problems = Vec::new();
-        // The steps that a kill cut short have incomplete results, which decide no claim.
-        if record.cells[index].cut_short.is_none() {
-            problems = cell_problems(&record, index, &measured, &events);
-        }
+        let mut problems = cell_problems(&record, index, &measured, &events);
         problems.extend(crashes.iter().cloned());
         problems.extend(idle_writes(&measured, claims));
         problems
@@ -225,6 +222,7 @@ fn evaluate_with(
     decide(&mut record, claims, &cells, &finished);
     let mut notes: Vec<_> = unfinished::note(&record, &finished, plan).into_iter().collect();
     notes.extend(resumed::notes(&record));
+    notes.extend(exits::notes(&record, &events));
     notes.extend(caveats(&record, &cells));
     let side_by_side = side_by_side(folder, &record, &cells);
     let (claims, curves) = (claims.to_vec(), Vec::new());
@@ -252,13 +250,13 @@ fn decide(record: &mut RunRecord, claims: &[Claim], cells: &[CellMeasurements], 
         .filter(|(claim, (_, cell))| claim.applies_to(&cell.system, &cell.axes))
         .filter(|(claim, (_, cell))| !lacks_watchers(claim, cell))
         .filter(|(claim, (_, cell))| cell.limit.iter().all(|limit| limit.claim == claim.id))
-        .filter(|(claim, (_, cell))| !(claim.control && cell.cut_short.is_some()))
-        .map(|(claim, (measured, cell))| {
+        .filter_map(|(claim, (measured, cell))| {
             let problems = [&record.validity, &cell.validity].map(|v| v.invalid_because.as_slice());
             let verdict = evaluate_at(claim, &cell.axes, measured, &problems.concat());
             match &cell.limit {
-                Some(limit) => refuted_by_failure(verdict, &limit.reason),
-                None => verdict,
+                Some(limit) => Some(refuted_by_failure(verdict, &limit.reason)),
+                None if claim.control && cut_short::lacks_steps(cell, &verdict) => None,
+                None => Some(verdict),
             }
         })
         .collect();
@@ -286,7 +284,7 @@ fn apply_controls_by_group(record: &mut RunRecord, claims: &[Claim], finished: &
     for of in subjects.iter().collect::<BTreeSet<_>>() {
         let indices: Vec<_> = (0..subjects.len()).filter(|at| subjects[*at] == *of).collect();
         let mut verdicts: Vec<_> = indices.iter().map(|at| record.verdicts[*at].clone()).collect();
-        control::apply_controls(&mut verdicts, claims);
+        control::apply_controls(&mut verdicts, claims, &record.cells);
         for (index, verdict) in indices.into_iter().zip(verdicts) {
             record.verdicts[index] = verdict;
         }

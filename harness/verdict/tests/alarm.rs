@@ -8,7 +8,7 @@ use kab_verdict::alarm::{Kind, Review, Status};
 use kab_verdict::results::RunResults;
 
 use crate::change::run;
-use crate::support::Synthetic;
+use crate::support::{Synthetic, verdict};
 
 fn entry(name: &str) -> SuiteEntry {
     let entry = serde_json::json!({ "part": "", "name": name, "question": "", "scenario": name, "seed": 1 });
@@ -238,5 +238,31 @@ fn a_run_that_has_moved_to_another_suite_is_a_note() {
         let moved = BTreeMap::from([(name.to_owned(), "weekly".to_owned())]);
         let review = Review::of(&[entry("other")], &moved, &[good()], &other);
         assert_eq!((review.is_red(), review.moved == moved), (!is_noted, is_noted));
+    }
+}
+
+#[test]
+fn other_work_is_an_excuse_only_if_it_leaves_too_few_cores() {
+    for (cores, others, is_busy) in
+        [(2, 0.5, true), (8, 2.0, false), (8, 6.0, true), (64, 30.0, false), (64, 55.0, true)]
+    {
+        let on_machine = |delay, others: f64| {
+            let mut run = Synthetic::noisy(2_000, delay);
+            run.record.conditions.host.cores = cores;
+            run.record.cells[0].pressure.as_mut().unwrap().busy_cores += others;
+            run
+        };
+        let idle = verdict(
+            &on_machine(0, others),
+            "host.backgroundCores < 0.3",
+            "host.backgroundCores >= 0.3",
+        );
+        assert_eq!(idle.verdict == Verdict::Refuted, is_busy, "{others} of {cores}");
+        let review = first_run(&[run(on_machine(0, 0.0))], run(on_machine(5_000, others)));
+        assert_eq!(
+            (review.runs[0].was_busy, review.is_red()),
+            (is_busy, !is_busy),
+            "{others} of {cores}"
+        );
     }
 }

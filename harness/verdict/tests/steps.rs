@@ -8,8 +8,9 @@ use kab_evidence::event::{Event, EventKind};
 use kab_evidence::folder::{CellFolder, RunFolder};
 use kab_evidence::id::OpId;
 use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
-use kab_evidence::record::{CellRecord, RunRecord, StepRecord};
+use kab_evidence::record::{CellRecord, CutShort, RunRecord, StepRecord, Verdict};
 use kab_evidence::span::Span;
+use kab_scenario::model::Claim;
 use kab_verdict::CellMeasurements;
 use kab_verdict::measurements::{Deletes, Reviews};
 use kab_verdict::validity::{cell_problems, crashes, died, run_problems};
@@ -221,4 +222,54 @@ fn a_killed_process_may_leave_an_incomplete_line() {
     assert_eq!(problems(&[kill(42)]), 0);
     assert_eq!(problems(&[kill(2)]), 1);
     assert_eq!(problems(&[]), 1);
+}
+
+#[test]
+fn a_kill_excuses_the_exits_of_clients_until_its_server_is_ready_and_says_so() {
+    let kill = |name: &str| EventKind::OutOfMemory { name: name.into(), pid: 2 };
+    let ready = |name: &str| EventKind::Ready { what: name.into() };
+    let exit = |name: &str| EventKind::ChildDied {
+        name: name.into(),
+        pid: 3,
+        how: "signal 6".into(),
+        log_tail: Vec::new(),
+    };
+    let [first, second] = ["kube-apiserver", "kube-apiserver-1"];
+    for (events, is_excused) in [
+        (vec![kill(first), exit("operator"), ready(first)], true),
+        (vec![kill(first), ready(first), kill(first), exit("operator")], true),
+        (vec![kill(first), kill(second), ready(first), exit("operator")], true),
+        (vec![kill(first), kill(first), ready(first), exit("operator")], false),
+        (vec![exit("operator"), kill(first)], false),
+        (vec![kill(first), exit("etcd")], false),
+    ] {
+        let mut run = support::Synthetic::flawless(5);
+        run.events = events.iter().cloned().map(event).collect();
+        let evaluation = support::evaluated(&run, &[]);
+        assert_eq!(evaluation.record.cells[0].validity.is_valid(), is_excused, "{events:?}");
+        assert_eq!(evaluation.notes.concat().contains("operator exited after"), is_excused);
+    }
+}
+
+#[test]
+fn a_cell_that_was_cut_short_keeps_the_controls_and_the_problems_of_its_complete_steps() {
+    let mut run = support::Synthetic::flawless(5);
+    run.step_mut("settle").results = Default::default();
+    run.record.cells[0].cut_short =
+        Some(CutShort { step: "settle".into(), reason: "refused".into() });
+    let control = |id: &str, confirmed, refuted| Claim {
+        id: id.into(),
+        control: true,
+        ..support::claim(confirmed, refuted)
+    };
+    let claims = [
+        control("complete", "write.ops.ok == 6", "write.ops.ok < 6"),
+        control("cancelled", "settle.missing == 0", "settle.missing > 0"),
+    ];
+    let verdicts = support::evaluated(&run, &claims).record.verdicts;
+    let verdicts: Vec<_> =
+        verdicts.iter().map(|verdict| (&*verdict.claim, verdict.verdict)).collect();
+    assert_eq!(verdicts, [("complete", Verdict::Refuted)]);
+    run.ops.pop();
+    assert!(!support::evaluated(&run, &claims).record.cells[0].validity.is_valid());
 }

@@ -82,18 +82,20 @@ fn a_kill_that_ends_the_steps_is_a_result_and_confirms_nothing_else() {
     );
     assert!(record.verdicts.iter().all(|one| one.verdict != Verdict::Confirmed));
     assert!(ended.stderr.contains("runs out of memory"), "{}", ended.stderr);
+    assert!(sandbox.read("report.md").contains("could evaluate these control checks"));
 }
 
 #[test]
 fn a_wrong_manifest_after_a_kill_is_not_blamed_on_the_memory() {
     let sandbox = Sandbox::new();
-    let wrong = "steps.up={name: up, apply: {manifests: [{apiVersion: v1, kind: ConfigMap, metadata: {name: No_Name}}]}}";
-    let recovered = "steps.crash={name: crash, wait: {until: current, atMost: 5m}}";
-    let ended = start(&sandbox, &[FLOOD[0], FLOOD[1], recovered, wrong]).wait();
+    let pause = "steps.crash={name: crash, wait: {until: current, atMost: 5m}}";
+    let wrong = "steps.current={name: current, apply: {manifests: [{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: nowhere}}]}}";
+    let claims = "claims=[{id: a, statement: b, confirmed: server.memory.kills > 0, refuted: server.memory.kills == 0}]";
+    let ended = start(&sandbox, &[FLOOD[0], FLOOD[1], pause, wrong, claims]).wait();
     let record = sandbox.record();
     assert!(!record.cells[0].memory_kills.is_empty(), "{}", ended.stderr);
     assert!(
-        matches!(&record.state, RunState::Failed { reason } if reason.contains("422")),
+        matches!(&record.state, RunState::Failed { reason } if reason.contains("404")),
         "{}",
         ended.stderr
     );

@@ -27,7 +27,8 @@ pub enum EventKind {
     StepEnded {
         step: String,
     },
-    /// A part of the environment became ready: `control plane`, `naive`.
+    /// A part of the environment became ready: `control plane`, `naive`. This also ends the outage of a server that
+    /// ran out of memory, or of a database whose disk was full.
     Ready {
         what: String,
     },

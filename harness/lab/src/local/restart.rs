@@ -32,13 +32,28 @@ impl Local {
         before.stop(SHUTDOWN_TIMEOUT).await;
         change()?;
         let child = self.spawn_again(name, supervisor)?;
+        let (client, path) = self.health_check(name)?;
+        wait_ready(&self.logs, &client, path, std::slice::from_ref(&child)).await?;
+        child.announce(supervisor);
+        Ok(child)
+    }
+
+    #[boxed]
+    pub async fn is_ready(&self, name: &str) -> bool {
+        let Ok((client, path)) = self.health_check(name) else { return false };
+        client.get(path).await.is_ok_and(|(status, _)| status.is_success())
+    }
+
+    /// Returns the server and the path that show whether the component `name` is ready.
+    fn health_check(&self, name: &str) -> Result<(Client, &'static str), LabError> {
+        let none = || LabError::NoComponent(name.to_owned());
         // The first replica has no number.
         let (kind, number) = match name.rsplit_once('-') {
             Some((kind, number)) if number.parse::<usize>().is_ok() => (kind, number),
             _ => (name, "0"),
         };
         let number = number.parse().unwrap_or_default();
-        let (client, path) = match Component::named(kind) {
+        Ok(match Component::named(kind) {
             Some(Component::Apiserver) => {
                 let server = self.server_of(number).ok_or_else(none)?;
                 (Client::new(server, &self.admin)?, "/readyz")
@@ -52,10 +67,7 @@ impl Local {
                 let url = self.etcd.urls().get(number).ok_or_else(none)?;
                 (self.etcd.client_of(url)?, "/health")
             }
-        };
-        wait_ready(&self.logs, &client, path, std::slice::from_ref(&child)).await?;
-        child.announce(supervisor);
-        Ok(child)
+        })
     }
 
     /// Starts a component that has exited, without waiting until it is ready. Call [`Child::announce`] to have its

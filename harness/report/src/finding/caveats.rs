@@ -3,6 +3,7 @@
 //! A control check is a claim that tests the scenario itself.
 
 use kab_evidence::record::RunRecord;
+use kab_verdict::Evaluation;
 use kab_verdict::axes::sentence;
 use kab_verdict::risk::Risk;
 use kab_verdict::value::grouped;
@@ -24,9 +25,13 @@ pub fn certainty(risk: &Risk) -> Vec<String> {
         None => {}
     }
     sentences.push(match (risk.controls, risk.controls_held) {
+        (all, held) if held < all => "A control check FAILED.".to_owned(),
+        _ if !risk.controls_skipped.is_empty() => format!(
+            "A server ran out of memory before kab could evaluate these control checks: {}.",
+            risk.controls_skipped.join(", ")
+        ),
         (0, _) => "The scenario has no control check.".to_owned(),
-        (all, held) if all == held => "All control checks passed.".to_owned(),
-        _ => "A control check FAILED.".to_owned(),
+        _ => "All control checks passed.".to_owned(),
     });
     match &risk.one_outcome {
         _ if risk.both_outcomes => {
@@ -45,6 +50,28 @@ pub fn certainty(risk: &Risk) -> Vec<String> {
     }
     sentences.push("Measured once: another run may give other numbers.".to_owned());
     sentences
+}
+
+/// Warns of the first load with invalid requests that no claim counts, because its other claims can pass without them.
+pub fn unjudged_rejections(evaluation: &Evaluation) -> Option<String> {
+    let is_judged = |step: &str| {
+        let mut paths =
+            evaluation.record.verdicts.iter().flat_map(|verdict| verdict.measurements.keys());
+        paths.any(|path| {
+            path.split('.').next() == Some(step)
+                && (path.ends_with(".failed") || path.contains(".classes"))
+        })
+    };
+    evaluation.cells.iter().flat_map(|cell| &cell.steps).find_map(|step| {
+        let invalid = step.classes.get("http-422")?;
+        (!is_judged(&step.name)).then(|| {
+            format!(
+                "The server rejected {} of the requests of step `{}` as invalid (422), and no claim counts its failed requests.",
+                grouped(*invalid),
+                step.name
+            )
+        })
+    })
 }
 
 /// Returns true if a verdict depends on the speed of the servers.

@@ -27,6 +27,7 @@ pub fn verdicts(page: &Page) -> String {
         }
         None => plain_text(&page.answer.0),
     }];
+    lines.extend(page.reservations.iter().map(|text| format!("  {}", plain_text(text))));
     // The bugs of an operator say more than their number, or a claim that repeats the first line.
     let title = page.finding.as_ref().map(|found| plain_text(&found.title));
     let has_bugs = !page.operator.bugs.is_empty();
@@ -76,7 +77,8 @@ impl Brief {
         let value =
             |status: Status, number: Option<&Number>| number.map_or(status.words.to_owned(), rough);
         let width = rows.iter().map(|row| value(row.0, row.1).chars().count()).max().unwrap_or(0);
-        let mut lines = Vec::from_iter(found.number.as_ref().map(|number| sanitize(&number.what)));
+        let mut lines = Vec::from_iter(page.reservations.iter().map(|text| plain_text(text)));
+        lines.extend(found.number.as_ref().map(|number| sanitize(&number.what)));
         lines.extend(rows.into_iter().map(|(status, number, name)| {
             let value = coloured(status, &format!("{:width$}", sanitize(&value(status, number))));
             format!("  {value}  {}", sanitize(name))

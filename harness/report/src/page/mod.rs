@@ -61,6 +61,8 @@ pub struct Page {
     pub finding: Option<Finding>,
     /// A one-sentence summary of all verdicts, and whether it is good, bad or neither.
     pub answer: (Prose, Tone),
+    /// What limits the verdict. Each output shows these directly below it.
+    pub reservations: Vec<Prose>,
     pub picture: Option<Picture>,
     /// The severity of the scenario's risk.
     pub severity: Option<&'static str>,
@@ -177,6 +179,11 @@ impl Page {
             scenario: record.scenario.name.clone(),
             question: record.scenario.question.clone(),
             answer: answer(evaluation, &claims),
+            reservations: reproduce::changes(record)
+                .into_iter()
+                .chain(caveats::unjudged_rejections(evaluation))
+                .map(|text| prose(&text))
+                .collect(),
             picture: Picture::of(evaluation),
             severity: evaluation
                 .risk

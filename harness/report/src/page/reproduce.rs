@@ -5,6 +5,22 @@ use kab_evidence::record::RunRecord;
 /// The table of inputs truncates longer settings.
 const MAX_SETTING_CHARS: usize = 100;
 
+/// Below the verdict, a setting with a longer value shows only its path.
+const MAX_VALUE_BYTES: usize = 20;
+
+/// These settings select where a scenario runs or what its report shows, so its texts stay true.
+const SAME_TEST: [&str; 9] = [
+    "systems",
+    "headline",
+    "cluster.provider",
+    "cluster.image",
+    "cluster.context",
+    "cluster.allowDisruptive",
+    "cluster.useInstalledCrd",
+    "cluster.kubernetes",
+    "matrix.kubernetes",
+];
+
 /// Step verbs that can run on any existing cluster.
 const PORTABLE_VERBS: [&str; 8] =
     ["seed", "load", "search", "subscribe", "wait", "check", "contend", "transfer"];
@@ -31,6 +47,20 @@ pub(super) fn command(record: &RunRecord) -> String {
 /// Returns the arguments of `--set`, from the command line or from a suite.
 pub(super) fn settings(record: &RunRecord) -> impl Iterator<Item = &String> {
     record.scenario.set.iter().filter(|set| !is_from_operator(set))
+}
+
+/// Says what `--set` has changed, because the title and the claims can name values of the unchanged scenario.
+pub(super) fn changes(record: &RunRecord) -> Option<String> {
+    let changes = settings(record).filter_map(|set| {
+        let (path, value) = set.split_once('=')?;
+        let is_short = value.len() <= MAX_VALUE_BYTES && !value.contains(['\n', '`']);
+        (!SAME_TEST.contains(&path))
+            .then(|| format!("`{}`", if is_short { set.as_str() } else { path }))
+    });
+    let changes = Vec::from_iter(changes).join(", ");
+    (!changes.is_empty()).then(|| {
+        format!("Changed with `--set`: {changes}. The texts describe the unchanged scenario.")
+    })
 }
 
 /// `--operator` sets two fields, with all manifests.

@@ -9,7 +9,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
-use futures::future::{join, join_all};
+use futures::future::{join_all, join3};
 use kab_evidence::clock::Mono;
 use kab_evidence::error::with_causes;
 use kab_evidence::event::EventKind;
@@ -22,7 +22,7 @@ use kab_lab::servers::Servers;
 use kab_scenario::model::Memory;
 use tokio::time::sleep;
 
-use super::Cluster;
+use super::{Cluster, outages};
 use crate::metrics::sampler::usage;
 use crate::recorder::CellRecorder;
 use crate::steps::StepError;
@@ -50,10 +50,6 @@ pub struct Kills {
 }
 
 impl Kills {
-    pub fn has_killed(&self) -> bool {
-        self.count.load(Relaxed) > 0
-    }
-
     pub fn note_crash(&self, name: &str) {
         locked(&self.crashed).insert(name.to_owned());
     }
@@ -71,6 +67,7 @@ impl Kills {
 impl Cluster<'_> {
     pub(super) fn record_memory_kill(&self, name: String, pid: u32) {
         self.memory.count.fetch_add(1, Relaxed);
+        self.outages.begin(&name);
         self.recorder.event(EventKind::OutOfMemory { name, pid });
         // If this cannot be saved now, the end of the step saves it, or reports the error.
         let _ = self.recorder.update_cell(|cell| cell.memory_kills.push(Mono::now()));
@@ -98,7 +95,7 @@ pub async fn enforce(cluster: &Cluster<'_>, recorder: &CellRecorder<'_>, memory:
         let servers = cluster.children();
         let limited = servers.iter().filter(|child| has_memory_limit(child.name(), has_apiserver));
         let own = join_all(limited.map(|child| supervise(child.name(), memory, cluster, recorder)));
-        join(own, observe_nodes(cluster, recorder)).await;
+        join3(own, observe_nodes(cluster, recorder), outages::observe(cluster, recorder)).await;
     }
     pending::<()>().await;
 }
@@ -143,7 +140,7 @@ async fn supervise(name: &str, memory: Memory, cluster: &Cluster<'_>, recorder: 
         }
         sleep(backoff.next(Mono::now().since(started)).min(memory.max_backoff.duration())).await;
         if current().is_some_and(|now| now.pid() == child.pid())
-            && let Err(error) = start_again(name, cluster).await
+            && let Err(error) = start_again(name, cluster, recorder).await
         {
             recorder.warn(format!("cannot start {name} again: {}", with_causes(&error)));
         }
@@ -152,16 +149,26 @@ async fn supervise(name: &str, memory: Memory, cluster: &Cluster<'_>, recorder: 
     }
 }
 
-async fn start_again(name: &str, cluster: &Cluster<'_>) -> Result<(), StepError> {
-    let (servers, supervisor) = (cluster.servers.as_ref(), cluster.supervisor);
-    let database = servers.and_then(Servers::postgres).filter(|it| it.child().name() == name);
-    match (cluster.owner_of(name), database, servers.and_then(Servers::nats)) {
+async fn start_again(
+    name: &str,
+    cluster: &Cluster<'_>,
+    recorder: &CellRecorder<'_>,
+) -> Result<(), StepError> {
+    let supervisor = cluster.supervisor;
+    if let Some(local) = cluster.owner_of(name) {
         // It may exceed the limit before it is ready.
-        (Some(local), ..) => local.spawn_again(name, supervisor)?.announce(supervisor),
-        (_, Some(database), _) => database.restart(supervisor).await?,
-        (.., Some(broker)) => broker.restart(supervisor).await?,
-        _ => {}
+        local.spawn_again(name, supervisor)?.announce(supervisor);
+        return Ok(());
     }
+    let servers = cluster.servers.as_ref();
+    let database =
+        servers.and_then(Servers::postgres).filter(|database| database.child().name() == name);
+    if let Some(database) = database {
+        database.restart(supervisor).await?;
+    } else if let Some(broker) = servers.and_then(Servers::nats) {
+        broker.restart(supervisor).await?;
+    }
+    outages::end(name, cluster, recorder);
     Ok(())
 }
 

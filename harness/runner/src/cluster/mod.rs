@@ -7,6 +7,7 @@ mod control_plane;
 pub mod exits;
 pub mod memory;
 mod node_processes;
+pub mod outages;
 pub mod restart;
 
 use std::collections::BTreeMap;
@@ -55,6 +56,7 @@ pub struct Cluster<'a> {
     /// kab's own operator, if it deployed the system. It runs pods as local processes.
     pub operator: Option<LocalOperator>,
     pub memory: memory::Kills,
+    pub outages: outages::Outages,
     pod_exits: Mutex<Option<Deaths>>,
     recorder: &'a Recorder,
 }
@@ -75,6 +77,7 @@ impl<'a> Cluster<'a> {
             node_processes: Mutex::default(),
             operator: None,
             memory: memory::Kills::default(),
+            outages: outages::Outages::default(),
             pod_exits: Mutex::default(),
             recorder,
         }

@@ -37,6 +37,7 @@ use std::time::Duration;
 
 use futures::TryFutureExt;
 use futures::future::{LocalBoxFuture, try_join_all};
+use kab_evidence::clock::Mono;
 use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::{Health, JsonlError};
 use kab_evidence::record::RunState;
@@ -47,7 +48,7 @@ use kab_scenario::plan;
 use kab_scenario::renamed::recorded;
 
 use self::fault::Injector;
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, outages};
 use crate::metrics::Metrics;
 use crate::recorder::CellRecorder;
 use crate::recorder::RecorderError;
@@ -102,6 +103,7 @@ impl<'a> Steps<'a> {
             if self.stop.requested() {
                 return RunState::Interrupted;
             }
+            outages::end_if_ready(self.cluster, self.recorder).await;
             let names: Vec<_> = group.iter().map(|step| step.name.as_str()).collect();
             self.unfinished.set(group.iter().filter(|step| !accompanies(step)).count());
             let running = &RefCell::new(names);
@@ -131,7 +133,7 @@ impl<'a> Steps<'a> {
         if self.stop.requested() { RunState::Interrupted } else { RunState::Complete }
     }
 
-    /// A step that fails after a server has run out of memory ends only its cell, because the kill is a result.
+    /// A step that fails while a server is down for lack of memory ends only its cell, because the kill is a result.
     async fn end_after_failure(
         &self,
         step: &str,
@@ -142,15 +144,29 @@ impl<'a> Steps<'a> {
         self.recorder.warn(format!("step {step}: {reason}"));
         // On kind, this notices a kill by the kernel.
         self.cluster.track_processes();
-        if !error.can_follow_outage() || !self.cluster.memory.has_killed() {
+        if !self.is_due_to_outage(step, error).await {
             return RunState::Failed { reason: format!("step {step}: {reason}") };
         }
-        self.recorder.notice("a server has run out of memory, so the remaining steps cannot run");
+        self.recorder.notice("a server was down for lack of memory during this step, so kab takes that for the cause, and skips the remaining steps");
         self.stop.interrupt(metrics.read()).await;
         match self.recorder.run.cut_short(step, &reason) {
             Ok(()) => RunState::Complete,
             Err(error) => RunState::Failed { reason: with_causes(&error) },
         }
+    }
+
+    async fn is_due_to_outage(&self, step: &str, error: &StepError) -> bool {
+        let since = match error.status() {
+            Some(400 | 405 | 413 | 415 | 422) => return false,
+            // A server that is starting gives these responses, too.
+            Some(401 | 403 | 404 | 409) => {
+                outages::end_if_ready(self.cluster, self.recorder).await;
+                Mono::now()
+            }
+            // A timeout can end later than the outage that caused it.
+            _ => self.recorder.run.started(step).unwrap_or_else(Mono::now),
+        };
+        !error.is_independent_of_servers() && self.cluster.outages.any_since(since)
     }
 
     /// Reverts the node faults that the steps have left active.
@@ -408,31 +424,38 @@ pub enum StepError {
 }
 
 impl StepError {
-    /// Returns false for mistakes in the scenario, and for failures of kab itself.
-    fn can_follow_outage(&self) -> bool {
-        use apply::ApplyError::{Foreign, NotACrd, Rejected};
-        let is_mistake = |status: u16| [400, 405, 413, 415, 422].contains(&status);
+    /// Returns the status with which the API server rejected the step's request.
+    fn status(&self) -> Option<u16> {
         match self {
-            Self::Api { source, .. } => {
-                !matches!(&**source, kube::Error::Api(status) if is_mistake(status.code))
-            }
-            Self::Apply(Rejected { status, .. }) => !status.is_some_and(is_mistake),
-            Self::Apply(Foreign(_) | NotACrd { .. })
-            | Self::Ask(_)
-            | Self::Bulk(_)
-            | Self::Condition(_)
-            | Self::Evidence(_)
-            | Self::Invalid(_)
-            | Self::NoDatabase
-            | Self::NoServer(_)
-            | Self::NotAnAccount(_)
-            | Self::NotAudited
-            | Self::Objective(_)
-            | Self::Pods(_)
-            | Self::Record(_)
-            | Self::Search(_) => false,
-            _ => true,
+            Self::Api { source, .. } => match &**source {
+                kube::Error::Api(status) => Some(status.code),
+                _ => None,
+            },
+            Self::Apply(apply::ApplyError::Rejected { status, .. }) => *status,
+            _ => None,
         }
+    }
+
+    /// Returns true for mistakes in the scenario, and for failures of kab itself.
+    const fn is_independent_of_servers(&self) -> bool {
+        use apply::ApplyError::{Foreign, NotACrd};
+        matches!(
+            self,
+            Self::Apply(Foreign(_) | NotACrd { .. })
+                | Self::Ask(_)
+                | Self::Bulk(_)
+                | Self::Condition(_)
+                | Self::Evidence(_)
+                | Self::Invalid(_)
+                | Self::NoDatabase
+                | Self::NoServer(_)
+                | Self::NotAnAccount(_)
+                | Self::NotAudited
+                | Self::Objective(_)
+                | Self::Pods(_)
+                | Self::Record(_)
+                | Self::Search(_)
+        )
     }
 
     /// Returns a function for `map_err` that adds the failed `action` to an API error.

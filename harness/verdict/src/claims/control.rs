@@ -1,14 +1,21 @@
 //! Applies control checks. A scenario that reports a risk where there is none, or misses an
 //! injected fault, cannot be trusted.
 //!
-//! So if a control check fails, all other verdicts for that system become inconclusive.
+//! So if a control check fails, all other verdicts for that system become inconclusive. The exception is a check that
+//! failed after a server ran out of memory: the verdict that reports the kill does not depend on it.
 
-use kab_evidence::record::{Verdict, VerdictRecord};
+use kab_evidence::record::{CellRecord, Verdict, VerdictRecord};
 use kab_scenario::model::Claim;
+
+use crate::claims::cut_short::{reports_kills, shows_kills, steps_read};
 
 /// Makes the verdicts of a system inconclusive if one of its control checks has an unexpected
 /// verdict. A control check without `expect` must be confirmed.
-pub(crate) fn apply_controls(verdicts: &mut [VerdictRecord], claims: &[Claim]) {
+pub(crate) fn apply_controls(
+    verdicts: &mut [VerdictRecord],
+    claims: &[Claim],
+    cells: &[CellRecord],
+) {
     let is_control = |verdict: &VerdictRecord| {
         claims.iter().any(|claim| claim.id == verdict.claim && claim.control)
     };
@@ -20,23 +27,50 @@ pub(crate) fn apply_controls(verdicts: &mut [VerdictRecord], claims: &[Claim]) {
             (control.verdict != expected).then(|| control.clone())
         })
         .collect();
-    for verdict in verdicts.iter_mut().filter(|verdict| !is_control(verdict)) {
-        let control = failed.iter().find(|control| control.system == verdict.system);
-        if let Some(control) = control.filter(|_| verdict.verdict != Verdict::Inconclusive) {
-            let cause = format!(
-                "A control check failed, so this verdict ({}) does not count: `{}` is {} instead of {}.",
-                verdict.verdict,
-                control.claim,
-                control.verdict,
-                control.expected.unwrap_or(Verdict::Confirmed)
+    for verdict in verdicts
+        .iter_mut()
+        .filter(|verdict| !is_control(verdict) && verdict.verdict != Verdict::Inconclusive)
+    {
+        let is_about_kills =
+            claims.iter().any(|claim| claim.id == verdict.claim && reports_kills(claim, verdict));
+        let of_system = failed.iter().filter(|control| control.system == verdict.system);
+        let (excused, others): (Vec<_>, Vec<_>) =
+            of_system.partition(|control| is_about_kills && follows_kill(control, cells));
+        if let Some(control) = others.first() {
+            withdraw(verdict, control);
+        } else if let Some(control) = excused.first() {
+            let remark = format!(
+                " This counts although the control check `{}` failed, because the kill can explain that.",
+                control.claim
             );
-            verdict.reason = format!("{cause} {}", control.reason);
-            // Reports show the reason of the control check beside the check itself.
-            verdict.summary = Some(cause);
-            verdict.before_controls = Some(verdict.verdict);
-            verdict.verdict = Verdict::Inconclusive;
+            verdict.summary = Some(verdict.short_reason().to_owned() + &remark);
+            verdict.reason += &remark;
         }
     }
+}
+
+/// Returns true if `control` measured something after the first kill in its cell. A check that counts the kills tests their
+/// cause, so they do not excuse it.
+fn follows_kill(control: &VerdictRecord, cells: &[CellRecord]) -> bool {
+    let Some(cell) = cells.iter().find(|cell| cell.id == control.cell) else { return false };
+    let Some(&kill) = cell.memory_kills.first() else { return false };
+    !shows_kills(control)
+        && steps_read(cell, control).any(|step| step.is_none_or(|step| step.ended > Some(kill)))
+}
+
+fn withdraw(verdict: &mut VerdictRecord, control: &VerdictRecord) {
+    let cause = format!(
+        "A control check failed, so this verdict ({}) does not count: `{}` is {} instead of {}.",
+        verdict.verdict,
+        control.claim,
+        control.verdict,
+        control.expected.unwrap_or(Verdict::Confirmed)
+    );
+    verdict.reason = format!("{cause} {}", control.reason);
+    // Reports show the reason of the control check beside the check itself.
+    verdict.summary = Some(cause);
+    verdict.before_controls = Some(verdict.verdict);
+    verdict.verdict = Verdict::Inconclusive;
 }
 
 #[cfg(test)]
@@ -79,11 +113,42 @@ mod tests {
             verdict("control", "naive", Verdict::Refuted),
             verdict("control", "hardened", Verdict::Confirmed),
         ];
-        apply_controls(&mut verdicts, &claims);
+        apply_controls(&mut verdicts, &claims, &[]);
         assert_eq!(verdicts[0].verdict, Verdict::Inconclusive);
         assert_eq!(verdicts[0].before_controls, Some(Verdict::Confirmed));
         assert!(verdicts[0].reason.contains("control"), "{}", verdicts[0].reason);
         assert_eq!(verdicts[1].verdict, Verdict::Refuted);
         assert!(!verdicts[2].as_expected() && verdicts[3].as_expected());
+    }
+
+    #[test]
+    fn a_kill_counts_only_beside_a_failed_control_that_it_can_explain() {
+        let cell = serde_json::json!({
+            "id": "bare", "system": "bare", "validity": { "invalidBecause": [] }, "memoryKills": [15],
+            "steps": [
+                { "name": "early", "verb": "seed", "started": 1, "ended": 10 },
+                { "name": "late", "verb": "load", "started": 11, "ended": 20 },
+            ],
+        });
+        let cells = [serde_json::from_value(cell).unwrap()];
+        let claims = [claim("risk", false), claim("control", true)];
+        let refuted = |id, path: &str, value: &str| VerdictRecord {
+            measurements: [(path.to_owned(), value.to_owned())].into(),
+            ..verdict(id, "bare", Verdict::Refuted)
+        };
+        for (of_risk, value, of_control, counts) in [
+            ("server.memory.kills", "2", "late.ops.ok", true),
+            ("server.memory.kills", "2", "watch.openedWatchers", true),
+            ("server.memory.kills", "2", "early.ops.ok", false),
+            ("server.memory.kills", "2", "late.server.memory.kills", false),
+            ("early.server.memory.kills", "0", "late.ops.ok", false),
+            ("late.ops.failed", "2", "late.ops.ok", false),
+        ] {
+            let mut verdicts =
+                [refuted("risk", of_risk, value), refuted("control", of_control, "1")];
+            apply_controls(&mut verdicts, &claims, &cells);
+            assert_eq!(verdicts[0].verdict == Verdict::Refuted, counts, "{of_risk}, {of_control}");
+            assert!(verdicts[0].short_reason().contains("`control`"));
+        }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The kill is a result, so the cell is valid. But it shows only that: any other claim could pass because its load never ran.
 
-use kab_evidence::record::{CellRecord, CutShort, RunRecord, Verdict, VerdictRecord};
+use kab_evidence::record::{CellRecord, CutShort, RunRecord, StepRecord, Verdict, VerdictRecord};
 use kab_scenario::model::Claim;
 
 use crate::findings::tone::Tone;
@@ -11,19 +11,64 @@ use crate::values::value::pluralised;
 pub(crate) fn note(cell: &CellRecord) -> Option<String> {
     let CutShort { step, reason } = cell.cut_short.as_ref()?;
     Some(format!(
-        "In {}, a server ran out of memory ({}), so step {step} failed and the later steps did not run. Its error: {}.",
+        "In {}, a server ran out of memory ({}), and kab takes that for the reason why step {step} failed. The later \
+         steps did not run. Its error: {}.",
         cell.id,
         pluralised(cell.memory_kills.len() as u64, "kill"),
         reason.trim_end_matches('.')
     ))
 }
 
-/// Keeps only the verdicts that report the kills, or a lost write.
+/// Returns true for the step that failed, and for those that ran beside it. They have an end, but no results.
+pub(crate) fn was_cancelled(cell: &CellRecord, step: &StepRecord) -> bool {
+    cell.cut_short.is_some() && step.results.is_empty()
+}
+
+/// Returns the step of each measurement that `verdict` reads. That is `None` for a step that did not run, and for a
+/// measurement of the whole cell, such as `watch.lost`.
+pub(super) fn steps_read<'a>(
+    cell: &'a CellRecord,
+    verdict: &'a VerdictRecord,
+) -> impl Iterator<Item = Option<&'a StepRecord>> {
+    let roots = verdict.measurements.keys().filter_map(|path| path.split('.').next());
+    let measured = roots.filter(|root| !["run", "system", "host"].contains(root));
+    measured.map(|root| cell.steps.iter().find(|step| step.name == root))
+}
+
+/// Returns true if `verdict` needs a step that a kill kept from ending.
+pub(crate) fn lacks_steps(cell: &CellRecord, verdict: &VerdictRecord) -> bool {
+    cell.cut_short.is_some()
+        && steps_read(cell, verdict).any(|step| step.is_none_or(|step| was_cancelled(cell, step)))
+}
+
+/// Returns the ids of the control checks that have no verdict in a cell that was cut short.
+pub(crate) fn skipped_controls(record: &RunRecord, claims: &[Claim]) -> Vec<String> {
+    let is_skipped = |claim: &Claim, cell: &CellRecord| {
+        cell.cut_short.is_some()
+            && cell.limit.is_none()
+            && claim.applies_to(&cell.system, &cell.axes)
+            && !record
+                .verdicts
+                .iter()
+                .any(|verdict| verdict.claim == claim.id && verdict.cell == cell.id)
+    };
+    let controls = claims.iter().filter(|claim| claim.control);
+    let skipped = controls.filter(|claim| record.cells.iter().any(|cell| is_skipped(claim, cell)));
+    skipped.map(|claim| claim.id.clone()).collect()
+}
+
+/// Keeps only the control checks, and the verdicts that report the kills or a lost write.
 pub(crate) fn withdraw_others(record: &mut RunRecord, claims: &[Claim]) {
     for cell in record.cells.iter().filter(|cell| cell.limit.is_none()) {
         let Some(CutShort { step, .. }) = &cell.cut_short else { continue };
         for verdict in record.verdicts.iter_mut().filter(|verdict| verdict.cell == cell.id) {
-            if !reports_harm(verdict, claims) {
+            let Some(claim) = claims.iter().find(|claim| claim.id == verdict.claim) else {
+                continue;
+            };
+            let reports_loss = verdict.shows_loss && may_be_bad_news(claim, verdict);
+            let has_other_reason = verdict.before_controls.is_some() || !cell.validity.is_valid();
+            if !(claim.control || has_other_reason || reports_loss || reports_kills(claim, verdict))
+            {
                 verdict.verdict = Verdict::Inconclusive;
                 verdict.summary = None;
                 verdict.reason = format!(
@@ -35,9 +80,16 @@ pub(crate) fn withdraw_others(record: &mut RunRecord, claims: &[Claim]) {
     }
 }
 
-fn reports_harm(verdict: &VerdictRecord, claims: &[Claim]) -> bool {
-    let claim = claims.iter().find(|claim| claim.id == verdict.claim);
-    let is_good_news = claim.is_some_and(|claim| Tone::of(claim, verdict.verdict) == Tone::Good);
-    let reads_kills = verdict.measurements.keys().any(|path| path.contains("memory.kills"));
-    verdict.verdict != Verdict::Inconclusive && (reads_kills || verdict.shows_loss) && !is_good_news
+pub(super) fn reports_kills(claim: &Claim, verdict: &VerdictRecord) -> bool {
+    shows_kills(verdict) && may_be_bad_news(claim, verdict)
+}
+
+/// Returns true if `verdict` has read a count of kills above 0.
+pub(super) fn shows_kills(verdict: &VerdictRecord) -> bool {
+    let mut kills = verdict.measurements.iter().filter(|(path, _)| path.contains("memory.kills"));
+    kills.any(|(_, count)| count.starts_with(|digit| matches!(digit, '1'..='9')))
+}
+
+fn may_be_bad_news(claim: &Claim, verdict: &VerdictRecord) -> bool {
+    verdict.verdict != Verdict::Inconclusive && Tone::of(claim, verdict.verdict) != Tone::Good
 }

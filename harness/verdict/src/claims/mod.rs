@@ -5,9 +5,11 @@
 //! `saturation` those of a machine that was too small, and `cut_short` those of steps that could not run.
 
 pub(crate) mod caveats;
+mod cell_events;
 pub mod claim;
 pub(crate) mod control;
 pub(crate) mod cut_short;
+pub(crate) mod exits;
 mod loss;
 pub(crate) mod resumed;
 mod run_length;

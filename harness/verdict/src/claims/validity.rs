@@ -2,19 +2,19 @@
 //! late load generator. Each problem is a sentence for the report, and makes the verdicts
 //! inconclusive.
 
-use std::collections::BTreeMap;
-
 use kab_evidence::event::{Event, EventKind};
 use kab_evidence::folder::CellFolder;
-use kab_evidence::process::{APISERVER, kind_of};
 use kab_evidence::record::{CellRecord, RunRecord, StepRecord, Validity};
 use kab_evidence::results::LoadResults;
 use kab_scenario::model::Claim;
 
-use crate::claims::unfinished;
+use crate::claims::cell_events::events_of_cell;
+use crate::claims::exits::exit_problem;
+pub use crate::claims::exits::{crashes, died};
+use crate::claims::{cut_short, unfinished};
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::requests;
-use crate::measure::step_setup::{end_of, subscribers_of};
+use crate::measure::step_setup::subscribers_of;
 use crate::values::value::{Nanos, grouped, pluralised};
 
 /// A higher send delay (p99, or the maximum of fewer than 100 operations) invalidates the cell.
@@ -65,7 +65,9 @@ pub fn cell_problems(
 ) -> Vec<String> {
     let Some(cell) = record.cells.get(index) else { return Vec::new() };
     let mut problems = Vec::new();
-    for step in &cell.steps {
+    // The steps that a kill cut short have incomplete results, which decide no claim.
+    let steps = || cell.steps.iter().filter(|step| !cut_short::was_cancelled(cell, step));
+    for step in steps() {
         problems.extend(step_problems(step, measured.step(&step.name)));
     }
     for failure in cell.worker_pods.iter().filter_map(|pod| pod.failure.as_ref()) {
@@ -92,7 +94,7 @@ pub fn cell_problems(
             "{file} ends in the middle of a line: its writer was killed, or the disk was full."
         ));
     }
-    if measured.join.unfinished > 0 {
+    if measured.join.unfinished > 0 && cell.cut_short.is_none() {
         problems.push(format!(
             "The gateway received {} that the operation log does not contain.",
             pluralised(measured.join.unfinished, "request")
@@ -104,107 +106,8 @@ pub fn cell_problems(
             pluralised(watch.foreign, "line")
         ));
     }
-    problems.extend(requests::validity_problems(cell, &measured.attempts));
+    problems.extend(requests::validity_problems(steps(), &measured.attempts));
     problems
-}
-
-/// Returns a problem for each unexpected exit of a process during cell `index`.
-pub fn crashes(record: &RunRecord, index: usize, events: &[Event]) -> Vec<String> {
-    let Some(cell) = record.cells.get(index) else { return Vec::new() };
-    // Exits listed in `toleratedExits` are results of the scenario. So are those of the clients of a server that has
-    // run out of memory.
-    let tolerated = |event: &&Event| match &event.what {
-        EventKind::ChildDied { name, .. } => {
-            let follows_kill = cell.memory_kills.first().is_some_and(|kill| *kill <= event.at);
-            kind_of(name).is_some_and(|kind| cell.may_die.iter().any(|tolerated| tolerated == kind))
-                || (follows_kill && !is_store_or_apiserver(name))
-        }
-        _ => false,
-    };
-    let exits = events_of_cell(record, index, events).filter(|event| !tolerated(event));
-    let mut full = false;
-    let exits =
-        exits.filter(|event| !(track_full_disk(&mut full, &event.what) && is_server_exit(event)));
-    exits.filter_map(exit_problem).collect()
-}
-
-fn is_store_or_apiserver(name: &str) -> bool {
-    let servers = ["apiextensions-", "etcd", "kine", "kube-apiserver", "postgres", "nats-server"];
-    servers.iter().any(|server| name.starts_with(server))
-}
-
-/// Updates and returns whether the store's disk is `full` after `event`. Servers may exit from that
-/// fault until the store is ready again.
-fn track_full_disk(full: &mut bool, event: &EventKind) -> bool {
-    match event {
-        EventKind::Fault { fault, .. } if fault == "full" => *full = true,
-        EventKind::Ready { .. } => *full = false,
-        _ => {}
-    }
-    *full
-}
-
-/// Returns true if `event` is the exit of a server, and not of an application process.
-fn is_server_exit(event: &Event) -> bool {
-    let is_server = |name| kind_of(name).is_none_or(|kind| kind == APISERVER);
-    matches!(&event.what, EventKind::ChildDied { name, .. } if is_server(name))
-}
-
-/// Counts the unexpected exits during cell `index`, for each kind of process that was started.
-pub fn died(record: &RunRecord, index: usize, events: &[Event]) -> BTreeMap<String, u64> {
-    let mut died = BTreeMap::new();
-    for event in events_of_cell(record, index, events) {
-        let (name, count) = match &event.what {
-            EventKind::ChildStarted { name, .. } => (name, 0),
-            EventKind::ChildDied { name, .. } => (name, 1),
-            _ => continue,
-        };
-        if let Some(kind) = kind_of(name) {
-            *died.entry(kind.to_owned()).or_default() += count;
-        }
-    }
-    died
-}
-
-/// Returns the events of cell `index`.
-///
-/// Ignores the other parts of a resumed run, which have another clock and other cells.
-fn events_of_cell<'e>(
-    record: &RunRecord,
-    index: usize,
-    events: &'e [Event],
-) -> impl Iterator<Item = &'e Event> + use<'e> {
-    let cell = record.cells.get(index);
-    let part = cell.map_or(0, |cell| cell.part);
-    let before = index.checked_sub(1).and_then(|i| record.cells.get(i));
-    let after = before.filter(|before| before.part == part).and_then(end_of);
-    let until = cell.and_then(end_of);
-    let events = events_of_part(events, part);
-    // A process of an earlier cell may exit while that cell is torn down.
-    let earlier = move |pid: u32| {
-        let mut started = events.iter().filter(
-            |event| matches!(event.what, EventKind::ChildStarted { pid: of, .. } if of == pid),
-        );
-        let began = started.next_back().map(|event| event.at);
-        after.zip(began).is_some_and(|(after, began)| began <= after)
-    };
-    events.iter().filter(move |event| {
-        let of_earlier = matches!(event.what, EventKind::ChildDied { pid, .. } if earlier(pid));
-        let since = after.is_none_or(|after| event.at > after);
-        since && until.is_none_or(|end| event.at <= end) && !of_earlier
-    })
-}
-
-/// Returns the events of one `part` of a resumed run. A part that was killed at its start may have
-/// none.
-fn events_of_part(events: &[Event], part: u32) -> &[Event] {
-    let begins = |is: &dyn Fn(u32) -> bool| {
-        let begins = |event: &Event| matches!(event.what, EventKind::Resumed { part } if is(part));
-        events.iter().position(begins).unwrap_or(events.len())
-    };
-    let from = if part == 0 { 0 } else { begins(&|found| found == part) };
-    let to = begins(&|found| found > part).max(from);
-    &events[from..to]
 }
 
 /// Reports evidence files that were deleted or changed after the cell ended. Missing evidence must
@@ -317,9 +220,4 @@ pub fn idle_writes(measured: &CellMeasurements, claims: &[Claim]) -> Vec<String>
         })
     };
     measured.steps.iter().filter_map(problem).collect()
-}
-
-fn exit_problem(event: &Event) -> Option<String> {
-    let EventKind::ChildDied { name, how, .. } = &event.what else { return None };
-    Some(format!("Process {name} exited unexpectedly: {how}."))
 }

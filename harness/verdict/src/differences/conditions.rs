@@ -221,9 +221,9 @@ pub(crate) fn machine(
         }
         return differences;
     };
-    let cores = [of_a, of_b].map(Pressure::background_cores);
+    let cores = [of_a, of_b].map(Pressure::competing_cores);
     if (cores[0] - cores[1]).abs() >= NOISE_CORES {
-        let [a_cores, b_cores] = cores.map(significant);
+        let [a_cores, b_cores] = [of_a, of_b].map(Pressure::background_cores).map(significant);
         let what = format!("{BUSY}{during}");
         differences.push(DifferingCondition { what, a: a_cores, b: b_cores });
     }

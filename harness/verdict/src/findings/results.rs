@@ -74,9 +74,11 @@ impl RunResults {
     pub fn with_scenario(
         name: &str,
         text: Option<String>,
-        record: RunRecord,
+        mut record: RunRecord,
         cells: Vec<CellMeasurements>,
     ) -> Self {
+        // An earlier kab may have evaluated it.
+        record.add_cores_to_pressure();
         let load = |text| load_stored(text, &record.scenario.set, &record.scenario.sha256).ok();
         let known = text.and_then(load).map_or_else(Default::default, |loaded| {
             let mut spec = loaded.scenario.spec;

@@ -11,6 +11,7 @@ use kab_scenario::model::{Affects, Claim, Headline, Impact, Severity, Source, Sp
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::claims::cut_short::skipped_controls;
 use crate::findings::experiment::{Experiment, Observation, experiment};
 use crate::findings::extent::extent;
 use crate::findings::tone::{Tone, truth};
@@ -81,6 +82,9 @@ pub struct Risk {
     pub controls: u64,
     /// Number of control checks that passed.
     pub controls_held: u64,
+    /// The control checks whose steps did not end, because a server ran out of memory.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub controls_skipped: Vec<String>,
     /// Peak memory (RSS) of kab itself over all cells, in bytes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub harness_peak: Option<u64>,
@@ -220,6 +224,7 @@ pub(crate) fn risk(spec: &Spec, record: &RunRecord, measured: &[CellMeasurements
         evidence: spec.evidence.clone(),
         controls: controls.len() as u64,
         controls_held: controls.iter().filter(|control| control.as_expected()).count() as u64,
+        controls_skipped: skipped_controls(record, &spec.claims),
         harness_peak: measured.iter().filter_map(|cell| cell.harness_peak).max(),
     }
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 use kab_evidence::attempt::{AttemptRecord, Class, Selected};
 use kab_evidence::jsonl::{self, JsonlError};
 use kab_evidence::measure::Measure;
-use kab_evidence::record::CellRecord;
+use kab_evidence::record::StepRecord;
 use kab_evidence::results::RequestResults;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -136,8 +136,11 @@ fn accumulate(line: AttemptRecord, before: Option<RequestSummary>) -> RequestSum
 }
 
 /// Reports each step of `cell` that sent a different number of requests than the file contains.
-pub(crate) fn validity_problems(cell: &CellRecord, summaries: &[RequestSummary]) -> Vec<String> {
-    let finished = cell.steps.iter().filter(|step| step.ended.is_some());
+pub(crate) fn validity_problems<'a>(
+    steps: impl IntoIterator<Item = &'a StepRecord>,
+    summaries: &[RequestSummary],
+) -> Vec<String> {
+    let finished = steps.into_iter().filter(|step| step.ended.is_some());
     finished
         .filter_map(|step| {
             let sent = step.results_of::<RequestResults>()?.attempts;
@@ -159,7 +162,6 @@ pub(crate) fn validity_problems(cell: &CellRecord, summaries: &[RequestSummary])
 mod tests {
     use kab_evidence::clock::Mono;
     use kab_evidence::jsonl::JsonlWriter;
-    use kab_evidence::record::StepRecord;
 
     use super::*;
 
@@ -222,10 +224,9 @@ mod tests {
             ended: Some(Mono::from_nanos(2)),
             results: RequestResults { attempts: Some(sent), ..Default::default() }.into(),
         };
-        let cell = |sent| CellRecord { steps: vec![step(sent)], ..CellRecord::default() };
         let summaries = round_trip(vec![line("a", Some(200), None)]);
-        assert_eq!(validity_problems(&cell(1), &summaries), Vec::<String>::new());
-        assert_eq!(validity_problems(&cell(2), &summaries).len(), 1);
-        assert_eq!(validity_problems(&cell(1), &[]).len(), 1);
+        assert_eq!(validity_problems(&[step(1)], &summaries), Vec::<String>::new());
+        assert_eq!(validity_problems(&[step(2)], &summaries).len(), 1);
+        assert_eq!(validity_problems(&[step(1)], &[]).len(), 1);
     }
 }

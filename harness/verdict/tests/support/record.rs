@@ -66,7 +66,7 @@ pub fn record(steps: Vec<StepRecord>) -> RunRecord {
                 memory_some: Some(0.0),
                 steal: 0.004,
                 busy_cores: 1.4,
-                own_cores: 1.2,
+                own_cores: 1.2, cores: None,
             }),
             ..CellRecord::default()
         }],

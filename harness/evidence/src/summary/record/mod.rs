@@ -195,7 +195,7 @@ pub struct CellRecord {
     /// When a server was killed because it exceeded that limit.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub memory_kills: Vec<Mono>,
-    /// Set if a step failed after such a kill, so that the later steps did not run.
+    /// Set if a step failed in the outage after such a kill, so that the later steps did not run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cut_short: Option<CutShort>,
 }
@@ -257,6 +257,15 @@ impl RunRecord {
     /// The conditions of part `part`, as far as they are known.
     pub fn conditions_of(&self, part: u32) -> Option<&Conditions> {
         if part == 0 { Some(&self.conditions) } else { self.resumption(part)?.conditions.as_ref() }
+    }
+
+    pub fn add_cores_to_pressure(&mut self) {
+        for index in 0..self.cells.len() {
+            let cores = self.conditions_of(self.cells[index].part).map(|known| known.host.cores);
+            if let Some(pressure) = &mut self.cells[index].pressure {
+                pressure.cores = cores;
+            }
+        }
     }
 
     fn resumption(&self, part: u32) -> Option<&Resumption> {
@@ -367,13 +376,24 @@ pub struct Pressure {
     pub busy_cores: f64,
     /// Mean number of CPU cores used by the test cluster, the system under test and kab.
     pub own_cores: f64,
+    /// The CPU cores that the run could use. The evaluation copies them from the conditions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cores: Option<u32>,
 }
 
 impl Pressure {
-    /// Returns the mean CPU cores used by processes outside this run. Reliable latencies need a
-    /// value near zero.
+    /// Returns the mean CPU cores used by processes outside this run.
     pub fn background_cores(&self) -> f64 {
         (self.busy_cores - self.own_cores).max(0.0)
+    }
+
+    /// Returns the part of [`Self::background_cores`] that the run lacked. For its peaks, a run needs a quarter of the
+    /// cores idle, and at least two.
+    pub fn competing_cores(&self) -> f64 {
+        let Some(cores) = self.cores.map(f64::from) else { return self.background_cores() };
+        let reserve = (cores / 4.0).max(2.0);
+        let idle = cores - self.busy_cores;
+        (reserve - idle).clamp(0.0, self.background_cores())
     }
 }
 

@@ -16,6 +16,7 @@ pub(super) fn top(out: &mut String, page: &Page) -> std::fmt::Result {
         Some(found) => title(out, page, found)?,
         None => {
             writeln!(out, "# {}\n\n**{}**", escape(&page.scenario), escape_prose(&page.answer.0))?;
+            reservations(out, page)?;
         }
     }
     if !page.validity_problems.is_empty() {
@@ -31,6 +32,10 @@ pub(super) fn top(out: &mut String, page: &Page) -> std::fmt::Result {
     operator_bugs(out, page)
 }
 
+fn reservations(out: &mut String, page: &Page) -> std::fmt::Result {
+    page.reservations.iter().try_for_each(|text| writeln!(out, "\n{}", escape_prose(text)))
+}
+
 /// Writes the title, the verdict and the headline number.
 fn title(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
     writeln!(
@@ -40,6 +45,7 @@ fn title(out: &mut String, page: &Page, found: &Finding) -> std::fmt::Result {
         found.status.sign,
         found.verdict
     )?;
+    reservations(out, page)?;
     if let Some(number) = &found.number {
         let contrast = number.contrast.as_ref().map(|text| format!("; {text}")).unwrap_or_default();
         let (what, cell) = (escape(&number.what), escape(&number.measured_in));

@@ -170,6 +170,7 @@ impl Host {
             steal: (self.steal - first.steal) / (self.all - first.all).max(f64::EPSILON),
             busy_cores: self.cores.contended(busy, own),
             own_cores: own,
+            cores: None,
         }
     }
 }

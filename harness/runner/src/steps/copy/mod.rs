@@ -249,9 +249,10 @@ pub(super) async fn await_visible(
     client: &Client,
 ) -> Result<(), StepError> {
     let cached = format!("{path}?resourceVersion=0");
+    let began = Mono::now();
     let seen = async {
         // A cache that does not fit into the memory limit never has it.
-        while !cluster.memory.has_killed() && get(&cached, client).await?.1.is_null() {
+        while !cluster.outages.any_since(began) && get(&cached, client).await?.1.is_null() {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok::<_, StepError>(())

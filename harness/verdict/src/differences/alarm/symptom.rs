@@ -5,7 +5,9 @@ use kab_scenario::model::Claim;
 use serde::Serialize;
 
 use crate::claims::cut_short;
-use crate::differences::change::{Changes, Gap, NumberChange, Trend, depends_on_speed, was_busy};
+use crate::differences::change::{
+    Changes, Gap, NumberChange, Trend, depends_on_speed, was_busy, was_busy_in,
+};
 use crate::findings::results::RunResults;
 use crate::findings::tone::Tone;
 use crate::values::axes::sentence;
@@ -222,16 +224,16 @@ fn lost_coverage(earlier: &RunResults, run: &RunResults) -> Option<Symptom> {
         let detail = format!("Only the reference has the system `{}`.", cell.system);
         return Some(Symptom::of_run(Kind::NoLongerRuns, &detail));
     }
-    if was_busy(&run.record) {
-        return None;
-    }
+    let was_idle = |cell: &str| !was_busy_in(&run.record, cell);
     let decides =
         |run: &RunResults, system: &str| decided(run).any(|verdict| verdict.system == system);
     let lost = verdicts_on_systems(run)
+        .filter(|verdict| was_idle(&verdict.cell))
         .find(|verdict| decides(earlier, &verdict.system) && !decides(run, &verdict.system));
     // An overload can invalidate a cell, whose numbers are then not compared.
     let invalid = || {
-        let mut cells = run.record.cells.iter().filter(|cell| earlier.is_valid(&cell.id));
+        let mut cells =
+            run.record.cells.iter().filter(|cell| earlier.is_valid(&cell.id) && was_idle(&cell.id));
         cells.find_map(|cell| Some((&cell.id, cell.validity.invalid_because.first()?.clone())))
     };
     let (cell, detail) = match lost {
@@ -251,7 +253,8 @@ fn verdict_kind(
     let claim = claim_of(run, verdict);
     let is_decided = verdict.verdict != Verdict::Inconclusive;
     // Background load makes preconditions fail, and times longer.
-    let is_excused = was_busy(&run.record) && (!is_decided || claim.is_some_and(depends_on_speed));
+    let is_excused = was_busy_in(&run.record, &verdict.cell)
+        && (!is_decided || claim.is_some_and(depends_on_speed));
     if claim.is_some_and(|claim| claim.control) {
         return (!verdict.as_expected() && !is_excused).then_some(Kind::FailedControl);
     }

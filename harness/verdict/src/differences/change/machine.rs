@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use kab_evidence::record::{CellRecord, Pressure, RunRecord};
+use kab_evidence::record::{Pressure, RunRecord};
 use kab_scenario::model::Claim;
 
 use super::Trend;
@@ -67,8 +67,13 @@ pub(crate) fn is_other_machine(a: &RunRecord, b: &RunRecord) -> bool {
 
 /// Returns true if other programs or the hypervisor took a part of the machine during any cell.
 pub(crate) fn was_busy(record: &RunRecord) -> bool {
-    let mut loads = record.cells.iter().filter_map(|cell| cell.pressure.as_ref());
-    loads.any(|load| load.background_cores() >= MIN_EXTRA_CORES || load.steal >= MIN_EXTRA_STEAL)
+    record.cells.iter().any(|cell| was_busy_in(record, &cell.id))
+}
+
+pub(crate) fn was_busy_in(record: &RunRecord, cell: &str) -> bool {
+    pressure_in(record, cell).is_some_and(|load| {
+        load.competing_cores() >= MIN_EXTRA_CORES || load.steal >= MIN_EXTRA_STEAL
+    })
 }
 
 impl Slowdown {
@@ -119,7 +124,7 @@ pub(super) fn slowdowns(a: RunCell<'_>, b: RunCell<'_>) -> Vec<Slowdown> {
             explains_limit: true,
         });
     }
-    if let Some((a, b)) = pressure(a).zip(pressure(b)) {
+    if let Some((a, b)) = pressure_in(record_a, &a.1.cell).zip(pressure_in(record_b, &b.1.cell)) {
         let mut compare = |a: f64, b: f64, least: f64, why: String| {
             if (a - b).abs() >= least {
                 found.push(Slowdown {
@@ -131,8 +136,8 @@ pub(super) fn slowdowns(a: RunCell<'_>, b: RunCell<'_>) -> Vec<Slowdown> {
                 });
             }
         };
-        let cores = [a, b].map(Pressure::background_cores);
-        let [of_a, of_b] = cores.map(significant);
+        let cores = [a, b].map(Pressure::competing_cores);
+        let [of_a, of_b] = [a, b].map(Pressure::background_cores).map(significant);
         let why = format!("other programs used {of_a} CPU cores in A, {of_b} in B");
         compare(cores[0], cores[1], MIN_EXTRA_CORES, why);
         let [of_a, of_b] = [a, b].map(|of| percent(of.steal));
@@ -179,7 +184,10 @@ fn slower_processors([a, b]: [(BTreeMap<&str, f64>, f64); 2]) -> Option<Slowdown
         significant(times)
     );
     let in_b = Some(amounts[1] / amounts[0]);
-    (times > SLOW_CPU_FACTOR).then_some(Slowdown {
+    // With fewer requests, each has a larger share of the idle work. A slower CPU would not have used less time in all.
+    let share_of_requests = if slow == "B" { b.1 / a.1 } else { a.1 / b.1 };
+    let has_idled = times * share_of_requests < 1.0 / SLOW_CPU_FACTOR;
+    (times > SLOW_CPU_FACTOR && !has_idled).then_some(Slowdown {
         amounts: Some(amounts),
         why,
         times: in_b,
@@ -188,9 +196,8 @@ fn slower_processors([a, b]: [(BTreeMap<&str, f64>, f64); 2]) -> Option<Slowdown
     })
 }
 
-fn pressure<'a>((record, cell): RunCell<'a>) -> Option<&'a Pressure> {
-    let is_same_cell = |known: &&CellRecord| known.id == cell.cell;
-    record.cells.iter().find(is_same_cell)?.pressure.as_ref()
+fn pressure_in<'a>(record: &'a RunRecord, cell: &str) -> Option<&'a Pressure> {
+    record.cells.iter().find(|known| known.id == cell)?.pressure.as_ref()
 }
 
 /// How long etcd waited for the disk, on average.
@@ -253,6 +260,8 @@ mod tests {
         assert!((1.3 / longer - 1.0).abs() < 0.01 && 2.6 / longer > 1.9);
         // Twice as many requests take twice as long.
         assert_eq!(slower_processors([usual(), run([1.4, 0.4, 4.0], 600.0)]), None);
+        // A tenth of the requests, and the same idle work.
+        assert_eq!(slower_processors([usual(), run([0.2, 0.1, 0.5], 30.0)]), None);
         // If only the gateway is slower, the software is the cause.
         assert_eq!(slower_processors([usual(), run([0.7, 0.6, 2.0], 300.0)]), None);
         let faster = slower_processors([run([1.0, 0.3, 2.6], 300.0), usual()]).unwrap();

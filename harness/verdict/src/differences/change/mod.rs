@@ -24,7 +24,7 @@ use serde::{Deserialize, Serialize};
 use self::candidates::{Candidate, Selection};
 pub use self::limit::Limit;
 use self::limit::limits;
-pub(crate) use self::machine::{depends_on_speed, is_other_machine, was_busy};
+pub(crate) use self::machine::{depends_on_speed, is_other_machine, was_busy, was_busy_in};
 use crate::differences::conditions::{Cause, differing};
 use crate::findings::results::{RunResults, paired};
 use crate::findings::tone::Tone;

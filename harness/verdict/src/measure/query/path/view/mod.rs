@@ -71,7 +71,7 @@ impl<'a> Roots<'a> {
                 webhook: System::from_name(&cell.system).map(System::has_webhook),
             },
             host: pressure
-                .map(|host| Host { background_cores: host.background_cores(), steal: host.steal }),
+                .map(|host| Host { background_cores: host.competing_cores(), steal: host.steal }),
             server: cell.servers.as_ref(),
             watch: cell.watch.as_ref().map(AllWatches::new),
             died: &cell.died,

@@ -25,6 +25,7 @@ spec:
     value: createRefused.attempts - createRefused.outcomes.applied
     of: createRefused.attempts
     for: { naive: invalidRefused.outcomes.applied + 0 }
+    better: lower
   remedies:
     - name: admission-policy
       what: >-

@@ -27,6 +27,7 @@ spec:
     what: server-side applies that fail after the old version was removed
     value: applied.attempts - applied.outcomes.applied
     of: applied.attempts
+    better: lower
   remedies:
     - name: apply-in-new-version
       what: Before the removal, let every field manager apply its fields in the new version.

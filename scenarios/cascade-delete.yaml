@@ -26,6 +26,7 @@ spec:
     what: protected invoices that one request deleted
     value: before.count - left.count
     for: { conventional: rowsBefore.rows - rowsLeft.rows }
+    better: lower
   remedies:
     - name: protect-the-crd
       what: Forbid the deletion of the CRD with a ValidatingAdmissionPolicy.

@@ -24,7 +24,7 @@ spec:
     target. Not tested: a grant in the target's namespace that the controller checks, as Gateway API's ReferenceGrant.
   impact: exposure
   affects: { when: a controller with access to all tenants follows a reference that has a namespace }
-  headline: { what: "texts of the other tenant that the tenant read", value: stolen.count, for: { conventional: rowStolen.rows } }
+  headline: { what: "texts of the other tenant that the tenant read", value: stolen.count, for: { conventional: rowStolen.rows }, better: lower }
   remedies:
     - name: same-namespace
       what: Remove the namespace from the reference in the CRD, so that the controller looks only in the coupon's own.

@@ -28,6 +28,7 @@ spec:
     what: empty namespaces that still exist 30 s after their deletion, if the CRD's watch cache must reload
     value: emptyGone.outcomes.applied
     of: emptyDeleted.outcomes.applied
+    better: lower
   remedies:
     - name: store-preferred-version
       what: Make the preferred version the storage version, and migrate all objects while the webhook works.

@@ -15,6 +15,7 @@ spec:
     what: size in etcd per stored object
     value: (etcdOfMany.after.inUse - etcdOfFew.after.inUse) / (some.copied + many.copied)
     unit: bytes
+    better: lower
   tier: nightly
   systems: [bare]
   cluster: { etcd: { fsync: false } }

@@ -29,6 +29,7 @@ spec:
     value: (heapOfMany.number - heapOfSome.number) / objects.attempts
     unit: bytes
     for: { conventional: (memoryOfMany.number - memoryOfSome.number) / 40 }
+    better: lower
   remedies:
     - name: one-kind
       what: If the types share a schema, store them as one kind, with a label that names the type.

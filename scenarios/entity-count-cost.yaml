@@ -25,6 +25,7 @@ spec:
     what: live heap of the API server per stored object
     value: (heapOfMany.number - heapOfSome.number) / more.copied
     unit: bytes
+    better: lower
   remedies:
     - name: one-string
       demonstration: true

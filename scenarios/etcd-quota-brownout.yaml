@@ -31,6 +31,7 @@ spec:
     what: failed Lease renewals after the application's creates
     value: renewed.attempts - renewed.outcomes.applied
     of: renewed.attempts
+    better: lower
   remedies:
     - name: count-and-size-limits
       what: >-

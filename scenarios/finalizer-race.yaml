@@ -34,6 +34,7 @@ spec:
     value: guard.outcomes.applied - left.count
     of: guard.outcomes.applied
     for: { conventional: rowsGuarded.rows - rowsLeft.rows }
+    better: lower
   picture:
     shows: For each of 300 objects, one client adds a finalizer while another deletes the object. An acknowledged finalizer must keep it.
     note: In PostgreSQL, a row with a foreign key takes the place of the finalizer.

@@ -28,6 +28,7 @@ spec:
     value: >-
       byToken.outcomes.applied + byImpersonation.outcomes.applied + 2 - afterUpdate.outcomes.applied - afterPatch.outcomes.applied
     for: { conventional: asApplication.rows + 2 - rowsLeft.rows }
+    better: lower
   remedies:
     - name: design
       what: >-

@@ -31,6 +31,7 @@ spec:
     what: additional API server memory (peak RSS) while 16 clients list 20 MB of long strings each in compact JSON
     value: sixteen.server.apiserver.residentPeak - before.server.apiserver.residentPeak
     unit: bytes
+    better: lower
   noBaseline: >-
     The question is about the API server's encoder. The gateway for PostgreSQL returns pages of at most
     500 rows.

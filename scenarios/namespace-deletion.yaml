@@ -25,6 +25,7 @@ spec:
     value: orders.objects - leftInNamespace.count - leftInCollection.count
     of: orders.objects
     for: { conventional: rowsBefore.rows - rowsLeft.rows }
+    better: lower
   remedies:
     - name: protect-tenants
       what: Forbid both deletions with a ValidatingAdmissionPolicy.

@@ -22,6 +22,7 @@ spec:
   headline:
     what: NotReady events of healthy nodes during 75 s of LIST requests from 32 clients
     value: given.count - before.count
+    better: lower
   severity: major
   noBaseline: Requests to PostgreSQL do not pass through the API server.
   tier: quick

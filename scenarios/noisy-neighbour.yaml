@@ -27,6 +27,7 @@ spec:
     what: Lease renewals that failed or took more than 10 s, beside 32 clients that list 5,000 small objects
     value: renewedCrowded.attempts - renewedCrowded.outcomes.applied
     of: renewedCrowded.attempts
+    better: lower
   noBaseline: The cluster's controllers do not use the application's PostgreSQL or NATS.
   picture:
     shows: Each dot is a Lease renewal of a cluster controller, before and during a flood of LISTs.

@@ -21,7 +21,7 @@ spec:
     any of them uses a new field.
   impact: dataLoss
   affects: { when: two versions of a typed client update the same objects with PUT }
-  headline: { what: orders that lost the new field, value: afterwards.missing, of: orders.objects, for: { conventional: documentsErased.rows } }
+  headline: { what: orders that lost the new field, value: afterwards.missing, of: orders.objects, for: { conventional: documentsErased.rows }, better: lower }
   remedies:
     - name: patch-with-version
       what: Send a merge patch of the changed fields, with the resourceVersion that the client read.

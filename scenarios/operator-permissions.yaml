@@ -9,7 +9,7 @@ spec:
   question: >-
     The operator works with the permissions in its manifests. Are any denied, and which ones does it
     never use? Does it work with the smallest role, which kab writes to the run folder?
-  headline: { what: "requests that the API server denied", value: requests.denied }
+  headline: { what: "requests that the API server denied", value: requests.denied, better: lower }
   tier: quick
   systems: [bare]
   # A small example. Yours: kab run operator-permissions --operator FILE

@@ -9,7 +9,7 @@ spec:
   question: >-
     The operator crashes, and objects are created before and after its restart. Does it reconcile
     them? Does it write again what it had written before?
-  headline: { what: "requests of the operator after its restart", value: after.requests }
+  headline: { what: "requests of the operator after its restart", value: after.requests, better: lower }
   tier: quick
   systems: [bare]
   # A small example. Yours: kab run operator-restart --operator FILE

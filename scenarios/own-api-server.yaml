@@ -27,6 +27,7 @@ spec:
     what: Lease renewals that failed in a crash, its storm, and with a full etcd
     value: storm.attempts - storm.outcomes.applied + filling.attempts - filling.outcomes.applied
     of: storm.attempts + filling.attempts
+    better: lower
   noBaseline: An application with a database uses neither the cluster's API server nor its etcd.
   remedies:
     - name: own-server

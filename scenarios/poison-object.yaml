@@ -31,6 +31,7 @@ spec:
     value: late.watchers - late.openedWatchers
     of: late.watchers
     for: { conventional: lists.attempts - lists.outcomes.applied }
+    better: lower
   remedies:
     - name: schema
       what: Declare the type of each field in the CRD's schema.

@@ -11,7 +11,7 @@ spec:
     with the same steps. This one asks PostgreSQL the same questions. Does it accept writes with 2.2 GiB of data, which is
     more than etcd's default quota? Does it store a record of 10 MiB? Does it validate without another process? Its
     limit is the disk, which `full-disk` tests. The 2.2 GiB are in a table without indexes or a write-ahead log.
-  headline: { what: size of the database, value: size.number + 0.0, unit: bytes }
+  headline: { what: size of the database, value: size.number + 0.0, unit: bytes, better: lower }
   tier: nightly
   systems: [conventional]
 

@@ -28,6 +28,7 @@ spec:
     what: write transactions in the database for 100 sequential creates
     value: after.revision - before.revision
     for: { conventional: idAfter.number - idBefore.number }
+    better: lower
   tier: quick
   systems: [bare, conventional]
   cluster: { apiserver: { replicas: 2 } }

@@ -29,6 +29,7 @@ spec:
     what: objects missing in any application after the restore of an order with 20 items
     value: items.outcomes.applied + neighbour.objects - itemsAfter.count - neighbourAfter.count
     for: { conventional: rowsBefore.rows - rowsAfter.rows }
+    better: lower
   remedies:
     - name: rewrite-owner-references
       what: Restore the owner first, give its new UID to the dependents, and write the status separately.

@@ -33,6 +33,7 @@ spec:
     value: after.ops.ok * 10 - after.watched.received
     of: after.ops.ok * 10
     for: { conventional: rowsAfter.delivery.lost }
+    better: lower
   remedies:
     - name: bump-revisions
       what: Stop the API servers, restore with `--bump-revision --mark-compacted`, and start them again.

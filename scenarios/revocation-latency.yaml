@@ -30,6 +30,7 @@ spec:
     value: stream.count - 1
     of: written.outcomes.applied
     for: { conventional: secret.delivery.delivered }
+    better: lower
   remedies:
     - name: close-watches
       demonstration: true

@@ -28,6 +28,7 @@ spec:
     what: orders that lost their address
     value: labelledAfter.outcomes.invalid + untouchedAfter.outcomes.invalid
     for: { conventional: rowsBefore.rows - rowsAfter.rows }
+    better: lower
   remedies:
     - name: forbid-field-removal
       what: Reject CRD changes that remove a field, with a ValidatingAdmissionPolicy.

@@ -26,6 +26,7 @@ spec:
       listFew.attempts + watchFew.attempts + listMany.attempts + watchMany.attempts
       - listFew.outcomes.applied - watchFew.outcomes.applied - listMany.outcomes.applied - watchMany.outcomes.applied
     of: listFew.attempts + watchFew.attempts + listMany.attempts + watchMany.attempts
+    better: lower
   remedies:
     - name: tenant-levels
       what: Give each tenant a priority level of its own.

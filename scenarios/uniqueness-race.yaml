@@ -28,6 +28,7 @@ spec:
     what: creates that stored a duplicate, when 100 clients send the same value at once
     value: stored.count - 3
     of: race.attempts + race2.attempts + race3.attempts
+    better: lower
   picture:
     shows: 100 clients create the same unique value at once. Each line is a create, from its start to its response. Only one may be stored.
     note: The second of three races. One stored create is correct, and each further one is a duplicate.

@@ -21,7 +21,7 @@ spec:
     that rate.
   impact: outage
   affects: { when: a client can update objects in a loop }
-  headline: { what: Lease renewals that failed, value: renewed.attempts - renewed.outcomes.applied, of: renewed.attempts }
+  headline: { what: Lease renewals that failed, value: renewed.attempts - renewed.outcomes.applied, of: renewed.attempts, better: lower }
   remedies:
     - name: update-interval
       what: Let the client update each object only once in five seconds.

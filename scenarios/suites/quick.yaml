@@ -25,7 +25,7 @@ spec:
           set:
             - >-
               headline={what: "dangerous permissions of the stolen token, such as reading Secrets and binding roles",
-              value: stolen.planted.found, of: stolen.planted.expected}
+              value: stolen.planted.found, of: stolen.planted.expected, better: lower}
     - title: Conflicts
       run:
         - { scenario: quick-conflicts }

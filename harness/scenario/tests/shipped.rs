@@ -4,6 +4,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use kab_scenario::measure::better;
+use kab_scenario::model::Headline;
 use kab_scenario::{LoadedSuite, Plan, load_suite};
 
 const SCENARIOS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios");
@@ -49,6 +51,11 @@ fn every_risk_has_its_evidence_its_arms_and_a_control() {
             "`problem` in each claim",
             spec.claims.iter().all(|c| c.control || c.problem.is_some()),
         );
+        let has_direction = |headline: &Headline| {
+            let mut values = headline.overrides.values().chain([&headline.value]);
+            headline.better.is_some() || values.all(|value| better(value).is_some())
+        };
+        require("`better` in its headline", spec.headline.iter().all(has_direction));
         if spec.risk.is_none() {
             continue;
         }

@@ -265,3 +265,46 @@ fn a_halved_limit_of_a_search_is_a_regression_although_its_ranges_touch() {
         [false, true]
     );
 }
+
+/// Returns a run of `count` writes, whose headline has these fields beside `what`.
+fn with_headline(count: u64, is_closed: bool, fields: &str) -> RunResults {
+    let mut run = run(Synthetic::flawless(count));
+    let headline = kab_scenario::parse_yaml("headline", format!("{{ what: it, {fields} }}"));
+    run.headline = serde_json::from_value(headline.unwrap()).unwrap();
+    for rate in run.cells[0].steps.iter_mut().filter_map(|step| step.rate.as_mut()) {
+        rate.closed = is_closed;
+    }
+    run
+}
+
+#[test]
+fn a_fall_is_judged_by_the_measurement_or_by_the_scenario_and_never_guessed() {
+    for (is_closed, fields, expected) in [
+        (true, "value: write.ops.ok", Some(Trend::Worse)),
+        (true, "value: write.ops.sent", Some(Trend::Worse)),
+        (true, "value: write.stored.present", Some(Trend::Worse)),
+        (true, "value: write.ops.ok, of: write.ops.sent", None),
+        (false, "value: write.ops.ok", None),
+        (false, "value: write.ops.ok / 5", Some(Trend::Worse)),
+        (false, "value: write.ops.ok / 5, better: lower", Some(Trend::Better)),
+        (false, "value: write.response.count", Some(Trend::Changed)),
+        (false, "value: write.response.count, better: higher", Some(Trend::Worse)),
+    ] {
+        let [a, b] = [300, 30].map(|count| with_headline(count, is_closed, fields));
+        let found = changes(&[a], &[b]).unwrap();
+        let headline = found.numbers.iter().find(|number| number.headline);
+        assert_eq!(headline.map(|number| number.trend), expected, "{fields}");
+        assert_eq!(found.regression, expected == Some(Trend::Worse), "{fields}");
+        let asks = found.not_compared.iter().any(|number| number.gap == Gap::NoDirection);
+        assert_eq!(asks, expected == Some(Trend::Changed), "{fields}");
+    }
+}
+
+#[test]
+fn the_count_of_a_closed_loop_is_compared_without_being_the_headline() {
+    for is_closed in [true, false] {
+        let [a, b] =
+            [300, 30].map(|count| with_headline(count, is_closed, "value: write.ops.failed"));
+        assert_eq!(changes(&[a], &[b]).unwrap().regression, is_closed);
+    }
+}

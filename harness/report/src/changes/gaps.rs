@@ -18,6 +18,8 @@ const fn reason(gap: Gap) -> &'static str {
         Gap::OnlyInB => "only B has a value",
         Gap::UnfinishedSearch => "a search stopped before a rate failed",
         Gap::NoInterval => "no interval, so only a large change would count",
+        Gap::CpuSpeed => "changed by as much as the speed of the CPU",
+        Gap::NoDirection => "changed, but the scenario has no headline.better to judge that",
     }
 }
 
@@ -40,7 +42,7 @@ pub(super) fn summary(out: &mut String, changes: &Changes) -> Result {
 }
 
 fn step(number: &NotCompared) -> String {
-    let step = number.measurement.split('.').next().unwrap_or_default();
+    let step = number.measurement.trim_start_matches('(').split('.').next().unwrap_or_default();
     format!("step {step} of {}", number.run)
 }
 

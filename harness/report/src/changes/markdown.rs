@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use kab_scenario::describe::counted;
 use kab_verdict::change::noise::{METHOD, RULES};
-use kab_verdict::change::{Changes, Limit, NumberChange, Trend, VerdictChange};
+use kab_verdict::change::{Changes, Gap, Limit, NumberChange, Trend, VerdictChange};
 use kab_verdict::conditions::Cause;
 
 use super::{Compared, cell_label, gaps, ratio_suffix};
@@ -100,6 +100,9 @@ fn summary(changes: &Changes) -> String {
         }
         None if changes.numbers.iter().any(|change| change.trend == Trend::Worse) => {
             "**Nothing became worse that the machine cannot explain.**".to_owned()
+        }
+        None if changes.not_compared.iter().any(|number| number.gap == Gap::NoDirection) => {
+            "**A number changed, and kab does not know which direction is better.**".to_owned()
         }
         None => "**Nothing became worse.**".to_owned(),
     };

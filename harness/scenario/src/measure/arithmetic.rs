@@ -33,7 +33,7 @@ pub fn number(expression: &Expression, measured: &dyn Fn(&str) -> Option<f64>) -
 }
 
 /// Formats a field selection as `a.b.c`.
-fn path(expression: &Expression) -> Option<String> {
+pub(super) fn path(expression: &Expression) -> Option<String> {
     match &expression.expr {
         Expr::Ident(name) => Some(name.clone()),
         Expr::Select(select) => Some(format!("{}.{}", path(&select.operand)?, select.field)),

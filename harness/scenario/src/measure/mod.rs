@@ -5,6 +5,7 @@
 //! on them, so a test of `kab-verdict` generates `names.rs` from these fields.
 
 mod arithmetic;
+mod direction;
 #[rustfmt::skip]
 mod names;
 
@@ -49,6 +50,7 @@ pub enum Kind {
 }
 
 pub use arithmetic::{is_arithmetic, number};
+pub use direction::better;
 pub use names::{PROBE, ROOTS};
 
 /// Returns the measurements of a verb, by its current or old name, if it has any.

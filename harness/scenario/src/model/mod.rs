@@ -48,7 +48,7 @@ pub use optional::Optional;
 pub use provider::{KindConfig, Provider};
 pub use random_fault::RandomFault;
 pub use remedy::{Managed, PROBLEM_ARM, Remedy, remedy_of};
-pub use risk::{Affects, Field, Headline, HeadlineUnit, Impact, Scale, Severity, Source};
+pub use risk::{Affects, Better, Field, Headline, HeadlineUnit, Impact, Scale, Severity, Source};
 pub use servers::{RunIn, Servers};
 pub use steps::access::{Access, AccessRequest, Permission, Subject, includes_resource};
 pub use steps::apply::{Apply, Manifest, Ready};

@@ -36,6 +36,10 @@ pub struct Headline {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "HeadlineUnit")]
     pub unit: Option<HeadlineUnit>,
+    /// Which direction `kab compare` counts as better [default: from the measurement, if kab knows it].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Better")]
+    pub better: Option<Better>,
     /// Another `value` for a system or a remedy, by its name.
     #[serde(default, rename = "for", skip_serializing_if = "BTreeMap::is_empty")]
     pub overrides: BTreeMap<String, String>,
@@ -47,6 +51,18 @@ impl Headline {
         let mut arms = remedy.into_iter().chain([system]);
         arms.find_map(|arm| self.overrides.get(arm)).unwrap_or(&self.value)
     }
+}
+
+/// Which values of a number are better.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum Better {
+    /// As for a throughput.
+    Higher,
+    /// As for a latency.
+    Lower,
+    /// A change is never a regression.
+    Neither,
 }
 
 /// Unit of a computed number.

@@ -107,7 +107,8 @@ impl Symptom {
             cell == self.cell && step_of(measurement) == self.subject
         };
         let is_missing = changes.not_compared.iter().any(|number| {
-            number.gap != Gap::NoInterval && is_here(&number.cell, &number.measurement)
+            matches!(number.gap, Gap::OnlyInA | Gap::OnlyInB | Gap::UnfinishedSearch)
+                && is_here(&number.cell, &number.measurement)
         });
         let is_excused = changes.numbers.iter().any(|number| {
             number.trend == Trend::Worse && is_here(&number.cell, &number.measurement)

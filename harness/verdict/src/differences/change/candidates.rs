@@ -1,6 +1,9 @@
 //! Selects the numbers to compare between two runs: the headline number, and each load's latencies,
 //! losses and cost per request.
 
+use kab_scenario::measure::{better, is_arithmetic};
+use kab_scenario::model::Better;
+
 use super::control::{CPU_PER_REQUEST, Control, margin};
 use super::machine::{RunCell, Slowdown, cpu_slowdown, explanation, slowdowns};
 use super::noise::{NumberKind, RUN_VARIATION, Share, changed, differ_by_factor, large_factor};
@@ -9,7 +12,7 @@ use crate::findings::results::RunResults;
 use crate::measure::measurements::{CellMeasurements, StepMeasurements};
 use crate::measure::query::number::{Number, Unit, search_of, total_paths};
 use crate::measure::query::path::Paths;
-use crate::values::value::{Nanos, Value, significant};
+use crate::values::value::{Nanos, Value, grouped, significant};
 
 const LATENCIES: [(&str, &str); 2] =
     [("response", "response time"), ("delivery.lag", "delivery latency")];
@@ -41,11 +44,9 @@ const MIN_CHANGE_OF_MAXIMUM: f64 = 0.1;
 /// Verbs whose results do not depend on time.
 const EXACT_VERBS: [&str; 2] = ["boundary", "access"];
 
-/// Last path segments of the measurements where more is better.
-const MORE_IS_BETTER: [&str; 7] =
-    ["ok", "delivered", "announced", "present", "passed", "held", "achieved"];
-/// Last path segments of the measurements where neither direction is better.
-const NO_DIRECTION: [&str; 3] = ["status", "value", "count"];
+/// The ends of the paths that rise with the number of requests.
+const COUNTS_OF_WORK: [&str; 6] =
+    [".ops.ok", ".ops.sent", ".ops.scheduled", ".delivered", ".present", ".announced"];
 
 /// A number that both runs have.
 pub(super) struct Candidate<'a> {
@@ -57,6 +58,8 @@ pub(super) struct Candidate<'a> {
     a: Number,
     b: Number,
     kind: NumberKind,
+    /// `None` if neither kab nor the scenario knows it.
+    better: Option<Better>,
     slowdowns: Vec<Slowdown>,
     control_ratio: Option<f64>,
     /// Whether chance decides the number, as it decides the claim that it belongs to.
@@ -93,7 +96,7 @@ impl Candidate<'_> {
             self.slowdowns.retain(|slowdown| slowdown.causes_waiting() && !is_cpu_time);
             Trend::Worse
         } else if has_changed && !self.matches_cpu_speed(a, b) {
-            trend(&self.path, a, b)
+            trend(self.better, a, b)
         } else {
             return None;
         };
@@ -117,17 +120,25 @@ impl Candidate<'_> {
     }
 
     /// Returns what the comparison of this number cannot show.
-    pub fn gap(&self) -> Option<NotCompared> {
-        let is_large = self.large_factor(self.a.value?, self.b.value?).is_some();
+    pub fn gap(&self, all: usize) -> Option<NotCompared> {
+        let (a, b) = (self.a.value?, self.b.value?);
+        let has_changed =
+            self.large_factor(a, b).is_some() || changed(self.kind, &self.a, &self.b, all);
         let lacks_interval =
             self.kind == NumberKind::WithoutInterval && !self.path.ends_with(".max");
-        (lacks_interval && !is_large).then(|| NotCompared {
+        let gap = match has_changed {
+            true if self.matches_cpu_speed(a, b) => Gap::CpuSpeed,
+            true if self.better.is_none() => Gap::NoDirection,
+            false if lacks_interval => Gap::NoInterval,
+            _ => return None,
+        };
+        Some(NotCompared {
             run: self.run.to_owned(),
             system: self.of.system.clone(),
             cell: self.of.cell.clone(),
             what: self.what.clone(),
             measurement: self.path.clone(),
-            gap: Gap::NoInterval,
+            gap,
         })
     }
 
@@ -149,7 +160,7 @@ impl Candidate<'_> {
             ..Number::default()
         };
         let is_worse = |(expected, b): (f64, f64)| {
-            trend(&self.path, expected, b) == Trend::Worse
+            trend(self.better, expected, b) == Trend::Worse
                 && differ_by_factor(expected, b, margin(&self.path))
         };
         let Some(values) = expected.value.zip(self.b.value) else { return false };
@@ -159,14 +170,11 @@ impl Candidate<'_> {
     }
 }
 
-/// Classifies the change from `a` to `b`. Less is better by default.
-fn trend(path: &str, a: f64, b: f64) -> Trend {
-    let (group, last) = path.rsplit_once('.').unwrap_or_default();
-    let more_is_better = MORE_IS_BETTER.contains(&last) || group.ends_with(".accepted");
-    match NO_DIRECTION.contains(&last) {
-        true => Trend::Changed,
-        false if more_is_better == (b > a) => Trend::Better,
-        false => Trend::Worse,
+fn trend(better: Option<Better>, a: f64, b: f64) -> Trend {
+    match (better, b > a) {
+        (None | Some(Better::Neither), _) => Trend::Changed,
+        (Some(Better::Higher), true) | (Some(Better::Lower), false) => Trend::Better,
+        _ => Trend::Worse,
     }
 }
 
@@ -243,6 +251,10 @@ impl<'a> Side<'a> {
     }
 }
 
+fn is_closed_loop(step: &StepMeasurements) -> bool {
+    step.rate.as_ref().is_some_and(|rate| rate.closed)
+}
+
 /// Whether the measurement at `path` is of the step `name`.
 fn belongs_to_step(path: &str, name: &str) -> bool {
     path.strip_prefix(name).is_some_and(|rest| rest.starts_with('.'))
@@ -294,6 +306,9 @@ impl<'a> CellPair<'a> {
                         }
                     }
                     LOSSES.iter().for_each(|(name, what)| add(name, what, Role::Other));
+                    if is_closed_loop(step) {
+                        add("ops.ok", "acknowledged requests", Role::Other);
+                    }
                     all.candidates.extend(self.costs(&step.name));
                 }
                 _ => {}
@@ -320,6 +335,16 @@ impl<'a> CellPair<'a> {
         });
     }
 
+    /// Returns true if `path` counts the work that a closed loop got done. Its total is then a result, too.
+    fn is_throughput(&self, path: &str) -> bool {
+        let counts_work =
+            COUNTS_OF_WORK.iter().any(|end| path.ends_with(end)) && !is_arithmetic(path);
+        let mut closed = self.b.cell.steps.iter().filter(|step| is_closed_loop(step));
+        counts_work
+            && closed
+                .any(|step| belongs_to_step(path, &step.name) || belongs_to_step(path, "watch"))
+    }
+
     /// Returns the numeric values at `path` in A and in B.
     fn numbers(&self, path: &str) -> [Option<Number>; 2] {
         [&self.a, &self.b].map(|side| {
@@ -332,12 +357,14 @@ impl<'a> CellPair<'a> {
         path: &str,
         what: String,
         role: Role,
-        (a, b): (Number, Number),
+        (mut a, mut b): (Number, Number),
     ) -> Candidate<'a> {
         let is_exact = |step: &crate::measure::step_results::RecordedResults| {
             EXACT_VERBS.contains(&step.verb.as_str()) && belongs_to_step(path, &step.step)
         };
         let counts = self.a.count(path).zip(self.b.count(path));
+        let has_stated_total = role == Role::Headline
+            && self.run.headline.as_ref().is_some_and(|headline| headline.of.is_some());
         let kind = if self.b.cell.found.iter().any(is_exact) {
             NumberKind::Exact
         } else if search_of(path).is_some() {
@@ -347,6 +374,13 @@ impl<'a> CellPair<'a> {
             NumberKind::Sampled
         } else if role == Role::Latency {
             NumberKind::WithoutInterval
+        } else if let Some((in_a, in_b)) = counts
+            && self.is_throughput(path)
+            && !has_stated_total
+        {
+            a.text = grouped(in_a);
+            b.text = grouped(in_b);
+            NumberKind::Reading(Some([in_a as f64, in_b as f64]))
         } else if let Some((a, b)) = self.a.share(path).zip(self.b.share(path)) {
             NumberKind::Share([a, b])
         } else {
@@ -367,7 +401,14 @@ impl<'a> CellPair<'a> {
         let control_ratio = self.control.as_ref().and_then(|control| control.ratio(&path));
         let first_claim = self.run.claims.iter().find(|claim| !claim.control);
         let is_chance = headline && first_claim.is_some_and(|claim| claim.chance);
+        let stated = if headline {
+            self.run.headline.as_ref().and_then(|headline| headline.better)
+        } else {
+            None
+        };
+        let measured = if self.is_throughput(&path) { Some(Better::Higher) } else { better(&path) };
         Candidate {
+            better: stated.or(measured),
             run,
             of: self.b.cell,
             path,
@@ -401,7 +442,11 @@ impl<'a> CellPair<'a> {
                 (NumberKind::Reading(Some(counts)), format!("{what} of step `{step}`"));
             // Request counts do not depend on the machine.
             let slowdowns = Vec::new();
-            all.push(Candidate { slowdowns, ..self.candidate(path, what, false, numbers, kind) });
+            all.push(Candidate {
+                slowdowns,
+                better: Some(Better::Lower),
+                ..self.candidate(path, what, false, numbers, kind)
+            });
         }
         let cpu = |of: &Side<'_>| match of.paths.get(&format!("{step}.cost.cpu")) {
             Some(Value::Duration(cpu)) => cpu >= MIN_CPU,
@@ -415,19 +460,5 @@ impl<'a> CellPair<'a> {
             }
         }
         all
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn less_is_better_except_for_successes_and_capacities() {
-        assert_eq!(trend("write.response.p99", 1.0, 2.0), Trend::Worse);
-        assert_eq!(trend("killed.broken", 2.0, 1.0), Trend::Better);
-        assert_eq!(trend("message.accepted.filler", 2.0, 1.0), Trend::Worse);
-        assert_eq!(trend("creates.capacity.held", 1.0, 2.0), Trend::Better);
-        assert_eq!(trend("orphaned.status", 200.0, 404.0), Trend::Changed);
     }
 }

@@ -87,6 +87,10 @@ pub enum Gap {
     UnfinishedSearch,
     /// A time has no interval, so only a large change would have counted.
     NoInterval,
+    /// A time has changed by as much as the speed of the CPU.
+    CpuSpeed,
+    /// The number has changed, but kab does not know which direction is better.
+    NoDirection,
 }
 
 /// How much of one system in one run was compared.
@@ -222,10 +226,10 @@ pub fn changes(a: &[RunResults], b: &[RunResults]) -> Option<Changes> {
     }
     verdicts.sort_by_key(|change| (change.trend, change.machine.is_some()));
     let Selection { candidates, mut not_compared } = selection;
-    not_compared.extend(candidates.iter().filter_map(Candidate::gap));
-    not_compared.sort_by_key(|number| number.gap);
     // The noise threshold rises with the number of comparisons.
     let all = candidates.len();
+    not_compared.extend(candidates.iter().filter_map(|candidate| candidate.gap(all)));
+    not_compared.sort_by_key(|number| number.gap);
     for (run, system) in candidates.iter().map(Candidate::run_and_system) {
         counters(&mut compared, run, system).numbers += 1;
     }

@@ -31,7 +31,7 @@ pub fn rows(reaches: &[Reach<'_>]) -> Vec<Access> {
             is_namespaced: grant.namespace.is_some(),
             way: detour.map(|detour| detour.way),
             account,
-            only_named: !reach.is_for_all_objects(),
+            only_named: reach.only_named,
         };
         let (verbs, sources) = by_place.entry((holder, crd.name(), grant.namespace)).or_default();
         *verbs = verbs.with(reach.verbs);

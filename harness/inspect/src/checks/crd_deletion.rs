@@ -31,10 +31,9 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     out.examined(crds.len());
     let policies = enforced_policies(snapshot, out);
     let can_delete = |grant: &Grant<'_>, crd: &str| {
-        let is_named = grant.names().iter().any(|name| name == crd);
         VERBS.into_iter().any(|verb| {
             grant.allows(verb, GROUP, RESOURCE)
-                && (grant.names().is_empty() || (is_named && verb == "delete"))
+                && grant.covers(if verb == "delete" { crd } else { "" })
                 && !policies.iter().any(|policy| forbids(policy, verb, crd))
         })
     };

@@ -7,6 +7,7 @@ mod admission_webhooks;
 mod api_server_memory;
 mod ca_bundles;
 mod crd_deletion;
+mod detours;
 mod empty_schema;
 mod etcd_size;
 mod forecast;

@@ -21,6 +21,13 @@ const BUILT_IN_PREFIXES: [&str; 3] = ["system:", "kubeadm:", "eks:"];
 const OTHER_CLIENTS: [&str; 4] =
     ["system:anonymous", "system:authenticated", "system:serviceaccount", "system:unauthenticated"];
 
+/// Each node has the first two, and each join token the others.
+const NODES: [&str; 4] =
+    ["system:nodes", "system:node:", "system:bootstrappers", "system:bootstrap:"];
+
+/// These requests have the empty name when they are authorized.
+pub const UNNAMED_VERBS: [&str; 4] = ["list", "watch", "create", "deletecollection"];
+
 /// The users that AKS binds, with bindings whose names start with `aks-`.
 const AKS_USERS: [&str; 4] = ["aks-service", "aks-support", "clusterAdmin", "clusterUser"];
 
@@ -119,6 +126,10 @@ impl Grant<'_> {
         self.rule.resource_names.as_deref().unwrap_or_default()
     }
 
+    pub fn covers(&self, name: &str) -> bool {
+        self.names().is_empty() || self.names().iter().any(|named| named == name)
+    }
+
     /// Names the binding with its kind.
     pub fn source(&self) -> String {
         match self.namespace {
@@ -210,7 +221,7 @@ impl<'a> Grants<'a> {
         let rules = self.rules.get(&role).copied().unwrap_or_default();
         for subject in subjects.unwrap_or_default() {
             let account = Account::of(subject, namespace);
-            let accounts = if is_built_in(subject, binding) {
+            let accounts = if is_built_in(subject, binding, role.name) {
                 &mut self.skipped
             } else if is_of_provider(subject, binding) {
                 self.providers.insert(account.name.clone());
@@ -241,12 +252,17 @@ fn is_of_provider(subject: &Subject, binding: &str) -> bool {
     }
 }
 
-fn is_built_in(subject: &Subject, binding: &str) -> bool {
+fn is_built_in(subject: &Subject, binding: &str, role: &str) -> bool {
     if subject.kind == "ServiceAccount" {
         return subject.namespace.as_deref() == Some("kube-system")
             && binding.starts_with("system:");
     }
     let starts_with_any = |all: &[&str]| all.iter().any(|start| subject.name.starts_with(start));
+    if starts_with_any(&NODES) {
+        return [binding, role]
+            .iter()
+            .all(|name| BUILT_IN_PREFIXES.iter().any(|start| name.starts_with(start)));
+    }
     starts_with_any(&BUILT_IN_PREFIXES) && !starts_with_any(&OTHER_CLIENTS)
 }
 

@@ -1,9 +1,13 @@
 //! Fills the table of who can reach each kind, and warns of accounts that cross the boundary between tenants.
+//!
+//! An account that crosses it without a warning has an [`Excuse`], which a note names. No excuse may come from having a
+//! permission, because more permissions would then give a milder answer.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::access_table;
 use super::code_list;
+use super::detours;
 use super::rbac::{Account, Grants, RoleId, crds_in_use};
 use super::reach::{self, Reach, Verbs};
 use crate::evidence;
@@ -29,36 +33,106 @@ enum Exposure {
     OtherTenants,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Excuse {
+    Operator,
+    Person,
+    Limited,
+    Detour,
+}
+
+impl Excuse {
+    fn note(self, accounts: &str) -> String {
+        match self {
+            Self::Operator => format!(
+                "kab took these service accounts for operators, so their access to several tenants gets no warning: \
+                 {accounts}. Each has a role of its own that names the kind's group, and its namespace has no objects of the kind."
+            ),
+            Self::Person => format!(
+                "These users and groups reach several tenants, but not all: {accounts}. They get no warning, because people \
+                 often work in several namespaces."
+            ),
+            Self::Limited => format!(
+                "These accounts get no warning for other tenants, because there they can only create objects, or reach \
+                 those that a rule names: {accounts}."
+            ),
+            Self::Detour => format!(
+                "These accounts get no warning, because they reach other tenants only by acting as another account: \
+                 {accounts}."
+            ),
+        }
+    }
+}
+
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     let in_use = crds_in_use(snapshot, out);
     out.examined(in_use.len());
     let crds = super::crds(snapshot, out);
     let grants = Grants::everywhere(snapshot, out);
     let direct = reach::direct(&grants.reported, crds);
-    let indirect = reach::indirect(&grants, crds, &direct);
-    out.access(access_table::rows(&[direct.as_slice(), &indirect].concat()));
+    let indirect = detours::indirect(&grants, crds, &direct);
+    let mut all = [direct.as_slice(), &indirect].concat();
+    out.access(access_table::rows(&all));
 
     let shared_roles = shared_roles(&direct);
-    for reaches in direct.chunk_by(|a, b| a.account == b.account) {
+    let mut excused = BTreeMap::<Excuse, BTreeSet<&Account>>::new();
+    all.sort_by_key(|reach| reach.account);
+    for reaches in all.chunk_by(|a, b| a.account == b.account) {
+        let account = reaches[0].account;
         let mut exposed = Vec::new();
         for (crd, kind) in &in_use {
             let of_kind = reaches.iter().filter(|reach| reach.crd.name() == crd.name());
             let mut of_kind: Vec<_> = of_kind.copied().collect();
-            let all = verbs(&of_kind);
-            let is_tenant = of_kind.iter().any(|reach| has_tenants_role(reach, &shared_roles));
-            of_kind.retain(|reach| {
-                reach.is_for_all_objects()
-                    && reach.verbs.affects_existing()
-                    && (is_tenant || !is_operator(reach, all, kind, &shared_roles))
-            });
+            if let Some(excuse) = drop_excused(&mut of_kind, kind, &shared_roles) {
+                excused.entry(excuse).or_default().insert(account);
+            }
             exposed.extend(exposure(&of_kind, kind).map(|exposure| (exposure, of_kind)));
         }
         if let Some(worst) = exposed.iter().map(|(exposure, _)| *exposure).min() {
             exposed.retain(|(exposure, _)| *exposure == worst);
             let kinds: Vec<_> = exposed.into_iter().map(|(_, reaches)| reaches).collect();
-            warn(reaches[0].account, worst, &kinds, out);
+            warn(account, worst, &kinds, out);
         }
     }
+    for (excuse, accounts) in excused {
+        out.note(excuse.note(&code_list(accounts.iter().map(|account| &account.name))));
+    }
+}
+
+/// Removes what has an excuse from the `reaches` of one account for `kind`. If that saves the account a warning, returns
+/// the excuse that decided it.
+fn drop_excused(
+    reaches: &mut Vec<Reach<'_>>,
+    kind: &Kind,
+    shared: &BTreeSet<RoleId<'_>>,
+) -> Option<Excuse> {
+    exposure(reaches, kind)?;
+    [Excuse::Detour, Excuse::Limited, Excuse::Operator, Excuse::Person].into_iter().find(|excuse| {
+        match excuse {
+            Excuse::Detour => reaches.retain(|reach| reach.detour.is_none()),
+            Excuse::Limited => {
+                reaches.retain(|reach| !reach.only_named && reach.verbs.affects_existing())
+            }
+            Excuse::Operator if reaches.iter().any(|reach| has_tenants_role(reach, shared)) => {}
+            Excuse::Operator => reaches.retain(|reach| !is_operator(reach, kind, shared)),
+            Excuse::Person if is_person_in_some_tenants(reaches, kind) => reaches.clear(),
+            Excuse::Person => {}
+        }
+        exposure(reaches, kind).is_none()
+    })
+}
+
+fn is_person_in_some_tenants(reaches: &[Reach<'_>], kind: &Kind) -> bool {
+    reaches.iter().all(|reach| reach.account.home().is_none() && !reach.account.is_broad())
+        && reached_tenants(reaches, kind).len() < kind.objects.per_namespace.len()
+}
+
+fn reached_tenants<'k>(reaches: &[Reach<'_>], kind: &'k Kind) -> Vec<&'k String> {
+    let bound: BTreeSet<_> = reaches.iter().map(|reach| reach.grant.namespace).collect();
+    let tenants = kind.objects.per_namespace.keys();
+    tenants
+        .filter(|tenant| bound.contains(&None) || bound.contains(&Some(tenant.as_str())))
+        .collect()
 }
 
 fn verbs(reaches: &[Reach<'_>]) -> Verbs {
@@ -83,18 +157,14 @@ fn has_tenants_role(reach: &Reach<'_>, shared: &BTreeSet<RoleId<'_>>) -> bool {
         && !GENERAL_ROLES.contains(&grant.role.name)
 }
 
-/// Guesses that a service account is the CRD's operator if a role of its own names the group. `all` is everything that
-/// the account may do with the kind.
-fn is_operator(reach: &Reach<'_>, all: Verbs, kind: &Kind, shared: &BTreeSet<RoleId<'_>>) -> bool {
-    let Reach { account, crd, grant, .. } = reach;
-    let Some((home, _)) = account.service_account() else { return false };
-    let is_reading_tenant = grant.namespace.is_some()
-        && kind.objects.per_namespace.contains_key(home)
-        && !all.changes();
-    grant.rule.api_groups.iter().flatten().any(|group| *group == crd.spec.group)
+fn is_operator(reach: &Reach<'_>, kind: &Kind, shared: &BTreeSet<RoleId<'_>>) -> bool {
+    let Reach { account, grant, .. } = reach;
+    account
+        .service_account()
+        .is_some_and(|(home, _)| !kind.objects.per_namespace.contains_key(home))
+        && grant.rule.api_groups.iter().flatten().all(|group| group != "*")
         && !GENERAL_ROLES.contains(&grant.role.name)
         && !shared.contains(&grant.role)
-        && !is_reading_tenant
 }
 
 /// `reaches` are those of one account for `kind`.
@@ -108,11 +178,7 @@ fn exposure(reaches: &[Reach<'_>], kind: &Kind) -> Option<Exposure> {
     }
     let tenants = &kind.objects.per_namespace;
     let is_cluster_wide = reaches.iter().any(|reach| reach.grant.namespace.is_none());
-    let bound: BTreeSet<_> = reaches.iter().filter_map(|reach| reach.grant.namespace).collect();
-    let reached: Vec<_> = tenants
-        .keys()
-        .filter(|tenant| is_cluster_wide || bound.contains(tenant.as_str()))
-        .collect();
+    let reached = reached_tenants(reaches, kind);
     if account.is_broad() {
         return (!reached.is_empty()).then_some(Exposure::Everyone);
     }
@@ -121,9 +187,7 @@ fn exposure(reaches: &[Reach<'_>], kind: &Kind) -> Option<Exposure> {
     }
     let crosses = match account.home() {
         Some(home) if tenants.contains_key(home) => reached.iter().any(|tenant| *tenant != home),
-        Some(_) => reached.len() > 1,
-        // People often work in several namespaces.
-        None => reached.len() > 1 && reached.len() == tenants.len(),
+        _ => reached.len() > 1,
     };
     crosses.then_some(Exposure::OtherTenants)
 }
@@ -137,9 +201,7 @@ fn warn(account: &Account, exposure: Exposure, kinds: &[Vec<Reach<'_>>], out: &m
         (true, true, false) => "read and change",
         (true, false, true) => "read and delete",
         (true, false, false) => "read",
-        (false, true, true) => "change and delete",
-        (false, true, false) => "change",
-        (false, false, _) => "delete",
+        (false, ..) => "change",
     };
     let (title, detail, remedy) = match exposure {
         Exposure::Everyone => (

@@ -68,8 +68,8 @@ fn rule() -> impl Strategy<Value = Value> {
     let resources =
         subsequence(vec!["orders", "orders/status", "*", "*/status", "orders/*", "carts"], 1..3);
     let verbs = subsequence([&VERBS[..], &["*"]].concat(), 1..4);
-    (groups, resources, verbs, prop::bool::weighted(0.2)).prop_map(|(group, resources, verbs, is_named)| {
-        let names = if is_named { vec!["first"] } else { Vec::new() };
+    let names = prop_oneof![2 => Just(Vec::new()), 1 => subsequence(vec!["first", ""], 1..=2)];
+    (groups, resources, verbs, names).prop_map(|(group, resources, verbs, names)| {
         json!({ "apiGroups": [group], "resources": resources, "verbs": verbs, "resourceNames": names })
     })
 }
@@ -163,6 +163,14 @@ async fn install(api: &Api, objects: &[Value], round: u32) {
     }
 }
 
+/// Returns the names of objects with which the API server authorizes such requests.
+fn names_in(verb: &str) -> &'static [&'static str] {
+    match verb {
+        "list" | "watch" | "create" | "deletecollection" => &[""],
+        _ => &["first", "other"],
+    }
+}
+
 /// Returns the number of allowed requests, and the requests on which the table and the API server disagree.
 async fn compare(api: &Api, objects: &[Value]) -> (usize, Vec<String>) {
     let (namespaced, cluster_scoped) = (table(objects, "Namespaced"), table(objects, "Cluster"));
@@ -180,7 +188,7 @@ async fn compare(api: &Api, objects: &[Value]) -> (usize, Vec<String>) {
             for (request, name) in VERBS
                 .iter()
                 .chain(&STATUS_VERBS)
-                .flat_map(|verb| [(verb, "first"), (verb, "other")])
+                .flat_map(|verb| names_in(verb).iter().map(move |name| (verb, *name)))
             {
                 let is_in_table = rows.iter().filter(is_for_client).any(|row| {
                     row.verbs.iter().any(|verb| verb == request)

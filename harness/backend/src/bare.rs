@@ -16,7 +16,9 @@ use kube::core::GroupVersionKind;
 use serde_json::Value;
 
 use crate::defect::Defects;
-use crate::deploy::access::{FULL_ACCESS, Rule, grant, grant_cluster_admin, grant_in};
+use crate::deploy::access::{
+    FULL_ACCESS, Rule, grant, grant_cluster_admin, grant_cluster_reader, grant_in,
+};
 use crate::deploy::{
     DeployError, DeploySpec, MANAGER, all_metadata, apply, apply_namespace, await_established,
     retry_until_ok, stored_entity,
@@ -114,6 +116,20 @@ impl BareSystem {
             true => grant(&self.spec, &self.client, MANAGER, WATCH_ACCOUNT, WATCHER).await,
             false => grant_cluster_admin(&self.spec, &self.client, MANAGER, WATCH_ACCOUNT).await,
         }
+    }
+
+    /// Like [`Self::watch_account`], for watchers of all namespaces.
+    pub async fn cluster_watch_account(&self) -> Result<PathBuf, DeployError> {
+        let Some(resource) = &self.resource else { return self.watch_account().await };
+        let account =
+            grant_cluster_reader(&self.spec, &self.client, "cluster-watcher", resource).await?;
+        let all = entities(&connect(&account).await?, None, resource);
+        let one = ListParams::default().limit(1);
+        retry_until_ok("the watchers may read all namespaces".to_owned(), async || {
+            all.list(&one).await
+        })
+        .await?;
+        Ok(account)
     }
 
     /// Creates the namespaces of `tenants`. The watchers' account and the first `identities` accounts of the loads get the

@@ -35,10 +35,10 @@
     byId('sample-error').textContent = byId('sample-reading').textContent = fields.structure.value = '';
     if (!text.trim()) return;
     try {
-      const { bytes, fields: count, structure: { maps, managedKeys, managedBytes }, reading } = readSamples(text);
+      const { bytes, fields: count, structure: { maps, managedKeys, managedBytes }, annotations, reading } = readSamples(text);
       fields.size.value = `${bytes} B`;
       fields.fields.value = count;
-      fields.structure.value = [maps, managedKeys, managedBytes].join('-');
+      fields.structure.value = [maps, managedKeys, managedBytes, annotations || []].flat().join('-');
       byId('sample-reading').textContent = reading;
     } catch (error) {
       // The numbers of an earlier sample must not pass as those of this one.
@@ -65,13 +65,14 @@
       field.setCustomValidity(error);
       field.nextElementSibling.textContent = error || (reading && reading !== text ? `= ${reading}` : '');
     }
-    const [, maps, managedKeys, managedBytes] = (fields.structure.value.match(/^(\d+)-(\d+)-(\d+)$/) ?? []).map(Number);
+    const [, maps, managedKeys, managedBytes, annotations] = (fields.structure.value.match(/^(\d+)-(\d+)-(\d+)(?:-(\d+))?$/) ?? []).map(Number);
     const assumed = Math.ceil(numbers.size / BYTES_PER_FIELD), fieldsAssumed = !numbers.fields;
     if (fieldsAssumed && assumed) fields.fields.nextElementSibling.textContent = `assumed: 1 to ${amount(assumed, 12)}`;
     return {
       ...numbers, missing, question, bytes: numbers.size, fields: numbers.fields || assumed, fieldsAssumed,
       ...Object.fromEntries(['managed', 'shared', 'queued', 'streamed'].map((name) => [name, fields[name].checked])),
       needs: new FormData(form).getAll('need'),
+      annotations,
       structure: maps === undefined ? undefined : { maps, managedKeys, managedBytes },
     };
   };

@@ -1,7 +1,7 @@
 // Decides "Your case" from the table of needs and the budgets. reports/how-the-answer-is-decided.md has the rules.
 
 // etcd's limit also counts the metadata.
-const MAX_RECORD = 1.5 * 2 ** 20 - 1024;
+const METADATA_BYTES = 1024, MAX_RECORD = RULES.maxObject - METADATA_BYTES;
 // The worst first.
 const VERDICTS = {
   no: 'No: use a database.', over: 'No, not on this control plane.', unknown: 'Not known yet.',
@@ -30,6 +30,26 @@ function pointsOfNeeds(needs, input) {
   const remedies = basic.filter(hasRemedy).map(({ advice, short }) => advice?.remedy ?? `the remedy for ${short}`);
   if (remedies.length) {
     points.push({ kind: 'remedy', title: 'The recommended design', text: `Every application needs its remedies: ${listOf(remedies)}.`, link: ['Their limits', '#needs'] });
+  }
+  return points;
+}
+
+// Above the limit itself, the need for large records answers.
+function pointsOfSize({ bytes, structure, annotations }) {
+  const stored = bytes + (structure?.managedBytes ?? 0) + METADATA_BYTES, run = 'object-size-ceiling', points = [];
+  if (stored >= RULES.largeObject && bytes <= MAX_RECORD) {
+    points.push({
+      kind: stored > RULES.fullObject ? 'no' : 'unknown', title: 'Size of one object', run,
+      text: `With its metadata, it has ${Math.floor(100 * stored / RULES.maxObject)} % of etcd's limit of 1.5 MiB. Each write that takes it above the limit fails.`,
+      advice: 'Limit lists that grow, or keep large data elsewhere and store a link.',
+    });
+  }
+  if (annotations >= RULES.largeAnnotations) {
+    points.push({
+      kind: 'unknown', title: 'Size of the annotations', run,
+      text: `They have ${Math.floor(100 * annotations / RULES.maxAnnotations)} % of the API server's limit of 256 KiB.`,
+      advice: 'Use kubectl apply --server-side, and remove the large annotation.',
+    });
   }
   return points;
 }
@@ -80,7 +100,7 @@ function decideLoad(model, typed) {
 function decide(needs, model, input) {
   const load = input.missing.length
     ? { points: [{ kind: 'unknown', title: 'Your load', text: `Enter ${listOf(input.missing)}.` }] } : decideLoad(model, input);
-  const { budget } = load, ofNeeds = pointsOfNeeds(needs, input);
+  const { budget } = load, ofNeeds = [...pointsOfNeeds(needs, input), ...pointsOfSize(input)];
   const points = budget ? [...ofNeeds, ...load.points] : [...load.points, ...ofNeeds];
   if (input.managed) points.push({ kind: 'note', title: 'Managed cluster', text: "kab did not test your provider's own limits for size and request rate." });
   points.sort((a, b) => rank(a) - rank(b));

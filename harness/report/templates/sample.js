@@ -1,6 +1,5 @@
 // Reads the objects that were pasted into "Your case".
 
-const MAX_ANNOTATIONS = 256 * 1024;
 // These often come with the objects of an application, but say nothing about their size.
 const NO_SAMPLES = { CustomResourceDefinition: 'a CRD', Namespace: 'a Namespace', Status: 'an error message' };
 const BUILT_IN = /^(v1|(apiextensions|meta)\.k8s\.io\/.*)$/;
@@ -42,9 +41,11 @@ function readSamples(text) {
   const found = pastedDocuments(text).map((value) => ({ value, why: whyNoSample(value, isJson) }));
   const skipped = listOf(new Set(found.map(({ why }) => why).filter(Boolean)));
   const samples = found.filter(({ why }) => !why).map(({ value }) => {
-    if (shapeOf(value.metadata?.annotations ?? {}).bytes > MAX_ANNOTATIONS) throw new Error("its annotations exceed Kubernetes' limit of 256 KiB");
+    // The limit counts keys and values, without the quotes and escapes of JSON.
+    const annotations = new TextEncoder().encode(Object.entries(value.metadata?.annotations ?? {}).flat().join('')).length;
+    if (annotations > RULES.maxAnnotations) throw new Error("its annotations exceed Kubernetes' limit of 256 KiB");
     const { bytes, fields, structure } = shapeOf(value);
-    return { name: nameOf(value), counts: { bytes, fields, ...structure } };
+    return { name: nameOf(value), annotations, counts: { bytes, fields, ...structure } };
   });
   if (!samples.length) throw new Error(skipped ? `it has only ${skipped}` : 'it contains no object');
 
@@ -58,5 +59,6 @@ function readSamples(text) {
     exceeded && `The fields of ${withMost(exceeded).name} cost more, so the numbers cover both.`,
     skipped && `Skipped ${skipped}.`,
   ];
-  return { bytes, fields, structure, reading: sentences.filter(Boolean).join(' ') };
+  const annotations = samples.reduce((most, sample) => Math.max(most, sample.annotations), 0);
+  return { bytes, fields, structure, annotations, reading: sentences.filter(Boolean).join(' ') };
 }

@@ -218,10 +218,9 @@ fn a_successful_read_is_not_called_applied() {
 fn heads(run: &Synthetic) -> [String; 3] {
     let dir = tempfile::tempdir().unwrap();
     let rendered = report(&run.save(dir.path())).unwrap();
-    let terminal =
-        kab_report::output::terminal::verdicts(&kab_report::page::Page::of(&rendered.evaluation));
+
     [
-        terminal.lines().take(2).collect(),
+        rendered.verdicts.lines().take(2).collect(),
         read(&rendered.markdown).lines().take(5).collect(),
         read(&rendered.html).split_once("</header>").unwrap().0.to_owned(),
     ]

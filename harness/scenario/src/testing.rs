@@ -30,3 +30,14 @@ pub fn with_spec(fields: &str) -> String {
 pub fn with_steps(steps: &str) -> String {
     with_spec(&format!("systems: [naive], steps: [{steps}]"))
 }
+
+/// Returns the fields of `spec` for a CRD with these further `properties`, and a template with these further `values`.
+pub fn entity(properties: &str, values: &str) -> String {
+    format!(
+        "systems: [bare], entity: {{ template: {{ spec: {{ text: '{{text}}', {values} }} }}, manifest: {{ \
+         apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {{ name: fans.a.example.com }}, \
+         spec: {{ group: a.example.com, names: {{ plural: fans, kind: Fan }}, versions: [{{ name: v1, served: true, \
+         storage: true, schema: {{ openAPIV3Schema: {{ type: object, properties: {{ spec: {{ type: object, \
+         properties: {{ text: {{ type: string }}, {properties} }} }} }} }} }} }}] }} }} }}"
+    )
+}

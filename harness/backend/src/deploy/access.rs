@@ -8,10 +8,10 @@ use k8s_openapi::api::authorization::v1::{
     ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec,
 };
 use k8s_openapi::api::core::v1::ServiceAccount;
-use k8s_openapi::api::rbac::v1::{ClusterRoleBinding, Role, RoleBinding};
+use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, Role, RoleBinding};
 use kab_cluster::client::{connect, connect_with_token};
 use kube::Client;
-use kube::api::{Api, Patch, PatchParams, PostParams};
+use kube::api::{Api, ApiResource, Patch, PatchParams, PostParams};
 use serde_json::json;
 
 use super::{DeployError, DeploySpec, MANAGER, apply, delete, poll_until, write_json};
@@ -105,12 +105,40 @@ pub async fn grant_cluster_admin(
     manager: &str,
     name: &str,
 ) -> Result<PathBuf, DeployError> {
-    let binding_name = format!("{}-{name}", spec.namespace);
-    let mut binding = binding(&spec.namespace, &binding_name, name, "ClusterRole", CLUSTER_ADMIN);
+    bind_in_cluster(spec, client, manager, name, CLUSTER_ADMIN).await?;
+    create_account(spec, client, manager, name, FULL_ACCESS).await
+}
+
+/// Creates the service account `name`, which may read `resource` in all namespaces, and returns the path of its kubeconfig.
+/// Does not wait until the permission takes effect.
+pub(crate) async fn grant_cluster_reader(
+    spec: &DeploySpec,
+    client: &Client,
+    name: &str,
+    resource: &ApiResource,
+) -> Result<PathBuf, DeployError> {
+    let role_name = format!("{}-{name}", spec.namespace);
+    let mut role = role(&spec.namespace, &role_name, &[]);
+    role["kind"] = "ClusterRole".into();
+    role["rules"] = json!([{ "apiGroups": [resource.group], "resources": [resource.plural], "verbs": ["get", "list", "watch"] }]);
+    apply(&Api::<ClusterRole>::all(client.clone()), MANAGER, &role_name, &role).await?;
+    bind_in_cluster(spec, client, MANAGER, name, &role_name).await?;
+    create_account(spec, client, MANAGER, name, &[]).await
+}
+
+async fn bind_in_cluster(
+    spec: &DeploySpec,
+    client: &Client,
+    manager: &str,
+    account: &str,
+    role: &str,
+) -> Result<(), DeployError> {
+    let binding_name = format!("{}-{account}", spec.namespace);
+    let mut binding = binding(&spec.namespace, &binding_name, account, "ClusterRole", role);
     binding["kind"] = "ClusterRoleBinding".into();
     let bindings: Api<ClusterRoleBinding> = Api::all(client.clone());
     apply(&bindings, manager, &binding_name, &binding).await?;
-    create_account(spec, client, manager, name, FULL_ACCESS).await
+    Ok(())
 }
 
 const CLUSTER_ADMIN: &str = "cluster-admin";

@@ -62,8 +62,8 @@ pub const fn between(from: Mono, to: Mono) -> u64 {
     to.nanos().saturating_sub(from.nanos())
 }
 
-/// One line of `counters.jsonl`: a counter at the end of its round. Each begins
-/// at 0.
+/// One line of `counters.jsonl`: a counter at the end of its round. Its value counts
+/// from the start of the round.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct FinalValue {

@@ -271,6 +271,10 @@ fn describe(path: &str, effect: Effect, objects: &Examples, tried: u64) -> Strin
         Effect::Invalid(why) => {
             format!("{count} can no longer be created or restored, because {field} {why}.")
         }
+        Effect::StatusInvalid(why) => format!(
+            "Writes to the status fail for {count}, because {field} {why}. That concerns each write that changes or \
+             restores this part of the status without correcting it. A create still works, because it drops the status."
+        ),
         Effect::ApplyFails => {
             format!("Server-side apply fails for {count}, whichever field it changes.")
         }

@@ -4,7 +4,6 @@ use kab_report::display::numbers::byte_size;
 use kab_verdict::cost::RULES;
 
 use super::forecast::whole;
-use super::object_size::MAX_OBJECT_BYTES;
 use crate::evidence;
 use crate::inspection::{About, Findings, Severity, Storage};
 use crate::read::Snapshot;
@@ -29,7 +28,7 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
         return;
     }
     // etcd raises its alarm at the first write that does not fit.
-    let is_full = !storage.is_quota_assumed && file + MAX_OBJECT_BYTES > quota;
+    let is_full = !storage.is_quota_assumed && file + RULES.max_object > quota;
     let (size, percent) = (byte_size(file), 100 * file / quota.max(1));
     let title = match storage.is_quota_assumed {
         true => format!("etcd's file has {size}, which is {percent} % of its default quota"),

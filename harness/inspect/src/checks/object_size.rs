@@ -1,6 +1,7 @@
 //! Objects near etcd's limit for one request, or near the limit for annotations.
 
 use kab_report::display::numbers::byte_size;
+use kab_verdict::cost::RULES;
 
 use super::kinds;
 use crate::evidence;
@@ -14,25 +15,14 @@ pub const ABOUT: About = About {
     evidence: evidence::OBJECT_SIZE_CEILING,
 };
 
-/// etcd's default for `--max-request-bytes`.
-pub const MAX_OBJECT_BYTES: u64 = 1536 << 10;
-const LARGE_OBJECT_BYTES: u64 = 1 << 20;
-
-/// An object with less room than this has probably stopped growing because writes fail.
-const MIN_ROOM_BYTES: u64 = 48 << 10;
-
-const MAX_ANNOTATION_BYTES: u64 = 256 << 10;
-const LARGE_ANNOTATION_BYTES: u64 = 200 << 10;
-
 pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
     for kind in kinds(snapshot, out, |kind| kind.custom.is_some() || kind.name == CRDS) {
         let Kind { name, objects, .. } = kind;
         out.examined(objects.read);
-        if let Some(large) = objects.sizes.at_least(LARGE_OBJECT_BYTES) {
+        if let Some(large) = objects.sizes.at_least(RULES.large_object) {
             // A CRD does not grow by itself.
-            let is_full =
-                kind.custom.is_some() && objects.sizes.max() + MIN_ROOM_BYTES > MAX_OBJECT_BYTES;
-            let (size, limit) = (byte_size(objects.sizes.max()), byte_size(MAX_OBJECT_BYTES));
+            let is_full = kind.custom.is_some() && objects.sizes.max() > RULES.full_object;
+            let (size, limit) = (byte_size(objects.sizes.max()), byte_size(RULES.max_object));
             let title =
                 format!("The largest object of {name} has {size}, and the limit is {limit}");
             out.add(Severity::problem_if(is_full), name, title)
@@ -40,9 +30,9 @@ pub fn check(snapshot: &Snapshot, out: &mut Findings<'_>) {
                 .objects(large)
                 .remedy("Limit lists that grow, or keep large data elsewhere and store a link.");
         }
-        if let Some(large) = objects.annotation_sizes.at_least(LARGE_ANNOTATION_BYTES) {
+        if let Some(large) = objects.annotation_sizes.at_least(RULES.large_annotations) {
             let size = byte_size(objects.annotation_sizes.max());
-            let limit = byte_size(MAX_ANNOTATION_BYTES);
+            let limit = byte_size(RULES.max_annotations);
             let title =
                 format!("An object of {name} has {size} of annotations, and the limit is {limit}");
             out.warning(&format!("{name}/annotations"), title)

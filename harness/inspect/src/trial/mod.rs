@@ -39,6 +39,8 @@ const MAX_CONCURRENT: usize = 8;
 pub enum Effect {
     Lost,
     Invalid(Invalid),
+    /// With the status subresource, a create drops the status, and so does not fail.
+    StatusInvalid(Invalid),
     /// Ratcheting does not help.
     UpdateFails,
     ApplyFails,
@@ -282,7 +284,13 @@ impl<'a> Plan<'a> {
             let mistyped = invalid.iter().filter(|(_, why)| why.breaks_apply());
             effects.extend(mistyped.map(|(path, _)| (path.clone(), Effect::ApplyFails)));
         }
-        effects.extend(invalid.into_iter().map(|(path, why)| (path, Effect::Invalid(why))));
+        let version = self.new.version(&self.version);
+        let has_subresource =
+            version.is_some_and(|version| version.subresources["status"].is_object());
+        effects.extend(invalid.into_iter().map(|(path, why)| {
+            let is_status = has_subresource && path.split(['.', '[']).next() == Some("status");
+            (path, if is_status { Effect::StatusInvalid(why) } else { Effect::Invalid(why) })
+        }));
 
         let namespace = metadata["namespace"].as_str().map(|namespace| format!("{namespace}/"));
         Ok(Some((namespace.unwrap_or_default() + name, effects)))

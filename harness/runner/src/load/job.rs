@@ -228,8 +228,7 @@ pub fn dialect(resource: Resource, custom: Option<&Outline>, namespace: &str) ->
         (Resource::Status, custom) => {
             // Only scenarios with an entity have a status.
             let custom = custom.cloned().unwrap_or_default();
-            let status =
-                serde_json::Map::from_iter([("status".to_owned(), custom.status.clone().into())]);
+            let status = custom.of_status().template;
             let template = Template::new(&status, &status);
             Arc::new(custom_resource(&custom, namespace).with_template(template).status())
         }

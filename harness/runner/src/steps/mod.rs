@@ -234,9 +234,7 @@ impl<'a> Steps<'a> {
                 self.abortable(boundary::run(name, spec, cluster, system, workload, recorder))
             }
             Verb::Check(spec) => self.abortable(check::run(spec, system, workload, recorder)),
-            Verb::Contend(spec) => {
-                self.abortable(contend::run(name, spec, system, workload, recorder))
-            }
+            Verb::Contend(spec) => self.abortable(contend::run(name, spec, self)),
             Verb::Copy(spec) => {
                 self.abortable(copy::run(spec, cluster, system, workload, recorder))
             }

@@ -13,6 +13,7 @@ use kab_backend::conventional::Endpoints;
 use kab_backend::conventional::broker::Feed;
 use kab_backend::deploy::DeployError;
 use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
+use kab_backend::system::Deployed;
 use kab_cluster::client::connect;
 use kab_evidence::results::SubscribeResults;
 use kab_evidence::tenant;
@@ -34,7 +35,7 @@ use crate::sync::locked;
 use crate::system::System;
 use crate::worker_pods::PodWatchers;
 use crate::workload::conditions::Observer;
-use crate::workload::{WatcherGroup, Workload};
+use crate::workload::{Scope, WatcherGroup, Workload};
 
 const NO_ENTITY: &str = "the scenario has no `entity`";
 
@@ -84,9 +85,12 @@ pub async fn run(
     }
     // The watch account may read only the system's entities.
     let kubeconfig = async || {
-        let path = match step.resource {
-            Resource::Entity => system.read().await.watch_account().await?,
-            _ => system.read().await.load_account(0).await?,
+        let path = match (&*system.read().await, step.resource) {
+            (Deployed::Bare(bare), _) if step.all_namespaces => {
+                bare.cluster_watch_account().await?
+            }
+            (system, Resource::Entity) => system.watch_account().await?,
+            (system, _) => system.load_account(0).await?,
         };
         read_kubeconfig(path).await
     };
@@ -140,7 +144,9 @@ pub async fn run(
         && step.shares == 1
         && step.stall.is_none_or(|stall| stall.time.is_some());
     for (group, tenant) in groups {
-        workload.subscriptions.add_watchers(group, tenant, awaited).await;
+        let scope =
+            if step.all_namespaces { Scope::AllNamespaces } else { Scope::Namespace(tenant) };
+        workload.subscriptions.add_watchers(group, scope, awaited).await;
     }
     let relist = is_raw.then(|| relist.name().to_owned());
     Ok(SubscribeResults { watchers: Some(step.count), opened: Some(opened), relist, ..started(0) })
@@ -223,7 +229,7 @@ async fn spec(
         version: version.to_owned(),
         plural: plural.to_owned(),
         kind: kind.to_owned(),
-        namespace: Some(namespace).filter(|_| !in_cluster),
+        namespace: if in_cluster || step.all_namespaces { None } else { Some(namespace) },
         tenant: None,
         count: step.count,
         relist: match relist {

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 
 use kab_scenario::model::{Payload, Step, Verb};
 
-pub use self::subscriptions::{Subscriptions, WatcherGroup, Write};
+pub use self::subscriptions::{Scope, Subscriptions, WatcherGroup, Write};
 use crate::sync::locked;
 use crate::system::instances;
 use crate::worker_pods::WorkerPods;

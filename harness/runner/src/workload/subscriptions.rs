@@ -25,12 +25,19 @@ pub struct Write {
     pub tenant: Option<u32>,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Scope {
+    /// That of a tenant, or else the system's own.
+    Namespace(Option<u32>),
+    AllNamespaces,
+}
+
 /// A group of watchers, and which writes it should receive.
 struct Watching {
     group: WatcherGroup,
     /// The index of its first write in `acknowledged`; `None` if it is not awaited.
     first: Option<usize>,
-    tenant: Option<u32>,
+    scope: Scope,
 }
 
 /// The watchers of one `subscribe` step in one namespace.
@@ -63,24 +70,26 @@ impl Subscriptions {
         locked(&self.acknowledged).extend(writes);
     }
 
-    /// Adds watchers. If `awaited`, they should receive every write of their `tenant` from now on.
-    pub async fn add_watchers(&self, group: WatcherGroup, tenant: Option<u32>, awaited: bool) {
+    /// Adds watchers. If `awaited`, they should receive every write in their `scope` from now on.
+    pub async fn add_watchers(&self, group: WatcherGroup, scope: Scope, awaited: bool) {
         let first = awaited.then(|| locked(&self.acknowledged).len());
-        self.watchers.write().await.push(Watching { group, first, tenant });
+        self.watchers.write().await.push(Watching { group, first, scope });
     }
 
     /// Waits up to `at_most` for all deliveries, and returns how many are still missing.
     pub async fn undelivered(&self, at_most: Duration) -> usize {
         let (subscribers, watchers) = (self.subscribers.read().await, self.watchers.read().await);
         let writes = locked(&self.acknowledged).clone();
-        let ops_of = |first: usize, tenant: Option<u32>| -> Vec<OpId> {
-            let writes = writes.iter().skip(first).filter(|write| write.tenant == tenant);
+        let ops_of = |first: usize, scope: Scope| -> Vec<OpId> {
+            let writes = writes.iter().skip(first).filter(|write| {
+                [Scope::AllNamespaces, Scope::Namespace(write.tenant)].contains(&scope)
+            });
             writes.map(|write| write.op).collect()
         };
-        let own = ops_of(0, None);
+        let own = ops_of(0, Scope::Namespace(None));
         let notifications = subscribers.iter().map(|one| one.await_delivered(&own, at_most));
-        let events = watchers.iter().filter_map(|Watching { group, first, tenant }| {
-            let ops = ops_of((*first)?, *tenant);
+        let events = watchers.iter().filter_map(|Watching { group, first, scope }| {
+            let ops = ops_of((*first)?, *scope);
             Some(async move { group.await_delivered(&ops, at_most).await })
         });
         let (notifications, events) = join(join_all(notifications), join_all(events)).await;

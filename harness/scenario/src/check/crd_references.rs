@@ -1,8 +1,7 @@
 //! Checks the fields and CRDs that steps name against the CRDs of the scenario. Otherwise a typo
 //! fails late, or looks like a fault of the cluster: a pruned counter seems to lose every update.
 
-use serde_json::Value;
-
+use super::counter;
 use super::template::pruned_fields;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
@@ -34,8 +33,8 @@ pub fn problems(root: &Node, spec: &Spec) -> Vec<Problem> {
             }
             problems.extend(entity.iter().flat_map(|entity| unknown_fields(manifest, entity)));
         }
-        let counter = step.at("/contend/counter/field").zip(entity.and_then(Entity::schema));
-        problems.extend(counter.and_then(|(field, schema)| wrong_counter(field.node, schema)));
+        let contend = step.get("contend").zip(entity);
+        problems.extend(contend.and_then(|(contend, entity)| counter::problem(contend, entity)));
         let converted = step.at("/webhook/converts");
         problems.extend(converted.and_then(|name| undefined_crd(name.node, &defined)));
     }
@@ -79,27 +78,4 @@ fn unknown_fields(manifest: &Node, entity: &Entity) -> Vec<Problem> {
         Some(Problem::new(key.place.clone(), message).maybe_help(suggestion(&key.name, known)))
     });
     problems.collect()
-}
-
-fn wrong_counter(field: &Node, mut schema: &Value) -> Option<Problem> {
-    let help = "name a field with `type: integer` in the CRD";
-    for name in field.text()?.split('.') {
-        let additional = schema.get("additionalProperties").filter(|more| **more != false);
-        schema = match schema["properties"].get(name).or(additional) {
-            Some(below) => below,
-            None if schema["x-kubernetes-preserve-unknown-fields"] == true => return None,
-            None => {
-                let known = schema["properties"].as_object().into_iter().flatten();
-                let similar = suggestion(name, known.map(|(key, _)| key.as_str()));
-                let problem = field.problem(format!("the CRD does not define {}", quoted(name)));
-                return Some(problem.help(similar.unwrap_or_else(|| help.to_owned())));
-            }
-        };
-    }
-    let kind = schema["type"].as_str().filter(|kind| !["integer", "number"].contains(kind))?;
-    Some(
-        field
-            .problem(format!("a counter is a number, but this field has `type: {kind}`"))
-            .help(help),
-    )
 }

@@ -4,6 +4,7 @@
 
 mod aggregated;
 mod claim;
+mod counter;
 pub mod crd_references;
 mod curve;
 mod datastore;
@@ -23,6 +24,7 @@ pub mod schema;
 mod servers;
 mod systems;
 pub mod template;
+pub mod unwatched;
 mod worker_pods;
 mod zero;
 

@@ -231,6 +231,7 @@ const WITHOUT_OPERATOR: &str = r#"  steps:
         duration: 20s
         mix: { create: 3, get: 5, update: 2 }
         keys: { of: fill }
+        retries: 5 # two updates of one object can conflict
         payload: { size: SIZE }
     - name: settle
       wait: { until: delivered, atMost: 15s }
@@ -244,6 +245,13 @@ const WITHOUT_OPERATOR: &str = r#"  steps:
       needs: [write.ops.ok >= 300, watch.openedWatchers == 10, write.stored.expected > 0]
       confirmed: write.stored.missing == 0 && watch.lost == 0 && watch.pending == 0
       refuted: write.stored.missing > 0 || watch.lost > 0
+    - id: requests-succeed
+      statement: The API server accepts every request of the load.
+      otherwise: Some requests of the load fail.
+      problem: refuted
+      confirmed: write.ops.ok > 0 && write.ops.failed + write.ops.indeterminate == 0
+      refuted: write.ops.failed + write.ops.indeterminate > 0
+      shows: { what: failed requests, value: write.ops.failed + write.ops.indeterminate, of: write.ops.sent }
     - id: writes-are-fast
       statement: 99 % of the requests get a response within 1 s.
       otherwise: More than 1 % of the requests get no response within 1 s.
@@ -283,6 +291,13 @@ const WITH_OPERATOR: &str = r#"  operator:
       needs: [write.delivery.expected >= 190]
       confirmed: write.delivery.lost == 0 && write.delivery.lag.p99 <= duration("5s")
       refuted: write.delivery.lost > 0 || write.delivery.lag.p99 > duration("5s")
+    - id: requests-succeed
+      statement: The API server accepts every request of the load.
+      otherwise: Some requests of the load fail.
+      problem: refuted
+      confirmed: write.ops.ok > 0 && write.ops.failed + write.ops.indeterminate == 0
+      refuted: write.ops.failed + write.ops.indeterminate > 0
+      shows: { what: failed requests, value: write.ops.failed + write.ops.indeterminate, of: write.ops.sent }
     - id: quiet-when-idle
       statement: The operator writes nothing while no KIND changes.
       otherwise: The operator keeps writing although no KIND changes.

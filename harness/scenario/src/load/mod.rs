@@ -215,6 +215,7 @@ fn load_with(
         remaining.extend(check::template::problems(&root, &scenario.spec));
         remaining.extend(check::crd_references::problems(&root, &scenario.spec));
         remaining.extend(check::requests::warnings(&root));
+        remaining.extend(check::unwatched::problem(&root, &scenario.spec));
         remaining.extend(check::possible_typos(&root));
         remaining.extend(check::idle_writes::warnings(&root, &scenario.spec));
     } else {

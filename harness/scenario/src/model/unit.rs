@@ -66,7 +66,7 @@ pub struct Rate(f64);
 
 impl_quantity!(
     Rate,
-    r"^[0-9]+(\.[0-9]+)?/[sm]$",
+    r"^[0-9]+(\.[0-9]+)?/(s|sec|second|m|min|minute|h|hr|hour)$",
     "kab-rate",
     "a rate such as 40/s, 0.5/s or 600/m"
 );
@@ -87,15 +87,19 @@ impl FromStr for Rate {
     type Err = BadQuantity;
 
     fn from_str(s: &str) -> Result<Self, Self::Err> {
-        let (number, per) = s.split_once('/').ok_or_else(|| Self::bad(s))?;
-        let seconds = match per {
-            "s" => 1.0,
-            "m" => 60.0,
-            _ => return Err(Self::bad(s)),
-        };
-        let rate = decimal(number).ok_or_else(|| Self::bad(s))? / seconds;
-        if rate.is_finite() && rate > 0.0 { Ok(Self(rate)) } else { Err(Self::bad(s)) }
+        per_second(s).and_then(Self::of).ok_or_else(|| Self::bad(s))
     }
+}
+
+fn per_second(rate: &str) -> Option<f64> {
+    let (number, period) = rate.split_once('/')?;
+    let seconds = match period {
+        "s" | "sec" | "second" => 1.0,
+        "m" | "min" | "minute" => 60.0,
+        "h" | "hr" | "hour" => 3600.0,
+        _ => return None,
+    };
+    Some(decimal(number)? / seconds).filter(|rate| rate.is_finite())
 }
 
 impl fmt::Display for Rate {
@@ -110,7 +114,7 @@ pub struct Level(f64);
 
 impl_quantity!(
     Level,
-    r"^[0-9]+(\.[0-9]+)?/[sm]$",
+    r"^[0-9]+(\.[0-9]+)?/(s|sec|second|m|min|minute|h|hr|hour)$",
     "kab-level",
     "a rate such as 40/s, or 0/s for none"
 );
@@ -126,15 +130,7 @@ impl FromStr for Level {
     type Err = BadQuantity;
 
     fn from_str(s: &str) -> Result<Self, Self::Err> {
-        let zero = |s: &str| {
-            let number = s.strip_suffix("/s").or_else(|| s.strip_suffix("/m"))?;
-            decimal(number).filter(|&rate| rate == 0.0)
-        };
-        match (zero(s), s.parse::<Rate>()) {
-            (Some(rate), _) => Ok(Self(rate)),
-            (None, Ok(rate)) => Ok(Self(rate.per_second())),
-            (None, Err(_)) => Err(Self::bad(s)),
-        }
+        per_second(s).map(Self).ok_or_else(|| Self::bad(s))
     }
 }
 
@@ -269,14 +265,20 @@ mod tests {
 
     #[test]
     fn parses_units() {
-        assert_eq!("600/m".parse::<Rate>().unwrap().per_second(), 10.0);
+        for rate in ["10/sec", "600/m", "600/min", "36000/h", "36000/hour"] {
+            assert_eq!(rate.parse::<Rate>().unwrap().per_second(), 10.0);
+            let steps = format!(
+                "{{ name: a, load: {{ arrivals: {{ ramp: {{ from: 0/min, to: {rate}, duration: 2s }} }} }} }}, {{ name: b, load: {{ rate: {rate}, duration: 1s }} }}"
+            );
+            assert_eq!(crate::testing::with_steps(&steps), "");
+        }
         assert_eq!("250ms".parse::<Span>().unwrap().duration(), Duration::from_millis(250));
         assert_eq!("64MiB".parse::<Bytes>().unwrap().get(), 64 << 20);
     }
 
     #[test]
     fn rejects_invalid_quantities() {
-        for bad in ["", "40", "0/s", "-1/s", "1e3/s", "inf/s", "40/h", "40 /s", "4é/s"] {
+        for bad in ["", "40", "0/s", "-1/s", "1e3/s", "inf/s", "40/ms", "40 /s", "4é/s"] {
             assert!(bad.parse::<Rate>().is_err(), "{bad}");
         }
         for bad in ["", "20", "-1s", "1d", "s", "99999999999999999999h", "é5s"] {

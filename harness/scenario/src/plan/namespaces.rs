@@ -1,6 +1,6 @@
 //! Checks the steps that spread over namespaces.
 
-use crate::model::{Resource, Spec, Step, SubscribeClient, Verb};
+use crate::model::{Resource, Spec, Step, Subscribe, SubscribeClient, Verb};
 
 /// Returns a step whose `namespaces` cannot work in this cell, and what to write instead.
 pub(super) fn unsupported(spec: &Spec) -> Option<(&str, String)> {
@@ -11,6 +11,9 @@ fn problem(step: &Step, spec: &Spec) -> Option<String> {
     let (namespaces, resource) = match &step.verb {
         Verb::Seed(seed) => (seed.namespaces, seed.resource),
         Verb::Load(load) => (load.traffic.namespaces, load.traffic.resource),
+        Verb::Subscribe(subscribe) if subscribe.all_namespaces => {
+            return all_namespaces_problem(subscribe, spec).map(str::to_owned);
+        }
         Verb::Subscribe(subscribe) => (subscribe.namespaces, subscribe.resource),
         Verb::Apply(apply) => (apply.namespaces, Resource::Entity),
         _ => return None,
@@ -45,6 +48,22 @@ fn problem(step: &Step, spec: &Spec) -> Option<String> {
         _ => return None,
     };
     Some(why.to_owned())
+}
+
+fn all_namespaces_problem(step: &Subscribe, spec: &Spec) -> Option<&'static str> {
+    if spec.entity.is_none() || !step.resource.is_entity() || step.when.is_some() {
+        Some(
+            "`allNamespaces` works only for watchers of your own CRD, and without `when`; remove the key",
+        )
+    } else if step.namespaces.is_some() {
+        Some("write either `namespaces` or `allNamespaces`")
+    } else if spec.cluster.use_installed_crd.is_some() {
+        Some(
+            "with an installed CRD, these watchers would read objects that are not kab's; write `namespaces` instead",
+        )
+    } else {
+        None
+    }
 }
 
 /// Returns the name and the `namespaces` of the seed step whose objects a load uses.

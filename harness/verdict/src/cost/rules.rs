@@ -38,6 +38,14 @@ pub struct Rules {
     pub streamed_lists_per_memory: f64,
     /// Growth is planned for this time.
     pub planned_days: f64,
+    /// etcd's default for `--max-request-bytes`.
+    pub max_object: u64,
+    /// A larger object has so little room that its next update can fail.
+    pub full_object: u64,
+    pub large_object: u64,
+    /// The API server's limit for all annotations of an object.
+    pub max_annotations: u64,
+    pub large_annotations: u64,
 }
 
 pub const RULES: Rules = Rules {
@@ -56,6 +64,11 @@ pub const RULES: Rules = Rules {
     streamed_watchers: 50.0,
     streamed_lists_per_memory: 3.0,
     planned_days: 730.0,
+    max_object: 1536 << 10,
+    full_object: (1536 - 48) << 10,
+    large_object: 1 << 20,
+    max_annotations: 256 << 10,
+    large_annotations: 200 << 10,
 };
 
 impl Rules {

@@ -310,3 +310,40 @@ async fn a_list_that_gets_keys_keeps_omitted_items_unless_the_remedy_is_applied(
         assert_eq!(stored["spec"]["slots"].as_array().unwrap().len(), slots, "{name}");
     }
 }
+
+#[test]
+fn a_stricter_status_breaks_creates_only_without_the_subresource() {
+    let sandbox = Sandbox::new();
+    let kinds = [("Lamp", json!({ "status": {} })), ("Bell", json!({}))];
+    for (file, required) in [("old.yaml", "state"), ("next.yaml", "since")] {
+        let crds = kinds.each_ref().map(|(kind, subresources)| {
+            let mut crd = crd(kind, OLD);
+            let version = &mut crd["spec"]["versions"][0];
+            version["subresources"] = subresources.clone();
+            version["schema"]["openAPIV3Schema"]["properties"]["status"] = json!({
+                "type": "object", "required": [required],
+                "properties": { "state": { "type": "string" }, "since": { "type": "string" } },
+            });
+            crd
+        });
+        write(&sandbox, file, &crds);
+    }
+    let objects = kinds.map(|(kind, _)| {
+        let mut object = object(kind, "default", "hall", json!({}));
+        object["status"] = json!({ "state": "on" });
+        object
+    });
+    write(&sandbox, "objects.yaml", &objects);
+    let change =
+        inspect(&sandbox, &["next.yaml", "--against", "old.yaml", "--objects", "objects.yaml"]);
+    change.assert_exit(1);
+    for (plural, effect) in
+        [("lamps", "Writes to the status fail"), ("bells", "can no longer be created")]
+    {
+        change.assert_finding(
+            &format!("change/{plural}.test.example.com/status.since"),
+            "problem",
+            &[effect],
+        );
+    }
+}

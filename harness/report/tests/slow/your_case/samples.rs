@@ -173,3 +173,27 @@ fn the_objects_of_the_command_cost_as_much_as_the_sample() {
         );
     }
 }
+
+#[needs(chromium)]
+#[test]
+fn an_object_near_a_size_limit_gets_no_yes() {
+    let annotated = |bytes: usize| {
+        let mut object = with_records("a", 1);
+        object["metadata"]["annotations"] = json!({ "copy": "\"".repeat(bytes) });
+        object.to_string()
+    };
+    let cases = [
+        (with_text(1_000_000), "Yes"),
+        (with_text(1_100_000), "Not known yet"),
+        (with_text(1_540_000), "No:"),
+        (annotated(200_000), "Yes"),
+        (annotated(210_000), "Not known yet"),
+    ];
+    let inputs = cases.each_ref().map(
+        |(sample, _)| json!({ "objects": 2, "writes": 0, "subscribers": 1, "sample": sample }),
+    );
+    for (answer, (_, verdict)) in answers(&inputs).0.iter().zip(cases) {
+        assert!(answer.verdict.starts_with(verdict), "{answer:?}");
+        assert_eq!(answer.text.contains("'s limit of"), verdict != "Yes", "{answer:?}");
+    }
+}

@@ -22,29 +22,24 @@ use kab_load::draw::Draws;
 use kab_load::keys::Keys;
 use kab_load::payload::resource_name;
 use kab_scenario::describe::counted;
-use kab_scenario::model::{Bursts, Contend, Retry};
+use kab_scenario::model::{Bursts, Contend, Counter, Retry};
 use kab_stats::contention::{Curve, Point};
 use serde_json::json;
 
 use self::objects::Objects;
 use self::rows::Rows;
 use self::tally::count;
-use super::StepError;
+use super::{StepError, Steps};
 use crate::load::{InvalidLoad, popularity};
-use crate::recorder::CellRecorder;
-use crate::system::System;
-use crate::workload::Workload;
 
 pub async fn run(
     name: &str,
     step: &Contend,
-    system: &System,
-    workload: &Workload,
-    recorder: &CellRecorder<'_>,
+    steps: &Steps<'_>,
 ) -> Result<ContendResults, StepError> {
     let mut rounds = Vec::new();
     for &writers in &step.writers {
-        rounds.push(round(name, step, writers, system, workload, recorder).await?);
+        rounds.push(round(name, step, writers, steps).await?);
     }
     Ok(results(&rounds))
 }
@@ -65,16 +60,22 @@ enum Counters {
 }
 
 impl Counters {
-    /// Creates the counters at 0, and a connection for each writer.
+    /// Creates the counters, and a connection for each writer.
     async fn set_up(
         names: &[String],
         step: &Contend,
         writers: u32,
-        system: &System,
+        Steps { planned, system, .. }: &Steps<'_>,
     ) -> Result<Self, StepError> {
+        let start = match (&step.counter, &planned.spec.entity) {
+            (Counter::Field(field), Some(entity)) => entity.counter_range(field).start,
+            _ => 0,
+        };
         Ok(match step.strategy.is_sql() {
             true => Self::Rows(Rows::set_up(names, step, writers, system).await?),
-            false => Self::Objects(Box::new(Objects::set_up(names, step, writers, system).await?)),
+            false => {
+                Self::Objects(Box::new(Objects::set_up(names, step, start, writers, system).await?))
+            }
         })
     }
 
@@ -209,10 +210,9 @@ async fn round(
     name: &str,
     step: &Contend,
     writers: u32,
-    system: &System,
-    workload: &Workload,
-    recorder: &CellRecorder<'_>,
+    steps: &Steps<'_>,
 ) -> Result<Round, StepError> {
+    let Steps { workload, recorder, .. } = *steps;
     let prefix = resource_name(name);
     let names: Vec<_> = (0..step.keys).map(|key| format!("{prefix}-{writers}-{key}")).collect();
     let keys = NonZeroU64::new(step.keys.into()).unwrap_or(NonZeroU64::MIN);
@@ -223,7 +223,7 @@ async fn round(
         max_attempts: step.attempts,
         retry: step.retry,
         jitter: Draws::new(workload.seed, &format!("{name}/{writers}/jitter")),
-        counters: Counters::set_up(&names, step, writers, system).await?,
+        counters: Counters::set_up(&names, step, writers, steps).await?,
         names,
         keys: Keys::new(keys, popularity(step.pick)?, draws).map_err(InvalidLoad::from)?,
         file: JsonlWriter::append_to(&recorder.folder.contend_path())?,
@@ -239,6 +239,15 @@ async fn round(
     state.file.finish()?;
     let round = count(writers, step.attempts, step.fits_model(), workload.seed, &attempts, &finals);
     recorder.notice(&summary(name, &round));
+    let invalid: Vec<_> =
+        attempts.iter().filter(|attempt| attempt.outcome == Class::Invalid).collect();
+    if let (Some(first), Counter::Field(_)) = (invalid.first(), &step.counter) {
+        recorder.warn(format!(
+            "step {name}: the API server rejected {} as invalid, which lowers the rates of this round: {}",
+            counted(invalid.len() as u64, "attempt"),
+            first.message
+        ));
+    }
     let file = JsonlWriter::append_to(&recorder.folder.counters_path())?;
     finals.into_iter().for_each(|counter| file.append(counter));
     file.finish()?;

@@ -9,6 +9,7 @@ use kab_clients::http::parse_json;
 use kab_cluster::client::{connect, connect_with_http2};
 use kab_evidence::attempt::Class;
 use kab_evidence::contend::Exchange;
+use kab_evidence::credentials::redact;
 use kab_scenario::model::{Contend, Counter, Outline, Strategy};
 use kube::Client;
 use kube::api::ApiResource;
@@ -49,11 +50,13 @@ struct Kind {
     field: String,
     /// Whether the value is stored as a string.
     is_text: bool,
+    /// The first value of the field. All other code counts from there.
+    start: i64,
 }
 
 impl Kind {
     /// `custom` is the scenario's own entity, if it has one.
-    fn of(counter: &Counter, custom: Option<&Outline>, namespace: &str) -> Self {
+    fn of(counter: &Counter, custom: Option<&Outline>, namespace: &str, start: i64) -> Self {
         let place = |api: &str, plural: &str| format!("{api}/namespaces/{namespace}/{plural}");
         match (counter, custom) {
             (Counter::Field(field), Some(custom)) => {
@@ -69,6 +72,7 @@ impl Kind {
                     rest: custom.clone(),
                     field: format!("/{}", field.replace('.', "/")),
                     is_text: false,
+                    start,
                 }
             }
             (Counter::ConfigMap, _) => Self {
@@ -78,6 +82,7 @@ impl Kind {
                 rest: Outline::default(),
                 field: "/data/n".to_owned(),
                 is_text: true,
+                start,
             },
             _ => Self {
                 api_version: API_VERSION.to_owned(),
@@ -92,6 +97,7 @@ impl Kind {
                 },
                 field: "/spec/message".to_owned(),
                 is_text: true,
+                start,
             },
         }
     }
@@ -113,6 +119,7 @@ impl Kind {
     }
 
     fn number(&self, value: u64) -> Value {
+        let value = self.start.saturating_add_unsigned(value);
         if self.is_text { value.to_string().into() } else { value.into() }
     }
 
@@ -131,7 +138,8 @@ impl Kind {
     /// Reads the counter from `object`.
     fn value(&self, object: &Value) -> Option<u64> {
         let found = object.pointer(&self.field)?;
-        found.as_u64().or_else(|| found.as_str()?.parse().ok())
+        let stored = found.as_i64().or_else(|| found.as_str()?.parse().ok())?;
+        Some(u64::try_from(stored.saturating_sub(self.start)).unwrap_or(0))
     }
 
     /// Adds type and name to the fields in `rest`.
@@ -145,10 +153,11 @@ impl Kind {
 }
 
 impl Objects {
-    /// Creates the counters `names` at 0, and opens the connections of the writers.
+    /// Creates the counters `names` at `start`, and opens the connections of the writers.
     pub async fn set_up(
         names: &[String],
         step: &Contend,
+        start: i64,
         writers: u32,
         system: &System,
     ) -> Result<Self, StepError> {
@@ -161,7 +170,7 @@ impl Objects {
                 false => connect_with_http2(&account).await?,
             },
             strategy: step.strategy,
-            kind: Kind::of(&step.counter, system.entity.as_ref(), &namespace),
+            kind: Kind::of(&step.counter, system.entity.as_ref(), &namespace, start),
             deadline: step.deadline.duration(),
             cache: None,
         };
@@ -195,7 +204,7 @@ impl Objects {
         let response = self.send(request).await?;
         match response.class {
             Class::Applied => Ok(()),
-            _ => Err(StepError::NoCounter { name: name.to_owned(), message: response.excerpt }),
+            _ => Err(StepError::NoCounter { name: name.to_owned(), message: message(response) }),
         }
     }
 
@@ -203,8 +212,11 @@ impl Objects {
     fn count(&self, name: &str, writer: u32, force: bool, value: u64) -> HttpRequest {
         let subresource = self.kind.subresource();
         // A status is applied alone.
-        let rest =
-            if subresource.is_empty() { self.kind.rest.example(name, TEXT) } else { json!({}) };
+        let rest = if subresource.is_empty() {
+            self.kind.rest.example(name, TEXT)
+        } else {
+            self.kind.rest.of_status().example(name, TEXT)
+        };
         let mut object = self.kind.object(name, rest);
         self.kind.put(&mut object, value);
         self.apply(name, subresource, writer, force, &object)
@@ -256,7 +268,7 @@ impl Objects {
             read: None,
             write: Some(exchange(&written, sent)),
             value: Some(value + 1),
-            message: if outcome == Class::Applied { String::new() } else { written.excerpt },
+            message: if outcome == Class::Applied { String::new() } else { message(written) },
         })
     }
 
@@ -347,6 +359,16 @@ impl Objects {
     }
 }
 
+/// Returns the sentence in the API server's error, or else the start of the response.
+fn message(response: HttpResponse) -> String {
+    // Conflicts are frequent, and the writer's next attempt is measured.
+    if response.class == Class::Conflict {
+        return response.excerpt;
+    }
+    let status = parse_json(&response.body).unwrap_or_default();
+    status["message"].as_str().map_or(response.excerpt, redact)
+}
+
 fn exchange(response: &HttpResponse, sent: usize) -> Exchange {
     let bytes = (sent + response.body.len()) as u64;
     Exchange {
@@ -365,7 +387,7 @@ mod tests {
     fn a_counter_has_its_own_name_in_the_template() {
         let template = [("spec".to_owned(), json!({ "id": "{name}" }))].into_iter().collect();
         let custom = Outline { template, ..Outline::default() };
-        let kind = Kind::of(&Counter::Field("spec.n".to_owned()), Some(&custom), "shop");
+        let kind = Kind::of(&Counter::Field("spec.n".to_owned()), Some(&custom), "shop", 0);
         assert_eq!(kind.rest.example("counter-1", TEXT)["spec"]["id"], "counter-1");
     }
 }

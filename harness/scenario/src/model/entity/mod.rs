@@ -4,6 +4,7 @@
 //! An entity consists of a CRD and a template for its objects. The system `bare` is a control plane
 //! with only this CRD installed.
 
+mod counter;
 pub mod placeholder;
 mod reconciled;
 
@@ -79,6 +80,10 @@ impl Entity {
     /// The default of `operator.reconciled`.
     pub fn default_reconciled(&self) -> String {
         reconciled::condition(self.written_version().unwrap_or(&Value::Null))
+    }
+
+    pub fn has_status_subresource(&self) -> bool {
+        self.written_version().is_some_and(|version| version["subresources"]["status"].is_object())
     }
 
     fn written_version(&self) -> Option<&Value> {

@@ -64,6 +64,9 @@ pub struct Subscribe {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "u32", range(min = 1, max = 1_000))]
     pub namespaces: Option<u32>,
+    /// Lets each watcher watch all namespaces, as an operator does. Only with your own CRD.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub all_namespaces: bool,
 }
 
 /// How a watcher gets all objects.
@@ -163,7 +166,11 @@ impl Action for Subscribe {
             (None, shares) => format!(", each of one of {shares} shares of the objects"),
         };
         let replace = if self.replace { " instead of the earlier watchers" } else { "" };
-        let spread = in_namespaces(self.namespaces);
+        let spread = if self.all_namespaces {
+            " of all namespaces".to_owned()
+        } else {
+            in_namespaces(self.namespaces)
+        };
         format!(
             "{who}{of}{spread}{selector}{relist}{replace}{replicas}{stall}, until the scenario ends"
         )

@@ -227,9 +227,10 @@ pub fn read(
         joined.steps.iter().map(|name| written_collection(steps, name, own)).collect();
     let tenants = tenants_of_operations(folder, steps)?;
     let wrote = |trace: &Trace, group: &WatchGroup| {
+        let is_cluster_wide = !group.path.contains("/namespaces/");
         let plural = plurals.get(usize::from(trace.step)).copied();
         plural.is_none_or(|plural| plural.is_empty() || group.path.ends_with(plural))
-            && tenants.get(&trace.op).copied() == group.tenant
+            && (is_cluster_wide || tenants.get(&trace.op).copied() == group.tenant)
     };
     let mut watch = check::check(folder, &files, joined, wrote, clock_error)?;
     let relative =

@@ -1,0 +1,119 @@
+//! Checks that the CRD lets a `contend` step increment its counter.
+
+use serde_json::Value;
+
+use crate::diagnostic::problem::Problem;
+use crate::diagnostic::suggest::{quoted, suggestion};
+use crate::model::{Contend, Entity};
+use crate::parse::tree::Node;
+
+const HELP: &str = "name a field with `type: integer` in the CRD. Without one, `seed` one object, and send it a `load` with \
+                    `mix: {update: 1}` and `retries`; its `retried` and `ops.failed` then show the conflicts";
+
+/// One object gets fewer updates in a second, even without fsync.
+const MAX_INCREMENTS_PER_SECOND: f64 = 2_000.0;
+
+pub(super) fn problem(step: &Node, entity: &Entity) -> Option<Problem> {
+    let field = step.at("/counter/field")?.node;
+    if field.text()?.starts_with("status.") && !entity.has_status_subresource() {
+        let problem = field.problem(
+            "the CRD has no status subresource, through which kab would write this counter",
+        );
+        return Some(
+            problem
+                .help("name a field below `spec`, or add `subresources: {status: {}}` to the CRD"),
+        );
+    }
+    wrong_field(field, entity.schema()?).or_else(|| low_maximum(step, field, entity))
+}
+
+fn wrong_field(field: &Node, mut schema: &Value) -> Option<Problem> {
+    for name in field.text()?.split('.') {
+        let additional = schema.get("additionalProperties").filter(|more| **more != false);
+        schema = match schema["properties"].get(name).or(additional) {
+            Some(below) => below,
+            None if schema["x-kubernetes-preserve-unknown-fields"] == true => return None,
+            None => {
+                let known = schema["properties"].as_object().into_iter().flatten();
+                let similar = suggestion(name, known.map(|(key, _)| key.as_str()));
+                let problem = field.problem(format!("the CRD does not define {}", quoted(name)));
+                return Some(problem.help(similar.unwrap_or_else(|| HELP.to_owned())));
+            }
+        };
+    }
+    if let Some(kind) = schema["type"].as_str().filter(|kind| !["integer", "number"].contains(kind))
+    {
+        return Some(
+            field
+                .problem(format!("a counter is a number, but this field has `type: {kind}`"))
+                .help(HELP),
+        );
+    }
+    let keyword = ["enum", "multipleOf"]
+        .into_iter()
+        .find(|key| schema.get(key).is_some_and(|value| *value != 1))?;
+    let message = format!(
+        "a counter rises by 1, so the API server rejects it once it breaks this field's `{keyword}`"
+    );
+    Some(field.problem(message).help("use a field without that limit").warning())
+}
+
+fn low_maximum(step: &Node, field: &Node, entity: &Entity) -> Option<Problem> {
+    let range = entity.counter_range(field.text()?);
+    let highest = range.highest?;
+    let room = highest.saturating_sub(range.start);
+    let help =
+        "use a field with a higher `maximum`, raise it in a copy of the CRD, or shorten `for`";
+    if room < 1 {
+        return Some(
+            field
+                .problem(format!(
+                    "this counter cannot rise, because the CRD allows at most {highest}"
+                ))
+                .help(help),
+        );
+    }
+    let step: Contend = serde_json::from_value(step.to_json()).ok()?;
+    let seconds = step.time.duration().as_secs_f64();
+    let writers = f64::from(*step.writers.iter().max()?);
+    let in_bursts = step.bursts.map_or(f64::INFINITY, |bursts| {
+        (seconds / bursts.pause.duration().as_secs_f64()).ceil()
+            * writers
+            * f64::from(bursts.updates)
+    });
+    let message = format!(
+        "this counter starts at {}, and the CRD allows at most {highest}, so the API server rejects all but the first \
+         {room} increments",
+        range.start
+    );
+    let can_reach = in_bursts.min(seconds * MAX_INCREMENTS_PER_SECOND) > room as f64;
+    can_reach.then(|| field.problem(message).help(help).warning())
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::{entity, with_spec};
+
+    #[test]
+    fn the_limits_of_the_field_are_reported_before_the_run() {
+        for (schema, template, expected) in [
+            ("type: integer, minimum: 3", "level: 7", ""),
+            ("type: integer, maximum: 27", "level: 7", ""),
+            ("type: integer, maximum: 26", "level: 7", "starts at 7,"),
+            ("type: integer, minimum: -2, maximum: 7", "level: 7", "starts at -2,"),
+            ("type: integer, minimum: 3, exclusiveMinimum: true, maximum: 9", "", "starts at 4,"),
+            ("type: integer, minimum: 3, maximum: 4, exclusiveMaximum: true", "", "cannot rise"),
+            ("type: integer, multipleOf: 5", "", "`multipleOf`"),
+            ("type: array", "", "`retries`"),
+        ] {
+            let entity = entity(&format!("level: {{ {schema} }}"), template);
+            let step = "strategy: put, writers: [2], for: 10s, bursts: { pause: 1s }, counter: { field: spec.level }";
+            let message =
+                with_spec(&format!("{entity}, steps: [{{ name: s, contend: {{ {step} }} }}]"));
+            assert!(
+                message.contains(expected) && message.is_empty() == expected.is_empty(),
+                "{schema}: {message}"
+            );
+        }
+    }
+}

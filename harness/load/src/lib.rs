@@ -32,7 +32,7 @@ pub use timing::{arrivals, closed, schedule};
 
 pub use arrivals::Arrivals;
 pub use closed::{Closed, ThinkTime, Until};
-pub use dialect::{BuiltIn, CustomResource, Dialect, Gateway, Spread, Template};
+pub use dialect::{BuiltIn, CustomResource, Dialect, Gateway, Spread, Template, share};
 pub use generator::{LoadError, run_load};
 pub use keys::{Keys, Popularity};
 pub use payload::Todos;

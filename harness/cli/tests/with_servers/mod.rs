@@ -13,6 +13,7 @@ mod engine_user;
 mod existing;
 mod faults;
 mod full_disk;
+mod generated;
 mod k3s;
 mod kind;
 mod kubeconfig;

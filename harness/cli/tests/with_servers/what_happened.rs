@@ -13,7 +13,7 @@ fn idle_writes_are_counted_deletes_continue_and_a_frozen_server_has_no_current_w
     let output = sandbox.run(&[SCENARIO], &[]).wait();
     let verdicts = sandbox.completed_record(&output).verdicts;
     assert!(
-        verdicts.len() == 3 && verdicts.iter().all(|one| one.verdict == Verdict::Confirmed),
+        verdicts.len() == 5 && verdicts.iter().all(|one| one.verdict == Verdict::Confirmed),
         "{verdicts:#?}"
     );
     assert!(output.stderr.contains("this status is always the same"), "{}", output.stderr);

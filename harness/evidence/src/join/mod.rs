@@ -243,9 +243,12 @@ impl Joined {
     }
 }
 
+/// The operation that last wrote the entity of each line in `store.jsonl`. Each `check` step appends its list.
+pub type StoredOps = Vec<Option<OpId>>;
+
 /// Reads the operation ids in the cell's `store.jsonl`, and whether that file is truncated. Returns
 /// `None` if the file does not exist.
-pub fn read_store(cell: &CellFolder) -> Result<Option<(OpIndex, bool)>, JsonlError> {
+pub fn read_store(cell: &CellFolder) -> Result<Option<(StoredOps, bool)>, JsonlError> {
     let path = cell.store_path();
     if !path.is_file() {
         return Ok(None);
@@ -253,13 +256,13 @@ pub fn read_store(cell: &CellFolder) -> Result<Option<(OpIndex, bool)>, JsonlErr
     let mut found = Vec::new();
     let truncated = read_in_order(
         &[path],
-        |ops: &mut Vec<OpId>, line| {
-            ops.extend(line::parse_stored_op(line)?);
+        |ops: &mut StoredOps, line| {
+            ops.push(line::parse_stored_op(line)?);
             Ok(())
         },
         |_, ops| found.extend(ops),
     )?;
-    Ok(Some((found.into_iter().collect(), !truncated.is_empty())))
+    Ok(Some((found, !truncated.is_empty())))
 }
 
 /// Lists the cell's operation logs: `ops.jsonl` and `ops-*.jsonl`.

@@ -139,7 +139,7 @@ fn reads_operations_from_store() {
     }
     store.finish().unwrap();
     let (found, truncated) = read_store(&cell).unwrap().unwrap();
-    assert!(found.contains(op(3)) && !found.contains(op(4)) && !truncated);
+    assert_eq!((found, truncated), (vec![Some(op(3)), None], false));
 }
 
 #[test]

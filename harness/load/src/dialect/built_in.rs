@@ -31,7 +31,7 @@ impl BuiltIn {
 impl KubernetesResource for BuiltIn {
     fn object(&self) -> Object<'_> {
         let Self { api_version, kind, ref path, fields } = *self;
-        Object { api_version, kind, path, subresource: "", fields }
+        Object { api_version, kind, path, subresource: "", fields, shares: 1 }
     }
 }
 

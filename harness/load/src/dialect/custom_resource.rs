@@ -17,6 +17,8 @@ pub struct CustomResource {
     pub template: Option<Template>,
     /// `/status`, or empty for the main resource.
     pub subresource: &'static str,
+    /// The number of [shares](super::share) of the existing objects, whose label an update must send again.
+    pub shares: u32,
 }
 
 impl CustomResource {
@@ -28,6 +30,7 @@ impl CustomResource {
             path: format!("/apis/{api_version}/namespaces/{namespace}/{plural}"),
             template: None,
             subresource: "",
+            shares: 1,
         }
     }
 
@@ -39,6 +42,7 @@ impl CustomResource {
             path: format!("/apis/{api_version}/{plural}"),
             template: None,
             subresource: "",
+            shares: 1,
         }
     }
 
@@ -57,9 +61,9 @@ impl CustomResource {
 
 impl KubernetesResource for CustomResource {
     fn object(&self) -> Object<'_> {
-        let Self { api_version, kind, path, template, subresource } = self;
+        let Self { api_version, kind, path, template, subresource, shares } = self;
         let fields = template.as_ref().map_or(Fields::Spec, Fields::Templated);
-        Object { api_version, kind, path, subresource, fields }
+        Object { api_version, kind, path, subresource, fields, shares: *shares }
     }
 }
 

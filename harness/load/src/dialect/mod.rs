@@ -11,6 +11,7 @@ mod gateway;
 mod object;
 mod protobuf;
 mod response;
+pub mod share;
 mod spread;
 mod template;
 

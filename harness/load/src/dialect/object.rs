@@ -5,7 +5,7 @@ use kab_evidence::id::OP_ANNOTATION;
 use kab_evidence::oplog::{OpKind, Outcome};
 use kab_wire::{Media, Method};
 
-use super::{Dialect, EntityVersion, OpInput, RequestBuffer, Template, response};
+use super::{Dialect, EntityVersion, OpInput, RequestBuffer, Template, response, share};
 
 /// Where an object stores the payload fields.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,6 +57,7 @@ pub(super) struct Object<'a> {
     /// Appended to the object's path: `/status`, or empty.
     pub subresource: &'a str,
     pub fields: Fields<'a>,
+    pub shares: u32,
 }
 
 impl Object<'_> {
@@ -132,6 +133,12 @@ impl Object<'_> {
             put(br#""labels":{"#);
             compiled.labels.write(input, &mut put);
             put(b"},");
+        } else if input.kind == OpKind::Update
+            && let Some(share) = share::of(input.name, self.shares)
+        {
+            for part in [r#""labels":{""#, share::LABEL, r#"":""#, &share, r#""},"#] {
+                put(part.as_bytes());
+            }
         }
         for part in [r#""annotations":{""#, OP_ANNOTATION, r#"":""#, input.op.text().as_str()] {
             put(part.as_bytes());

@@ -52,8 +52,6 @@ pub enum KeysError {
     Exponent(#[from] crate::zipf::BadExponent),
     #[error("invalid share of hot keys {share}: it must be from 0 to 1")]
     Share { share: f64 },
-    #[error("{keys} of {entities} objects cannot be hot: some objects must remain")]
-    Hot { keys: u64, entities: u64 },
 }
 
 impl Keys {
@@ -70,9 +68,8 @@ impl Keys {
             Popularity::Hot { share, .. } if !(0.0..=1.0).contains(&share) => {
                 return Err(KeysError::Share { share });
             }
-            Popularity::Hot { keys, .. } if keys >= entities => {
-                return Err(KeysError::Hot { keys: keys.get(), entities: entities.get() });
-            }
+            // Deletes can leave only the hot ones.
+            Popularity::Hot { keys, .. } if keys >= entities => Sampler::Uniform,
             Popularity::Hot { keys, share } => Sampler::Hot { keys: keys.get(), share },
         };
         Ok(Self { entities, sampler, draws, deleted: Vec::new() })
@@ -165,6 +162,13 @@ mod tests {
     }
 
     #[test]
+    fn without_cold_entities_all_are_hot() {
+        for entities in [3, 5] {
+            assert!(counts(&keys(entities, hot(5, 0.5), 1), 200).iter().all(|count| *count > 20));
+        }
+    }
+
+    #[test]
     fn sequential_wraps_around() {
         let keys = keys(3, Popularity::Sequential, 1);
         assert_eq!([0, 1, 2, 3, 4].map(|i| keys.entity(i)), [0, 1, 2, 0, 1]);
@@ -179,8 +183,7 @@ mod tests {
     #[test]
     fn rejects_invalid_parameters() {
         let ten = NonZeroU64::new(10).unwrap();
-        for bad in [hot(10, 0.5), hot(1, 1.5), hot(1, f64::NAN), Popularity::Zipf { exponent: 0.0 }]
-        {
+        for bad in [hot(1, 1.5), hot(1, f64::NAN), Popularity::Zipf { exponent: 0.0 }] {
             assert!(Keys::new(ten, bad, Draws::new(1, "keys")).is_err(), "{bad:?}");
         }
     }

@@ -80,6 +80,9 @@ pub struct Existing {
     pub step: String,
     pub payload: Payload,
     pub count: u64,
+    /// Set if the step has labelled this many shares.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shares: Option<u32>,
     /// The entities that earlier loads have deleted and that this one skips, in ascending order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deleted: Vec<u64>,
@@ -177,12 +180,16 @@ impl Job {
             }
             Endpoint::Apiserver { namespace, kubeconfigs } => (
                 self.accounts(kubeconfigs).await?,
-                spread_dialect(
-                    traffic.resource,
-                    self.entity.as_ref(),
-                    namespace,
-                    traffic.namespaces,
-                ),
+                match existing.and_then(|existing| existing.shares) {
+                    // Only Todos have shares.
+                    Some(shares) => Arc::new(CustomResource { shares, ..todo_resource(namespace) }),
+                    None => spread_dialect(
+                        traffic.resource,
+                        self.entity.as_ref(),
+                        namespace,
+                        traffic.namespaces,
+                    ),
+                },
             ),
         };
         Ok(Work {
@@ -217,10 +224,7 @@ impl Job {
 /// entity, if it has one.
 pub fn dialect(resource: Resource, custom: Option<&Outline>, namespace: &str) -> Arc<dyn Dialect> {
     match (resource, custom) {
-        (Resource::Entity, None) => {
-            let api_version = format!("{GROUP}/{VERSION}");
-            Arc::new(CustomResource::namespaced(&api_version, KIND, namespace, PLURAL))
-        }
+        (Resource::Entity, None) => Arc::new(todo_resource(namespace)),
         (Resource::Entity, Some(custom)) => {
             let template = Template::new(&custom.template, &custom.patch);
             Arc::new(custom_resource(custom, namespace).with_template(template))
@@ -248,6 +252,10 @@ pub fn spread_dialect(
     Arc::new(Spread::new(tenants, |tenant| {
         dialect(resource, custom, &tenant::namespace(home, tenant))
     }))
+}
+
+pub fn todo_resource(namespace: &str) -> CustomResource {
+    CustomResource::namespaced(&format!("{GROUP}/{VERSION}"), KIND, namespace, PLURAL)
 }
 
 fn custom_resource(custom: &Outline, namespace: &str) -> CustomResource {

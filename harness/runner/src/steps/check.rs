@@ -25,7 +25,7 @@ pub async fn run(
     workload: &Workload,
     recorder: &CellRecorder<'_>,
 ) -> Result<CheckResults, StepError> {
-    let seeded: u64 = locked(&workload.seeded).values().map(|(_, count)| count).sum();
+    let seeded: u64 = locked(&workload.seeded).values().map(|seed| seed.count).sum();
     let timeout = TIMEOUT + Duration::from_millis(seeded);
     let stored = tokio::time::timeout(timeout, async { system.read().await.stored().await }).await;
     // An unreadable database does not fail the step: the other evidence is still useful.

@@ -18,13 +18,12 @@ use kab_cluster::client::connect;
 use kab_evidence::results::SubscribeResults;
 use kab_evidence::tenant;
 use kab_lab::local::Local;
-use kab_load::Subscriber;
+use kab_load::{Subscriber, share};
 use kab_scenario::condition::Condition;
 use kab_scenario::describe::counted;
 use kab_scenario::model::{self, Provider, Relist, Resource, Subscribe, SubscribeClient};
 use kab_watch::{Stall, WatchSpec, Watchers, nats};
 
-use super::seed::SHARE_LABEL;
 use super::target::read_kubeconfig;
 use super::{StepError, Steps, tenants};
 use crate::cluster::Cluster;
@@ -240,7 +239,7 @@ async fn spec(
         max_concurrent_lists: None,
         selector: match step.shares {
             1 => step.selector.clone(),
-            _ => Some(format!("{SHARE_LABEL}={{i}}")),
+            _ => Some(format!("{}={{i}}", share::LABEL)),
         },
         shares: NonZeroU32::new(step.shares).filter(|shares| shares.get() > 1),
         own_connections: false,

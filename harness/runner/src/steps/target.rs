@@ -51,7 +51,7 @@ pub async fn job(
         },
     };
     let made = |keys: &kab_scenario::model::Keys| {
-        let (payload, count) = locked(&workload.seeded).get(&keys.of)?.clone();
+        let Seed { payload, count, shares, .. } = locked(&workload.seeded).get(&keys.of)?.clone();
         // Only a load that deletes, too, skips them: another one may test what reading a deleted object does.
         let deletes = traffic.mix.get(&OpKind::Delete).is_some_and(|weight| *weight > 0);
         let deleted = match locked(&workload.deleted).get(&keys.of) {
@@ -60,7 +60,13 @@ pub async fn job(
             }
             _ => Vec::new(),
         };
-        Some(Existing { step: keys.of.clone(), payload, count, deleted })
+        Some(Existing {
+            step: keys.of.clone(),
+            payload,
+            count,
+            shares: (shares > 1).then_some(shares),
+            deleted,
+        })
     };
     Ok(Job {
         step: name.to_owned(),
@@ -86,7 +92,7 @@ pub async fn seed_work(
 ) -> Result<Work, StepError> {
     let (count, resource) = (step.count, step.resource);
     let todos: Todos = todos(name, workload.seed, &step.payload)?;
-    locked(&workload.seeded).insert(name.to_owned(), (step.payload.clone(), count));
+    locked(&workload.seeded).insert(name.to_owned(), step.clone());
     let (via, entity) = (seeded_via(resource, system), system.entity.as_ref());
     let system = system.read().await;
     let (peers, dialect): (Vec<Peer>, Arc<dyn Dialect>) = match via {

@@ -9,7 +9,7 @@ use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-use kab_scenario::model::{Payload, Step, Verb};
+use kab_scenario::model::{Seed, Step, Verb};
 
 pub use self::subscriptions::{Scope, Subscriptions, WatcherGroup, Write};
 use crate::sync::locked;
@@ -23,8 +23,8 @@ pub struct Workload {
     /// The first half of every operation id. The second half is a sequence number.
     pub nonce: u64,
     next_sequence: AtomicU64,
-    /// The payload and the number of entities of each `seed` step.
-    pub seeded: Mutex<HashMap<String, (Payload, u64)>>,
+    /// The `seed` steps that have started, by name.
+    pub seeded: Mutex<HashMap<String, Seed>>,
     /// The entities of each `seed` step that loads have deleted.
     pub deleted: Mutex<HashMap<String, BTreeSet<u64>>>,
     /// The values that `request` steps selected, by placeholder name.

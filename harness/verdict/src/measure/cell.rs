@@ -3,10 +3,10 @@
 use kab_evidence::attempt::Class;
 use kab_evidence::clock::Mono;
 use kab_evidence::folder::CellFolder;
-use kab_evidence::join::{Joined, OpIndex, Trace, read_store};
+use kab_evidence::join::{Joined, StoredOps, Trace, read_store};
 use kab_evidence::jsonl::JsonlError;
 use kab_evidence::record::{CellRecord, StepRecord};
-use kab_evidence::results::{ApplyResults, CheckResults, LoadResults};
+use kab_evidence::results::{ApplyResults, LoadResults};
 use kab_scenario::model::System;
 
 use crate::measure::measurements::{
@@ -52,7 +52,7 @@ impl CellMeasurements {
         measured.histories = history::read(folder, cell, &mut measured.marks)?;
         measured.marks.extend(marks::of_contend(folder)?);
         measured.add_deletes(folder, cell, &joined)?;
-        measured.add_unchanged(folder, &joined)?;
+        measured.add_unchanged(folder, cell, &joined)?;
         measured.add_reviews(folder, &joined)?;
         measured.add_loss_details(folder, cell)?;
         let files = [
@@ -73,7 +73,7 @@ impl CellMeasurements {
 
     /// Measures the joined operations and spans. `store` has the operations found in the store, if
     /// it was read.
-    fn from_joined(cell: &CellRecord, joined: &Joined, store: Option<&OpIndex>) -> Self {
+    fn from_joined(cell: &CellRecord, joined: &Joined, store: Option<&StoredOps>) -> Self {
         let mut measured = Self::from_record(cell);
         let cell = &capacity::with_probes(cell);
         // Every step that sends operations, and any that appears only in the operation log.
@@ -183,7 +183,7 @@ fn measure_step(
     cell: &CellRecord,
     name: &str,
     joined: &Joined,
-    store: Option<&OpIndex>,
+    store: Option<&StoredOps>,
 ) -> StepMeasurements {
     let step = cell.steps.iter().find(|step| step.name == name);
     let index = joined.steps.iter().position(|known| known == name);
@@ -198,10 +198,7 @@ fn measure_step(
     let subscribers = if is_own_kind { subscribers_before(cell, name) } else { 0 };
 
     let scheduled = step.is_some_and(|step| ["load", PROBE].contains(&step.verb.as_str()));
-    let checked = cell.steps.iter().any(|step| {
-        let stored = step.results_of::<CheckResults>().and_then(|check| check.stored);
-        step.ended.is_some() && stored.as_deref() == Some(name)
-    });
+    let found = store.and_then(|store| stored::found_by_check(cell, name, store));
     // Assume that an unknown system has a webhook.
     let has_webhook = System::from_name(&cell.system).is_none_or(System::has_webhook);
     let awaited = if is_own_kind { awaited(cell, name) } else { Vec::new() };
@@ -240,7 +237,7 @@ fn measure_step(
             timeline: timeline(traces.clone(), &distributions),
             phases: phases(in_order(), awaited),
             apiserver: index.and_then(|index| apiserver_time(joined, index)),
-            stored: store.filter(|_| checked).and_then(|ops| stored::compare(traces.clone(), ops)),
+            stored: found.and_then(|ops| stored::compare(traces.clone(), &ops)),
             waterfall: chains.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
             ..StepMeasurements::default()
         }

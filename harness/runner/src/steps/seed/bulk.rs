@@ -10,14 +10,12 @@ use kab_evidence::id::{OP_ANNOTATION, OpId};
 use kab_lab::cgroup;
 use kab_lab::etcd::Etcd;
 use kab_lab::local::LabError;
-use kab_load::Work;
+use kab_load::{Work, share};
 use kab_scenario::model::Seed;
 use kab_verdict::cost::Shape;
-use kube::Client;
-use kube::api::{Patch, PatchParams, Request};
 use serde_json::{Value, json};
 
-use super::SHARE_LABEL;
+use super::shares;
 use crate::cluster::Cluster;
 use crate::steps::StepError;
 use crate::steps::copy::{Original, await_visible, numbered_uid};
@@ -68,22 +66,9 @@ pub(super) async fn write_rest(
     let path = |index| format!("{collection}/{}", work.todos.code(index));
     let client = connect(cluster.admin()?).await?;
     let original = Original::read(&path(0), etcd).await?;
-    if step.shares > 1 {
-        label_first(&collection, &work.todos.code(0), &client).await?;
-    }
+    shares::label(1, step, work, cluster, &namespace).await?;
     into_etcd(original, step, work, etcd).await?;
     await_visible(path(step.count - 1), cluster, &client).await
-}
-
-/// The gateway sets no labels.
-async fn label_first(collection: &str, name: &str, client: &Client) -> Result<(), StepError> {
-    let label = Patch::Merge(json!({ "metadata": { "labels": { SHARE_LABEL: "0" } } }));
-    let labelled = async {
-        let request = Request::new(collection).patch(name, &PatchParams::default(), &label);
-        client.request_text(request.map_err(kube::Error::BuildRequest)?).await
-    };
-    labelled.await.map_err(StepError::api("labelling the first object"))?;
-    Ok(())
 }
 
 /// The shape of the first Todo, for the cost model.
@@ -117,9 +102,8 @@ async fn into_etcd(
     let mut object: Value = serde_json::from_slice(&value).unwrap_or_default();
     let uid = object["metadata"]["uid"].as_str().unwrap_or_default().to_owned();
     let entries = (1..step.count).map(|index| {
-        if step.shares > 1 {
-            let share = index % u64::from(step.shares);
-            object["metadata"]["labels"][SHARE_LABEL] = share.to_string().into();
+        if let Some(share) = share::of(&work.todos.code(index), step.shares) {
+            object["metadata"]["labels"][share::LABEL] = share.into();
         }
         let mut todo = todo(work, index);
         object["metadata"]["name"] = todo["code"].take();

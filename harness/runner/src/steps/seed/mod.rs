@@ -1,6 +1,7 @@
 //! `seed`: creates the entities that later steps work on.
 
 mod bulk;
+mod shares;
 
 use std::num::NonZeroU32;
 
@@ -23,11 +24,6 @@ use crate::sync::locked;
 use crate::system::System;
 use crate::workload::{Workload, Write};
 
-/// The label with the number of an object's share, in a step with `shares`.
-pub const SHARE_LABEL: &str = "kab.dev/share";
-
-const NO_LABELS: &str = "kab can label `shares` only in its own etcd, without encryption; use the provider `local` or `kind`";
-
 /// Time limit for each create.
 const DEADLINE: std::time::Duration = std::time::Duration::from_secs(30);
 
@@ -48,9 +44,6 @@ pub async fn run(
             _ = object.await_accepted() => {}
         }
     }
-    if step.shares > 1 && !step.bulk {
-        return Err(StepError::Condition(NO_LABELS.to_owned()));
-    }
     tenants::prepare(step.namespaces, 1, cluster, system).await?;
     let spec = SeedSpec {
         work: seed_work(name, step, DEADLINE, system, workload).await?,
@@ -68,6 +61,11 @@ pub async fn run(
                 created = step.count;
             }
         }
+    } else {
+        let namespace = system.namespace().await;
+        stop.interrupt(shares::label(created, step, &spec.work, cluster, &namespace))
+            .await
+            .transpose()?;
     }
     recorder.notice(&format!("{} created", counted(created, "object")));
     // The cost model covers only Kubernetes.

@@ -1,8 +1,10 @@
 //! Compares a step's creates with the final contents of the store, to find lost writes and rejected
 //! writes that were stored anyway.
 
-use kab_evidence::join::{OpIndex, Trace};
+use kab_evidence::join::{OpIndex, StoredOps, Trace};
 use kab_evidence::oplog::{OpKind, Outcome};
+use kab_evidence::record::CellRecord;
+use kab_evidence::results::CheckResults;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +27,21 @@ pub struct Stored {
     pub indeterminate_present: u64,
     /// Failed writes that are in the store, although they were rejected.
     pub failed_present: u64,
+}
+
+/// Returns what the last `check` of `step` found. The lists of other checks must not count, because an object can be lost
+/// between two of them.
+pub(crate) fn found_by_check(cell: &CellRecord, step: &str, store: &StoredOps) -> Option<OpIndex> {
+    let checks = cell
+        .steps
+        .iter()
+        .filter_map(|step| Some((step.ended?, step.results_of::<CheckResults>()?)));
+    let mut checks = Vec::from_iter(checks);
+    checks.sort_by_key(|(ended, _)| *ended);
+    let last = checks.iter().rposition(|(_, check)| check.stored.as_deref() == Some(step))?;
+    let skipped: usize = checks[..last].iter().filter_map(|(_, check)| check.entities).sum();
+    let lines = store.iter().skip(skipped).take(checks[last].1.entities.unwrap_or(usize::MAX));
+    Some(lines.flatten().copied().collect())
 }
 
 /// Looks up each create of `traces` in `store`. Returns `None` without creates.

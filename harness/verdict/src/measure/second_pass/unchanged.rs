@@ -9,6 +9,8 @@ use kab_evidence::folder::CellFolder;
 use kab_evidence::join::{Joined, oplog_files};
 use kab_evidence::jsonl::{self, JsonlError};
 use kab_evidence::oplog::{OpKind, OpRecord, Outcome};
+use kab_evidence::record::CellRecord;
+use kab_evidence::results::EtcdResults;
 
 use crate::measure::measurements::CellMeasurements;
 
@@ -17,6 +19,7 @@ impl CellMeasurements {
     pub(crate) fn add_unchanged(
         &mut self,
         folder: &CellFolder,
+        cell: &CellRecord,
         joined: &Joined,
     ) -> Result<(), JsonlError> {
         let repeated = repeated_revisions(joined);
@@ -36,10 +39,12 @@ impl CellMeasurements {
                 }
             })?;
         }
-        for mut writes in by_version.into_values() {
+        for ((_, revision), mut writes) in by_version {
             writes.sort_by_key(|write| write.sent);
-            for write in writes.iter().skip(1).filter(|write| write.kind != OpKind::Create) {
-                self.count_unchanged(write);
+            for (earlier, write) in writes.iter().zip(&writes[1..]) {
+                if write.kind != OpKind::Create && !was_restored(cell, revision, earlier, write) {
+                    self.count_unchanged(write);
+                }
             }
         }
         Ok(())
@@ -52,6 +57,19 @@ impl CellMeasurements {
             ops.unchanged += 1;
         }
     }
+}
+
+/// Returns true if a step between the two writes has set the database back, so that it gave out `revision` again.
+fn was_restored(cell: &CellRecord, revision: u64, earlier: &OpRecord, later: &OpRecord) -> bool {
+    let mut between = cell
+        .steps
+        .iter()
+        .filter(|step| earlier.sent < step.ended && Some(step.started) < later.done);
+    between.any(|step| match step.results_of::<EtcdResults>() {
+        Some(etcd) => etcd.revision < revision,
+        // In PostgreSQL, each update gets a new revision, so only a restore can repeat one.
+        None => step.verb == "servers",
+    })
 }
 
 fn is_stored(kind: OpKind, outcome: Outcome) -> bool {

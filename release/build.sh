@@ -8,6 +8,8 @@ cd "$(dirname "$0")/.."
 out=$(realpath -m "${1:-target/dist}")
 target=$(rustc --version --verbose | sed -n 's/^host: //p')
 
+release/check-memory.sh
+
 # musl has no NSS modules.
 [[ $target == *-musl* ]] || release/check-nss.sh
 

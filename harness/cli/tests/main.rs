@@ -20,6 +20,7 @@ mod language;
 mod links;
 mod open_files;
 mod publish;
+mod release;
 mod repetition;
 mod terminal;
 mod with_downloads {

@@ -19,6 +19,9 @@ use super::{ACCEPT_RETRY_DELAY, CHUNK_BYTES};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
+/// In WSL2's mirrored network, the port of a crashed server does not refuse a connection.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// After this many failed checks in a row, a server gets no new connections until a check succeeds.
 const MAX_FAILURES: u32 = 2;
 
@@ -95,7 +98,8 @@ impl Pool {
         let healthy: Vec<_> = self.backends.iter().filter(is_healthy).collect();
         for offset in 0..healthy.len() {
             let port = healthy[(turn + offset) % healthy.len()].port;
-            if let Ok(server) = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await {
+            let connecting = TcpStream::connect((Ipv4Addr::LOCALHOST, port));
+            if let Ok(Ok(server)) = tokio::time::timeout(CONNECT_TIMEOUT, connecting).await {
                 return Some(server);
             }
         }

@@ -12,6 +12,7 @@ pub fn advice(os: &str, arch: &str, args: impl Iterator<Item = String>) -> Optio
     (os != "linux").then(|| {
         format!(
             r#"kab needs Linux, because it reads /proc. On this system, run it in a container with Docker or Podman.
+Give its virtual machine 6 GiB of memory; colima and Podman have only 2 GiB by default.
 In this folder, build the image once, and then run your command in it:
 
   docker run --rm -v "${{PWD}}:/src" -w /src -e CARGO_TARGET_DIR=/tmp/target docker.io/library/rust:1 bash release/build.sh

@@ -3,10 +3,15 @@
 //!
 //! Rust's test runner cannot ignore a test once it has started, so the attribute decides when the test is compiled.
 
-use std::env;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::process::{self, Command};
+use std::sync::{Mutex, PoisonError};
+use std::{env, fs};
 
 use proc_macro::TokenStream;
 
+mod chromium;
 #[cfg(test)]
 mod tests;
 
@@ -26,6 +31,8 @@ enum Presence {
     With(&'static [&'static str]),
     /// Unless this command is on `PATH`.
     Without(&'static str),
+    /// If Chromium can show a page. A snap sees only some folders, and AppArmor can forbid the sandbox.
+    WithBrowser,
 }
 
 const fn need(name: &'static str, description: &'static str, presence: Presence) -> Need {
@@ -33,14 +40,14 @@ const fn need(name: &'static str, description: &'static str, presence: Presence)
 }
 
 const NEEDS: &[Need] = {
-    use Presence::{OnRequest, With, Without};
+    use Presence::{OnRequest, With, WithBrowser, Without};
     &[
         need("go", "`go` on `PATH`", With(&["go"])),
         need("kubectl", "`kubectl` on `PATH`", With(&["kubectl"])),
         need(
             "chromium",
-            "Chromium on `PATH` or in `KAB_CHROMIUM`",
-            With(&["chromium", "chromium-browser", "google-chrome"]),
+            "Chromium on `PATH` or in `KAB_CHROMIUM`, which can start its sandbox and open a file in `target/tmp`",
+            WithBrowser,
         ),
         need("duckdb", "Python with pip, to install DuckDB", With(&["pip3"])),
         need("no-nerdctl", "a machine without a working `nerdctl`", Without("nerdctl")),
@@ -120,13 +127,32 @@ impl Need {
             |command: &&str| env::split_paths(&path).any(|folder| folder.join(command).is_file());
         match self.presence {
             Presence::OnRequest => false,
-            Presence::With(_)
-                if self.name == "chromium" && environment("KAB_CHROMIUM").is_some() =>
-            {
-                true
-            }
+            Presence::WithBrowser => chromium::find(environment).is_some_and(|browser| {
+                static TRIED: Mutex<BTreeMap<PathBuf, bool>> = Mutex::new(BTreeMap::new());
+                let folder =
+                    environment("CARGO_TARGET_TMPDIR").map_or_else(env::temp_dir, PathBuf::from);
+                let mut tried = TRIED.lock().unwrap_or_else(PoisonError::into_inner);
+                *tried.entry(browser).or_insert_with_key(|browser| shows_page(browser, &folder))
+            }),
             Presence::With(commands) => commands.iter().any(is_installed),
             Presence::Without(command) => !is_installed(&command),
         }
     }
+}
+
+fn shows_page(browser: &Path, parent: &Path) -> bool {
+    const TEXT: &str = "kab can use this browser";
+    let folder = parent.join(format!("kab-browser-{}", process::id()));
+    let page = folder.join("page.html");
+    let headless = chromium::headless(browser, &folder);
+    // A browser that hangs must not stop the compiler.
+    let mut command = Command::new("timeout");
+    command.args(["-s", "KILL", "60"]).arg(browser).args(headless.get_args());
+    command.arg("--dump-dom").arg(format!("file://{}", page.display()));
+    let output = fs::create_dir_all(&folder)
+        .and_then(|()| fs::write(&page, TEXT))
+        .and_then(|()| command.output());
+    // A folder that remains does no harm.
+    let _ = fs::remove_dir_all(&folder);
+    output.is_ok_and(|output| String::from_utf8_lossy(&output.stdout).contains(TEXT))
 }

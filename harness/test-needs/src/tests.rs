@@ -1,3 +1,5 @@
+use std::os::unix::fs::PermissionsExt;
+
 use super::{NEEDS, prefix};
 
 /// Returns the reason for which a test with the needs `names` is ignored, if only `variables` are set.
@@ -29,7 +31,6 @@ fn a_test_that_needs_a_command_runs_if_that_is_installed_or_required() {
     let path = [("PATH", folder.path().to_str().unwrap())];
     assert!(ignored("go", &path).unwrap().contains("needs `go` on `PATH`"));
     assert_eq!(ignored("go", &[("KAB_REQUIRE", "go")]), None);
-    assert_eq!(ignored("chromium", &[("KAB_CHROMIUM", "/opt/chrome")]), None);
     assert_eq!(ignored("no-nerdctl", &path), None);
     for command in ["go", "nerdctl"] {
         std::fs::write(folder.path().join(command), "").unwrap();
@@ -56,5 +57,22 @@ fn each_need_is_documented_and_required_by_a_ci_job() {
         assert!(required.contains(&need.name), "no CI job has `{}` in KAB_REQUIRE", need.name);
         let row = format!("| `{}` | {} |", need.name, need.description);
         assert!(guide.contains(&row), "add to CONTRIBUTING.md: {row}");
+    }
+}
+
+#[test]
+fn a_browser_counts_only_if_it_shows_a_page() {
+    let folder = tempfile::tempdir().unwrap();
+    for (name, script, works) in [
+        ("working", r#"for url; do :; done; cat "${url#file://}""#, true),
+        ("confined", "echo ERR_FILE_NOT_FOUND", false),
+        ("no-sandbox", "exit 133", false),
+    ] {
+        let browser = folder.path().join(name);
+        std::fs::write(&browser, format!("#!/bin/sh\n{script}\n")).unwrap();
+        std::fs::set_permissions(&browser, PermissionsExt::from_mode(0o755)).unwrap();
+        let named = ("KAB_CHROMIUM", browser.to_str().unwrap());
+        assert_eq!(ignored("chromium", &[named]).is_none(), works, "{name}");
+        assert_eq!(ignored("chromium", &[named, ("KAB_REQUIRE", "chromium")]), None);
     }
 }

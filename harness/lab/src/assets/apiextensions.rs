@@ -6,13 +6,23 @@ use kab_evidence::process::AGGREGATED_APISERVER;
 
 use super::build::Build;
 use super::cache::Cache;
-use super::probe::{Unusable, version_with};
+use super::probe::{Unusable, minor_version, version_with};
 use super::search::{Binary, Program, Search};
-use super::{Asset, AssetError, Finder, Missing, pins};
+use super::{Asset, AssetError, Finder, Missing, Release, pins};
 use crate::host::ARCH;
 use crate::progress::{Progress, Silent};
 
 impl Finder {
+    /// Returns a finder for the minor version of an API server that kab has found, if kab supports it. A newer second
+    /// server would wait for APIs that the first one lacks.
+    #[must_use]
+    pub fn beside(self, apiserver_version: &str) -> Self {
+        Self {
+            release: Release::of(minor_version(apiserver_version)).unwrap_or(self.release),
+            ..self
+        }
+    }
+
     /// Finds, downloads or builds the binary. Blocks, for minutes if it has to build.
     pub fn find_apiextensions(&self, progress: &dyn Progress) -> Result<Asset, AssetError> {
         self.search_apiextensions(progress).run()
@@ -66,5 +76,19 @@ impl Program for Apiextensions {
 
     fn check(&self, _: &Path, _: &str) -> Result<(), Unusable> {
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_second_server_has_the_minor_version_of_the_first() {
+        for (found, expected) in [("v1.34.0", "v1.34."), ("v1.99.1", Release::DEFAULT.kubernetes)] {
+            let finder = Finder::from_env(Vec::new()).unwrap().beside(found);
+            let download = finder.search_apiextensions(&Silent).release.unwrap().path;
+            assert!(download.starts_with(expected), "{download}");
+        }
     }
 }

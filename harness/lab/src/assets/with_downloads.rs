@@ -16,6 +16,7 @@ fn all_files() -> Vec<ReleaseFile> {
             let components = [Etcd, Apiserver, ControllerManager];
             files.extend(components.map(|component| pins::pin(release, component, arch).unwrap()));
             files.push(pins::etcdutl(release.etcd, arch));
+            files.push(pins::apiextensions(release.kubernetes, arch));
         }
         files.extend([pins::nats(arch), pins::kind(arch), pins::kine(arch)]);
         files.push(postgres::release(rust_name).unwrap());

@@ -78,8 +78,21 @@ pub(super) fn html(matrix: &Matrix) -> Result<String, ReportError> {
             include_str!("../../templates/style.css"),
             include_str!("../../templates/matrix.css")
         ),
-        hash: STANDARD.encode(Sha256::digest(&script)),
+        hash: script_hash(&script),
         script,
     };
     Ok(page.render()?)
+}
+
+/// A browser turns CRLF into LF before it hashes a script. The templates of an older checkout on Windows have CRLF.
+fn script_hash(script: &str) -> String {
+    STANDARD.encode(Sha256::digest(script.replace("\r\n", "\n")))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_hash_is_that_of_the_script_with_line_feeds() {
+        assert_eq!(super::script_hash("a();\r\n"), "+WSChHudm5wpCSQagnxrPYQLCTKIKepXJrCCQYCpbMY=");
+    }
 }

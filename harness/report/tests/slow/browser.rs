@@ -1,13 +1,12 @@
 //! Opens the pages in Chromium, and checks for console errors, network requests, broken links and overflow on a phone.
 
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use kab_test_needs::needs;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
+use self::command::headless;
 use crate::files::copy_fixture;
 use crate::history::history;
 use crate::slow::suite::suite;
@@ -42,34 +41,16 @@ struct Layout {
     lost: Vec<String>,
 }
 
+#[path = "../../../test-needs/src/chromium.rs"]
+mod command;
+
 pub(crate) fn chromium() -> PathBuf {
-    let named = std::env::var_os("KAB_CHROMIUM").map(PathBuf::from);
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let names = ["chromium", "chromium-browser", "google-chrome"];
-    let mut all = std::env::split_paths(&path).flat_map(|dir| names.map(|name| dir.join(name)));
-    named.or_else(|| all.find(|file| file.is_file())).expect("Chromium is not installed")
+    command::find(&|name| std::env::var(name).ok()).expect("Chromium is not installed")
 }
 
-fn headless(chromium: &Path, profile: &Path) -> Command {
-    let mut command = Command::new(chromium);
-    command.args([
-        "--headless",
-        "--disable-gpu",
-        "--no-first-run",
-        "--disable-background-networking",
-        "--disable-component-update",
-        "--disable-sync",
-        // A probe changes the URL hundreds of times within seconds.
-        "--disable-ipc-flooding-protection",
-        "--allow-file-access-from-files",
-        "--enable-logging=stderr",
-    ]);
-    // Chromium's sandbox does not work as root.
-    if std::fs::metadata("/proc/self").unwrap().uid() == 0 {
-        command.arg("--no-sandbox");
-    }
-    command.arg(format!("--user-data-dir={}", profile.join("profile").display()));
-    command
+/// Ubuntu's Chromium is a snap, which has a `/tmp` of its own.
+fn visible_folder() -> tempfile::TempDir {
+    tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap()
 }
 
 /// Returns the layout of `page` on a phone, and the console's messages.
@@ -83,7 +64,7 @@ pub(crate) fn run_probe<T: DeserializeOwned>(
     html: &str,
     page: &Path,
 ) -> (T, Vec<String>) {
-    let profile = tempfile::tempdir().unwrap();
+    let profile = visible_folder();
     let probe = profile.path().join("probe.html");
     std::fs::write(&probe, html.replace("PAGE", &format!("file://{}", page.display()))).unwrap();
     let mut command = headless(chromium, profile.path());
@@ -103,7 +84,7 @@ pub(crate) fn run_probe<T: DeserializeOwned>(
 #[test]
 fn pages_fit_a_phone_and_load_no_external_resources() {
     let chromium = chromium();
-    let dir = tempfile::tempdir().unwrap();
+    let dir = visible_folder();
     suite(dir.path());
     let past = copy_fixture("version-2/suite");
     let page = history(&[past.path(), past.path()]).html().unwrap();
@@ -131,7 +112,7 @@ fn pages_fit_a_phone_and_load_no_external_resources() {
 #[needs(chromium)]
 #[test]
 fn the_register_prints_on_two_pages() {
-    let dir = tempfile::tempdir().unwrap();
+    let dir = visible_folder();
     let pdf = dir.path().join("risks.pdf");
     let mut command = headless(&chromium(), dir.path());
     command.arg("--no-pdf-header-footer").arg(format!("--print-to-pdf={}", pdf.display()));
@@ -147,7 +128,7 @@ fn the_register_prints_on_two_pages() {
 #[test]
 fn the_probe_detects_a_broken_page() {
     let chromium = chromium();
-    let dir = tempfile::tempdir().unwrap();
+    let dir = visible_folder();
     let page = dir.path().join("bad.html");
     let text = r##"<!DOCTYPE html><meta http-equiv="Content-Security-Policy" content="default-src 'none'">
         <p><img src="missing.png"><table width="900"><tr><td>wide</table><a href="#nowhere">x</a>"##;

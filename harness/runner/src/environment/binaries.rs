@@ -177,9 +177,11 @@ impl Wanted {
             etcdutl.insert(versions, GoProgram::etcdutl(&version).find(&others, progress)?.program);
         }
         let mut apiextensions = BTreeMap::new();
-        for &versions in &self.apiextensions {
-            apiextensions
-                .insert(versions, versions.select(&self.finder).find_apiextensions(progress)?);
+        for (versions, found) in
+            assets.iter().filter(|(versions, _)| self.apiextensions.contains(versions))
+        {
+            let finder = versions.select(&self.finder).beside(&found.apiserver.version);
+            apiextensions.insert(*versions, finder.find_apiextensions(progress)?);
         }
         let servers = if self.servers { self.find_servers(&others, progress)? } else { None };
         let kine = self.kine.then(|| GoProgram::kine().find(&others, progress)).transpose()?;

@@ -9,6 +9,7 @@ mod blockers;
 pub mod cleanup;
 pub mod kind;
 pub mod leftovers;
+pub mod loopback;
 mod permissions;
 pub mod requirements;
 pub mod shared;

@@ -136,6 +136,11 @@ async fn lifecycle(
     }
     let oplog = Arc::new(JsonlWriter::append_to(&folder.ops_path())?);
     let recorder = CellRecorder { run, progress, folder, oplog };
+    if !cluster.children().is_empty()
+        && let Some(warning) = environment::loopback::warning()
+    {
+        recorder.warn(warning.to_owned());
+    }
     cluster.track_processes();
     let metrics = Metrics::start(&cluster, &recorder).boxed_local().await?;
 

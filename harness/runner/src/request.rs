@@ -3,10 +3,10 @@
 //! A kept cluster is one that `kab up` started; it outlives the run.
 
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use kab_evidence::calibration::Calibration;
-use kab_evidence::clock::ClockAnchor;
+use kab_evidence::clock::{ClockAnchor, Mono};
 use kab_lab::assets::Finder;
 use kab_lab::progress::Progress;
 use kab_lab::state::Labs;
@@ -40,6 +40,8 @@ pub struct Request {
     pub cleanup: PendingCleanup,
     /// When the user started the command. The startup time counts from here.
     pub asked: ClockAnchor,
+    /// Set by the run once it has found, downloaded or built its servers.
+    pub binaries_ready: OnceLock<Mono>,
     /// The latest calibration of this build of kab on this machine, for the reports.
     pub calibration: Option<Calibration>,
 }

@@ -16,7 +16,7 @@ use std::process::{Command, ExitCode, ExitStatus, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
-const DURATION_HINT: &str = "the first time takes 8 to 16 minutes on two cores";
+const DURATION_HINT: &str = "the first time takes 8 to 21 minutes on two cores";
 
 // The elapsed time is printed after this much silence.
 const TERMINAL_INTERVAL: Duration = Duration::from_secs(1);

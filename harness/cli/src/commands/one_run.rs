@@ -3,7 +3,7 @@
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use kab_evidence::clock::{ClockAnchor, Mono};
 use kab_evidence::folder::{FolderError, RunFolder};
@@ -108,6 +108,7 @@ fn request(
         loaded,
         plan,
         asked: ClockAnchor::now(),
+        binaries_ready: OnceLock::new(),
         calibration: super::calibrate::latest(),
     })
 }
@@ -144,6 +145,8 @@ fn execute(
             None => kab_runner::run(request, &stop, &progress).await,
         })
     })?;
+    // A first build of the servers is no part of the time of a scenario.
+    let start = request.binaries_ready.get().copied().unwrap_or(start);
     let exit = finish(request, outcome, in_suite.filter(|_| !is_verbose()), start);
     // Deleting the cluster is quicker than cleaning it, and it may be the cause of an error.
     if matches!(exit, Err(_) | Ok(Exit::Interrupted)) {

@@ -5,6 +5,7 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use sha2::{Digest, Sha256};
 
@@ -18,6 +19,11 @@ use crate::progress::Progress;
 /// All builds use these flags, also those in `kind-config/`, so that they share Go's build cache. The linker drops
 /// the debug information, so the compiler need not write it.
 const BUILD: &[&str] = &["build", "-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false"];
+
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(7);
+
+/// An error shows this many lines of Go's output.
+const ERROR_LINES: usize = 20;
 
 /// An embedded Go module and its build settings.
 #[derive(Debug, Clone, Copy)]
@@ -61,12 +67,12 @@ pub(super) fn control_plane(release: Release, manager: bool) -> GoModule {
     let (description, build_time, tags) = match manager {
         false => (
             "etcd and kube-apiserver",
-            "the first build takes about 5 minutes on two CPU cores",
+            "the first build takes 4 to 12 minutes on two CPU cores",
             "",
         ),
         true => (
             "etcd, kube-apiserver and kube-controller-manager",
-            "the first build takes about 6 minutes on two CPU cores",
+            "the first build takes 5 to 14 minutes on two CPU cores",
             "manager",
         ),
     };
@@ -170,7 +176,7 @@ fn build(
     let go = Go { program: go, folder, cgo };
     let version = go.prepare(files)?;
     progress.status(&format!("building {description} with {version}: {build_time}"));
-    go.run(&[BUILD, &["-tags", tags, "-ldflags", ldflags, "-o", program, "."]].concat())?;
+    go.build(description, &["-tags", tags, "-ldflags", ldflags, "-o", program, "."], progress)?;
     Ok((folder.join(program), format!("built from {program}/ with {version}")))
 }
 
@@ -187,10 +193,10 @@ fn build_published(
     let go_version = go.prepare(&[("go.mod", "module kab.dev/tool\n\ngo 1.26.0\n")])?;
     let source = format!("{package}@{version}");
     progress.status(&format!(
-        "building {source} with {go_version}: the first build takes one to four minutes"
+        "building {source} with {go_version}: the first build takes 1 to 8 minutes on two CPU cores"
     ));
     go.run(&["get", &source])?;
-    go.run(&[BUILD, &["-ldflags", "-w", "-o", "tool", package]].concat())?;
+    go.build(&source, &["-ldflags", "-w", "-o", "tool", package], progress)?;
     Ok((folder.join("tool"), format!("built from {source} with {go_version}")))
 }
 
@@ -215,8 +221,22 @@ impl Go<'_> {
         Ok(version)
     }
 
+    fn build(&self, what: &str, args: &[&str], progress: &dyn Progress) -> Result<(), BuildError> {
+        let report = |log: &str| progress.status(&format!("building {what}: {}", advance(log)));
+        self.run_and_report(&[BUILD, &["-v"], args].concat(), &report).map(drop)
+    }
+
     /// Returns the last lines of output.
     fn run(&self, args: &[&str]) -> Result<Vec<String>, BuildError> {
+        self.run_and_report(args, &|_| ())
+    }
+
+    /// Passes the output so far to `report` every few seconds.
+    fn run_and_report(
+        &self,
+        args: &[&str],
+        report: &dyn Fn(&str),
+    ) -> Result<Vec<String>, BuildError> {
         let log = self.folder.join(format!("go-{}.log", args[0]));
         let spec = ChildSpec::new("go", self.program, log).args(args).dir(self.folder);
         // The user's Go workspace or flags would change the result.
@@ -225,13 +245,37 @@ impl Go<'_> {
         // Otherwise the compiler spends up to half of its time on garbage collection.
         let spec = spec.env("GOGC", "off").env("GOMEMLIMIT", "1GiB");
         let supervisor = Supervisor::new()?;
-        let ended = supervisor.spawn(spec)?.wait();
+        let child = supervisor.spawn(spec)?;
+        let output = || fs::read_to_string(child.log()).unwrap_or_default();
+        while child.wait_blocking(PROGRESS_INTERVAL).is_none() {
+            report(&output());
+        }
+        let ended = child.wait();
         if ended.success() {
             return Ok(ended.log_tail);
         }
         let (command, exit) = (args.join(" "), ended.to_string());
-        Err(BuildError::Failed { command, exit, log_tail: ended.log_tail })
+        Err(BuildError::Failed { command, exit, log_tail: last_messages(&output()) })
     }
+}
+
+/// With `-v`, Go prints the path of each package that it compiles.
+fn is_package(line: &str) -> bool {
+    !line.is_empty() && !line.contains(char::is_whitespace)
+}
+
+fn advance(log: &str) -> String {
+    match log.lines().filter(|line| is_package(line)).count() {
+        0 => format!("downloading modules ({} so far)", log.matches("go: downloading").count()),
+        packages => format!("compiling packages ({packages} so far)"),
+    }
+}
+
+/// Leaves out the packages, because Go compiles others after one has failed.
+fn last_messages(log: &str) -> Vec<String> {
+    let mut messages: Vec<_> =
+        log.lines().filter(|line| !is_package(line)).map(str::to_owned).collect();
+    messages.split_off(messages.len().saturating_sub(ERROR_LINES))
 }
 
 #[cfg(test)]
@@ -251,5 +295,14 @@ mod tests {
             assert!(release.node_image.starts_with(&format!("kindest/node:v{minor}.")));
         }
         assert_eq!(Release::of("1.2"), None);
+    }
+
+    #[test]
+    fn the_list_of_packages_shows_progress_and_hides_no_error() {
+        let downloads = "go: downloading example.com/a v1.0.0\n";
+        assert_eq!(advance(downloads), "downloading modules (1 so far)");
+        let log = format!("{downloads}a.go:1: no space left\n{}", "example.com/a/b\n".repeat(50));
+        assert_eq!(advance(&log), "compiling packages (50 so far)");
+        assert_eq!(last_messages(&log).last().unwrap(), "a.go:1: no space left");
     }
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use kab_backend::defect::{Defect, Defects};
+use kab_evidence::clock::Mono;
 use kab_lab::assets::{
     Asset, AssetError, Assets, Feature, Finder, GoProgram, Missing, Release, ServerFinder,
     ServerPrograms,
@@ -75,7 +76,10 @@ pub async fn find(
     tokio::select! {
         biased;
         () = stop.wait() => Ok(None),
-        found = run_blocking(progress, move |progress| wanted.find(progress)) => found.map(Some),
+        found = run_blocking(progress, move |progress| wanted.find(progress)) => {
+            request.binaries_ready.get_or_init(Mono::now);
+            found.map(Some)
+        }
     }
 }
 

@@ -41,7 +41,7 @@ pub struct GoProgram {
 const BROKER: GoModule = GoModule {
     name: "broker",
     description: "nats-server",
-    build_time: "the first build takes about a minute on two CPU cores",
+    build_time: "the first build takes 1 to 2 minutes on two CPU cores",
     files: &[
         ("main.go", include_str!("../../../broker/main.go")),
         ("go.mod", include_str!("../../../broker/go.mod")),
@@ -54,7 +54,7 @@ const BROKER: GoModule = GoModule {
 const DATASTORE: GoModule = GoModule {
     name: "datastore",
     description: "kine",
-    build_time: "the first build takes about 4 minutes on two CPU cores",
+    build_time: "the first build takes 4 to 10 minutes on two CPU cores",
     files: &[
         ("main.go", include_str!("../../../datastore/main.go")),
         ("go.mod", include_str!("../../../datastore/go.mod")),

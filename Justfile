@@ -33,3 +33,7 @@ calibrate *ARGS:
 # Render a run's report again, offline.
 report RUN:
     cargo kab report {{RUN}}
+
+# Bring all generated files up to date: schemas, tables of the manual, published pages and snapshots.
+regenerate:
+    .ci/regenerate

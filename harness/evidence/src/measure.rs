@@ -9,7 +9,7 @@
 //! pub bytes: usize,
 //! ```
 //!
-//! `UPDATE=1 cargo test -p kab-verdict --lib names` then adds the name to the table against which
+//! `just regenerate` then adds the name to the table against which
 //! scenarios are checked, and to `docs/measurements.md`.
 
 use std::borrow::Cow;

@@ -1,5 +1,5 @@
 //! Checks that the committed schemas of `record.json` and `report.json` match the types and the written files.
-//! `UPDATE=1 cargo test -p kab-report` regenerates them.
+//! `just regenerate` updates them.
 
 use std::path::PathBuf;
 
@@ -20,10 +20,7 @@ fn assert_up_to_date(name: &str, schema: schemars::Schema) {
         std::fs::write(path(name), &generated).unwrap();
     }
     let stored = std::fs::read_to_string(path(name)).unwrap();
-    assert!(
-        stored == generated,
-        "{name} is not what the types say: run UPDATE=1 cargo test -p kab-report"
-    );
+    assert!(stored == generated, "{name} is not what the types say: run just regenerate");
 }
 
 #[test]

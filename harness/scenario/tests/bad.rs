@@ -1,5 +1,5 @@
 //! Snapshot tests of the error messages for invalid files (`tests/bad`) and arguments. To update
-//! them, run `INSTA_UPDATE=always cargo test -p kab-scenario` and read the diff.
+//! them, run `just regenerate` and read the diff.
 
 use std::fs;
 

@@ -391,7 +391,7 @@ async fn a_notice_is_kept_in_the_status() {
     );
 }
 
-/// Update the snapshot with `INSTA_UPDATE=always cargo test -p kab-apps openapi`.
+/// Update the snapshot with `just regenerate`.
 #[tokio::test]
 async fn openapi_matches_the_snapshot() {
     let (gateway, _received) = hardened(None);

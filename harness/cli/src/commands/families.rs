@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     const INTRODUCTION: &str = "# Scenarios\n\n\
-        <!-- Generated: UPDATE=1 cargo test -p kab --bin kab families -->\n\n\
+        <!-- Generated: just regenerate -->\n\n\
         Run one with `just run-scenario NAME`, or a whole family with `just run-scenario suite:NAME`. The durations are\n\
         those of the published runs, on two cores. The folders `design*` have the manifests of\n\
         [the recommended design](../docs/design.md).\n";
@@ -107,7 +107,7 @@ mod tests {
         }
         assert!(
             std::fs::read_to_string(folder.join("README.md")).unwrap() == page,
-            "run with UPDATE=1"
+            "run `just regenerate`"
         );
     }
 }

@@ -10,7 +10,7 @@ use clap::{Arg, Command, CommandFactory};
 use crate::args::Cli;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
-const UPDATE: &str = "UPDATE=1 cargo test -p kab --bin kab reference";
+const UPDATE: &str = "just regenerate";
 
 #[test]
 fn the_page_of_commands_is_current() {

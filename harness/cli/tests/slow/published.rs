@@ -47,7 +47,7 @@ fn shows(name: &str, text: &str) {
         fs::write(Path::new(ROOT).join("README.md"), updated).unwrap();
         return;
     }
-    assert_eq!(shown, text, "run with UPDATE=1 to update the README");
+    assert_eq!(shown, text, "run `just regenerate`");
 }
 
 fn folder(name: &str) -> PathBuf {
@@ -126,7 +126,7 @@ fn the_pages_are_those_of_todays_code_and_scenarios_and_meet_the_rules_for_findi
             assert!(
                 fs::read_to_string(pages.join(&page)).unwrap()
                     == read(&format!("reports/{name}/{page}")),
-                "reports/{name}/{page} is outdated: run this test with UPDATE=1"
+                "reports/{name}/{page} is outdated: run `just regenerate`"
             );
         }
         assert!(

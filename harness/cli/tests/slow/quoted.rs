@@ -296,7 +296,7 @@ fn the_durations_are_those_of_the_published_runs_and_a_night_fits_three_hours() 
     if std::env::var_os("UPDATE").is_some() {
         fs::write(Path::new(ROOT).join(file), &json).unwrap();
     }
-    assert!(read(file) == json, "run with UPDATE=1, and then update the index of the scenarios");
+    assert!(read(file) == json, "run `just regenerate`");
     let nightly = kab_scenario::suite::list_suite("nightly").unwrap();
     // Five minutes for a scenario that has no published run.
     let night: u64 =

@@ -35,7 +35,7 @@ fn the_embedded_model_is_the_fit_of_the_published_runs_and_needs_valid_ones() {
         let json = serde_json::to_string_pretty(&model).unwrap() + "\n";
         std::fs::write("../verdict/src/cost/published.json", json).unwrap();
     } else {
-        assert_eq!(CostModel::published(), model, "run with UPDATE=1, then publish again");
+        assert_eq!(CostModel::published(), model, "run `just regenerate`");
     }
     assert!(model.heap_per_crd.is_some());
     assert_eq!(CostModel::fit(&runs[1..]), None);

@@ -1,5 +1,5 @@
 //! Generated from the fields of the measurements; do not edit. See `kab_evidence::measure`.
-//! To regenerate: `UPDATE=1 cargo test -p kab-verdict --lib names`.
+//! To regenerate: `just regenerate`.
 
 use super::Kind::{self, *};
 

@@ -51,8 +51,7 @@ mod tests {
             let found = fs::read_to_string(&path).unwrap_or_default();
             assert!(
                 found == text,
-                "schemas/{name}.schema.json is stale; run `UPDATE=1 cargo test -p kab-scenario \
-                 schema` and commit it"
+                "schemas/{name}.schema.json is stale; run `just regenerate` and commit it"
             );
         }
     }

@@ -1,5 +1,5 @@
 //! Derives the names and units of all measurements from the schemas of their types, and tests that the
-//! table in `kab-scenario` and the one in the manual are current. `UPDATE=1` regenerates both.
+//! table in `kab-scenario` and the one in the manual are current. `just regenerate` updates both.
 
 mod manual;
 mod source;
@@ -154,10 +154,7 @@ fn assert_current(file: &str, current: &str) {
     if std::env::var_os("UPDATE").is_some() && fs::read_to_string(file).unwrap() != current {
         fs::write(file, current).unwrap();
     }
-    assert!(
-        fs::read_to_string(file).unwrap() == current,
-        "{file} is stale; run `UPDATE=1 cargo test -p kab-verdict --lib names`"
-    );
+    assert!(fs::read_to_string(file).unwrap() == current, "{file} is stale; run `just regenerate`");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use super::{Fields, Names};
 
 const HEAD: &str = "\
 //! Generated from the fields of the measurements; do not edit. See `kab_evidence::measure`.
-//! To regenerate: `UPDATE=1 cargo test -p kab-verdict --lib names`.
+//! To regenerate: `just regenerate`.
 
 use super::Kind::{self, *};
 ";

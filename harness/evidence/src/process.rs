@@ -1,16 +1,14 @@
 //! Parses process names such as `informer-0-1` and `kab02-informer-0` into an instance of the
 //! system and a kind of process. Evidence identifies processes only by these names.
 
+pub use kab_terms::{AGGREGATED_APISERVER, AGGREGATED_ETCD};
+
 /// The kinds of processes whose exits kab counts: the application's, and the API server.
 pub const KINDS: [&str; 7] =
     ["gateway", "webhook", "informer", "operator", "relay", "consumer", APISERVER];
 
 /// The kind of `kube-apiserver`, the only one that is not part of the application.
 pub const APISERVER: &str = "apiserver";
-
-/// The second API server of `cluster.aggregated`, and its etcd.
-pub const AGGREGATED_APISERVER: &str = "apiextensions-apiserver";
-pub const AGGREGATED_ETCD: &str = "apiextensions-etcd";
 
 /// Returns true if a scenario's memory limit applies to this process. In a cell with API servers, it applies only
 /// to these.

@@ -19,6 +19,10 @@ pub use crate::model::suite::{Item, Part, Suite, SuiteKind, SuiteMetadata, Suite
 /// Marks a suite on the command line, as in `suite:quick`.
 pub const PREFIX: &str = "suite:";
 
+pub const NIGHTLY: &str = "nightly";
+/// The built-in suites of the five families, in the order in which lists show them.
+pub const FAMILIES: [&str; 5] = ["load", "etcd", "watches", "rbac", "conflicts"];
+
 /// A validated suite with its loaded scenarios.
 #[derive(Debug, Clone)]
 pub struct LoadedSuite {

@@ -9,6 +9,10 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+/// The second API server of `cluster.aggregated`, and its etcd.
+pub const AGGREGATED_APISERVER: &str = "apiextensions-apiserver";
+pub const AGGREGATED_ETCD: &str = "apiextensions-etcd";
+
 /// The kind of an operation.
 // The order of the variants sorts a load's `mix`, and so decides which requests a seed produces.
 #[derive(

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use super::families::{FAMILIES, NIGHTLY};
+use kab_scenario::suite::{FAMILIES, NIGHTLY};
 
 /// By suite and run, because another suite can run the same scenario with other settings.
 static SECONDS: LazyLock<BTreeMap<String, BTreeMap<String, u64>>> =

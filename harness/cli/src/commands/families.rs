@@ -5,13 +5,9 @@
 use std::path::Path;
 
 use kab_scenario::Entry;
-use kab_scenario::suite::{Listed, PREFIX, list_suite, suites};
+use kab_scenario::suite::{FAMILIES, Listed, NIGHTLY, PREFIX, list_suite, suites};
 
 use super::durations::minutes;
-
-pub(super) const NIGHTLY: &str = "nightly";
-/// These suites come first, in this order.
-pub(super) const FAMILIES: [&str; 5] = ["load", "etcd", "watches", "rbac", "conflicts"];
 
 pub(super) struct Family<'a> {
     /// Its title, and the suite that runs it, with the duration of that.

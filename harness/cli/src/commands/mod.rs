@@ -17,6 +17,7 @@ pub mod init;
 pub mod inspect;
 pub mod list;
 mod one_run;
+mod operator_args;
 pub mod publish;
 pub mod report;
 mod requirements;

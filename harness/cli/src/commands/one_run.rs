@@ -17,7 +17,7 @@ use kab_verdict::RunOutcome;
 
 use super::assets::finder;
 use super::clean::{clean_after_run, clean_before_run};
-use super::run::with_operator_credentials;
+use super::operator_args::with_operator_credentials;
 use super::{block_on, print};
 use crate::args::{AssetArgs, Resume};
 use crate::exit::{Exit, Failure, OrExit};

@@ -1,17 +1,12 @@
 //! `kab run`: loads a scenario, applies the options, and runs its plan. Suites are passed on to [`suite`].
 
-use std::env;
-use std::path::Path;
-
 use kab_evidence::clock::ClockAnchor;
-use kab_evidence::credentials::REDACTED;
-use kab_lab::assets::{is_executable, on_path};
 use kab_scenario::problem::Problem;
 use kab_scenario::suite::PREFIX;
 use kab_scenario::{Loaded, Plan};
-use serde_json::{Value, json};
 
 use super::one_run::{Reuse, default_out, start_run, suggest_resume};
+use super::operator_args::operator_overrides;
 use super::requirements::Requirements;
 use super::scenario_args::{load, seed};
 use super::{alarms, print, print_problems, problem_style, suite};
@@ -58,63 +53,6 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     outcome
 }
 
-/// Returns the `--set` arguments that copy the operator and its CRD from the scenario or project `file`.
-fn operator_overrides(file: &str, runs_its_command: bool) -> anyhow::Result<[String; 2]> {
-    let loaded = match Path::new(file).is_dir() {
-        true => {
-            let (text, path) = super::init::scenario_for_project(Path::new(file))?;
-            let name = path.display().to_string();
-            kab_scenario::load_text(&name, text, Some(path), &[])
-        }
-        false => kab_scenario::load(file, &[]),
-    };
-    let loaded = loaded.map_err(|problems| {
-        let problems = problems.render(problem_style());
-        anyhow::anyhow!(
-            "`--operator` needs a project's folder, or a valid scenario from `kab init CRD --operator \
-             COMMAND`:\n{problems}"
-        )
-    })?;
-    let spec = loaded.scenario.spec;
-    let (Some(entity), Some(operator)) = (&spec.entity, &spec.operator) else {
-        anyhow::bail!("{file} has no `operator`; write one with `kab init CRD --operator COMMAND`");
-    };
-    // Otherwise each scenario of a suite would start a cluster to find that out.
-    if runs_its_command && !operator.env.contains_key("PATH") {
-        operator.command.iter().take(1).try_for_each(|program| check_program(program))?;
-    }
-    let operator =
-        kab_scenario::model::Operator { source: Some(file.to_owned()), ..operator.clone() };
-    Ok([format!("entity={}", json!(entity)), format!("operator={}", json!(operator))])
-}
-
-/// Returns the stored `sets` of a run with `--operator`, with the credentials from the operator's own file.
-pub(super) fn with_operator_credentials(sets: &[String]) -> Vec<String> {
-    let original = || {
-        let [entity, operator, rest @ ..] = sets else { return None };
-        let stored: Value = serde_json::from_str(operator.strip_prefix("operator=")?).ok()?;
-        let lacks_any = [entity, operator].iter().any(|set| set.contains(REDACTED));
-        let file = stored["source"].as_str().filter(|_| lacks_any)?;
-        Some([&operator_overrides(file, false).ok()?[..], rest].concat())
-    };
-    original().unwrap_or_else(|| sets.to_vec())
-}
-
-/// Checks that the first word of `operator.command` can be executed.
-fn check_program(program: &str) -> anyhow::Result<()> {
-    let is_on_path = || on_path(program, &env::var_os("PATH").unwrap_or_default()).is_some();
-    let path = Path::new(program);
-    let problem = match program.contains('/') {
-        // A placeholder.
-        _ if program.contains('{') => return Ok(()),
-        true if !path.exists() => "does not exist; build it, or correct `operator.command`",
-        true if !is_executable(path) => "is not an executable file; use `chmod +x`",
-        false if !is_on_path() => "is not on PATH; write its path, and variables in `operator.env`",
-        _ => return Ok(()),
-    };
-    anyhow::bail!("the operator's binary {program} {problem}")
-}
-
 /// Loads and plans the scenario. If it is invalid, prints the errors and returns `None`.
 fn load_and_plan(args: &Run) -> Result<Option<(Loaded, Plan)>, Failure> {
     let loaded = match load(args) {
@@ -139,19 +77,4 @@ fn load_and_plan(args: &Run) -> Result<Option<(Loaded, Plan)>, Failure> {
         kab_runner::check_cluster(&cell.spec.cluster).or_exit(Exit::Usage)?;
     }
     Ok(Some((loaded, plan)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_program_must_exist_and_be_executable() {
-        for program in ["sh", "/bin/sh", "{kab}"] {
-            check_program(program).unwrap();
-        }
-        for (program, why) in [("./no", "not exist"), ("./Cargo.toml", "chmod"), ("A=1", "PATH")] {
-            assert!(check_program(program).unwrap_err().to_string().contains(why), "{program}");
-        }
-    }
 }

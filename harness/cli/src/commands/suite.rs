@@ -22,8 +22,8 @@ use super::assets::finder;
 use super::one_run::{
     InSuite, Reuse, default_out, exit_of, report_run, resume_run, start_run, suggest_resume,
 };
+use super::operator_args::with_operator_credentials;
 use super::requirements::Requirements;
-use super::run::with_operator_credentials;
 use super::scenario_args::{seed, source, with_workers};
 use super::{durations, print, print_problems};
 use crate::args::{AssetArgs, Resume, Run};

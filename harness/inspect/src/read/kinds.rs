@@ -4,8 +4,8 @@ use kab_cluster::discovery::{ServedApis, ServedResource};
 use kab_evidence::clock::wall;
 use serde::de::IgnoredAny;
 
-use super::Cluster;
 use super::api::{Failure, METADATA};
+use super::cluster::Cluster;
 use super::list::{Content, encoded};
 use super::objects::{Object, Objects};
 use super::writes::Writes;

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 
-use super::Cluster;
 use super::api::Failure;
+use super::cluster::Cluster;
 use super::list::{Content, encoded};
 use super::webhooks::{Admission, each};
 use crate::seen::{Seen, Unseen};

@@ -9,8 +9,8 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
-use super::Cluster;
 use super::api::{Failure, JSON, read_all};
+use super::cluster::Cluster;
 use crate::seen::{Seen, Unseen};
 
 /// The page size of kubectl.

@@ -3,11 +3,12 @@
 use kab_report::display::numbers::byte_size;
 use serde_json::Value;
 
+use super::cluster::Cluster;
 use super::kinds::Kind;
 use super::list::encoded;
 use super::metrics::Metrics;
+use super::quantity;
 use super::servers::Servers;
-use super::{Cluster, quantity};
 use crate::seen::Unseen;
 
 /// kubeadm and kind run the API servers as these pods. A managed cluster has none.

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kab_evidence::exposition::{self, Line, Lines, Sample};
 
-use super::Cluster;
 use super::api::{REQUEST_TIMEOUT, read_chunks};
+use super::cluster::Cluster;
 use super::kinds::qualified;
 use crate::seen::{Seen, Unseen};
 

@@ -2,6 +2,7 @@
 //! cluster's objects.
 
 pub mod api;
+mod cluster;
 pub mod files;
 pub mod kinds;
 pub mod labels;
@@ -9,6 +10,7 @@ pub mod list;
 pub mod memory;
 pub mod metrics;
 pub mod objects;
+mod observe;
 pub mod owners;
 pub mod quantity;
 pub mod role;
@@ -17,10 +19,7 @@ mod storage;
 pub mod webhooks;
 pub mod writes;
 
-use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::num::NonZeroU32;
-use std::time::Duration;
 
 use jiff::Timestamp;
 use k8s_openapi::api::admissionregistration::v1::{
@@ -29,96 +28,24 @@ use k8s_openapi::api::admissionregistration::v1::{
 use k8s_openapi::api::core::v1::ResourceQuota;
 use k8s_openapi::api::flowcontrol::v1::{FlowSchema, PriorityLevelConfiguration};
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, Role, RoleBinding};
-use kab_cluster::discovery::{ServedApis, discover};
-use kab_cluster::{client, kubeconfig};
-use kab_evidence::clock::{Mono, wall};
+use kab_cluster::discovery::ServedApis;
+use kab_evidence::clock::wall;
 use kab_lab::progress::Progress;
 
-use self::api::{Api, Failure, JSON};
+pub use self::cluster::{Cluster, Settings};
 use self::kinds::Kind;
 use self::labels::NamespaceLabels;
 use self::memory::Limit;
 use self::metrics::Metrics;
 use self::owners::Orphans;
 use self::servers::Servers;
-use self::webhooks::Webhooks;
+use self::webhooks::{ADMISSION, Webhooks};
 use crate::InspectError;
 use crate::crd::{self, Crd, ServiceRef};
 use crate::seen::{Seen, Unseen};
 
 const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
 const FLOW_CONTROL: &str = "/apis/flowcontrol.apiserver.k8s.io/v1";
-const ADMISSION: &str = "/apis/admissionregistration.k8s.io/v1";
-
-/// How to read a cluster, and what the user knows about it.
-#[derive(Debug, Clone, Copy)]
-pub struct Settings {
-    /// `None` sends the LISTs without pauses.
-    pub lists_per_second: Option<NonZeroU32>,
-    /// How many objects of each kind to read. `None` reads all.
-    pub max_objects: Option<u64>,
-    /// How long to watch writes. Zero omits the watches.
-    pub observe: Duration,
-    /// A deletion is a problem after this time.
-    pub stuck_after: Duration,
-    /// In bytes. The API does not expose it.
-    pub etcd_quota: Option<u64>,
-    /// In bytes, for each API server. `None` looks for it in the cluster.
-    pub memory_limit: Option<u64>,
-}
-
-/// A read-only connection to the cluster of one context.
-pub struct Cluster {
-    pub(crate) context: String,
-    pub(crate) settings: Settings,
-    api: Api,
-    next_list: Cell<Mono>,
-}
-
-impl Cluster {
-    /// Prepares a client for `context` of the user's kubeconfig, without sending a request.
-    pub async fn connect(context: &str, settings: Settings) -> Result<Self, InspectError> {
-        client::install_tls_provider();
-        let api = Api::new(client::connect_with(kubeconfig::select(context)?).await?);
-        Ok(Self { context: context.to_owned(), settings, api, next_list: Cell::new(Mono::now()) })
-    }
-
-    pub(crate) fn requests(&self) -> u64 {
-        self.api.requests()
-    }
-
-    async fn discover(&self) -> Result<ServedApis, InspectError> {
-        discover(&self.api.client).await.map_err(|error| self.unreachable(&error.into()))
-    }
-
-    /// Reads the installed CRD `name`. Fails only if the cluster is unreachable.
-    pub(crate) async fn crd(&self, name: &str) -> Result<Seen<Option<Crd>>, InspectError> {
-        match self.api.get(&format!("{}/{name}", crd::COLLECTION), JSON).await {
-            Ok(crd) => Ok(Ok(Some(crd))),
-            Err(Failure::NotFound) => Ok(Ok(None)),
-            Err(why @ Failure::Forbidden) => Ok(Err(Unseen::new(name, why))),
-            Err(why) => Err(self.unreachable(&why)),
-        }
-    }
-
-    /// Leaves out what kab may not read, because the finding does not depend on it.
-    async fn api_services(&self, apis: &ServedApis) -> BTreeMap<String, ServiceRef> {
-        let mut services = BTreeMap::new();
-        for api in &apis.unavailable {
-            let Some((group, version)) = api.group_version.split_once('/') else { continue };
-            let path = format!("/apis/apiregistration.k8s.io/v1/apiservices/{version}.{group}");
-            let found: serde_json::Value = self.api.get(&path, JSON).await.unwrap_or_default();
-            if let Ok(service) = serde_json::from_value(found["spec"]["service"].clone()) {
-                services.insert(api.group_version.clone(), service);
-            }
-        }
-        services
-    }
-
-    fn unreachable(&self, why: &Failure) -> InspectError {
-        InspectError::Unreachable { context: self.context.clone(), why: why.to_string() }
-    }
-}
 
 /// The state of a cluster.
 pub struct Snapshot {
@@ -171,7 +98,7 @@ impl Snapshot {
         let has_webhooks = webhooks::each(&admission).next().is_some();
         kinds::read_versions(cluster, &mut kinds).await;
         // Before the objects, so that a deletion that was about to finish has finished.
-        writes::observe(cluster, &mut kinds, progress).await;
+        observe::observe(cluster, &mut kinds, progress).await;
         let calls = match &servers {
             _ if !has_webhooks => Ok(BTreeMap::new()),
             Ok(servers) => servers.calls_since(cluster).await,

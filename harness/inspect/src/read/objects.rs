@@ -3,6 +3,7 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash, Hasher};
 
 use jiff::Timestamp;
 use kab_cluster::discovery::ServedResource;
@@ -10,7 +11,6 @@ use kab_verdict::cost::{Shape, Structure};
 use serde::Deserialize;
 
 use super::api::Failure;
-use super::owners::{self, OwnerReference};
 use crate::crd::Condition;
 use crate::names::{Examples, MAX_NAMES};
 
@@ -105,6 +105,22 @@ pub struct VersionUse {
     pub managers: BTreeSet<String>,
 }
 
+#[derive(Debug, Clone, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct OwnerReference {
+    pub api_version: String,
+    pub kind: String,
+    pub name: String,
+    pub uid: String,
+}
+
+/// Hashes what the garbage collector compares.
+pub fn identity(namespace: Option<&str>, name: &str, uid: &str) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    (namespace, name, uid).hash(&mut hasher);
+    hasher.finish()
+}
+
 #[derive(Debug, Default)]
 pub struct Objects {
     pub read: u64,
@@ -127,7 +143,7 @@ pub struct Objects {
     /// For namespaces in `deletions`: the types of their true conditions.
     pub conditions: BTreeSet<String>,
     pub managed_versions: BTreeMap<String, VersionUse>,
-    /// See [`owners::identity`].
+    /// See [`identity`].
     pub(super) identities: Vec<u64>,
     /// The identities that owner references name, if the owner is in the same namespace.
     pub owners: Vec<u64>,
@@ -178,10 +194,10 @@ impl Objects {
         self.add_managed_versions(&metadata);
 
         let namespace = metadata.namespace.as_deref();
-        self.identities.push(owners::identity(namespace, &metadata.name, &metadata.uid));
+        self.identities.push(identity(namespace, &metadata.name, &metadata.uid));
         if metadata.deletion_timestamp.is_none() {
             for owner in &metadata.owner_references {
-                self.owners.push(owners::identity(namespace, &owner.name, &owner.uid));
+                self.owners.push(identity(namespace, &owner.name, &owner.uid));
             }
         }
         Ok(())

@@ -5,30 +5,19 @@
 //! created is not mistaken for a missing one.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::hash::{DefaultHasher, Hash, Hasher};
 
 use jiff::Timestamp;
 use kab_cluster::discovery::{ServedApis, ServedResource};
-use serde::Deserialize;
 
-use super::Cluster;
 use super::api::Failure;
+use super::cluster::Cluster;
 use super::kinds::{Kind, qualified};
 use super::list::Content;
-use super::objects::{Metadata, Object};
+use super::objects::{Metadata, Object, OwnerReference, identity};
 use crate::seen::Unseen;
 
 /// How many objects of one kind kab looks up the owners for.
 const MAX_SUSPECTS: usize = 2000;
-
-#[derive(Debug, Clone, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct OwnerReference {
-    api_version: String,
-    kind: String,
-    pub name: String,
-    pub uid: String,
-}
 
 /// Why a reference is invalid, the most harmful last.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,13 +40,6 @@ pub struct Orphan {
 pub struct Orphans {
     pub found: Vec<Orphan>,
     pub gaps: Vec<Unseen>,
-}
-
-/// Hashes what the garbage collector compares.
-pub fn identity(namespace: Option<&str>, name: &str, uid: &str) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    (namespace, name, uid).hash(&mut hasher);
-    hasher.finish()
 }
 
 /// An object none of whose owners was among the objects that kab read.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use kab_cluster::discovery::ServedResource;
 
-use super::Cluster;
+use super::cluster::Cluster;
 use super::kinds::BUILT_IN;
 use crate::InspectError;
 use crate::crd::{self, Crd};

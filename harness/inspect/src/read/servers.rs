@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Cluster;
+use super::cluster::Cluster;
 use super::metrics::{CallsByWebhook, Metrics};
 use crate::seen::{Seen, Unseen};
 

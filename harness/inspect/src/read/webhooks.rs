@@ -10,11 +10,13 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde::Deserialize;
 
 use super::api::{Failure, JSON};
+use super::cluster::Cluster;
 use super::list::encoded;
 use super::metrics::{CallsByWebhook, Phase};
-use super::{ADMISSION, Cluster};
 use crate::crd::{self, ClientConfig, Crd, ServiceRef};
 use crate::seen::{Seen, Unseen};
+
+pub(super) const ADMISSION: &str = "/apis/admissionregistration.k8s.io/v1";
 
 pub struct Webhooks {
     pub admission: Admission,

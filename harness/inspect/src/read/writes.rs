@@ -1,22 +1,16 @@
-//! Watches the custom resources for some seconds, and counts their writes.
+//! Watches a custom resource for some seconds, and counts its writes.
 
 use std::collections::HashMap;
 use std::time::Duration;
 
-use futures::{StreamExt, stream};
 use kab_evidence::clock::Mono;
 use kab_evidence::exposition::Lines;
-use kab_lab::progress::Progress;
 use serde::Deserialize;
 
-use super::Cluster;
 use super::api::{Failure, JSON, REQUEST_TIMEOUT, read_chunks};
-use super::kinds::Kind;
+use super::cluster::Cluster;
 use super::list::{Content, encoded};
 use super::objects::Object;
-use crate::seen::Unseen;
-
-const MAX_CONCURRENT_WATCHES: usize = 50;
 
 /// Bounds the memory for a kind whose objects all change.
 const MAX_TRACKED_OBJECTS: usize = 20_000;
@@ -101,33 +95,12 @@ impl Updates {
     }
 }
 
-/// Sets the `writes` of each custom resource.
-pub async fn observe(cluster: &Cluster, kinds: &mut [Kind], progress: &dyn Progress) {
-    let seconds = cluster.settings.observe.as_secs();
-    let mut watches = Vec::new();
-    for Kind { name, resource, custom, .. } in kinds {
-        let Some(custom) = custom else { continue };
-        let read = custom.versions.iter().find(|(version, _)| *version == resource.version);
-        match read {
-            Some((_, Err(why))) => custom.writes = Err(Unseen::new(name, why)),
-            _ if !custom.has_objects => {}
-            _ if seconds == 0 => {
-                custom.writes = Err(Unseen::new("writes", "`--observe` is 0s"));
-            }
-            _ => watches.push(async move {
-                let writes = watch(cluster, &resource.collection(None), seconds).await;
-                custom.writes = writes.map_err(|why| Unseen::new(name, why));
-            }),
-        }
-    }
-    if !watches.is_empty() {
-        progress.status(&format!("watching the writes of custom resources for {seconds} s"));
-    }
-    stream::iter(watches).buffer_unordered(MAX_CONCURRENT_WATCHES).collect::<()>().await;
-}
-
 /// Receives whole objects, because their sizes decide how much etcd keeps.
-async fn watch(cluster: &Cluster, collection: &str, seconds: u64) -> Result<Writes, Failure> {
+pub(super) async fn watch(
+    cluster: &Cluster,
+    collection: &str,
+    seconds: u64,
+) -> Result<Writes, Failure> {
     let listed = cluster.list(collection, Content::Metadata, Some(1), &mut |_| Ok(())).await?;
     let from = encoded(&listed.resource_version);
     let url = format!("{collection}?watch=true&resourceVersion={from}&timeoutSeconds={seconds}");

@@ -3,7 +3,7 @@
 use std::fmt::{Result, Write as _};
 
 use kab_scenario::describe::counted;
-use kab_verdict::change::{Changes, Gap, NotCompared};
+use kab_verdict::change::{Changes, Gap, NotCompared, step_of};
 
 use super::cell_label;
 use crate::display::markdown::{escape, table_row};
@@ -42,8 +42,7 @@ pub(super) fn summary(out: &mut String, changes: &Changes) -> Result {
 }
 
 fn step(number: &NotCompared) -> String {
-    let step = number.measurement.trim_start_matches('(').split('.').next().unwrap_or_default();
-    format!("step {step} of {}", number.run)
+    format!("step {} of {}", step_of(&number.measurement), number.run)
 }
 
 fn first_few(names: &[String], separator: &str) -> String {

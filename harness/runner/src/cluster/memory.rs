@@ -6,7 +6,6 @@
 use std::collections::BTreeSet;
 use std::future::pending;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
 use futures::future::{join_all, join3};
@@ -40,9 +39,6 @@ const BACKOFF_RESET: Duration = Duration::from_secs(600);
 /// The kills of one cell's servers.
 #[derive(Debug, Default)]
 pub struct Kills {
-    count: AtomicU64,
-    /// How many of them kab did itself.
-    by_kab: AtomicU64,
     /// The kernel's count of kills that are explained; `None` unless the kernel enforces a limit.
     of_kernel: Mutex<Option<u64>>,
     /// Processes that a fault has killed, and that no step restarts.
@@ -66,7 +62,6 @@ impl Kills {
 
 impl Cluster<'_> {
     pub(super) fn record_memory_kill(&self, name: String, pid: u32) {
-        self.memory.count.fetch_add(1, Relaxed);
         self.outages.begin(&name);
         self.recorder.event(EventKind::OutOfMemory { name, pid });
         // If this cannot be saved now, the end of the step saves it, or reports the error.
@@ -104,12 +99,12 @@ async fn observe_nodes(cluster: &Cluster<'_>, recorder: &CellRecorder<'_>) {
     if cluster.kind().is_none() {
         return;
     }
-    *locked(&cluster.memory.of_kernel) = Some(oom_kills());
-    let mut reported = 0;
+    let mut reported = Some(oom_kills());
+    *locked(&cluster.memory.of_kernel) = reported;
     loop {
         sleep(NODE_POLL_INTERVAL).await;
         cluster.track_processes();
-        let count = cluster.memory.count.load(Relaxed) - cluster.memory.by_kab.load(Relaxed);
+        let count = *locked(&cluster.memory.of_kernel);
         if std::mem::replace(&mut reported, count) < count {
             recorder.notice("the kernel killed kube-apiserver: it exceeded its memory limit");
         }
@@ -129,7 +124,6 @@ async fn supervise(name: &str, memory: Memory, cluster: &Cluster<'_>, recorder: 
         } else if charged(child.pid()).is_some_and(|bytes| bytes > memory.limit.get()) {
             child.kill();
             cluster.record_memory_kill(name.to_owned(), child.pid());
-            cluster.memory.by_kab.fetch_add(1, Relaxed);
             recorder.notice(&format!(
                 "killed {name}: it exceeded its memory limit of {}",
                 memory.limit

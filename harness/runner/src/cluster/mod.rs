@@ -119,16 +119,19 @@ impl<'a> Cluster<'a> {
         }
     }
 
+    fn local_planes(&self) -> impl Iterator<Item = &Local> {
+        self.local().into_iter().chain(&self.aggregated)
+    }
+
     /// Returns the servers that are child processes of kab.
     pub fn children(&self) -> Vec<Child> {
-        let planes = self.local().into_iter().chain(&self.aggregated).flat_map(Local::children);
+        let planes = self.local_planes().flat_map(Local::children);
         planes.chain(self.servers.iter().flat_map(Servers::children)).collect()
     }
 
     /// Returns the local control plane that has the process `name`.
     pub fn owner_of(&self, name: &str) -> Option<&Local> {
-        let mut planes = self.local().into_iter().chain(&self.aggregated);
-        planes.find(|plane| plane.children().iter().any(|child| child.name() == name))
+        self.local_planes().find(|plane| plane.children().iter().any(|child| child.name() == name))
     }
 
     /// Returns the address at which the API server and pods reach this machine.

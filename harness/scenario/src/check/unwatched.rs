@@ -61,9 +61,7 @@ struct Writes<'a> {
 }
 
 fn writes(step: &Step) -> Option<Writes<'_>> {
-    let is_write = |(kind, weight): (&OpKind, &u32)| {
-        *weight > 0 && !matches!(kind, OpKind::Get | OpKind::List)
-    };
+    let is_write = |(kind, weight): (&OpKind, &u32)| *weight > 0 && kind.is_write();
     let (resource, tenants) = match &step.verb {
         Verb::Seed(seed) => (seed.resource, seed.namespaces),
         Verb::Load(load) if load.traffic.mix.iter().any(is_write) => {

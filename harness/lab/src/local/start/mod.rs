@@ -140,7 +140,7 @@ async fn attempt(
         }
         running.0.push(super::RunningProcess { spec, child });
     }
-    for server in plan.servers().into_iter().chain([address.clone()]) {
+    for server in plan.servers().into_iter().chain(balancer.is_some().then(|| address.clone())) {
         let api = Client::new(&server, &plan.pki.admin)?;
         wait_ready(&plan.logs, &api, "/readyz", &running.children()).await?;
     }

@@ -4,15 +4,15 @@
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
-use kab_backend::entity::{API_VERSION, KIND, PLURAL};
+use kab_backend::entity::{GROUP, KIND, PLURAL, VERSION};
 use kab_clients::http::parse_json;
 use kab_cluster::client::{connect, connect_with_http2};
 use kab_evidence::attempt::Class;
 use kab_evidence::contend::Exchange;
 use kab_evidence::credentials::redact;
 use kab_scenario::model::{Contend, Counter, Outline, Strategy};
-use kube::Client;
-use kube::api::ApiResource;
+use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
+use kube::{Client, Resource};
 use serde_json::{Value, json};
 
 use super::AttemptOutcome;
@@ -40,8 +40,9 @@ pub struct Objects {
 
 /// A kind of object, and where it stores the counter.
 struct Kind {
-    api_version: String,
-    name: String,
+    resource: ApiResource,
+    /// `None` for a cluster-scoped kind.
+    namespace: Option<String>,
     /// The path of the collection.
     path: String,
     /// The other required fields.
@@ -57,59 +58,35 @@ struct Kind {
 impl Kind {
     /// `custom` is the scenario's own entity, if it has one.
     fn of(counter: &Counter, custom: Option<&Outline>, namespace: &str, start: i64) -> Self {
-        let place = |api: &str, plural: &str| format!("{api}/namespaces/{namespace}/{plural}");
-        match (counter, custom) {
-            (Counter::Field(field), Some(custom)) => {
-                let api_version = format!("{}/{}", custom.group, custom.version);
-                let api = format!("/apis/{api_version}");
-                Self {
-                    path: match custom.namespaced {
-                        true => place(&api, &custom.plural),
-                        false => format!("{api}/{}", custom.plural),
-                    },
-                    api_version,
-                    name: custom.kind.clone(),
-                    rest: custom.clone(),
-                    field: format!("/{}", field.replace('.', "/")),
-                    is_text: false,
-                    start,
-                }
-            }
-            (Counter::ConfigMap, _) => Self {
-                api_version: "v1".to_owned(),
-                name: "ConfigMap".to_owned(),
-                path: place("/api/v1", "configmaps"),
-                rest: Outline::default(),
-                field: "/data/n".to_owned(),
-                is_text: true,
-                start,
-            },
-            _ => Self {
-                api_version: API_VERSION.to_owned(),
-                name: KIND.to_owned(),
-                path: place(&format!("/apis/{API_VERSION}"), PLURAL),
-                // Required, and an apply without this field would remove it.
-                rest: Outline {
-                    template: [("spec".to_owned(), json!({ "when": "2030-01-01T00:00:00Z" }))]
-                        .into_iter()
-                        .collect(),
-                    ..Outline::default()
-                },
-                field: "/spec/message".to_owned(),
-                is_text: true,
-                start,
-            },
-        }
-    }
-
-    fn resource(&self) -> ApiResource {
-        let (group, version) = self.api_version.split_once('/').unwrap_or(("", &self.api_version));
-        ApiResource {
+        let known = |group: &str, version: &str, kind: &str, plural: &str| Outline {
             group: group.to_owned(),
             version: version.to_owned(),
-            api_version: self.api_version.clone(),
-            kind: self.name.clone(),
-            plural: self.path.rsplit('/').next().unwrap_or_default().to_owned(),
+            kind: kind.to_owned(),
+            plural: plural.to_owned(),
+            namespaced: true,
+            ..Outline::default()
+        };
+        let (rest, field) = match (counter, custom) {
+            (Counter::Field(field), Some(custom)) => (custom.clone(), field.as_str()),
+            (Counter::ConfigMap, _) => (known("", "v1", "ConfigMap", "configmaps"), "data.n"),
+            _ => {
+                let mut todo = known(GROUP, VERSION, KIND, PLURAL);
+                // Required, and an apply without this field would remove it.
+                todo.template.insert("spec".to_owned(), json!({ "when": "2030-01-01T00:00:00Z" }));
+                (todo, "spec.message")
+            }
+        };
+        let gvk = GroupVersionKind::gvk(&rest.group, &rest.version, &rest.kind);
+        let resource = ApiResource::from_gvk_with_plural(&gvk, &rest.plural);
+        let namespace = rest.namespaced.then(|| namespace.to_owned());
+        Self {
+            path: DynamicObject::url_path(&resource, namespace.as_deref()),
+            resource,
+            namespace,
+            rest,
+            field: format!("/{}", field.replace('.', "/")),
+            is_text: !matches!(counter, Counter::Field(_)),
+            start,
         }
     }
 
@@ -145,8 +122,8 @@ impl Kind {
     /// Adds type and name to the fields in `rest`.
     fn object(&self, name: &str, rest: Value) -> Value {
         let mut object = rest;
-        object["apiVersion"] = self.api_version.clone().into();
-        object["kind"] = self.name.clone().into();
+        object["apiVersion"] = self.resource.api_version.clone().into();
+        object["kind"] = self.resource.kind.clone().into();
         object["metadata"]["name"] = name.into();
         object
     }
@@ -183,9 +160,13 @@ impl Objects {
         }
         if step.cached {
             let Self { client, kind, deadline, .. } = &objects;
-            let is_namespaced = kind.path.contains(&format!("/namespaces/{namespace}/"));
-            let namespace = is_namespaced.then_some(namespace);
-            let cache = Cache::start(client.clone(), kind.resource(), namespace, *deadline).await?;
+            let cache = Cache::start(
+                client.clone(),
+                kind.resource.clone(),
+                kind.namespace.clone(),
+                *deadline,
+            )
+            .await?;
             objects.cache = Some(cache);
         }
         Ok(objects)

@@ -1,5 +1,6 @@
 //! The `fault` step: stops or changes a process, a node or a subscriber.
 
+use kab_terms::{AGGREGATED_APISERVER, AGGREGATED_ETCD};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -24,8 +25,8 @@ const KINDS: [ProcessKind; 6] = [
 
 /// The servers that a fault can target.
 const SERVERS: [&str; 7] = [
-    "apiextensions-apiserver",
-    "apiextensions-etcd",
+    AGGREGATED_APISERVER,
+    AGGREGATED_ETCD,
     "etcd",
     "kube-apiserver",
     "kube-controller-manager",

@@ -1,6 +1,7 @@
 //! Checks that the process, node, subscriber or API server that a step targets exists. This depends
 //! on the system and the axis values, so it is checked for each cell.
 
+use kab_terms::{AGGREGATED_APISERVER, AGGREGATED_ETCD};
 use serde_json::Value;
 
 use crate::model::provider::is_control_plane_process;
@@ -12,7 +13,7 @@ const NODE_PROCESSES: [&str; 5] =
     ["containerd", "coredns", "kube-proxy", "kube-scheduler", "kubelet"];
 
 /// The processes of `cluster.aggregated`.
-const AGGREGATED: [&str; 2] = ["apiextensions-apiserver", "apiextensions-etcd"];
+const AGGREGATED: [&str; 2] = [AGGREGATED_APISERVER, AGGREGATED_ETCD];
 
 /// Help text for a process that only other systems have.
 const HELP_OTHER_SYSTEMS: &str =

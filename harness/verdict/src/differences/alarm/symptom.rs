@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::claims::cut_short;
 use crate::differences::change::{
-    Changes, Gap, NumberChange, Trend, depends_on_speed, was_busy, was_busy_in,
+    Changes, Gap, NumberChange, Trend, depends_on_speed, step_of, was_busy, was_busy_in,
 };
 use crate::findings::results::RunResults;
 use crate::findings::tone::Tone;
@@ -293,10 +293,6 @@ fn is_lost_write(run: &RunResults, claim: &Claim, verdict: &VerdictRecord, is_wo
         }
     };
     is_unexpected && verdict.shows_loss
-}
-
-fn step_of(measurement: &str) -> &str {
-    measurement.split('.').next().unwrap_or_default()
 }
 
 fn worse_number(change: &NumberChange) -> Symptom {

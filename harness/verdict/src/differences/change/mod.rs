@@ -249,6 +249,11 @@ pub fn changes(a: &[RunResults], b: &[RunResults]) -> Option<Changes> {
     })
 }
 
+/// Returns the step of a measurement, or the first one in arithmetic.
+pub fn step_of(measurement: &str) -> &str {
+    measurement.trim_start_matches('(').split('.').next().unwrap_or_default()
+}
+
 /// Returns the counters of `system` in `run`, and creates them if needed.
 fn counters<'a>(all: &'a mut Vec<Compared>, run: &str, system: &str) -> &'a mut Compared {
     let at = all.iter().position(|one| one.run == run && one.system == system);

@@ -111,7 +111,7 @@ fn drop_excused(
         match excuse {
             Excuse::Detour => reaches.retain(|reach| reach.detour.is_none()),
             Excuse::Limited => {
-                reaches.retain(|reach| !reach.only_named && reach.verbs.affects_existing())
+                reaches.retain(|reach| !reach.only_named && reach.verbs.affects_existing());
             }
             Excuse::Operator if reaches.iter().any(|reach| has_tenants_role(reach, shared)) => {}
             Excuse::Operator => reaches.retain(|reach| !is_operator(reach, kind, shared)),

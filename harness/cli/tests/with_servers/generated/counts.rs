@@ -81,9 +81,18 @@ fn of_step(step: &Step, phases: &Phases<'_>) -> Vec<Count> {
         "seed" => vec![count(step, &["ops.ok"], &[], made(resource, Action::Create))],
         "copy" => vec![count(step, &["copied"], &[], made("configMap", Action::Create))],
         "load" => {
+            let is_mixed = options["mix"].as_object().unwrap().len() > 1;
             let acknowledged = |kinds: &[&str], subtracted, action| {
                 let sent = kinds.iter().filter(|kind| options["mix"][**kind] == 1);
-                let added = sent.map(|kind| format!("{}.kinds.{kind}.ops.ok", step.name)).collect();
+                let added = sent
+                    .map(|kind| {
+                        if is_mixed {
+                            format!("{}.kinds.{kind}.ops.ok", step.name)
+                        } else {
+                            format!("{}.ops.ok", step.name)
+                        }
+                    })
+                    .collect();
                 Count { added, ..count(step, &[], subtracted, made(resource, action)) }
             };
             vec![

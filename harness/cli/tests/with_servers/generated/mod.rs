@@ -175,7 +175,7 @@ fn what_the_dry_run_accepts_runs_and_counts_right() {
         let accepted = (0..30).find_map(|_| {
             let case = any_case().new_tree(&mut runner).unwrap().current();
             let faults = try_case(&case, &cluster).inspect_err(|reason| {
-                eprintln!("rejected: {}", reason.trim().lines().next().unwrap_or_default())
+                eprintln!("rejected: {}", reason.trim().lines().next().unwrap_or_default());
             });
             Some((faults.ok()?, case))
         });

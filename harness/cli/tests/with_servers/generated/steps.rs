@@ -255,7 +255,7 @@ fn any_step(objects: Objects) -> impl Strategy<Value = (&'static str, Value)> {
     let rare = [
         ("copy", "{ of: '/api/v1/namespaces/{namespace}/configmaps/model-000', count: 3 }"),
         ("transfer", "{ clients: 2 }"),
-        ("history", "{ for: 1s, clients: 2 }"),
+        ("history", "{ operations: 100, clients: 2 }"),
         ("wait", "{ until: 'has(object.metadata.uid)', atMost: 1s }"),
         ("fault", "{ restart: gateway }"),
     ];

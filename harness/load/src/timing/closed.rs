@@ -86,11 +86,14 @@ impl Closed {
     }
 
     /// Splits the loop into `of` parts, and returns part `slice`, or `None` if it is out of range.
+    /// With fewer clients than parts, the last parts send nothing.
     pub fn slice(&self, slice: u32, of: NonZeroU32) -> Option<ClosedSlice> {
         if slice >= of.get() {
             return None;
         }
+        let of = of.min(self.clients);
         let operations = match self.until {
+            _ if slice >= of.get() => Some(0),
             Until::Elapsed(_) => None,
             Until::Operations(all) => {
                 let parts = u64::from(of.get());
@@ -105,7 +108,8 @@ impl Closed {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClosedSlice {
     next: u64,
-    of: NonZeroU32,
+    /// The number of parts that have a client.
+    pub of: NonZeroU32,
     clients: NonZeroU32,
     /// Its share of [`Until::Operations`].
     pub operations: Option<u64>,
@@ -165,6 +169,17 @@ mod tests {
         assert_eq!(times(ThinkTime::Fixed(SECOND))[17], 1.0);
         let mean = ThinkTime::LogNormal { median: SECOND, sigma: 1.0 }.mean();
         assert!((mean.as_secs_f64() - 0.5f64.exp()).abs() < 1e-6);
+    }
+
+    #[test]
+    fn a_slice_without_a_client_has_no_operations() {
+        let operations = |until| {
+            let closed = closed(2, ThinkTime::None, until);
+            [0, 1, 2]
+                .map(|slice| closed.slice(slice, NonZeroU32::new(3).unwrap()).unwrap().operations)
+        };
+        assert_eq!(operations(Until::Operations(7)), [Some(4), Some(3), Some(0)]);
+        assert_eq!(operations(Until::Elapsed(SECOND)), [None, None, Some(0)]);
     }
 
     #[test]

@@ -8,19 +8,24 @@ mod history;
 mod steps;
 
 use std::collections::BTreeSet;
+use std::process::{Command, Output, Stdio};
+use std::sync::mpsc;
+use std::time::Duration;
 
 use kab_evidence::record::{RunRecord, RunState};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngSeed, TestRunner};
+use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use self::counts::{Count, expected, groups, lost_share, marker};
 use self::steps::{Case, Objects, Step, any_case, yaml};
 use super::existing::Cluster;
-use crate::common::{Sandbox, is_send_delay, validity_problems};
+use crate::common::{Sandbox, is_send_delay, kill, validity_problems};
 
 /// Without `PROPTEST_CASES`, the test runs this many, always the same ones.
 const SEEDED_CASES: u32 = 3;
+const RUN_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Combinations that have failed before.
 fn known_cases() -> [Case; 2] {
@@ -37,7 +42,7 @@ fn known_cases() -> [Case; 2] {
     let todos = vec![
         step("fill", "seed", "count: 7, bulk: true, shares: 3"),
         step("listen", "subscribe", "count: 2, client: raw"),
-        load("replace", "mix: { update: 1 }, keys: { of: fill }"),
+        load("replace", "mix: { update: 1 }, keys: { of: fill }, workers: 2"),
         load("thin", "mix: { delete: 1 }, keys: { of: fill, pick: sequential }"),
         load(
             "hot",
@@ -96,9 +101,29 @@ fn mismatch(count: &Count, record: &RunRecord) -> Option<String> {
         if text == "no data" { 0 } else { text.replace(',', "").parse::<i64>().unwrap() }
     };
     let Count { added, subtracted, in_etcd } = count;
+    // If a load drew a single kind, kab has no counts by kind.
+    if let Some((step, _)) = added.first().and_then(|path| path.split_once(".kinds.")) {
+        let measured = record.verdicts.iter().flat_map(|verdict| &verdict.measurements);
+        let mut by_kind = measured.filter(|(path, _)| path.starts_with(&format!("{step}.kinds.")));
+        if by_kind.all(|(_, text)| text == "no data") {
+            return None;
+        }
+    }
     let by_kab = added.iter().map(value).sum::<i64>() - subtracted.iter().map(value).sum::<i64>();
     (by_kab != *in_etcd)
         .then(|| format!("{added:?} less {subtracted:?} is {by_kab}, but etcd shows {in_etcd}"))
+}
+
+/// Interrupts a run that hangs, so that it cleans up and the search continues.
+fn output_or_interrupt(mut kab: Command) -> Output {
+    let child = kab.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    let pid = child.id();
+    let (sender, output) = mpsc::channel();
+    std::thread::spawn(move || sender.send(child.wait_with_output().unwrap()));
+    output.recv_timeout(RUN_TIMEOUT).unwrap_or_else(|_| {
+        kill(pid, Signal::INT);
+        output.recv().unwrap()
+    })
 }
 
 /// Returns the faults of the run. The error is the dry run's reason for rejecting the case.
@@ -118,12 +143,8 @@ fn try_case(case: &Case, cluster: &Cluster) -> Result<Vec<String>, String> {
             "--allow-disruptive",
             "kab",
         ]);
-        let output = kab
-            .arg(&file)
-            .args(options)
-            .env("KUBECONFIG", cluster.local.kubeconfig())
-            .output()
-            .unwrap();
+        kab.arg(&file).args(options).env("KUBECONFIG", cluster.local.kubeconfig());
+        let output = output_or_interrupt(kab);
         (output.status.code(), String::from_utf8_lossy(&output.stderr).into_owned())
     };
     if let (Some(2), reason) = run(&["--dry-run"]) {

@@ -227,7 +227,7 @@ fn contend(objects: Objects) -> BoxedStrategy<Value> {
         ),
         (
             1.0,
-            &["writers: [1], for: 100ms", "writers: [3], for: 100ms", "writers: [2, 2], for: 50ms"],
+            &["writers: [1], for: 100ms", "writers: [3], for: 100ms", "writers: [2, 1], for: 50ms"],
         ),
         (1.0, counters),
         (0.4, &["keys: 2", "pick: { hot: { keys: 1, share: 0.5 } }"]),

@@ -70,7 +70,7 @@ impl ArrivalQueue {
             Arrivals::Open(schedule) => Self::Open { offsets: schedule.offsets(), start },
             Arrivals::Closed { closed, slice, of } => {
                 let Some(clients) = closed.slice(*slice, *of) else { return Self::Finished };
-                let limit = clients.operations;
+                let (limit, of) = (clients.operations, clients.of);
                 let ready = clients
                     .map(|client| Reverse((start.plus(closed.think(client, 0)), client, 0)))
                     .collect();

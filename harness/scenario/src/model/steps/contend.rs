@@ -1,5 +1,6 @@
 //! The `contend` step: updates the same objects concurrently.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use schemars::JsonSchema;
@@ -250,7 +251,11 @@ impl Action for Contend {
     }
 
     fn problems(step: &Node, context: &Context<'_>) -> Vec<Problem> {
-        wrong_counter(step, context).into_iter().chain(cached_rows(step)).collect()
+        wrong_counter(step, context)
+            .into_iter()
+            .chain(cached_rows(step))
+            .chain(repeated_round(step))
+            .collect()
     }
 
     fn needs_api_server(step: &Node) -> Option<&Node> {
@@ -270,6 +275,20 @@ fn is_sql(step: &Node) -> bool {
 fn cached_rows(step: &Node) -> Option<Problem> {
     let cached = step.get("cached").filter(|cached| cached.to_json() == true)?;
     is_sql(step).then(|| cached.problem("kab has no cache for rows").help("remove `cached`"))
+}
+
+/// The counters and the measurements of a round are named after its number of writers.
+fn repeated_round(step: &Node) -> Option<Problem> {
+    let mut numbers = BTreeSet::new();
+    let repeated = step
+        .items_at("/writers")
+        .iter()
+        .find(|writers| writers.count().is_some_and(|number| !numbers.insert(number)))?;
+    Some(
+        repeated
+            .problem("two rounds have this number of writers")
+            .help("to repeat a round, add a second step"),
+    )
 }
 
 /// Reports a counter that the scenario's objects do not have.
@@ -314,6 +333,18 @@ mod tests {
         );
         assert_eq!(millis(Retry::Exponential, 0.0), [10, 20, 80, 1_000, 1_000]);
         assert_eq!(millis(Retry::Exponential, 1.0), [20, 40, 160, 2_000, 2_000]);
+    }
+
+    #[test]
+    fn each_round_has_its_own_number_of_writers() {
+        let errors = |writers: &str| {
+            let step = format!("{{ strategy: put, writers: {writers}, for: 1s }}");
+            load_errors(scenario(&format!(
+                "systems: [naive], steps: [{{ name: s, contend: {step} }}]"
+            )))
+        };
+        assert_eq!(errors("[2, 1]"), "");
+        assert!(errors("[2, 1, 2]").contains("two rounds"));
     }
 
     #[test]

@@ -179,12 +179,21 @@ fn a_run_of_bd88970_keeps_its_verdicts_its_fields_and_its_picture() {
     assert!(picture.contains("2 with unknown outcome"), "{picture}");
 }
 
-#[test]
-fn a_run_of_54ab5b6e_keeps_its_verdicts_its_fields_and_its_watchers() {
-    let (dir, again) = (copy_fixture("54ab5b6e"), tempfile::tempdir().unwrap());
-    assert_kept(&RunFolder::open(&dir.path().join("suite/watchers")).unwrap(), "watcher");
-    let data = RunData::read_published(&dir.path().join("reference/watchers")).unwrap().unwrap();
+fn assert_suite_kept(commit: &str, run: &str, text: &str) {
+    let (dir, again) = (copy_fixture(commit), tempfile::tempdir().unwrap());
+    assert_kept(&RunFolder::open(&dir.path().join("suite").join(run)).unwrap(), text);
+    let data = RunData::read_published(&dir.path().join("reference").join(run)).unwrap().unwrap();
     let current = data.evaluated_by(kab_verdict::reevaluate).record.verdicts;
     assert_same_verdicts(&current, &data.report.record.verdicts);
     crate::slow::suite::publish(&dir.path().join("reference"), again.path()).unwrap();
+}
+
+#[test]
+fn a_run_of_54ab5b6e_keeps_its_verdicts_its_fields_and_its_watchers() {
+    assert_suite_kept("54ab5b6e", "watchers", "watcher");
+}
+
+#[test]
+fn a_run_of_88e403d8_keeps_its_verdicts_its_fields_and_its_tenants() {
+    assert_suite_kept("88e403d8", "tenants", "listen");
 }

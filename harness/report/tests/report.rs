@@ -257,3 +257,17 @@ fn invalid_requests_that_no_claim_counts_are_named_below_the_verdict() {
     let counting = evaluated(&run, &[claim("write.ops.failed == 0", "write.ops.failed > 0")]);
     assert!(kab_report::page::Page::of(&counting).reservations.is_empty());
 }
+
+#[test]
+fn rejected_increments_are_named_below_the_verdict() {
+    for refused in [0, 3] {
+        let mut evaluation =
+            evaluated(&Synthetic::flawless(20), &[claim("write.ops.ok > 0", "write.ops.ok == 0")]);
+        let step = evaluation.record.cells[0].steps.last_mut().unwrap();
+        step.verb = "contend".into();
+        let results = serde_json::json!({ "acknowledged": 9, "conflicts": 5, "indeterminate": 0, "refused": refused, "with": {} });
+        step.results = serde_json::from_value(results).unwrap();
+        let reservations = kab_report::page::Page::of(&evaluation).reservations;
+        assert_eq!(reservations.is_empty(), refused == 0);
+    }
+}

@@ -186,7 +186,8 @@ fn kind_runs_every_nightly_scenario_with_one_etcd_and_one_api_server() {
 fn the_nightly_suite_includes_the_five_families() {
     let nightly = load_suite("nightly", &[], &[]).unwrap();
     for family in ["load", "etcd", "watches", "rbac", "conflicts"] {
-        let runs = kab_scenario::suite::list_suite(family).unwrap();
+        let mut runs = kab_scenario::suite::list_suite(family).unwrap();
+        runs.retain(|run| !nightly.moved.contains_key(&run.name));
         let part = nightly.runs.iter().filter(|run| run.part == runs[0].part);
         assert!(part.map(|run| &run.name).eq(runs.iter().map(|run| &run.name)), "{family}");
     }

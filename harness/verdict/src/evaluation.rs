@@ -256,7 +256,7 @@ fn decide(record: &mut RunRecord, claims: &[Claim], cells: &[CellMeasurements], 
             match &cell.limit {
                 Some(limit) => Some(refuted_by_failure(verdict, &limit.reason)),
                 None if claim.control && cut_short::lacks_steps(cell, &verdict) => None,
-                None => Some(verdict),
+                None => unfinished::failed_control(record, cell, measured, claim).or(Some(verdict)),
             }
         })
         .collect();

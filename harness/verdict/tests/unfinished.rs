@@ -60,6 +60,25 @@ fn finished_cells_keep_their_verdicts_however_the_run_stopped() {
     }
 }
 
+#[test]
+fn a_failed_run_shows_only_the_failed_control_checks_whose_steps_have_ended() {
+    let runs = three_cells(RunState::Failed { reason: "no such namespace".into() });
+    for (path, expected) in
+        [("write.ops.ok", Verdict::Refuted), ("write.delivery.lost", Verdict::Inconclusive)]
+    {
+        let dir = tempfile::tempdir().unwrap();
+        let control =
+            Claim { control: true, ..claim(&format!("{path} == 7"), &format!("{path} != 7")) };
+        let verdicts =
+            evaluate_claims(&save(&runs, dir.path()), &[control]).unwrap().record.verdicts;
+        assert_eq!(
+            [verdicts[0].verdict, verdicts[2].verdict],
+            [Verdict::Refuted, expected],
+            "{verdicts:#?}"
+        );
+    }
+}
+
 /// The scenario file shows which steps were planned.
 #[test]
 fn a_cell_whose_steps_all_ended_is_finished_whatever_failed_after_it() {

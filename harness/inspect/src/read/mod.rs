@@ -41,8 +41,8 @@ use self::owners::Orphans;
 use self::servers::Servers;
 use self::webhooks::{ADMISSION, Webhooks};
 use crate::InspectError;
-use crate::crd::{self, Crd, ServiceRef};
-use crate::seen::{Seen, Unseen};
+use crate::crd::{Crd, ServiceRef};
+use crate::seen::Seen;
 
 const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
 const FLOW_CONTROL: &str = "/apis/flowcontrol.apiserver.k8s.io/v1";

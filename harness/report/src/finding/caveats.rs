@@ -2,11 +2,12 @@
 //!
 //! A control check is a claim that tests the scenario itself.
 
-use kab_evidence::record::RunRecord;
-use kab_verdict::Evaluation;
+use kab_evidence::record::{RunRecord, StepRecord};
+use kab_evidence::results::ContendResults;
 use kab_verdict::axes::sentence;
 use kab_verdict::risk::Risk;
 use kab_verdict::value::grouped;
+use kab_verdict::{Evaluation, StepMeasurements};
 
 use super::{headline_cell, lead_system};
 
@@ -52,26 +53,43 @@ pub fn certainty(risk: &Risk) -> Vec<String> {
     sentences
 }
 
-/// Warns of the first load with invalid requests that no claim counts, because its other claims can pass without them.
-pub fn unjudged_rejections(evaluation: &Evaluation) -> Option<String> {
-    let is_judged = |step: &str| {
-        let mut paths =
-            evaluation.record.verdicts.iter().flat_map(|verdict| verdict.measurements.keys());
+/// Warns of the first step with rejected requests that no claim counts, because its other claims can pass without them.
+pub fn uncounted_rejections(evaluation: &Evaluation) -> Option<String> {
+    let record = &evaluation.record;
+    let is_counted = |step: &str| {
+        let mut paths = record.verdicts.iter().flat_map(|verdict| verdict.measurements.keys());
         paths.any(|path| {
-            path.split('.').next() == Some(step)
-                && (path.ends_with(".failed") || path.contains(".classes"))
+            let mut parts = path.split('.');
+            parts.next() == Some(step)
+                && parts.any(|part| ["failed", "classes", "refused"].contains(&part))
         })
     };
-    evaluation.cells.iter().flat_map(|cell| &cell.steps).find_map(|step| {
-        let invalid = step.classes.get("http-422")?;
-        (!is_judged(&step.name)).then(|| {
+    let of_load = |step: &StepMeasurements| {
+        let invalid = step.classes.get("http-422").filter(|_| !is_counted(&step.name))?;
+        Some(format!(
+            "The server rejected {} of the requests of step `{}` as invalid (422), and no claim counts its failed requests.",
+            grouped(*invalid),
+            step.name
+        ))
+    };
+    let of_contend = |step: &StepRecord| {
+        let rejected = step.results_of::<ContendResults>()?.refused;
+        (rejected > 0 && !is_counted(&step.name)).then(|| {
             format!(
-                "The server rejected {} of the requests of step `{}` as invalid (422), and no claim counts its failed requests.",
-                grouped(*invalid),
+                "The server rejected {} of the attempts of step `{}` without a conflict, and no claim counts them.",
+                grouped(rejected),
                 step.name
             )
         })
-    })
+    };
+    let mut contends =
+        record.cells.iter().flat_map(|cell| &cell.steps).filter(|step| step.verb == "contend");
+    evaluation
+        .cells
+        .iter()
+        .flat_map(|cell| &cell.steps)
+        .find_map(of_load)
+        .or_else(|| contends.find_map(of_contend))
 }
 
 /// Returns true if a verdict depends on the speed of the servers.

@@ -181,7 +181,7 @@ impl Page {
             answer: answer(evaluation, &claims),
             reservations: reproduce::changes(record)
                 .into_iter()
-                .chain(caveats::unjudged_rejections(evaluation))
+                .chain(caveats::uncounted_rejections(evaluation))
                 .map(|text| prose(&text))
                 .collect(),
             picture: Picture::of(evaluation),

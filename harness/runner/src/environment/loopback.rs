@@ -11,7 +11,7 @@ const TIMEOUT: Duration = Duration::from_millis(500);
 pub fn warning() -> Option<&'static str> {
     static HANGS: LazyLock<bool> = LazyLock::new(|| closed_port().is_some_and(hangs));
     HANGS.then_some(
-        "on this machine, a connection to a closed port hangs instead of being refused, so more requests fail after a \
+        "on this machine, a connection to a closed port hangs instead of failing, so more requests fail after a \
          crash than elsewhere; in WSL2, set `networkingMode=nat` in .wslconfig",
     )
 }

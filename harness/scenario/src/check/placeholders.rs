@@ -335,7 +335,7 @@ mod tests {
             ("copy: { of: '/api/v1/a-{i}', count: 2 }", "`{i}` here"),
             ("webhook: { behaves: slow, ignore: ['{namespace}'] }", "no placeholders"),
             ("subscribe: { client: raw, selector: 'a={namespace}' }", "this field has `{i}`"),
-            ("scanFiles: { find: '{made}' }", "no placeholders"),
+            ("scanFiles: { find: 'secret of {made}' }", "no placeholders"),
             (
                 "boundary: { path: '/{turn}', body: '{filler}', filler: { upTo: 1kB } }",
                 "`{turn}` here",

@@ -22,7 +22,7 @@ use crate::values::axes::{Axes, sentence};
 use crate::values::value::Nanos;
 
 /// Placeholder for a measurement without a value.
-const NO_DATA: &str = "no data";
+pub(super) const NO_DATA: &str = "no data";
 const NEITHER: &str = "The measurements neither confirm nor refute the claim";
 const BUSY_HOST: &str = "Other programs or virtual machines used the processors during the \
                          measurement: repeat the run while they use less.";

@@ -5,6 +5,7 @@
 use kab_evidence::record::{CellRecord, CutShort, RunRecord, StepRecord, Verdict, VerdictRecord};
 use kab_scenario::model::Claim;
 
+use crate::claims::claim::NO_DATA;
 use crate::findings::tone::Tone;
 use crate::values::value::pluralised;
 
@@ -24,21 +25,33 @@ pub(crate) fn was_cancelled(cell: &CellRecord, step: &StepRecord) -> bool {
     cell.cut_short.is_some() && step.results.is_empty()
 }
 
-/// Returns the step of each measurement that `verdict` reads. That is `None` for a step that did not run, and for a
-/// measurement of the whole cell, such as `watch.lost`.
+/// Returns the step at whose end each measurement of `verdict` was complete. That is `None` for a step that did not run, and
+/// for what later steps add to: the events of watchers, a missing `check`, and measurements of the whole cell.
 pub(super) fn steps_read<'a>(
     cell: &'a CellRecord,
     verdict: &'a VerdictRecord,
 ) -> impl Iterator<Item = Option<&'a StepRecord>> {
-    let roots = verdict.measurements.keys().filter_map(|path| path.split('.').next());
-    let measured = roots.filter(|root| !["run", "system", "host"].contains(root));
-    measured.map(|root| cell.steps.iter().find(|step| step.name == root))
+    verdict.measurements.iter().filter_map(|(path, value)| {
+        let mut parts = path.split('.');
+        let root = parts.next().filter(|root| !["run", "system", "host"].contains(root))?;
+        let needs_later_steps = parts.any(|part| match part {
+            "delivery" | "watched" => true,
+            "stored" => value == NO_DATA,
+            _ => false,
+        });
+        let step = cell.steps.iter().find(|step| step.name == root);
+        Some(step.filter(|step| step.verb != "subscribe" && !needs_later_steps))
+    })
+}
+
+/// Returns true if all steps that `verdict` needs have their results.
+pub(super) fn has_all_steps(cell: &CellRecord, verdict: &VerdictRecord) -> bool {
+    steps_read(cell, verdict).all(|step| step.is_some_and(|step| !step.results.is_empty()))
 }
 
 /// Returns true if `verdict` needs a step that a kill kept from ending.
 pub(crate) fn lacks_steps(cell: &CellRecord, verdict: &VerdictRecord) -> bool {
-    cell.cut_short.is_some()
-        && steps_read(cell, verdict).any(|step| step.is_none_or(|step| was_cancelled(cell, step)))
+    cell.cut_short.is_some() && !has_all_steps(cell, verdict)
 }
 
 /// Returns the ids of the control checks that have no verdict in a cell that was cut short.

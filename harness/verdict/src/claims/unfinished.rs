@@ -1,9 +1,15 @@
 //! Finds the finished cells of a run that stopped early. These keep their verdicts; only the others
 //! are inconclusive.
 
-use kab_evidence::record::{CellRecord, RunRecord, RunState};
+use kab_evidence::record::{CellRecord, RunRecord, RunState, Verdict, VerdictRecord};
 use kab_scenario::Plan;
+use kab_scenario::model::Claim;
 use kab_scenario::plan;
+
+use crate::claims::claim::evaluate_at;
+use crate::claims::cut_short::has_all_steps;
+use crate::claims::validity::did_not_end;
+use crate::measure::measurements::CellMeasurements;
 
 /// Explains why the run is incomplete. Returns `None` for a complete run.
 pub(crate) fn why(record: &RunRecord) -> Option<String> {
@@ -40,6 +46,28 @@ pub(crate) fn finished(record: &RunRecord, plan: Option<&Plan>) -> Vec<bool> {
         None => index + 1 < record.cells.len(),
     };
     cells.map(has_finished).collect()
+}
+
+/// Returns the verdict of a control check that had already failed when a later step failed the run.
+pub(crate) fn failed_control(
+    record: &RunRecord,
+    cell: &CellRecord,
+    measured: &CellMeasurements,
+    claim: &Claim,
+) -> Option<VerdictRecord> {
+    if !claim.control || !matches!(record.state, RunState::Failed { .. }) {
+        return None;
+    }
+    let of_failure: Vec<_> = cell.steps.iter().map(did_not_end).chain(why(record)).collect();
+    let problems = [&record.validity, &cell.validity]
+        .into_iter()
+        .flat_map(|validity| &validity.invalid_because);
+    let others: Vec<_> =
+        problems.filter(|problem| !of_failure.contains(problem)).cloned().collect();
+    let verdict = evaluate_at(claim, &cell.axes, measured, &others);
+    let has_failed = ![Verdict::Inconclusive, verdict.expected.unwrap_or(Verdict::Confirmed)]
+        .contains(&verdict.verdict);
+    (has_failed && has_all_steps(cell, &verdict)).then_some(verdict)
 }
 
 /// Returns a note on how many cells of a stopped run are complete.

@@ -131,12 +131,16 @@ pub fn missing_evidence(folder: &CellFolder, cell: &CellRecord) -> Vec<String> {
         .collect()
 }
 
+pub(super) fn did_not_end(step: &StepRecord) -> String {
+    format!("Step {} did not end.", step.name)
+}
+
 fn step_problems(step: &StepRecord, measured: Option<&StepMeasurements>) -> Vec<String> {
     let name = &step.name;
     let load = step.results_of::<LoadResults>().unwrap_or_default();
     let mut problems = Vec::new();
     if step.ended.is_none() {
-        problems.push(format!("Step {name} did not end."));
+        problems.push(did_not_end(step));
     } else if step.verb == "load" && load.scheduled.is_none() {
         problems.push(format!(
             "Step {name} did not record how many operations it scheduled, so the operation log may \

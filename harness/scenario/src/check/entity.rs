@@ -259,7 +259,15 @@ fn missing_component(step: &StepView<'_>, has_operator: bool) -> Option<Problem>
         let value = node.get(key)?;
         value.text().is_some_and(|text| values.contains(&text)).then(|| value.head())
     };
+    // Beside other systems, `via` keeps its default.
+    let uses_default_gateway = node.get("via").is_none() && step.is_for(BARE);
     let (place, what, help) = match verb {
+        "load" | "request" | "boundary" if uses_default_gateway => {
+            (node.head(), "gateway", "add `via: apiserver`")
+        }
+        "transfer" if step.is_for(BARE) => {
+            (node.head(), "gateway", "transfers need a system with Todos, such as `hardened`")
+        }
         "load" | "request" | "boundary" => {
             if let Some(place) = field(node, "as", &["gateway", "informer"]) {
                 (place, "app, and no account of one", "remove `as`, or write `as: load`")
@@ -291,4 +299,29 @@ fn missing_component(step: &StepView<'_>, has_operator: bool) -> Option<Problem>
         _ => return None,
     };
     Some(Problem::new(place, format!("the system `bare` has no {what}")).help(help))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::{load_errors, scenario};
+
+    #[test]
+    fn a_step_can_need_the_gateway_without_naming_it() {
+        for (systems, step, is_rejected) in [
+            ("bare", "transfer: { clients: 2 }", true),
+            ("naive", "transfer: { clients: 2 }", false),
+            ("bare, naive", "request: { path: /a }", true),
+            ("bare, naive", "request: { path: /a }, systems: [naive]", false),
+            ("bare", "request: { path: /a }", false),
+        ] {
+            let errors = load_errors(scenario(&format!(
+                "systems: [{systems}], steps: [{{ name: s, {step} }}]"
+            )));
+            assert_eq!(
+                errors.contains("has no gateway"),
+                is_rejected,
+                "{systems}, {step}: {errors}"
+            );
+        }
+    }
 }

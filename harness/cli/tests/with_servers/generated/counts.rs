@@ -82,7 +82,7 @@ fn of_step(step: &Step, phases: &Phases<'_>) -> Vec<Count> {
         "copy" => vec![count(step, &["copied"], &[], made("configMap", Action::Create))],
         "load" => {
             let is_mixed = options["mix"].as_object().unwrap().len() > 1;
-            let acknowledged = |kinds: &[&str], subtracted, action| {
+            let acknowledged = |kinds: &[&str], subtracted, in_etcd| {
                 let sent = kinds.iter().filter(|kind| options["mix"][**kind] == 1);
                 let added = sent
                     .map(|kind| {
@@ -93,13 +93,23 @@ fn of_step(step: &Step, phases: &Phases<'_>) -> Vec<Count> {
                         }
                     })
                     .collect();
-                Count { added, ..count(step, &[], subtracted, made(resource, action)) }
+                Count { added, ..count(step, &[], subtracted, in_etcd) }
             };
-            vec![
-                acknowledged(&["create"], &[][..], Action::Create),
-                acknowledged(&["update", "patch"], &["ops.unchanged"], Action::Update),
-                acknowledged(&["delete"], &[], Action::Delete),
-            ]
+            let [creates, updates, deletes] = [Action::Create, Action::Update, Action::Delete]
+                .map(|action| made(resource, action));
+            let mut counts = vec![acknowledged(&["delete"], &[][..], deletes)];
+            if resource == "lease" {
+                // The API server takes the update of a missing Lease for a create.
+                counts.push(acknowledged(
+                    &["create", "update", "patch"],
+                    &["ops.unchanged"],
+                    creates + updates,
+                ));
+            } else {
+                counts.push(acknowledged(&["create"], &[], creates));
+                counts.push(acknowledged(&["update", "patch"], &["ops.unchanged"], updates));
+            }
+            counts
         }
         "request" => {
             let listed = stored(phases.before).into_keys().filter(|key| tenant(key).is_none());

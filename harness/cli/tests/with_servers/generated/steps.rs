@@ -255,7 +255,7 @@ fn any_step(objects: Objects) -> impl Strategy<Value = (&'static str, Value)> {
     let rare = [
         ("copy", "{ of: '/api/v1/namespaces/{namespace}/configmaps/model-000', count: 3 }"),
         ("transfer", "{ clients: 2 }"),
-        ("history", "{ operations: 100, clients: 2 }"),
+        ("history", "{ operations: 40, clients: 3 }"),
         ("wait", "{ until: 'has(object.metadata.uid)', atMost: 1s }"),
         ("fault", "{ restart: gateway }"),
     ];

@@ -21,6 +21,9 @@ const SAME_TEST: [&str; 9] = [
     "matrix.kubernetes",
 ];
 
+/// The fields at the head of a report.
+const TEXTS: [&str; 3] = ["question", ".statement", ".otherwise"];
+
 /// Step verbs that can run on any existing cluster.
 const PORTABLE_VERBS: [&str; 8] =
     ["seed", "load", "search", "subscribe", "wait", "check", "contend", "transfer"];
@@ -58,8 +61,15 @@ pub(super) fn changes(record: &RunRecord) -> Option<String> {
             .then(|| format!("`{}`", if is_short { set.as_str() } else { path }))
     });
     let changes = Vec::from_iter(changes).join(", ");
-    (!changes.is_empty()).then(|| {
-        format!("Changed with `--set`: {changes}. The texts describe the unchanged scenario.")
+    let mut paths = settings(record).filter_map(|set| set.split('=').next());
+    let sets_text = paths.any(|path| TEXTS.iter().any(|text| path.ends_with(text)));
+    (!changes.is_empty()).then(|| match sets_text {
+        true => format!(
+            "Changed with `--set`: {changes}. The other texts describe the unchanged scenario."
+        ),
+        false => {
+            format!("Changed with `--set`: {changes}. The texts describe the unchanged scenario.")
+        }
     })
 }
 

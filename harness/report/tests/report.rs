@@ -263,6 +263,7 @@ fn rejected_increments_are_named_below_the_verdict() {
     for refused in [0, 3] {
         let mut evaluation =
             evaluated(&Synthetic::flawless(20), &[claim("write.ops.ok > 0", "write.ops.ok == 0")]);
+        evaluation.record.scenario.set.clear();
         let step = evaluation.record.cells[0].steps.last_mut().unwrap();
         step.verb = "contend".into();
         let results = serde_json::json!({ "acknowledged": 9, "conflicts": 5, "indeterminate": 0, "refused": refused, "with": {} });

@@ -22,7 +22,7 @@ fn evaluated(text: &str) -> Evaluation {
     record.scenario.name = payload();
     record.scenario.question = payload();
     record.scenario.risk = Some(payload());
-    record.scenario.set = vec![payload()];
+    record.scenario.set = vec![format!("{text}={text}")];
     record.scenario.sha256 = payload();
     record.validity.invalidate(payload());
     record.conditions.fidelity = payload();

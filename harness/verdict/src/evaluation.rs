@@ -12,7 +12,7 @@ use kab_scenario::model::picture::Picture;
 use kab_scenario::model::{Claim, Curve, Scenario, Spec, remedy_of};
 use kab_scenario::{Plan, load_stored};
 
-use crate::claims::caveats::caveats;
+use crate::claims::caveats::{caveats, merge_closed_loop_notes};
 use crate::claims::claim::{evaluate_at, lacks_watchers, verdict_of};
 use crate::claims::unfinished::{self, finished};
 use crate::claims::validity::{
@@ -109,6 +109,7 @@ pub fn reevaluate(StoredRun { evaluation: mut stored, plan }: StoredRun) -> Eval
         .iter_mut()
         .flat_map(|cell| &mut cell.steps)
         .for_each(StepMeasurements::mark_deadline);
+    merge_closed_loop_notes(&stored.record, &mut stored.notes);
     let Some(plan) = plan else { return stored };
     let finished = finished(&stored.record, Some(&plan));
     decide(&mut stored.record, &plan.scenario.spec.claims, &stored.cells, &finished);

@@ -90,10 +90,27 @@ fn closed_loop_note(record: &RunRecord, cell: &CellRecord, step: &StepRecord) ->
         cell.steps.iter().any(|other| other.name == step.name && is_closed_loop(other))
     };
     let is_shared = record.cells.len() > 1 && record.cells.iter().all(has_it);
-    Some(format!(
-        "Step {} of {} used a closed loop, so a slow server received fewer requests. Its rate is a result. Its \
-         percentiles omit the requests that were not sent because of that (coordinated omission).",
-        step.name,
-        if is_shared { "each setup" } else { &cell.id }
-    ))
+    Some(closed_loop_text(&step.name, if is_shared { "each setup" } else { &cell.id }))
+}
+
+fn closed_loop_text(step: &str, setup: &str) -> String {
+    format!(
+        "Step {step} of {setup} used a closed loop, so a slow server received fewer requests. Its rate is a result. Its \
+         percentiles omit the requests that were not sent because of that (coordinated omission)."
+    )
+}
+
+/// The stored `notes` of earlier versions have one for each cell.
+pub(crate) fn merge_closed_loop_notes(record: &RunRecord, notes: &mut Vec<String>) {
+    for cell in &record.cells {
+        for step in &cell.steps {
+            let Some(merged) = closed_loop_note(record, cell, step) else { continue };
+            let stored = closed_loop_text(&step.name, &cell.id);
+            let Some(position) = notes.iter().position(|note| *note == stored) else { continue };
+            notes.remove(position);
+            if !notes.contains(&merged) {
+                notes.insert(position, merged);
+            }
+        }
+    }
 }

@@ -301,6 +301,16 @@ fn a_fall_is_judged_by_the_measurement_or_by_the_scenario_and_never_guessed() {
 }
 
 #[test]
+fn another_machine_explains_a_fall_of_the_throughput_only_up_to_a_factor_of_ten() {
+    for (count, is_regression) in [(100, false), (20, true)] {
+        let [a, mut b] =
+            [300, count].map(|count| with_headline(count, true, "value: write.ops.ok"));
+        b.record.conditions.host.cpu = "another".into();
+        assert_eq!(changes(&[a], &[b]).unwrap().regression, is_regression, "{count}");
+    }
+}
+
+#[test]
 fn the_count_of_a_closed_loop_is_compared_without_being_the_headline() {
     for is_closed in [true, false] {
         let [a, b] =

@@ -83,7 +83,8 @@ impl Candidate<'_> {
         }
         let large = self.large_factor(a, b);
         let has_changed = large.is_some() || changed(self.kind, &self.a, &self.b, all);
-        self.slowdowns.retain(|slowdown| large.is_none_or(|factor| factor <= slowdown.max_factor));
+        let factor = large.or_else(|| self.throughput_factor(a, b));
+        self.slowdowns.retain(|slowdown| factor.is_none_or(|factor| factor <= slowdown.max_factor));
         self.slowdowns
             .retain(|slowdown| slowdown.explains_limit || search_of(&self.path).is_none());
         // On the same machine, a control that became faster is no regression of this cell.
@@ -145,6 +146,13 @@ impl Candidate<'_> {
     fn large_factor(&self, a: f64, b: f64) -> Option<f64> {
         let has_rule = self.b.unit == Unit::Seconds || matches!(self.kind, NumberKind::Share(_));
         if has_rule { large_factor(self.kind, &self.path, a, b) } else { None }
+    }
+
+    /// A slower machine cannot lower a throughput by more than it can lengthen a time.
+    fn throughput_factor(&self, a: f64, b: f64) -> Option<f64> {
+        let is_throughput =
+            matches!((self.kind, self.better), (NumberKind::Reading(_), Some(Better::Higher)));
+        (is_throughput && a.min(b) > 0.0).then(|| a.max(b) / a.min(b))
     }
 
     fn matches_cpu_speed(&self, a: f64, b: f64) -> bool {

@@ -60,6 +60,19 @@ groups:
             Stop the client that writes the most. Updates count, too, because etcd keeps old versions for up to ten minutes.
             `apiserver_request_total` shows the kind, and docs/update-loops.md how to find and stop the client.
 
+      # The mean, because it includes the stall of each compaction, and because many installations drop this histogram's buckets.
+      - alert: EtcdSlow
+        expr: >-
+          sum(rate(etcd_request_duration_seconds_sum{operation=~"create|update|delete"}[5m]))
+          / sum(rate(etcd_request_duration_seconds_count{operation=~"create|update|delete"}[5m])) > 0.2
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A write to etcd takes {{ $value | humanizeDuration }} on average.
+          description: >-
+            Controllers lose their Leases if this gets worse. Look at etcd's `etcd_disk_wal_fsync_duration_seconds`. If a sync takes more
+            than 10 ms, give etcd a faster disk, or check its burst credits. Otherwise, look for a lack of CPU time, or a slow network.
+
       # Objects with many small records need up to 40 times their size in memory.
       - alert: CustomResourceGrowing
         expr: >-
@@ -182,6 +195,7 @@ groups:
           label_replace(absent(apiserver_storage_size_bytes), "metric", "apiserver_storage_size_bytes", "", "")
           or label_replace(absent(apiserver_resource_size_estimate_bytes), "metric", "apiserver_resource_size_estimate_bytes", "", "")
           or label_replace(absent(apiserver_longrunning_requests), "metric", "apiserver_longrunning_requests", "", "")
+          or label_replace(absent(etcd_request_duration_seconds_sum), "metric", "etcd_request_duration_seconds_sum", "", "")
           or label_replace(absent(apiserver_request_total), "metric", "apiserver_request_total", "", "")
           or label_replace(absent(apiserver_flowcontrol_nominal_limit_seats), "metric", "apiserver_flowcontrol_nominal_limit_seats", "", "")
           or label_replace(

@@ -24,6 +24,16 @@ tests:
     promql_expr_test:
       - { expr: *firing, eval_time: 11m, exp_samples: [] }
       - { expr: *firing, eval_time: 12m, exp_samples: [{ labels: '{alertname="EtcdFillingFast"}', value: 1 }] }
+  - name: writes to etcd stall once, and later stay slow; slow LISTs do not count
+    interval: 30s
+    input_series:
+      - { series: 'etcd_request_duration_seconds_count{job="apiserver", instance="a", operation="update"}', values: 0+300x120 }
+      - { series: 'etcd_request_duration_seconds_sum{job="apiserver", instance="a", operation="update"}', values: 0+3x19 2000+3x39 2200+150x60 }
+      - { series: 'etcd_request_duration_seconds_count{job="apiserver", instance="a", operation="list"}', values: 0+300x120 }
+      - { series: 'etcd_request_duration_seconds_sum{job="apiserver", instance="a", operation="list"}', values: 0+900x120 }
+    promql_expr_test:
+      - { expr: 'max_over_time(ALERTS{alertstate="firing", alertname="EtcdSlow"}[1h])', eval_time: 35m, exp_samples: [] }
+      - { expr: *firing, eval_time: 45m, exp_samples: [{ labels: '{alertname="EtcdSlow"}', value: 1 }] }
   - name: a kind grows, and then stops
     interval: 30s
     input_series:
@@ -159,6 +169,7 @@ tests:
     input_series:
       - { series: 'apiserver_storage_size_bytes{job="apiserver", instance="a"}', values: 1e8x200 }
       - { series: 'process_resident_memory_bytes{job="apiserver", instance="a"}', values: 1e9x200 }
+      - { series: 'etcd_request_duration_seconds_sum{job="apiserver", instance="a"}', values: 1x200 }
       - { series: 'apiserver_resource_size_estimate_bytes{job="apiserver", instance="a"}', values: 1x200 }
       - { series: 'apiserver_request_total{job="apiserver", instance="a"}', values: 1x200 }
       - { series: 'apiserver_flowcontrol_nominal_limit_seats{job="apiserver", instance="a"}', values: 1x200 }
@@ -172,4 +183,4 @@ tests:
     input_series:
       - { series: 'apiserver_request_total{job="apiserver", instance="a"}', values: 1x200 }
     promql_expr_test:
-      - { expr: 'count(ALERTS{alertstate="firing", alertname="MetricsMissing"})', eval_time: 35m, exp_samples: [{ labels: "{}", value: 6 }] }
+      - { expr: 'count(ALERTS{alertstate="firing", alertname="MetricsMissing"})', eval_time: 35m, exp_samples: [{ labels: "{}", value: 7 }] }

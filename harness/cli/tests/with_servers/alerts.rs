@@ -230,3 +230,14 @@ fn a_growing_kind_fires_two_alerts_before_the_first_kill() {
     kab.signal(Signal::INT);
     kab.wait();
 }
+
+#[needs(prometheus, root)]
+#[test]
+fn a_throttled_disk_fires_its_alert() {
+    let sandbox = Sandbox::new();
+    let mut kab = sandbox.run_with_default_gc(&[&format!("{TESTS}/slow-storage.yaml")], &[]);
+    let prometheus = Prometheus::start(&sandbox, &mut kab, QUOTA, MEMORY);
+    sandbox.completed_record(&kab.wait());
+    let patches = r#"apiserver_request_total{resource="configmaps", verb="PATCH"}"#;
+    prometheus.assert_fired("EtcdSlow", patches, patches);
+}

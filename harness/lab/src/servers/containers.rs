@@ -156,7 +156,7 @@ impl Servers {
         let conditions = Conditions {
             fidelity: format!(
                 "{} {which} in a container, with the data in a volume.{limits}",
-                fidelity(started, false, &reported, (&spec.nats, nats.container.address))
+                fidelity(started, None, &reported, (&spec.nats, nats.container.address))
             ),
             command_lines: started.then(|| ("postgres".to_owned(), args)).into_iter().collect(),
             host: host(&nats.data),

@@ -18,6 +18,7 @@ use std::path::{Path, PathBuf};
 use async_recursion::async_recursion as boxed;
 use kab_evidence::record::{AssetRecord, Conditions};
 
+use crate::disk::DiskSpec;
 pub use crate::secrets::secret;
 pub use containers::{ContainerServer, Images};
 pub use error::ServersError;
@@ -109,9 +110,9 @@ impl Servers {
             None => postgres::settings(&url).await?,
         };
         progress.status("PostgreSQL and nats-server are ready");
-        let in_memory = postgres.is_some() && spec.postgres.disk.is_some();
+        let disk = postgres.as_ref().and(spec.postgres.disk);
         let conditions = Conditions {
-            fidelity: fidelity(postgres.is_some(), in_memory, &reported, (&spec.nats, spec.host)),
+            fidelity: fidelity(postgres.is_some(), disk, &reported, (&spec.nats, spec.host)),
             command_lines: command_lines(postgres.as_ref(), &nats),
             assets: assets(programs, postgres.is_some()),
             host: host(postgres.as_ref().map_or(&server_dir, Postgres::data)),
@@ -225,13 +226,16 @@ fn assets(programs: &ServerPrograms, started: bool) -> Vec<AssetRecord> {
 /// Describes for the report how this setup differs from production.
 fn fidelity(
     started: bool,
-    in_memory: bool,
+    disk: Option<DiskSpec>,
     reported: &Settings,
     (nats, host): (&NatsSpec, IpAddr),
 ) -> String {
     let on = |name: &str| reported.get(name).is_some_and(|value| value == "on");
     let postgres = match (started, on("fsync") && on("synchronous_commit")) {
-        _ if in_memory => "Real PostgreSQL with a small disk in memory",
+        _ if disk.is_some_and(|disk| disk.can_throttle) => {
+            "Real PostgreSQL with a disk in memory whose rates the kernel limits"
+        }
+        _ if disk.is_some() => "Real PostgreSQL with a small disk in memory",
         (true, true) => "Real PostgreSQL on this machine, with fsync at each commit",
         (true, false) => "Real PostgreSQL on this machine, without fsync",
         (false, true) => "Your PostgreSQL, with fsync at each commit",

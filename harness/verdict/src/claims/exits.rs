@@ -32,8 +32,8 @@ impl Outage<'_> {
             }
             // The control plane and the database can exit, but the application must not.
             Self::FullDisk => kind_of(process).is_none_or(|kind| kind == APISERVER),
-            // It exits when it cannot renew its Lease.
-            Self::SlowDisk => process == "kube-controller-manager",
+            // These exit when they cannot renew their Lease.
+            Self::SlowDisk => ["kube-controller-manager", "kube-scheduler"].contains(&process),
         }
     }
 }

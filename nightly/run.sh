@@ -1,16 +1,19 @@
 #!/usr/bin/env bash
 # Runs the nightly suites, and ends with 1 only if a person must look at one. docs/nightly-ci.md has the rules.
-# usage: nightly/run.sh OUT [EARLIER_OUT]     (a second call with the same OUT continues the night)
+# usage: nightly/run.sh [--families] OUT [EARLIER_OUT]     (a second call with the same OUT continues the night)
 #
 # OUT/summary.md                          what to look at in the morning
 # OUT/local, OUT/consistency, OUT/kind    the suites, with all evidence; kind only as root with docker or podman
+# OUT/families                            with --families, this suite on kind instead of those three
 # OUT/pages, OUT/logs                     the pages to publish, and the output of each suite
 # OUT/kept                                all that the next night needs: the accepted runs, and the trends
 #
 # KAB_ACCEPT names scenarios whose change is intended. KAB names a kab binary; by default, it is built.
 set -euo pipefail
 
-out=$(realpath -m "${1:?usage: nightly/run.sh OUT [EARLIER_OUT]}")
+families=""
+if [ "${1:-}" = --families ]; then families=yes && shift; fi
+out=$(realpath -m "${1:?usage: nightly/run.sh [--families] OUT [EARLIER_OUT]}")
 earlier=${2:+$(realpath -m "$2")}
 kab=${KAB:+$(realpath "$KAB")}
 cd "$(dirname "$0")/.."
@@ -103,15 +106,19 @@ run_suite() {
     fi
 }
 
-run_suite local "${KAB_SUITE:-nightly}"
-# Each run draws a new seed, so each night tests other orders of faults.
-run_suite consistency "${KAB_CONSISTENCY_SUITE:-consistency}"
-if [ -f "$out/kind/suite.json" ] || { [ "$(id -u)" = 0 ] && { command -v docker || command -v podman; } > /dev/null; }; then
-    run_suite kind "${KAB_NODES_SUITE:-nodes}"
-elif compgen -G "$out/kept/kind/*/" > /dev/null; then
-    fail "The suite on kind no longer runs, because it needs root, and Docker or Podman."
+if [ -n "$families" ]; then
+    run_suite families families
 else
-    green+=$'\nThe suite on kind did not run, because it needs root, and Docker or Podman.\n'
+    run_suite local "${KAB_SUITE:-nightly}"
+    # Each run draws a new seed, so each night tests other orders of faults.
+    run_suite consistency "${KAB_CONSISTENCY_SUITE:-consistency}"
+    if [ -f "$out/kind/suite.json" ] || { [ "$(id -u)" = 0 ] && { command -v docker || command -v podman; } > /dev/null; }; then
+        run_suite kind "${KAB_NODES_SUITE:-nodes}"
+    elif compgen -G "$out/kept/kind/*/" > /dev/null; then
+        fail "The suite on kind no longer runs, because it needs root, and Docker or Podman."
+    else
+        green+=$'\nThe suite on kind did not run, because it needs root, and Docker or Podman.\n'
+    fi
 fi
 
 title="This night is $([ -z "$red" ] && echo green || echo red)"

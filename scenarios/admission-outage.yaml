@@ -10,7 +10,7 @@ spec:
   severity: major
   question: >-
     The only replica of the application's webhook crashes. A client then sends 20 valid and 20 invalid
-    creates. Do valid ones fail (best practice: policy `Fail`), or are invalid ones stored (typical
+    creates. Do valid ones fail (best practice: policy `Fail`), or are invalid ones stored (original
     design: `Ignore`)? And what does another webhook for all kinds block if its Service was deleted?
   evidence:
     - says: During an upgrade, a misconfigured webhook made a cluster recreate all its nodes in a loop
@@ -21,7 +21,7 @@ spec:
   impact: outage
   affects: { when: you validate in an admission webhook }
   headline:
-    what: valid creates that failed without a running webhook (in the typical design, invalid ones stored)
+    what: valid creates that failed without a running webhook (in the original design, invalid ones stored)
     value: createRefused.attempts - createRefused.outcomes.applied
     of: createRefused.attempts
     for: { naive: invalidRefused.outcomes.applied + 0 }

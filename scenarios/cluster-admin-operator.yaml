@@ -159,7 +159,7 @@ spec:
     - name: passwords
       systems: [conventional]
       sql: { statement: "SELECT rolname, rolpassword FROM pg_authid" }
-    # Again with a role as broad as that of the typical design.
+    # Again with a role as broad as that of the original design.
     - name: broadRole
       systems: [conventional]
       sql:

@@ -4,7 +4,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: conflict-rate
-  title: Concurrent patches of one object lose updates without any error
+  title: Without a resourceVersion, concurrent patches silently lose updates
   summary: Which concurrent updates of one object get lost, and which does a client give up?
 spec:
   risk: conflict-rate
@@ -20,7 +20,7 @@ spec:
     - says: Kubernetes issue about conflicts between writers
       url: https://github.com/kubernetes/kubernetes/issues/107417
   mitigation: >-
-    Send the resourceVersion that you read, and retry after a 409 with backoff. If many clients count, give each its own
+    Patch with the resourceVersion that you read, and retry after a 409 with backoff. If many clients count, give each its own
     object, or use a database.
   impact: dataLoss
   affects: { when: several clients update the same object at the same time }
@@ -30,15 +30,16 @@ spec:
     of: mergePatch.acknowledged
     for: { conventional: blindRow.lost }
   picture:
-    shows: 16 writers add 1 to a counter, without a version check and with one.
+    shows: 16 writers add 1 to a counter.
     note: In a burst, each writer makes one update. RetryOnConflict makes 5 attempts, 10 ms apart; the backoff makes 8, with doubling delays.
     setups:
       - { label: Kubernetes }
       - { label: With resourceVersion and backoff, in: version-and-backoff }
       - { label: "PostgreSQL, read and write", in: conventional }
     steps:
-      - { label: "Acknowledged updates, by default patches without a version", value: mergePatch.acknowledged, for: { conventional: blindRow.acknowledged } }
+      - { label: Acknowledged updates, value: mergePatch.acknowledged, for: { conventional: blindRow.acknowledged } }
       - { label: "Of these, lost", value: mergePatch.lost, for: { conventional: blindRow.lost }, harm: above 0 }
+      - { label: Updates given up, value: mergePatch.with.w16.givenUp, harm: above 0 }
       - { label: "With a version check, in bursts" }
       - { label: Given up by 8 writers with RetryOnConflict, value: bursts.with.w8.givenUpRate, for: { conventional: rowBursts.with.w8.givenUpRate }, harm: above 0 }
       - { label: Given up by 16 writers with RetryOnConflict, value: bursts.with.w16.givenUpRate, for: { conventional: rowBursts.with.w16.givenUpRate }, harm: above 0 }
@@ -51,7 +52,7 @@ spec:
       what: >-
         Send the resourceVersion, here in a PUT, and make up to 8 attempts with exponential backoff and jitter. In client-go, that is
         `wait.Backoff{Steps: 8, Duration: 10 * time.Millisecond, Factor: 2, Jitter: 1}`, with `QPS: -1`.
-      cost: Single updates wait for a second or more, and can still run out of attempts.
+      cost: Single updates wait for seconds, or run out of attempts. An older client's PUT erases newer fields.
       managed: true
       system: hardened
       set:
@@ -253,7 +254,7 @@ spec:
     - id: counting-conflicts
       arms: [problem, object-per-writer]
       statement: >-
-        With 16 writers of one counter, at least 10 % of the attempts conflict.
+        With 16 writers, at least 10 % of the attempts conflict.
       otherwise: >-
         With 16 writers of one counter, fewer than 10 % of the attempts conflict.
       systems: [naive, hardened]
@@ -266,7 +267,7 @@ spec:
 
     - id: a-database-conflicts-as-well
       statement: >-
-        In PostgreSQL with a version column, at least 10 % of the attempts of 16 writers conflict.
+        In PostgreSQL with a version column, at least 10 % of the attempts conflict.
       otherwise: >-
         In PostgreSQL with a version column, fewer than 10 % of the attempts of 16 writers conflict.
       problem: confirmed
@@ -281,7 +282,7 @@ spec:
       statement: >-
         With PostgreSQL's atomic increment, at least 10 % of the attempts of 16 writers conflict.
       otherwise: >-
-        With PostgreSQL's atomic increment, fewer than 10 % of the attempts of 16 writers conflict.
+        With PostgreSQL's atomic increment, fewer than 10 % of the attempts conflict.
       problem: confirmed
       systems: [conventional]
       needs: [increment.with.w16.attempts >= 100]

@@ -8,12 +8,11 @@ metadata:
   summary: When the API server of the recommended design crashes, how long do writes fail and watchers stay behind?
 spec:
   question: >-
-    By default, the orders and writes are those of `design-size`, with fewer watchers. Each API server has 4 GiB. After 15 s of load, the
-    API server goes down. Around that time, other clients renew a Lease 20 times a second, as the nodes and controllers of a
-    real cluster do. So no watcher can resume: each must get all orders again, while the writes continue. How long do writes fail,
-    and when are the watchers current again? There is no load balancer: each writer has one API server, and all watchers
-    use the first.
-  headline: { what: time until all watchers are current again, value: write.watched.recovery.took }
+    The recommended design has 10,000 orders, and a load balancer that sends connections only to ready API servers, each with 4 GiB. After 15 s of
+    writes, the only server crashes, and starts again 4 s later. In the run `design-bad-day-rolling`, two servers restart gracefully instead, a minute apart.
+    Other clients renew five Leases a second, as 50 nodes do. A watcher that cannot resume must get all orders again, while the writes continue.
+    How many writes and renewals fail, and when are the watchers current again?
+  headline: { what: "time from the first disconnection until all watchers are current again, with any pause between restarts", value: write.watched.recovery.took }
   picture:
     shows: The API server restarts under the load of the recommended design.
     timeline:
@@ -22,13 +21,18 @@ spec:
       rows:
         - { label: Memory of the API server, level: apiServerMemory }
         - { label: Creates and updates, requests: [write] }
+        - { label: Lease renewals, requests: [renewed] }
         - { label: Watchers that are current, watches: [listen] }
   tier: nightly
   systems: [bare]
   cluster:
     memory: { limit: 4GiB }
+    apiserver: { loadBalancer: true }
     controllerManager:
       flags: { controllers: "namespace-controller,garbage-collector-controller,resourcequota-controller" }
+  optional:
+    - parts: [cluster.apiserver.loadBalancer]
+      without: This run has no load balancer, so clients reach the API server before it is ready.
   entity:
     manifest: design/crd.yaml
     template:
@@ -56,7 +60,11 @@ spec:
           - design/priority.yaml
           - design-templates/tenant-priority.yaml
           - crds/large-quota.yaml
-          - crds/controller-lease.yaml
+    # One for each renewal, so that no renewal waits for another.
+    - name: leases
+      apply:
+        count: 600
+        manifests: [{ apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: { name: "node-{i}" } }]
     - { name: discovered, fault: { restart: kube-controller-manager } }
     - name: counted
       request:
@@ -78,19 +86,20 @@ spec:
       parallel: true
       load: { rate: 5/s, duration: 5m, mix: { delete: 1 }, keys: { of: cancelled, pick: sequential }, retries: 10, identities: 2 }
     - { name: read, parallel: true, load: { rate: 20/s, duration: 5m, mix: { get: 1 }, keys: { of: open }, retries: 10, identities: 2 } }
-    # As an administrator, whose requests pass while RBAC still loads the roles.
+    # As an administrator, because nodes do not share a priority level with the application, either.
     - name: renewed
       parallel: true
       after: 13s
       request:
         as: admin
         method: PATCH
-        path: /apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kab-controller
+        path: "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/node-{i}"
         body: { spec: { holderIdentity: "renewal-{i}" } }
-        rate: 20/s
-        repeat: 300
+        rate: 5/s
+        repeat: 600
     - { name: down, parallel: true, after: 15s, fault: { kill: kube-apiserver } }
-    - { name: back, parallel: true, after: 16s, request: { as: admin, path: /readyz, until: { status: 200, atMost: 2m } } }
+    # If it started at once, clients would connect again before the load balancer has noticed the crash.
+    - { name: back, parallel: true, after: 19s, fault: { restart: kube-apiserver } }
     - { name: current, parallel: true, after: 30s, wait: { until: current, atMost: 270s } }
     - { name: stored, check: { stored: write } }
 
@@ -100,18 +109,44 @@ spec:
       otherwise: While the writes continue, some watchers are still behind after five minutes, or the API server runs out of memory.
       problem: refuted
       oneOutcome: The scenario runs one load. With 100 watchers on two cores, only one of our runs recovered, and it had one API server; see `reports/budgets.md`.
-      needs: [watch.openedWatchers == watch.watchers, write.watched.relisted >= watch.watchers || current.missing > 0]
+      needs: [watch.openedWatchers == watch.watchers]
       confirmed: current.missing == 0 && server.memory.kills == 0
       refuted: current.missing > 0 || server.memory.kills > 0
       shows: { what: watchers that were still behind at the end, value: current.missing }
 
     - id: writes-return
-      statement: Writes fail for less than a minute.
-      otherwise: Writes fail, at least now and then, for a minute or longer.
+      statement: Fewer writes fail than the clients send in a minute.
+      otherwise: At least as many writes fail as the clients send in a minute.
       problem: refuted
-      confirmed: write.failingFor < duration("1m")
-      refuted: write.failingFor >= duration("1m")
-      shows: { what: time from the first failed write to the last, value: write.failingFor }
+      confirmed: double(write.ops.scheduled - write.ops.ok) < 60.0 * write.rate.intended
+      refuted: double(write.ops.scheduled - write.ops.ok) >= 60.0 * write.rate.intended
+      shows: { what: writes that did not succeed, value: write.ops.scheduled - write.ops.ok, of: write.ops.scheduled }
+
+    - id: leases-are-renewed
+      statement: Lease renewals fail for at most 10 s in total.
+      otherwise: Lease renewals fail for more than 10 s in total, which can end a controller's leadership.
+      problem: refuted
+      chance: true
+      needs: [renewed.attempts == 600]
+      confirmed: renewed.attempts - renewed.outcomes.applied <= 50
+      refuted: renewed.attempts - renewed.outcomes.applied > 50
+      shows: { what: renewals that did not succeed, value: renewed.attempts - renewed.outcomes.applied, of: renewed.attempts }
+      threshold: 50 renewals at five a second. A controller stops if it cannot renew its Lease for 10 s.
+
+    - id: the-server-returns
+      statement: The restarted server is ready within a minute.
+      otherwise: The restarted server needs more than a minute to become ready.
+      problem: refuted
+      confirmed: back.took <= duration("1m")
+      refuted: back.took > duration("1m")
+      shows: { what: "time until it was ready, with its shutdown in a rolling restart", value: back.took }
+
+    - id: watchers-list-again
+      statement: Watchers cannot resume, and get all orders again.
+      problem: never
+      confirmed: write.watched.relisted > 0
+      refuted: write.watched.relisted == 0 && current.missing == 0
+      shows: { what: lists of all orders, value: write.watched.relisted }
 
     - id: nothing-is-lost
       statement: Every acknowledged create is stored.
@@ -127,3 +162,10 @@ spec:
       otherwise: The quota is not active, or some watchers keep their watch.
       confirmed: counted.found && write.watched.ended >= watch.watchers
       refuted: "!counted.found || write.watched.ended < watch.watchers"
+
+    - id: one-restart-at-a-time
+      control: true
+      statement: The first fault is over within 55 s, so that in a rolling restart, the first server is ready before the second stops.
+      otherwise: The first fault takes more than 55 s, so that in a rolling restart, both servers can be down together.
+      confirmed: down.took <= duration("55s")
+      refuted: down.took > duration("55s")

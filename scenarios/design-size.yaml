@@ -11,7 +11,7 @@ metadata:
 spec:
   question: >-
     One tenant of the recommended design, with a raised quota, starts with 10,000 orders of about 1 kB. For 15 minutes, clients create and
-    update orders, delete 5 and read 20 per second, while others, by default 80, watch all of them. An update is a GET and a PUT, and
+    update orders, by default 95 per second. They also delete 5 and read 20 per second, while others, by default 80, watch all of them. An update is a GET and a PUT, and
     clients retry conflicts. Do requests and events meet Kubernetes' latency objective, and is every change delivered?
     The clients and all servers share one machine and one disk, and no gateway or controller of an application runs.
   headline: { what: "response time of creates and updates, p99", value: write.response.p99 }

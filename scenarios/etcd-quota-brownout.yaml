@@ -50,7 +50,7 @@ spec:
     tests what happens to the application when that database is full.
   picture:
     shows: An application fills etcd, and an administrator recovers it. Meanwhile, kab renews a Lease as each node does.
-    note: kab lowered etcd's quota, which is 2 GiB by default. One etcd member.
+    note: kab lowered etcd's quota, which is 2 GiB by default. The headline counts only the ten renewals before the recovery; the row counts all.
     timeline:
       during: [first, afterDisarm]
       shade:

@@ -24,10 +24,9 @@ spec:
   impact: exposure
   affects: { when: "people can deploy in the application's namespace, or an account may update but not delete" }
   headline:
-    what: detours that acted as the application, or deleted an order
-    value: >-
-      byToken.outcomes.applied + byImpersonation.outcomes.applied + 2 - afterUpdate.outcomes.applied - afterPatch.outcomes.applied
-    for: { conventional: asApplication.rows + 2 - rowsLeft.rows }
+    what: kinds of detours that work (acting as the application, deleting by an update, reading by a write)
+    value: byImpersonation.outcomes.applied + 1 - afterUpdate.outcomes.applied + byPatch.outcomes.applied
+    for: { conventional: asApplication.rows + 2 - rowsLeft.rows + returned.rows }
     better: lower
   remedies:
     - name: design
@@ -39,7 +38,8 @@ spec:
         adopts orders needs `delete`. `patch` still reads.
       managed: true
       set: { steps.afterUpdate.request.until.atMost: 5s, steps.afterPatch.request.until.atMost: 1s }
-      expect: refuted
+      reducesBy: 0.5
+      expect: confirmed
   picture:
     shows: Accounts without the permission try to read or delete an order. All their direct requests are rejected.
     setups:
@@ -234,6 +234,16 @@ spec:
     - { name: returned, systems: *sql, sql: { as: admin, statement: SET ROLE updater; UPDATE shop.orders SET owner = NULL WHERE id = 0 RETURNING customer } }
 
   claims:
+    - id: a-detour-remains
+      systems: *bare
+      statement: At least one detour reads or deletes an order.
+      otherwise: No detour reads or deletes an order.
+      problem: confirmed
+      oneOutcome: No remedy keeps an account that may patch from reading. The remedy closes the other detours.
+      needs: [token.status == 201, collected.status == 404]
+      confirmed: byImpersonation.status == 200 || afterUpdate.status == 404 || byPatch.status == 200
+      refuted: byImpersonation.status == 403 && afterUpdate.status == 200 && byPatch.status == 403
+
     - id: detours-work
       systems: *bare
       statement: A developer with `edit` reads an order as the application's account, and accounts without `delete` have orders deleted.
@@ -262,7 +272,7 @@ spec:
       systems: *sql
       baselineVariant: without that membership
       statement: A role that is no member reads an order, or a role that may only update reads or deletes one.
-      otherwise: PostgreSQL rejects the switch of roles, the missing owner, and a response with columns that the role may not read.
+      otherwise: Without that membership, PostgreSQL rejects the switch of roles, the missing owner, and a response with columns that the role may not read.
       problem: confirmed
       needs: [table.ok, rowsLeft.ok]
       confirmed: asStranger.ok || returned.ok || rowsLeft.rows < 2

@@ -42,7 +42,7 @@ spec:
   picture:
     shows: An application with several replicas subscribes to changes. It should get each change once.
     setups:
-      - { label: "Kubernetes, typical design", in: naive }
+      - { label: "Kubernetes, original design", in: naive }
       - { label: With a leader and a checkpoint, in: hardened }
       - { label: NATS, in: conventional }
     steps:
@@ -158,7 +158,7 @@ spec:
       confirmed: write.delivery.duplicated >= write.ops.ok || atWork.delivery.lost > 0
       refuted: write.delivery.duplicated == 0 && atWork.delivery.lost == 0
       threshold: >-
-        One change that does not arrive within 20 s of the restart confirms this. In the typical design,
+        One change that does not arrive within 20 s of the restart confirms this. In the original design,
         a restarted replica sends the latest state of every object again, which adds duplicates.
       expect: { naive: confirmed, hardened: refuted, conventional: refuted }
 

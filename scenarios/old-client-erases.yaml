@@ -18,7 +18,7 @@ spec:
       url: https://github.com/kubernetes/kubernetes/issues/87301
   mitigation: >-
     Send a patch of only the fields that you change, with the resourceVersion that you read. Or upgrade all writers before
-    any of them uses a new field.
+    any of them uses a new field. Not tested: server-side apply, the usual advice.
   impact: dataLoss
   affects: { when: two versions of a typed client update the same objects with PUT }
   headline: { what: orders that lost the new field, value: afterwards.missing, of: orders.objects, for: { conventional: documentsErased.rows }, better: lower }
@@ -47,7 +47,7 @@ spec:
     steps:
       - { label: Updates that succeed, value: updated.outcomes.applied, for: { conventional: documents.rows } }
       - { label: Orders that lost the new field, value: afterwards.missing, for: { conventional: documentsErased.rows }, harm: above 0 }
-      - { label: A write with an outdated version, value: stale, harm: works }
+      - { label: A later PATCH with an outdated version, value: stale, harm: works }
       - { label: "PostgreSQL with a column for each field: orders that lost it", value: columnsErased.rows, harm: above 0 }
   tier: quick
   systems: [bare, conventional]

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: own-api-server
-  title: An application's overload stops the cluster, unless its kind has an API server of its own
+  title: An application that fills a shared etcd stops the cluster, but not one that fills its own
   summary: Does an API server of its own protect the cluster, and what breaks instead?
 spec:
   risk: own-api-server
@@ -24,15 +24,15 @@ spec:
   impact: outage
   affects: { when: an application without limits shares its API server and etcd with a production cluster }
   headline:
-    what: Lease renewals that failed in a crash, its storm, and with a full etcd
-    value: storm.attempts - storm.outcomes.applied + filling.attempts - filling.outcomes.applied
-    of: storm.attempts + filling.attempts
+    what: Lease renewals that failed while the application filled its etcd
+    value: filling.attempts - filling.outcomes.applied
+    of: filling.attempts
     better: lower
   noBaseline: An application with a database uses neither the cluster's API server nor its etcd.
   remedies:
     - name: own-server
       what: Serve the CRD from an `apiextensions-apiserver` with an etcd of its own.
-      cost: You run a second API server and a second etcd. The storm and the full etcd still stop the application.
+      cost: You run a second API server and a second etcd. The storm and the full etcd still stop the application. It needs no flags of the cluster, but we tried it on no managed one.
       tradeOff: >-
         ResourceQuotas no longer limit the kind, without any error. While that server hangs, no namespace of the cluster can be deleted.
       managed: true
@@ -49,7 +49,7 @@ spec:
       expect: refuted
   picture:
     shows: The server with the objects crashes once. Then updates fill its etcd.
-    note: A killed server starts again within 2 s. kab lowered etcd's quota, which is 2 GiB by default.
+    note: Only above does kab crash the cluster's own server, and a priority level would end that storm, too. A killed server starts again within 2 s. kab lowered etcd's quota, which is 2 GiB by default.
     setups:
       - { label: "The cluster's API server has the CRD" }
       - { label: A server of its own has it, in: own-server }

@@ -10,7 +10,7 @@ spec:
   severity: minor
   question: >-
     kube-rs clients watch objects and decode them into their own type. Another client stores an
-    object whose message is a number, not a text. In the typical design, the CRD accepts any field
+    object whose message is a number, not a text. In the original design, the CRD accepts any field
     (`x-kubernetes-preserve-unknown-fields`), and the webhook does not reject the object. Can new clients
     still start? etcd runs without fsync.
     In PostgreSQL, kab drops a CHECK constraint and stores the time `infinity`, which the gateway's type

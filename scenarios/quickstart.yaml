@@ -7,7 +7,7 @@ metadata:
   summary: Is each write stored, and does it reach a subscriber once, typically within 1 s?
 spec:
   question: >-
-    The cluster has little load and no faults. Is every acknowledged write stored? Does the
+    The cluster has no faults, and by default gets 40 creates/s. Is every acknowledged write stored? Does the
     subscriber receive it exactly once? Do 90 % of the writes take at most 1 s?
     This short run tests only the p90, so it does not show that Kubernetes' objective for the p99 is met.
   tier: quick

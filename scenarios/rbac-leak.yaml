@@ -12,7 +12,7 @@ spec:
   risk: rbac-leak
   severity: major
   question: >-
-    The application's accounts should only read and write Todos in their own namespace. The typical
+    The application's accounts should only read and write Todos in their own namespace. The original
     design binds them to `cluster-admin` in that namespace; this is its mistake, not a default of
     Kubernetes. kab tries every verb on every resource. What is allowed beyond the intent? A
     RoleBinding cannot reach another namespace, so the count shows what this role includes, and is no
@@ -40,9 +40,7 @@ spec:
     because RBAC has no rules by the content of an object, such as its owner.
     Test the intended permissions in CI, as this scenario does. Some write permissions include
     reading: patch, deletecollection, and creating pods. Also check who has access before you grant any, with `kab inspect`.
-    By default, 7 of 20 popular add-ons can read a new kind: Argo CD, Flux, Velero, Headlamp, Rancher's agent, Gatekeeper and KEDA.
-    But 17 of the 20 can read every Secret, and so a database's password, although they need a network path to use it. GKE's role
-    `container.viewer` reads custom resources, and no Secrets. We applied the add-ons' default roles without running them, and the 20 are no random sample.
+    The default roles of add-ons such as Argo CD, Flux and Velero can read every kind, but also the Secret with a database's password.
   impact: exposure
   affects: { when: the application's accounts have a role such as cluster-admin }
   remedies:
@@ -439,7 +437,7 @@ spec:
     - name: switched
       systems: [conventional]
       sql: { statement: "SET app.tenant = 'neighbour'; SELECT message FROM kab.todo" }
-    # The mistake of the typical design: the application gets all permissions in its schema.
+    # The mistake of the original design: the application gets all permissions in its schema.
     - name: broadRole
       systems: [conventional]
       sql:

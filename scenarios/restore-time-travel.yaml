@@ -43,7 +43,7 @@ spec:
       expect: refuted
   picture:
     shows: Ten clients watch while an administrator restores etcd from a backup. Clients create objects before and after it.
-    note: After the restore, kab waits 15 s for the watchers to reconnect. Then each of them should receive 150 creates.
+    note: After the restore, kab pauses so that the watchers can reconnect. Each of them should then receive 150 creates.
     setups:
       - { label: A plain restore, says: "of the 1,500 events after it, {after.watched.received} are ever delivered" }
       - { label: With a revision bump, in: bump-revisions, says: "of the 1,500 events after it, {after.watched.received} are ever delivered" }

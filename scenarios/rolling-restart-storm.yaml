@@ -5,31 +5,37 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: rolling-restart-storm
-  title: A rolling restart of two API servers causes a watch storm
+  title: With plain LISTs, a rolling restart of two API servers makes one run out of memory
   summary: Does a second API server prevent the storm, and what decides whether watchers resume?
 spec:
   risk: rolling-restart-storm
-  severity: critical
+  # Not critical, because today's default client causes no kill.
+  severity: major
   question: >-
     Two API servers with 1.5 GiB each stand behind a load balancer, and share two cores. 60 clients, each with its own
-    connection, watch 600 objects of 10 kB, and use a LIST if they cannot resume. The controller manager runs, and a Lease is
-    renewed twice a second. One server crashes; then both restart gracefully, one after the other; then the CRD changes. Each
-    event has new watchers, spread over both servers. Which events make the watchers list again? In our six runs with these
-    defaults, five of them on a busy machine, a rolling restart did so each time, with or without writes. With a probe, only one watcher
-    ever listed again. A crash never caused a list. A change of the CRD did so each time without writes, and once with them.
+    connection, watch 600 objects of 10 kB, and use a plain LIST if they cannot resume, as client-go did before 1.35. The controller manager runs, and a Lease is
+    renewed twice a second. One server crashes; then both restart gracefully, 26 s apart; then the CRD changes. Each
+    event has new watchers, spread over both servers. Which events make the watchers list again, and does a server run out of memory? A killed server starts again
+    within 2 s; a kubelet would wait up to five minutes. kab's watchers imitate client-go. With 40 real informers behind HAProxy, a writer
+    prevented the lists in a nearly idle cluster, but not in one with nine Lease writes a second.
   evidence:
     - says: More than 800 nodes listed 8,000 objects again after their watches ended, and the API servers ran out of memory
       url: https://github.com/kubernetes/kubernetes/issues/116903
     - says: A change of a CRD disconnects all its watchers
       url: https://github.com/kubernetes/kubernetes/issues/123074
   mitigation: >-
-    Size for the storm even if you have several API servers, and use the remedies of `watch-storm`. To prevent it in a
-    rolling restart, keep the kind loaded on every server, and keep the watchers' position fresh.
+    Use streamed lists, and size each of two servers for all watchers. To prevent the lists, keep the kind loaded on every server, and keep
+    the watchers' position fresh. Not tested here: a priority level, more servers, and `--goaway-chance`, which spreads connections again.
   impact: outage
   affects: { when: dozens of clients watch a kind that a restarted API server has not served yet }
-  headline: { what: failed attempts to resume a watch after a rolling restart, value: listenRolling.expired }
+  headline: { what: kills for lack of memory in a rolling restart, value: rolling.server.memory.kills }
   noBaseline: In `watch-storm`, the subscribers of NATS continue at their position after a crash. kab does not replicate NATS.
   remedies:
+    - name: streamed-lists
+      what: Use streamed lists, as client-go does by default since 1.35.
+      cost: Every client must do it, and the watchers still get all objects again.
+      managed: true
+      set: { steps.listenRolling.subscribe.relist: stream, steps.afterRolling.wait.atMost: 3m }
     - name: writes
       what: Change one object every second, over a connection that stays open, as an ordinary application does.
       cost: The writer stays with the server that restarts last, so the other one does not load the kind.
@@ -52,7 +58,8 @@ spec:
   picture:
     shows: Two API servers restart, one after the other. 60 watchers move to the first as soon as the second stops.
     setups:
-      - { label: No client writes }
+      - { label: Plain LISTs }
+      - { label: Streamed lists, in: streamed-lists }
       - { label: With a probe and writes, in: probe-and-writes }
     timeline:
       during: [rolling]
@@ -145,9 +152,9 @@ spec:
       parallel: true
       request: { via: apiserver, as: watcher, path: *heartbeat, headers: { connection: close }, rate: 1/s, repeat: 1000, whileOthersRun: true }
     - { name: first, parallel: true, after: 2s, fault: { restart: kube-apiserver } }
-    - { name: cached, parallel: true, after: 17s, request: { <<: *watches, select: /apiserver_watch_cache_initializations_total/resource=shipments } }
-    - { name: second, parallel: true, after: 18s, fault: { restart: kube-apiserver-1 } }
-    - { name: afterRolling, parallel: true, after: 27s, wait: *current }
+    - { name: cached, parallel: true, after: 27s, request: { <<: *watches, select: /apiserver_watch_cache_initializations_total/resource=shipments } }
+    - { name: second, parallel: true, after: 28s, fault: { restart: kube-apiserver-1 } }
+    - { name: afterRolling, parallel: true, after: 37s, wait: *current }
     - { name: onFirst, request: *watches }
     - { name: onSecond, request: { <<: *watches, server: 1 } }
 
@@ -174,33 +181,33 @@ spec:
     - { name: afterChange, arms: *changing, parallel: true, after: 11s, wait: { until: current, atMost: 12s } }
 
   claims:
-    - id: all-list-again
-      statement: In a rolling restart, most watchers cannot resume, and must list all objects again.
-      otherwise: In a rolling restart, all watchers resume without a list.
-      problem: confirmed
-      needs: [first.took < duration("15s")]
-      confirmed: listenRolling.expired * 2 > listenRolling.watchers
-      refuted: listenRolling.relists == 0 && afterRolling.missing == 0
-      threshold: >-
-        The API server tells more than half of the watchers that their position is too old, or none has to list. With HAProxy and 40 client-go
-        informers, a writer prevented the lists in one trial of a nearly idle cluster, but not in one with nine Lease writes a second.
-      expect: { bare: confirmed }
-
     - id: a-server-runs-out
       statement: In a rolling restart, the lists make a server run out of memory.
-      otherwise: In a rolling restart, both servers stay below their memory limit.
+      otherwise: In a rolling restart, both servers stay below their memory limit, and all watchers become current.
       problem: confirmed
       chance: true
+      needs: [first.took < duration("25s")]
       confirmed: rolling.server.memory.kills > 0
-      refuted: rolling.server.memory.kills == 0
+      refuted: rolling.server.memory.kills == 0 && afterRolling.missing == 0
       shows: { what: Lease renewals that failed, value: rolling.attempts - rolling.outcomes.applied, of: rolling.attempts }
+
+    - id: all-list-again
+      statement: In a rolling restart, most watchers cannot resume, and must list all objects again.
+      otherwise: In a rolling restart, at least 90 % of the watchers resume without a list.
+      problem: confirmed
+      needs: [first.took < duration("25s")]
+      confirmed: listenRolling.expired * 2 > listenRolling.watchers
+      refuted: listenRolling.relists * 10 <= listenRolling.watchers && afterRolling.missing == 0
+      threshold: >-
+        The API server tells more than half of the watchers that their position is too old.
+      expect: { bare: confirmed }
 
     - id: the-kind-is-not-loaded
       statement: When the second server stops, the first has not loaded the kind since its restart.
       otherwise: When the second server stops, the first has loaded the kind again.
       problem: confirmed
       # After a slower restart, the reading comes before the probe can have reached the server.
-      needs: [cached.found, first.took < duration("12s")]
+      needs: [cached.found, first.took < duration("22s")]
       confirmed: cached.number == 0
       refuted: cached.number > 0
       threshold: >-
@@ -226,7 +233,7 @@ spec:
       confirmed: listenChange.expired > 0
       refuted: listenChange.reconnects >= listenChange.watchers && listenChange.expired == 0
       shows: { what: kills for lack of memory, value: duringChange.server.memory.kills }
-      threshold: With writes, chance decides. Watchers listed again in one of our six runs.
+      threshold: With writes, chance decides.
 
     - id: one-server-gets-all
       arms: [probe, probe-and-writes]

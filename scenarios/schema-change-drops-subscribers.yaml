@@ -41,6 +41,7 @@ spec:
       overhead: { what: CPU time of etcd for the same writes and watchers, value: calm.server.etcd.cpu }
   picture:
     shows: Clients watch while an administrator changes the CRD twice. A client that cannot resume must list all objects.
+    note: Both changes end every watch. Clients can resume after the first only because their kind had the latest write in etcd.
     setups: [{ label: Kubernetes }, { label: Without the watch cache, in: no-watch-cache }]
     timeline:
       during: [calm, later]

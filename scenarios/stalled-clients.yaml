@@ -3,14 +3,15 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: stalled-clients
-  title: In a shared priority level, one tenant's hung clients block the LISTs and watches of all
+  title: In the recommended design's shared priority level, one tenant's hung clients block the LISTs and watches of all
   summary: Can clients that stop reading block another tenant, and does a priority level for each tenant prevent it?
 spec:
   risk: noisy-neighbour
   severity: major
   partOf: tenant-against-tenant
   question: >-
-    The priority level against watch storms has three seats, and a request keeps its seat until the client has read the
+    This tests a side effect of kab's own remedy `design/priority.yaml`, and not Kubernetes' default levels, which have far more seats.
+    That level has three seats, and a request keeps its seat until the client has read the
     response. One tenant has 3,000 orders of 9 kB. First 6 of its clients, and then 60, send a LIST or start a watch, and stop
     reading, as hung pods do. How long do the LISTs and new watches of another tenant take, which has 10 orders? The sockets of
     this machine buffer a few MB, so a smaller response would not stall. etcd runs without fsync.
@@ -21,7 +22,7 @@ spec:
   impact: outage
   affects: { when: several tenants share a small priority level for LISTs and watches }
   headline:
-    what: LISTs and watches of the other tenant that failed
+    what: LISTs and watches of the other tenant that failed, with kab's own priority level
     value: >-
       listFew.attempts + watchFew.attempts + listMany.attempts + watchMany.attempts
       - listFew.outcomes.applied - watchFew.outcomes.applied - listMany.outcomes.applied - watchMany.outcomes.applied
@@ -31,8 +32,8 @@ spec:
     - name: tenant-levels
       what: Give each tenant a priority level of its own.
       cost: >-
-        The hung clients still block their own tenant. Each level takes seats from the cluster's other levels. In
-        `watch-storm`, the LISTs of 20 such levels made Lease renewals time out on two cores.
+        The hung clients still block their own tenant. Each level takes seats from the cluster's other levels.
+      tradeOff: In `watch-storm`, the LISTs of 20 such levels made Lease renewals time out on two cores.
       managed: true
       expect: refuted
       overhead: { what: "the other tenant's slowest LIST beside 60 hung clients", value: listMany.response.max }

@@ -21,7 +21,7 @@ spec:
     shows: Each dot is the median of the writes of a moment, while clients also read and subscribe.
     note: The objective is for the p99. One short stall can decide it, so do not rank the systems by this run.
     setups:
-      - { label: "Kubernetes, typical design", in: naive }
+      - { label: "Kubernetes, original design", in: naive }
       - { label: "Kubernetes, hardened", in: hardened }
       - { label: PostgreSQL and NATS, in: conventional }
     timeline:

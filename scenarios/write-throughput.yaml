@@ -10,7 +10,7 @@ spec:
   severity: major
   question: >-
     How many objects/s can an application create through its gateway before the p99 reaches 1 s or a write fails? Both
-    databases use fsync, and no subscriber listens. Kubernetes has more to do for each create: TLS, a webhook and a quota.
+    databases use fsync, and no subscriber listens. Kubernetes has more to do for each create: TLS, a webhook and, if hardened, a quota.
     A rate also fails if it needs more than kab's 1,000 requests in flight, so PostgreSQL's limit can be higher. Each rate lasts
     6 s, so a queue can hide a small overload. Unchanged runs differ by up to a factor of two, and so can the ratio.
     `threshold-writes` finds another limit, without a gateway, webhook or quota; because of that noise, the difference does not show their cost.
@@ -23,15 +23,18 @@ spec:
   impact: delay
   affects: { when: the application writes hundreds of objects per second }
   headline:
-    what: highest rate of creates through the gateway that meets the latency objective for 6 s
+    what: highest rate of creates that meets the latency objective for 6 s (a problem only below 100/s)
     value: creates.capacity.passed
   picture:
     shows: The response time at each rate that kab tried for 6 s, while it searched for the limit.
     note: A rate also fails if a write fails, or needs more than 1,000 requests in flight. The limit is the highest rate that passed reliably.
-    setups: [{ label: Kubernetes, in: hardened }, { label: PostgreSQL, in: conventional }]
+    setups:
+      - { label: "Kubernetes, original design", in: naive }
+      - { label: "Kubernetes, hardened", in: hardened }
+      - { label: PostgreSQL and NATS, in: conventional }
     curve: { x: creates per second, y: "Response time, p99", search: creates, limit: 1s }
   tier: nightly
-  systems: [hardened, conventional]
+  systems: [naive, hardened, conventional]
 
   steps:
     # The database is not empty, as in production.

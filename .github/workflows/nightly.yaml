@@ -71,6 +71,39 @@ jobs:
         env: { GH_TOKEN: "${{ github.token }}" }
         run: nightly/comment.sh suites night/summary.md
 
+  families-on-kind:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 130
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with: { go-version: "1.26", cache: false }
+      - name: Get the accepted runs and the trends
+        uses: actions/cache/restore@v5
+        with: { path: night/kept, key: families-kept-, restore-keys: families-kept- }
+      - name: Run the main scenario of each family
+        run: sudo --preserve-env=PATH,HOME,KAB_ACCEPT timeout --signal=INT --kill-after=5m 110m nightly/run.sh --families night
+      - name: Show the summary
+        if: always()
+        run: |
+          sudo chown -R "$USER" night
+          cat night/summary.md >> "$GITHUB_STEP_SUMMARY"
+      - uses: actions/cache/save@v5
+        if: always() && hashFiles('night/kept/**') != ''
+        with: { path: night/kept, key: "families-kept-${{ github.run_id }}-${{ github.run_attempt }}" }
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with:
+          name: families
+          retention-days: 14
+          path: |
+            night/summary.md
+            night/pages
+            night/logs
+      - if: failure()
+        env: { GH_TOKEN: "${{ github.token }}" }
+        run: nightly/comment.sh families night/summary.md
+
   pages:
     needs: suites
     if: always() && needs.suites.outputs.has-pages == 'true'

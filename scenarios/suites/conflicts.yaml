@@ -7,7 +7,7 @@ metadata:
 spec:
   withoutNeeds: true
   parts:
-    - title: Consistency
+    - title: Conflict rates
       run:
         - { scenario: conflict-rate }
         - { scenario: old-client-erases }

@@ -28,7 +28,7 @@ spec:
               reaches 1 s or a write fails? Each create also passes a webhook and a ResourceQuota. Each rate runs once,
               for 6 s, so the limit varies between runs. The search is coarser than in the nightly suite.
               Only SQLite acknowledges writes without fsync.
-    - title: Consistency
+    - title: Conflict rates
       run:
         - { scenario: stale-reads }
         - { scenario: conflict-rate, systems: [hardened] }

@@ -16,16 +16,16 @@ spec:
         - { scenario: write-anatomy }
         - { scenario: read-mix }
         - { scenario: client-throttling }
-    - title: Size
+    - title: etcd size limits
       run:
         - { scenario: write-amplification }
         - { scenario: defrag-stall }
-    - title: Watches and events
+    - title: Watch storms
       run:
         - { scenario: slow-consumer-eviction }
         - { scenario: no-cross-resource-order }
         - { scenario: stale-reads }
-    - title: Consistency
+    - title: Conflict rates
       run:
         - { scenario: generate-name-collision }
         - { scenario: pagination-expiry }

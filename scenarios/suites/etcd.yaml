@@ -7,11 +7,13 @@ metadata:
 spec:
   withoutNeeds: true
   parts:
-    - title: Size
+    - title: etcd size limits
       run:
         - { scenario: object-size-ceiling }
         - { scenario: etcd-quota-brownout }
         - { scenario: full-disk }
+        - { scenario: slow-disk }
+        - { scenario: slow-disk-lease }
         - { scenario: write-amplification }
         - { scenario: revision-growth }
         - { scenario: update-rate-limit }

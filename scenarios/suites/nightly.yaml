@@ -14,15 +14,15 @@ spec:
         - { scenario: quickstart, systems: [naive, hardened, conventional] }
         - { scenario: budgets, set: [before=30s, after=1m] }
     - { title: Load, suite: load }
-    - { title: Size, suite: etcd }
+    - { title: etcd size limits, suite: etcd }
     - title: Costs
       run:
         - { scenario: cost-of-objects }
         - { scenario: cost-of-requests }
         - { scenario: cost-of-writes }
-    - { title: Watches and events, suite: watches }
-    - { title: Permissions and data protection, suite: rbac }
-    - { title: Consistency, suite: conflicts }
+    - { title: Watch storms, suite: watches }
+    - { title: RBAC leaks, suite: rbac }
+    - { title: Conflict rates, suite: conflicts }
     - title: Outages and administration
       run:
         - { scenario: control-plane-outage }
@@ -44,17 +44,20 @@ spec:
         - scenario: design-size
           as: design-size-replicated
           set: [cluster.etcd.members=3, cluster.apiserver.replicas=2, writes=45/s]
-        - { scenario: design-bad-day }
+        # Both loads leave even two slow cores enough CPU time for the lists.
+        - { scenario: design-bad-day, set: [writes=45/s, watchers=30] }
         - scenario: design-bad-day
           as: design-bad-day-rolling
           set:
             - cluster.etcd.members=3
             - cluster.apiserver.replicas=2
-            - writes=45/s
-            # With 100, five servers on two cores left too little CPU time for the lists.
-            - watchers=40
+            - writes=20/s
+            - watchers=20
             - "steps.down.fault={restart: kube-apiserver}"
-            - "steps.back={name: back, parallel: true, after: 45s, fault: {restart: kube-apiserver-1}}"
+            - "steps.back={name: back, parallel: true, after: 75s, fault: {restart: kube-apiserver-1}}"
+            - steps.current.after=90s
+            - steps.current.wait.atMost=210s
+            - "cluster.apiserver.flags={shutdown-delay-duration: 3s, shutdown-watch-termination-grace-period: 3s}"
         - { scenario: postgresql-size }
         - { scenario: design-operations }
         - { scenario: design-quota-cost }

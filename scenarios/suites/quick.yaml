@@ -11,7 +11,7 @@ spec:
     - title: Load
       run:
         - { scenario: quick-queries }
-    - title: Size of etcd
+    - title: etcd size limits
       run:
         # With its own name, this one run would make a table of needs with one row.
         - { scenario: etcd-quota-brownout, as: full-etcd }
@@ -26,6 +26,6 @@ spec:
             - >-
               headline={what: "dangerous permissions of the stolen token, such as reading Secrets and binding roles",
               value: stolen.planted.found, of: stolen.planted.expected, better: lower}
-    - title: Conflicts
+    - title: Conflict rates
       run:
         - { scenario: quick-conflicts }

@@ -7,7 +7,7 @@ metadata:
 spec:
   withoutNeeds: true
   parts:
-    - title: Permissions and data protection
+    - title: RBAC leaks
       run:
         - { scenario: indirect-access }
         - { scenario: confused-controller }

@@ -11,11 +11,11 @@ spec:
       run:
         - { scenario: write-anatomy, systems: [hardened] }
         - { scenario: client-throttling }
-    - title: Size
+    - title: etcd size limits
       run:
         - { scenario: entity-count-cost }
         - { scenario: pagination-expiry }
-    - title: Consistency
+    - title: Conflict rates
       run:
         - { scenario: stale-reads }
         - { scenario: schema-evolution-loss, systems: [bare] }

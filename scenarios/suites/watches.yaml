@@ -7,7 +7,7 @@ metadata:
 spec:
   withoutNeeds: true
   parts:
-    - title: Watches and events
+    - title: Watch storms
       run:
         - { scenario: watch-storm }
         - { scenario: rolling-restart-storm }

@@ -117,7 +117,7 @@ function recoveryText(ends, input, queued) {
     : queued ? `With the priority level, this watch storm needs ${memory(true)}; without it, ${memory(false)}.`
     : `This watch storm needs ${memory(false)}, or ${memory(true)} with the priority level.`;
   const inSeconds = (value) => (value < 2 * RULES.recoverySeconds ? `${Math.ceil(value)} s` : duration(value));
-  const time = `It uses ${range(duration, ends, (end) => end.restart.cpu)} of CPU time, so we predict ${range(inSeconds, ends, recoverySeconds)} on two cores. Most of our runs took longer, and above a prediction of ${RULES.recoverySeconds} s, some did not end.`;
+  const time = `It uses ${range(duration, ends, (end) => end.restart.cpu)} of CPU time, so we predict ${range(inSeconds, ends, recoverySeconds)} on two cores. It can take longer, and above a prediction of ${RULES.recoverySeconds} s, some of our runs did not end.`;
   const { selected, objects } = ends[1].workload;
   const own = `${amount(Math.ceil(selected * objects - 1e-6), 12)} of ${amount(objects, 12)}`;
   const gets = selected < 1 ? `Each watcher gets only its share of the objects again: ${own}.` : 'Each watcher gets all objects again.';

@@ -29,17 +29,28 @@
     return made;
   };
 
+  const enterShape = ({ bytes, fields: count, structure: { maps, managedKeys, managedBytes }, annotations }) => {
+    fields.size.value = `${bytes} B`;
+    fields.fields.value = count;
+    fields.structure.value = [maps, managedKeys, managedBytes, annotations || []].flat().join('-');
+  };
+
+  const readPreset = () => {
+    byId('sample').value = byId('sample-error').textContent = byId('sample-reading').textContent = '';
+    const preset = model.objects.samples[byId('preset').value];
+    if (preset) enterShape(preset.shape);
+    else fields.size.value = fields.fields.value = fields.structure.value = '';
+  };
+
   // Only the shape of the sample is kept, so that a shared URL reveals none of its data.
   const readSample = () => {
     const text = byId('sample').value, hadSample = Boolean(fields.structure.value);
     byId('sample-error').textContent = byId('sample-reading').textContent = fields.structure.value = '';
     if (!text.trim()) return;
     try {
-      const { bytes, fields: count, structure: { maps, managedKeys, managedBytes }, annotations, reading } = readSamples(text);
-      fields.size.value = `${bytes} B`;
-      fields.fields.value = count;
-      fields.structure.value = [maps, managedKeys, managedBytes, annotations || []].flat().join('-');
-      byId('sample-reading').textContent = reading;
+      const sample = readSamples(text);
+      enterShape(sample);
+      byId('sample-reading').textContent = sample.reading;
     } catch (error) {
       // The numbers of an earlier sample must not pass as those of this one.
       if (hadSample) fields.size.value = fields.fields.value = '';
@@ -122,6 +133,7 @@
     return query;
   };
 
+  byId('preset').append(...model.objects.samples.map(({ name, shape }, value) => element('option', { value }, `${name} (${size(shape.bytes)})`)));
   const saved = new URLSearchParams(location.search);
   for (const field of form.querySelectorAll('input')) {
     if (field.type === 'checkbox') field.checked = saved.getAll(field.name).includes(field.value);
@@ -129,6 +141,8 @@
   }
   form.addEventListener('input', ({ target }) => {
     if (target.id === 'sample') readSample();
+    if (target.id === 'preset') readPreset();
+    if ([byId('sample'), fields.size, fields.fields].includes(target)) byId('preset').value = '';
     if (target === fields.size || target === fields.fields) byId('sample-reading').textContent = fields.structure.value = '';
     history.replaceState(null, '', `?${update()}#case`);
   });

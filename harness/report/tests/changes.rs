@@ -75,7 +75,7 @@ fn a_slower_suite_is_worse_in_every_format() {
     let text = comparison.markdown();
     assert!(text.starts_with("**Worse: "), "{text}");
     let rows: Vec<_> = text.lines().filter(|line| line.starts_with("| ✗ worse |")).collect();
-    assert!(rows[0].contains("| write-anatomy | Kubernetes, typical design |"), "{text}");
+    assert!(rows[0].contains("| write-anatomy | Kubernetes, original design |"), "{text}");
     assert!(rows[0].contains("3.00 times"), "{text}");
     assert_eq!(text.matches("<details>").count(), text.matches("</details>").count());
     let junit = comparison.junit().unwrap();

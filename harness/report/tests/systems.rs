@@ -21,11 +21,11 @@ fn the_page_has_a_column_for_each_below_the_claims() {
     let position = |what: &str| page.find(what).unwrap_or_else(|| panic!("{what} is not there"));
     assert!(position("id=\"claims\"") < position("The systems side by side: step write"));
     for expected in [
-        "conventional less hardened: response time, p99",
-        "conventional is slower",
+        "PostgreSQL and NATS minus Kubernetes, hardened: response time, p99",
+        "slower: PostgreSQL and NATS",
         "no difference: the",
         "several writes cannot be one transaction; all rejections have the same status.",
-        "Built with 2 of the origin&#39;s defects: always valid, one status.",
+        "Built with 2 of the original design&#39;s defects: always valid, one status.",
         "PostgreSQL fsync",
         "has none",
         "committed, relayed",
@@ -57,7 +57,16 @@ fn missing_measurements_show_as_no_data() {
     assert_eq!(line("bytes written for"), written);
     let page = read(&rendered.html);
     assert!(page.contains("nothing: the machine") && page.contains("was differently busy"));
-    assert!(!page.contains("conventional is slower"));
+    assert!(!page.contains("slower: PostgreSQL and NATS"));
+}
+
+#[test]
+fn a_row_without_data_for_any_system_is_left_out() {
+    let mut runs = three();
+    runs.iter_mut().for_each(|run| run.series.clear());
+    let (_dir, rendered) = render_saved(|dir| save(&runs, dir));
+    let table = rendered.side_by_side;
+    assert!(table.contains("response, p50") && !table.contains("CPU time for"), "{table}");
 }
 
 #[test]

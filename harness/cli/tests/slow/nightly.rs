@@ -42,7 +42,7 @@ fn store_run(to: &Path, day: u8, is_worse: bool) {
 /// Writes the suites of a night. Only the scenarios that `runs` accepts have run.
 fn store_night(sandbox: &Sandbox, day: u8, runs: impl Fn(&str) -> bool) -> PathBuf {
     let night = sandbox.path().join(format!("night-{day}"));
-    for (folder, suite) in SUITES {
+    for (folder, suite) in SUITES.into_iter().chain([("families", "families")]) {
         let names = load_suite(suite, &[], &[]).unwrap().runs.into_iter().map(|run| run.name);
         let names: Vec<_> = names.filter(|name| runs(name)).collect();
         names.iter().for_each(|name| store_run(&night.join(folder).join(name), day, false));
@@ -50,6 +50,7 @@ fn store_night(sandbox: &Sandbox, day: u8, runs: impl Fn(&str) -> bool) -> PathB
         let entry = |name| json!({ "part": "All", "name": name, "question": "?", "scenario": name, "seed": 1 });
         (record["suite"], record["runs"]) = (suite.into(), names.iter().map(entry).collect());
         record["began"]["wall"] = format!("2030-01-0{day}T00:00:00Z").into();
+        fs::create_dir_all(night.join(folder)).unwrap();
         fs::write(night.join(folder).join("suite.json"), record.to_string()).unwrap();
     }
     night
@@ -57,8 +58,17 @@ fn store_night(sandbox: &Sandbox, day: u8, runs: impl Fn(&str) -> bool) -> PathB
 
 /// Returns the exit code and the summary.
 fn run_script(sandbox: &Sandbox, nights: &[&Path], accept: &str) -> (i32, String) {
+    run_script_with(&[], sandbox, nights, accept)
+}
+
+fn run_script_with(
+    flags: &[&str],
+    sandbox: &Sandbox,
+    nights: &[&Path],
+    accept: &str,
+) -> (i32, String) {
     let mut script = Command::new(Path::new(ROOT).join("nightly/run.sh"));
-    script.args(nights).env("KAB", env!("CARGO_BIN_EXE_kab")).env("KAB_ACCEPT", accept);
+    script.args(flags).args(nights).env("KAB", env!("CARGO_BIN_EXE_kab")).env("KAB_ACCEPT", accept);
     let output = script.env("KAB_STATE", sandbox.path().join("state")).output().unwrap();
     let summary = fs::read_to_string(nights[0].join("summary.md")).unwrap();
     (output.status.code().unwrap(), summary)
@@ -126,6 +136,22 @@ fn a_night_is_red_for_a_repeated_or_missing_scenario_until_that_is_accepted() {
     let (code, summary) = run_script(&sandbox, &[&second], "");
     assert!(code == 1 && summary.contains("did not run to its end (exit code 2)"), "{summary}");
     assert!(summary.contains("suite:nodes is green"), "{summary}");
+}
+
+#[test]
+fn the_families_have_a_night_and_a_reference_of_their_own() {
+    let sandbox = Sandbox::new();
+    let [first, second] = [1, 2].map(|day| store_night(&sandbox, day, |name| name == "rbac-leak"));
+    let (code, summary) = run_script_with(&["--families"], &sandbox, &[&first], "");
+    assert!(code == 0 && !summary.contains("suite:nightly"), "{summary}");
+    for run in ["families/rbac-leak", "families/_repeats/rbac-leak"] {
+        store_run(&second.join(run), 2, true);
+    }
+    let (code, summary) = run_script_with(&["--families"], &sandbox, &[&second, &first], "");
+    assert!(
+        code == 1 && summary.contains("suite:families is red. Look at: rbac-leak"),
+        "{summary}"
+    );
 }
 
 #[test]

@@ -9,6 +9,7 @@ use flate2::read::GzDecoder;
 use kab_report::needs::{OPEN, SATURATED, Support};
 use kab_report::publish::{Publication, PublishError};
 use kab_scenario::load_suite;
+use kab_scenario::suite::{FAMILIES, list_suite};
 use kab_verdict::experiment::Class;
 use kab_verdict::tone::Tone;
 use serde_json::Value;
@@ -30,7 +31,7 @@ const SUITES: [(&str, &str); 7] = [
 
 /// The scenarios whose steps have changed since their published run. Until they run again, their pages show
 /// the scenario as it ran.
-const AWAITING_A_RUN: [&str; 3] = ["design-bad-day", "design-size", "own-api-server"];
+const AWAITING_A_RUN: [&str; 1] = ["design-size"];
 
 fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
@@ -55,42 +56,70 @@ fn folder(name: &str) -> PathBuf {
 }
 
 /// Lists the needs that only PostgreSQL and NATS meet.
-fn needs_table(needs: &[Value]) -> String {
-    let row = |need: &Value| {
-        let [name, run, result] =
-            ["need", "run", "result"].map(|name| need[name].as_str().unwrap());
-        format!("| [{name}](reports/published/{run}/report.md) | {result} |\n")
+fn unmet_needs(needs: &[Value]) -> String {
+    let item = |need: &Value| {
+        let [name, run] = ["need", "run"].map(|name| need[name].as_str().unwrap());
+        format!("- [{name}](reports/published/{run}/report.md)\n")
     };
-    let rows: String = needs
+    needs
         .iter()
         .filter(|need| need["support"] == "no" && need["baseline"] != "no")
-        .map(row)
-        .collect();
-    format!(
-        "| Use a database if you need | What happened with custom resources |\n|---|---|\n{rows}"
-    )
+        .map(item)
+        .collect()
 }
 
-/// Returns the table of capacity and its caption from the `published` README, with links from the repository's root.
-fn capacity_table(published: &str) -> String {
-    let section = published.split_once("## How much it carries\n\n").unwrap().1;
-    let table = section.split_once("\n[The thresholds]").unwrap().0;
-    table.replace("](", "](reports/published/")
+/// Returns the table of backends and its caption from the `published` README, with links from the repository's root.
+fn backends_table(published: &str) -> String {
+    let section = published.split_once("## Three backends compared\n\n").unwrap().1;
+    section.split_once("\n## ").unwrap().0.replace("](", "](reports/published/")
 }
 
 #[test]
 fn the_readme_shows_what_is_published() {
     let published = read("reports/published/README.md");
     let answer = published.lines().find(|line| line.starts_with("**")).unwrap();
-    // The table of the README has the list that follows.
+    // The README has that list with links.
     let answer = answer.split(" Use a database if").next().unwrap();
     let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
     shows("answer", &format!("{answer}\n"));
-    shows("size", &capacity_table(&published));
+    shows("backends", &backends_table(&published));
+    assert!(!backends_table(&published).contains("not tested"));
     assert!(matrix["provenSize"].as_str().unwrap().contains("100 writes/s, 80 watchers"));
-    shows("needs", &needs_table(matrix["needs"].as_array().unwrap()));
-    let readme = read("README.md");
-    assert!(readme.lines().count() <= 120 && readme.len() < 7000, "{} bytes", readme.len());
+    shows("needs", &unmet_needs(matrix["needs"].as_array().unwrap()));
+    let bytes = read("README.md").len();
+    assert!(bytes <= 8000, "{bytes} bytes");
+}
+
+#[test]
+fn both_front_pages_name_each_family_and_its_main_scenario_as_the_suites_do() {
+    let main = list_suite("families").unwrap();
+    assert_eq!(main.len(), FAMILIES.len());
+    for (family, main) in FAMILIES.iter().zip(main) {
+        let members = list_suite(family).unwrap();
+        assert!(
+            members.iter().any(|run| run.name == main.name && run.part == main.part),
+            "{family}"
+        );
+        for page in ["README.md", "reports/README.md"] {
+            let words =
+                [&main.part, &format!("suite:{family}"), &format!("{}/report.md", main.name)];
+            let is_its_row = |line: &str| words.iter().all(|word| line.contains(*word));
+            assert!(read(page).lines().any(is_its_row), "{page} has no row with {words:?}");
+        }
+    }
+}
+
+#[test]
+fn a_row_of_the_needs_has_at_most_45_words() {
+    let published = read("reports/published/README.md");
+    let section =
+        published.split("\n## ").find(|text| text.starts_with("What do you need?")).unwrap();
+    let rows: Vec<_> = section.lines().filter(|line| line.starts_with("| [")).collect();
+    assert!(rows.len() > 15);
+    for row in rows {
+        let words = row.split_whitespace().filter(|word| word.contains(char::is_alphanumeric));
+        assert!(words.count() <= 45, "{row}");
+    }
 }
 
 #[test]
@@ -176,14 +205,13 @@ fn revise(publication: &mut Publication, suite: &str) -> Vec<String> {
 
 #[test]
 fn a_published_report_is_read_in_five_minutes() {
-    let main =
-        ["write-throughput", "etcd-quota-brownout", "watch-storm", "rbac-leak", "conflict-rate"];
+    let main = list_suite("families").unwrap();
     let files = SUITES.iter().flat_map(|(_, name)| files_below(&folder(name)));
     let reports: Vec<_> = files.filter(|file| file.ends_with("report.md")).collect();
     assert!(reports.len() > 100);
     for report in reports {
         let words = fs::read_to_string(&report).unwrap().split_whitespace().count();
-        let is_main = main.iter().any(|name| report.ends_with(format!("{name}/report.md")));
+        let is_main = main.iter().any(|run| report.ends_with(format!("{}/report.md", run.name)));
         assert!(
             words <= if is_main { 1_000 } else { 1_200 },
             "{words} words in {}",

@@ -96,7 +96,7 @@ const VERDICTS: &[(&str, &str, &str, &str, Verdict)] = &[
     ),
     (
         "docs/design.md",
-        "With a crash, only 50 watchers are proven",
+        "Through a crash, the published run has only half that rate, and 30 watchers",
         "published/design-bad-day",
         "it-recovers",
         Confirmed,
@@ -110,7 +110,7 @@ const VERDICTS: &[(&str, &str, &str, &str, Verdict)] = &[
     ),
     (
         CALCULATOR,
-        "a restart with 40 watchers",
+        "a rolling restart with half that rate and 20 watchers",
         "published/design-bad-day-rolling",
         "it-recovers",
         Confirmed,
@@ -138,18 +138,54 @@ const VERDICTS: &[(&str, &str, &str, &str, Verdict)] = &[
     ),
     (
         "README.md",
-        "crashes lost no acknowledged write",
-        "published/design-faults",
-        "no-write-is-lost",
+        "A full etcd also rejected",
+        "published/etcd-quota-brownout",
+        "business-data-stop-the-cluster",
         Confirmed,
     ),
     (
         "README.md",
-        "broke no consistency check",
-        "published/design-faults",
-        "responses-are-correct",
+        "the API server ran out of memory",
+        "published/watch-storm",
+        "a-crash-causes-more",
         Confirmed,
     ),
+    (
+        "README.md",
+        "permissions that it did not need",
+        "published/rbac-leak",
+        "more-than-was-meant",
+        Confirmed,
+    ),
+    (
+        "README.md",
+        "16 writers of one counter lost",
+        "published/conflict-rate",
+        "merge-patches-lose-updates",
+        Confirmed,
+    ),
+    (
+        "README.md",
+        "PostgreSQL had the same problem",
+        "published/conflict-rate",
+        "blind-updates-are-lost-too",
+        Confirmed,
+    ),
+    (
+        NEEDS,
+        "With 3,000, small compactions did no harm",
+        "published/slow-disk",
+        "an-ordinary-disk-is-too-slow",
+        Refuted,
+    ),
+    (
+        RISKS,
+        "and streamed lists did not",
+        "published/rolling-restart-storm",
+        "a-server-runs-out",
+        Refuted,
+    ),
+    (RISKS, "protects the Leases", "published/slow-disk-lease", "the-lease-is-lost", Refuted),
 ];
 
 /// Limits that `needs.yaml`, the register, the calculator and `watch-fan-out` cite.
@@ -239,7 +275,7 @@ fn the_alerts_follow_the_rules_of_the_budgets() {
 
 #[test]
 fn a_report_says_if_its_suggested_command_lacks_the_settings_of_its_run() {
-    for (name, has_settings) in [("design-bad-day", false), ("design-bad-day-rolling", true)] {
+    for (name, has_settings) in [("design-size", false), ("design-bad-day-rolling", true)] {
         for file in ["report.md", "report.html"] {
             let page = read(&format!("reports/published/{name}/{file}"));
             assert_eq!(page.contains("That uses the defaults"), has_settings, "{name}/{file}");
@@ -297,7 +333,7 @@ fn each_warning_sign_exists() {
 }
 
 #[test]
-fn the_durations_are_those_of_the_published_runs_and_a_night_fits_three_and_a_half_hours() {
+fn the_durations_are_those_of_the_published_runs_and_a_night_fits_four_hours() {
     let mut seconds = BTreeMap::<_, BTreeMap<_, _>>::new();
     for suite in
         ["published", "details", "nodes", "thresholds", "consistency", "datastores", "upgrade"]
@@ -322,5 +358,5 @@ fn the_durations_are_those_of_the_published_runs_and_a_night_fits_three_and_a_ha
     // Five minutes for a scenario that has no published run.
     let night: u64 =
         nightly.iter().map(|run| seconds["nightly"].get(&run.name).unwrap_or(&300)).sum();
-    assert!(night < 210 * 60, "{night} s");
+    assert!(night < 240 * 60, "{night} s");
 }

@@ -15,11 +15,11 @@ use crate::ordered;
 /// Returns the display name of a system under test.
 pub fn system(id: &str) -> &str {
     match id {
-        "naive" => "Kubernetes, typical design",
+        "naive" => "Kubernetes, original design",
         "hardened" => "Kubernetes, hardened",
         "hardenedPolicy" => "Kubernetes, hardened with policies",
         "conventional" => "PostgreSQL and NATS",
-        "bare" => "Kubernetes, no application",
+        "bare" => "Kubernetes API, used directly",
         other => other,
     }
 }
@@ -35,15 +35,17 @@ pub fn systems<'a>(ids: impl IntoIterator<Item = &'a str>) -> String {
     let mut lines = Vec::new();
     for id in ordered::unique(ids) {
         let what = match id {
-            "naive" => "custom resources with defects that are often seen",
+            "naive" => {
+                "a gateway, a webhook and an informer as in crixo/k8s-as-backend, with its defects"
+            }
             "hardened" => {
-                "custom resources with general best practice, but without remedies for single findings"
+                "a gateway, a webhook and an informer with general best practice, but without remedies for single findings"
             }
             "hardenedPolicy" => {
                 "the hardened design, with a ValidatingAdmissionPolicy in place of the webhook"
             }
             "conventional" => "a database and a broker behind a REST API",
-            "bare" => "clients use the API server directly",
+            "bare" => "clients send their requests to the API server, without a gateway",
             _ => continue,
         };
         lines.push(format!("{} (`{id}`): {what}.", system(id)));
@@ -136,7 +138,7 @@ pub const fn class(class: Class) -> (&'static str, &'static str) {
     }
 }
 
-/// Returns the display name of a matrix cell: `Kubernetes, typical design (rate 40/s)`.
+/// Returns the display name of a matrix cell: `Kubernetes, original design (rate 40/s)`.
 pub(crate) fn cell_name(cell: &CellRecord) -> String {
     let (system, axes) = (system(&cell.system), axes(&cell.axes, ""));
     if axes.is_empty() { system.to_owned() } else { format!("{system} ({axes})") }

@@ -2,7 +2,7 @@
 //! entry on the front page of a suite.
 //!
 //! An arm is one compared setup: with the problem, with a remedy, or the baseline (PostgreSQL and
-//! NATS). The hardened design follows best practice; the naive (typical) one has known defects.
+//! NATS). The hardened design follows best practice; the original one (`naive`) has known defects.
 
 pub mod arms;
 pub(crate) mod caveats;
@@ -24,6 +24,7 @@ pub use tested_range::TestedRange;
 use tested_range::tested_range;
 
 use crate::display::labels::{self, Status};
+use crate::display::numbers::rough;
 use crate::display::prose::{Prose, prose};
 use crate::display::thresholds;
 
@@ -116,7 +117,7 @@ impl Finding {
             Some(Headline {
                 // Charts cannot format code spans.
                 what: sentence(what.replace('`', "").trim_end_matches(", count")),
-                text: cell.number.as_ref()?.text.clone(),
+                text: rough(cell.number.as_ref()?),
                 measured_in: match (labels::system(id), at.as_str()) {
                     (system, "") => system.to_owned(),
                     // "Hardened; without encryption" would contradict itself.
@@ -132,7 +133,7 @@ impl Finding {
             status: Status::of_verdict(lead.tone, lead.verdict),
             verdict: match (lead.tone, lead.verdict) {
                 (Tone::Bad, _) if best.tone == Tone::Good && arms.is_empty() => {
-                    "Problem in the typical design, none in the hardened one"
+                    "Problem in the original design, none in the hardened one"
                 }
                 (Tone::Bad, _) => "Problem found",
                 (Tone::Good, _) => "No problem found",
@@ -179,7 +180,7 @@ impl Finding {
         }
     }
 
-    /// Describes the scale at which the problem starts. This refers to the hardened design, even if only the typical
+    /// Describes the scale at which the problem starts. This refers to the hardened design, even if only the original
     /// design has the problem.
     pub fn starts(&self) -> Option<String> {
         let words = self.tested_range.as_ref()?.describe();
@@ -291,7 +292,7 @@ fn contrast(system: &SystemFinding, cell: &CellFinding) -> Option<String> {
     let near = near.filter(|other| at(other).is_some_and(|at| at < here));
     let near = near.max_by(|a, b| at(a).partial_cmp(&at(b)).unwrap_or(Ordering::Equal))?;
     let value = near.axes.get(&over)?;
-    let number = &near.number.as_ref()?.text;
+    let number = rough(near.number.as_ref()?);
     Some(format!("{number} with {}", kab_verdict::axes::axis(&over, value)))
 }
 

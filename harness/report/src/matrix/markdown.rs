@@ -59,14 +59,17 @@ pub(super) fn overview(out: &mut String, matrix: &Matrix) -> std::fmt::Result {
             "{register}To check your own needs and numbers, open `index.html` in a browser.\n"
         )?;
     }
-    if let Some(capacity) = &matrix.capacity {
-        writeln!(out, "## How much it carries\n\n{}", capacity.markdown())?;
-        if let Some(suite) = matrix.thresholds() {
-            writeln!(out, "[The thresholds](../{}/README.md) {SINGLE_LIMITS}\n", suite.folder)?;
-        }
+    if let Some(backends) = &matrix.backends {
+        writeln!(out, "## Three backends compared\n\n{}", backends.markdown())?;
     }
     if !matrix.needs.is_empty() {
         needs(out, &matrix.needs)?;
+    }
+    if let Some(capacity) = &matrix.capacity {
+        writeln!(out, "## Loads that we tested\n\n{}", capacity.markdown())?;
+        if let Some(suite) = matrix.thresholds() {
+            writeln!(out, "[The thresholds](../{}/README.md) {SINGLE_LIMITS}\n", suite.folder)?;
+        }
     }
     matrix.comparisons().try_for_each(|compared| comparison(out, compared))?;
     let scales = scales(matrix);

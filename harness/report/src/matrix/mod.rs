@@ -43,6 +43,7 @@ pub use row::{Row, State, SystemResult};
 pub use versions::{ComparedAxis, VersionChange, VersionComparison};
 
 use crate::display::labels;
+use crate::needs::backends::Backends;
 use crate::needs::capacity::Capacity;
 use crate::needs::{self, NeedResult};
 use crate::{ReportError, ordered, past, register};
@@ -62,6 +63,8 @@ pub struct Matrix {
     /// What applications need, the worst result first; empty if the suite tests none of it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub needs: Vec<NeedResult>,
+    #[serde(skip)]
+    pub backends: Option<Backends>,
     /// The loads that the recommended design has carried, if the suite tests it.
     #[serde(skip)]
     pub capacity: Option<Capacity>,
@@ -171,8 +174,10 @@ impl Matrix {
                 })
         };
         let capacity = Capacity::of(&runs.iter().collect::<Vec<_>>());
+        let current: Vec<_> = runs.iter().filter(is_current).collect();
         Self {
-            needs: needs::evaluate(&runs.iter().filter(is_current).collect::<Vec<_>>()),
+            needs: needs::evaluate(&current),
+            backends: Backends::of(&current),
             proven_size: capacity.as_ref().map(Capacity::text).unwrap_or_default(),
             capacity,
             costs: CostModel::fit(runs),

@@ -1,4 +1,4 @@
-//! The table of capacity: the loads that each setup has carried. `needs.yaml` has its texts.
+//! The table "Loads that we tested". `needs.yaml` has its texts.
 
 use kab_verdict::results::RunResults;
 

@@ -18,6 +18,7 @@ pub(super) static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| {
 #[serde(deny_unknown_fields)]
 pub(super) struct Catalogue {
     pub answers: Answers,
+    pub backends: BackendsTable,
     pub capacity: CapacityTable,
     pub needs: Vec<Need>,
     /// The text directly below the table of needs.
@@ -32,13 +33,41 @@ pub(super) struct Catalogue {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
+pub(super) struct BackendsTable {
+    /// The columns. Each is also the ID of a matrix cell.
+    pub systems: [String; 3],
+    pub measured: Vec<MeasuredRow>,
+    pub servers: FixedRow,
+    pub caption: String,
+}
+
+/// The text `says` for each system of one run whose claims have the verdicts in `valid_if`.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(super) struct MeasuredRow {
+    pub what: String,
+    pub run: String,
+    pub valid_if: BTreeMap<String, Verdict>,
+    pub says: String,
+}
+
+/// A row that no run decides.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct FixedRow {
+    pub what: String,
+    pub cells: [String; 3],
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(super) struct CapacityTable {
     pub heads: [String; 3],
     pub rows: Vec<Setup>,
     pub caption: String,
 }
 
-/// A row of the table of capacity.
+/// A row of the table "Loads that we tested".
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Setup {

@@ -2,6 +2,7 @@
 //!
 //! `needs.yaml` has the sentences. The verdicts of a suite choose among them, and its measurements fill in the numbers.
 
+pub mod backends;
 pub mod capacity;
 mod catalogue;
 mod evidence;

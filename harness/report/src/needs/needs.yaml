@@ -29,14 +29,46 @@ answers:
   managed: "On a managed cluster (EKS, GKE, AKS), use a database if you need {needs}."
   # Only if each need that concerns all applications is met.
   suited: >-
-    Custom resources suit objects of a few kB, if clients need only the latest state. Your data must fit three budgets:
-    0.5 GB in etcd, the API server's memory, and five minutes to recover from a restart.
+    Custom resources suit objects of a few kB whose clients need no history of changes. Plan for at most 0.5 GB of data, and for
+    less if the objects are deeply nested or many clients watch them.
+
+backends:
+  systems: [naive, hardened, conventional]
+  measured:
+    - what: Latency of a write, at 40 writes/s
+      run: quickstart
+      validIf: &delivered { acknowledged-writes-are-stored: confirmed, delivered-exactly-once: confirmed }
+      says: "median {test:write.response.p50}, p99 {test:write.response.p99}"
+    - what: Time until a subscriber is notified
+      run: quickstart
+      validIf: *delivered
+      says: "median {test:write.delivery.lag.p50}"
+    - what: CPU time of all servers per write
+      run: quickstart
+      validIf: *delivered
+      says: "{test:write.cost.cpuPerOp}"
+    - what: Highest rate of creates, held for 6 s
+      run: write-throughput
+      validIf: { ten-a-second-are-nothing: confirmed }
+      says: "{test}"
+    - what: Reads and writes that worked without the control plane
+      run: control-plane-outage
+      validIf: { all-is-well-before: confirmed }
+      says: >-
+        {test:etcdReads.ops.ok + apiReads.ops.ok + etcdWrites.ops.ok + apiWrites.ops.ok} of
+        {test:etcdReads.ops.sent + apiReads.ops.sent + etcdWrites.ops.sent + apiWrites.ops.sent}
+  servers:
+    what: Servers that you run besides Kubernetes
+    cells: [&stateless "gateway, webhook, informer", *stateless, "gateway, PostgreSQL, relay, NATS, consumer"]
+  caption: >-
+    Each row is one run on one machine, so compare only within a row. The highest rates are rough. PostgreSQL and NATS ran outside the
+    cluster and without TLS. When PostgreSQL was down, its application failed, too.
 
 # The loads that were carried. `{cores}` names the machine, and how much of it was busy.
 capacity:
   heads: ["With 10,000 objects of 1 kB", On a calm day, Through a restart]
   rows:
-    - setup: Our design, on one API server and etcd member
+    - setup: The recommended design, on one API server and etcd member
       calm:
         test: { run: design-size, cell: bare, metIf: &carried { the-load-is-carried: confirmed, nothing-is-lost: confirmed } }
         size: &size "{test:write.rate.intended + cancel.rate.intended} writes/s, {test:watch.watchers} watchers"
@@ -45,7 +77,7 @@ capacity:
       restart:
         test: { run: design-bad-day, cell: bare, metIf: &recovered { it-recovers: confirmed, nothing-is-lost: confirmed } }
         size: *size
-        yes: "after a crash, the server was not ready for {test:back.response.max}, and watchers needed {test}"
+        yes: "after a crash and a pause of 4 s, the server needed {test:back.took} to become ready, {test:write.ops.scheduled - write.ops.ok} writes failed, and the watchers had caught up after {test}"
         no: &stuck no recovery without a loss within five minutes
     - setup: The same, on two servers and three members
       calm:
@@ -54,9 +86,9 @@ capacity:
         yes: *times
         no: *times
       restart:
-        test: { run: design-bad-day-rolling, cell: bare, changedSteps: [steps.down.fault, steps.back], metIf: *recovered }
+        test: { run: design-bad-day-rolling, cell: bare, changedSteps: [steps.down.fault, steps.back, steps.current.after, steps.current.wait.atMost], metIf: *recovered }
         size: *size
-        yes: "rolling, without a load balancer: {test:write.ops.scheduled - write.ops.ok} writes failed, and watchers needed {test}"
+        yes: "in a rolling restart, {test:write.ops.scheduled - write.ops.ok} writes failed, and all watchers caught up"
         no: *stuck
     - setup: PostgreSQL and NATS
       calm:
@@ -65,7 +97,7 @@ capacity:
         yes: *times
         no: *times
   caption: >-
-    Each cell is one run, with servers and clients on one machine; a calm day lasts 15 minutes. With 100 watchers, two of our three
+    We chose these loads, so they are not measured limits. Each cell is one run, with servers and clients on one machine; a calm day lasts 15 minutes. With 100 watchers, two of our three
     crash tests did not recover. PostgreSQL was not near its limit, and had less to do: no TLS, no quota, smaller events, and no read
     before an update.
 
@@ -194,7 +226,7 @@ needs:
           cell: bare-with_remedy=own-server
           metIf: { the-cluster-suffers: refuted, the-quota-is-ignored: confirmed, other-namespaces-stay: confirmed }
         says: >-
-          With the kind on an API server of its own, {test} Lease renewals failed in a storm and with a full etcd. But quotas
+          With the kind on an API server of its own, {test} Lease renewals failed while its etcd was full. But quotas
           stopped working, and while that server hung, an unrelated namespace could not be deleted.
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { the-quota-fails-creates: confirmed } }
         says: >-
@@ -241,7 +273,7 @@ needs:
         no: Its operations lost {test} orders.
 
   - id: every-event
-    need: Every change as an event, also after an outage
+    need: Subscribers that never miss a change
     short: every change as an event
     harm: major
     run: watch-is-not-a-log
@@ -291,16 +323,19 @@ needs:
     remedy:
       test: { cell: hardened, metIf: { who-looks-loses-nothing: confirmed } }
       with: With resourceVersion and retries
-      brief: "Patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} updates. With the resourceVersion, none was lost. But in bursts of 8 writers, client-go's default retries gave up {remedy:bursts.with.w8.givenUpRate} of the updates, so use backoff."
+      brief: "Without a resourceVersion, patches lost {plain:mergePatch.lost} of {plain:mergePatch.acknowledged} updates, and with it none. PostgreSQL needs such a version check, too, but only it has an atomic increment."
       says: >-
         With the version, no increment was lost, but 16 writers without backoff had {remedy:put.with.w16.conflictRate} conflicts.
     notes:
       - test: { run: old-client-erases, cell: bare, metIf: { the-field-is-erased: confirmed } }
         says: Despite the version, an older client's PUT erased a newer field in {test} objects, so send patches with the version.
     baseline:
-      test: { cell: conventional, metIf: { adding-conflicts: refuted, who-looks-loses-nothing: confirmed } }
-      yes: "{baseline:increment.with.w16.conflictRate} conflicts with the usual atomic increment, {baseline:version.with.w16.conflictRate} with a version column"
+      test: { cell: conventional, metIf: { blind-updates-are-lost-too: refuted } }
+      yes: no update lost, even without a version
       no: conflicts or lost updates, even with an atomic increment
+      remedy:
+        test: { cell: conventional, metIf: { adding-conflicts: refuted, who-looks-loses-nothing: confirmed } }
+        says: "{baseline:blindRow.lost} of {baseline:blindRow.acknowledged} lost without a version; none with one, or with an atomic increment"
     design:
       - test: { run: design-remedies, cell: bare-guards=applied, metIf: { no-update-is-lost: confirmed } }
         yes: The recommended design lost none of {test:counter.acknowledged}.
@@ -467,6 +502,23 @@ needs:
           In the recommended design, the p99 of {test:crowded.ops.scheduled} requests was {test:crowded.response.p99}.
         no: In the recommended design, requests failed or took {test:crowded.response.p99} (p99).
 
+  - id: small-disk
+    need: 100 writes per second on a slow disk
+    short: many writes on a slow disk
+    harm: minor
+    run: slow-disk
+    open:
+      label: "Open: it depends on the disk"
+      brief: With 120 IOPS, etcd fell behind, and PostgreSQL barely kept up. With 500, a large compaction delayed writes for seconds. With 3,000, small compactions did no harm.
+      says: PostgreSQL was too close to the limit for one run to decide.
+    plain: { cell: bare, metIf: { a-small-disk-is-too-slow: refuted } }
+    yes: The p99 of writes was {plain}.
+    no: "The p99 of writes was {plain} with 120 IOPS, and {plain:fast.response.p99} with 3,000."
+    baseline:
+      test: { cell: conventional, metIf: { a-small-disk-is-too-slow-for-sql: refuted } }
+      yes: "p99 {baseline}, with NATS on a fast disk"
+      no: "p99 {baseline}"
+
   - id: durability
     need: Writes that survive a process crash
     short: durable writes
@@ -618,11 +670,6 @@ background:
       An export brings back only the state at its own time. PostgreSQL can also recover to any later moment, which kab has not
       tested. Nor has it measured a migration from custom resources to SQL.
     url: https://www.postgresql.org/docs/current/continuous-archiving.html
-  - title: A slow disk (not tested)
-    text: >-
-      etcd syncs each write to disk. Many writes on a slow disk can delay its heartbeats, so that it loses its leader. CPU time,
-      not the disk, limited the rates here. To test your own disk's limits, set `cluster.diskLimit`.
-    url: https://etcd.io/docs/v3.5/tuning/#disk
   - title: One schema for all tenants and stages (not tested)
     text: >-
       A CRD belongs to no namespace, so all tenants and stages in a cluster share its schema and migrate together.

@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 
 use kab_evidence::record::{RunState, Verdict};
 
+use super::backends::Backends;
 use super::capacity::Capacity;
 use super::catalogue::Test;
 use super::*;
@@ -266,4 +267,22 @@ fn a_changed_or_unfinished_run_decides_nothing() {
         rows(|run| run.record.scenario.set.push("steps.killed.transfer.clients=1".into())),
         0
     );
+}
+
+#[test]
+fn the_backends_are_compared_only_by_runs_that_passed_their_checks() {
+    let cells = |runs: &[RunResults], run: &str| {
+        let rows = Backends::of(&runs.iter().collect::<Vec<_>>())?.rows;
+        rows.into_iter().find(|row| row.run == Some(run)).map(|row| row.cells)
+    };
+    let mut runs = FROZEN.clone();
+    assert_eq!(
+        cells(&runs, "control-plane-outage").unwrap(),
+        ["0 of 840", "0 of 840", "840 of 840"]
+    );
+    assert_eq!(cells(&runs, "write-throughput").unwrap()[0], "not tested");
+    for verdict in runs.iter_mut().flat_map(|run| &mut run.record.verdicts) {
+        verdict.verdict = Verdict::Refuted;
+    }
+    assert_eq!(Backends::of(&runs.iter().collect::<Vec<_>>()), None);
 }

@@ -263,12 +263,17 @@ pub fn side_by_side(page: &Page) -> String {
 
 /// Renders `table` with aligned columns. A cell may span several lines.
 fn aligned(table: &Table) -> String {
-    let mut lines: Vec<Vec<String>> = vec![table.head.iter().map(|head| sanitize(head)).collect()];
-    for row in &table.rows {
-        let cells: Vec<Vec<&str>> = std::iter::once(row.name.as_str())
-            .chain(row.cells.iter().map(String::as_str))
-            .map(|cell| cell.lines().collect())
-            .collect();
+    // A long name such as "Kubernetes, original design" would widen its column.
+    let head: Vec<Vec<&str>> = table
+        .head
+        .iter()
+        .map(|head| head.split_inclusive(", ").map(str::trim_end).collect())
+        .collect();
+    let rows = table.rows.iter().map(|row| {
+        std::iter::once(&row.name).chain(&row.cells).map(|cell| cell.lines().collect()).collect()
+    });
+    let mut lines: Vec<Vec<String>> = Vec::new();
+    for cells in std::iter::once(head).chain(rows) {
         let height = cells.iter().map(Vec::len).max().unwrap_or(1);
         for line in 0..height {
             let part = |cell: &Vec<&str>| sanitize(cell.get(line).copied().unwrap_or_default());

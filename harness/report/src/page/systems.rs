@@ -13,6 +13,7 @@ use kab_verdict::value::{bytes, grouped, significant};
 use kab_verdict::{Evaluation, Nanos, StepMeasurements};
 
 use super::Figure;
+use crate::display::labels;
 use crate::display::numbers::{NO_DATA, byte_size, nonzero_counts, or_no_data, percentile, signed};
 use crate::display::table::Table;
 use crate::plot::{self, Dot};
@@ -32,7 +33,7 @@ pub struct SystemsSection {
     /// Warnings about pairs that ran under different background load.
     pub load_warnings: Vec<String>,
     /// What each system cannot do, and which defects it was built with.
-    /// Each entry has the system's ID and the text.
+    /// Each entry has the system's name and the text.
     pub limitations: Vec<(String, String)>,
 }
 
@@ -65,7 +66,7 @@ fn section(evaluation: &Evaluation, comparison: &SideBySide) -> SystemsSection {
         load_warnings: comparison.pairs.iter().filter_map(load_warnings).collect(),
         limitations: columns
             .iter()
-            .map(|(cell, _)| (cell.system.clone(), limitations(cell)))
+            .map(|(cell, _)| (labels::system(&cell.system).to_owned(), limitations(cell)))
             .collect(),
     }
 }
@@ -73,8 +74,8 @@ fn section(evaluation: &Evaluation, comparison: &SideBySide) -> SystemsSection {
 /// A table with a column for each system.
 fn by_system(caption: &str, columns: &[Column<'_>]) -> Table {
     let names = columns.iter().map(|(cell, _)| match cell.validity.is_valid() {
-        true => cell.system.clone(),
-        false => format!("{} (invalid)", cell.system),
+        true => labels::system(&cell.system).to_owned(),
+        false => format!("{} (invalid)", labels::system(&cell.system)),
     });
     let head: Vec<String> = std::iter::once(String::new()).chain(names).collect();
     Table { caption: caption.to_owned(), head, rows: Vec::new() }
@@ -94,17 +95,13 @@ const ROWS: [(&str, Formatter); 13] = [
     }),
     ("capacity", capacity),
     ("acknowledged", acknowledged),
-    ("response, p50", |step| {
-        Some(with_interval(&step.response.all, "p50", step.response.all.p50, 2))
-    }),
-    ("response, p99", |step| {
-        Some(with_interval(&step.response.all, "p99", step.response.all.p99, 100))
-    }),
+    ("response, p50", |step| with_interval(&step.response.all, "p50", step.response.all.p50, 2)),
+    ("response, p99", |step| with_interval(&step.response.all, "p99", step.response.all.p99, 100)),
     ("delivery latency, p50", |step| {
-        delivery_latency(step).map(|lag| with_interval(lag, "p50", lag.p50, 2))
+        delivery_latency(step).and_then(|lag| with_interval(lag, "p50", lag.p50, 2))
     }),
     ("delivery latency, p99", |step| {
-        delivery_latency(step).map(|lag| with_interval(lag, "p99", lag.p99, 100))
+        delivery_latency(step).and_then(|lag| with_interval(lag, "p99", lag.p99, 100))
     }),
     ("lost", |step| {
         let found = step.delivery.as_ref()?;
@@ -129,7 +126,7 @@ fn numbers(columns: &[Column<'_>]) -> Table {
         let values: Vec<_> = columns.iter().map(|(_, step)| read(step)).collect();
         // A search has only the capacity row, and other steps have all but that row.
         let search = columns.iter().any(|(_, step)| step.verb == "search");
-        if search == (name == "capacity") {
+        if search == (name == "capacity") && values.iter().any(Option::is_some) {
             table.row(name, values.into_iter().map(or_no_data).collect());
         }
     }
@@ -157,14 +154,17 @@ fn with_interval(
     statistic: &str,
     value: Option<Nanos>,
     min_samples: u64,
-) -> String {
+) -> Option<String> {
+    if latency.count == 0 {
+        return None;
+    }
     let text = percentile(value, latency, min_samples);
     let range = latency.range(statistic);
-    match range {
+    Some(match range {
         Some(range) => format!("{text}\n{} to {}", range.low, range.high),
         None if value.is_some() => format!("{text}\nno interval"),
         None => text,
-    }
+    })
 }
 
 /// Returns the latency to the application's subscribers, or else to direct watchers.
@@ -258,7 +258,12 @@ fn differences(pairs: &[Pair]) -> Table {
             } else {
                 "response time"
             };
-            let name = format!("{} less {}: {what}, {}", pair.b, pair.a, latency.statistic);
+            let name = format!(
+                "{} minus {}: {what}, {}",
+                labels::system(&pair.b),
+                labels::system(&pair.a),
+                latency.statistic
+            );
             table.row(name, difference(pair, latency));
         }
     }
@@ -273,8 +278,8 @@ fn difference(pair: &Pair, latency: &LatencyComparison) -> Vec<String> {
     };
     let shown = match found.direction {
         _ if !pair.conditions.is_empty() => "nothing: the machine\nwas differently busy".to_owned(),
-        Direction::Slower => format!("{} is slower", pair.b),
-        Direction::Faster => format!("{} is faster", pair.b),
+        Direction::Slower => format!("slower: {}", labels::system(&pair.b)),
+        Direction::Faster => format!("faster: {}", labels::system(&pair.b)),
         Direction::NoneShown => "no difference: the\ninterval contains 0".to_owned(),
     };
     let interval = format!("{} to {}", signed(found.interval.low), signed(found.interval.high));
@@ -293,10 +298,10 @@ fn load_warnings(pair: &Pair) -> Option<String> {
     let each: Vec<_> = each.collect();
     (!each.is_empty()).then(|| {
         format!(
-            "The machine was differently busy while {} and {} ran ({}): that may be the cause of any difference. \
+            "The machine was differently busy while “{}” and “{}” ran ({}): that may be the cause of any difference. \
              Run them again on a machine that does nothing else.",
-            pair.a,
-            pair.b,
+            labels::system(&pair.a),
+            labels::system(&pair.b),
             each.join("; ")
         )
     })
@@ -310,9 +315,9 @@ fn limitations(cell: &CellRecord) -> String {
         false => format!("Its limits: {}.", cannot.join("; ")),
     };
     match cell.defects.len() {
-        0 => text.push_str(" Built without any of the origin's defects."),
+        0 => text.push_str(" Built without any of the original design's defects."),
         n => text.push_str(&format!(
-            " Built with {n} of the origin's defects: {}.",
+            " Built with {n} of the original design's defects: {}.",
             cell.defects.iter().map(|name| spaced(name)).collect::<Vec<_>>().join(", ")
         )),
     }
@@ -351,13 +356,21 @@ fn figure(columns: &[Column<'_>]) -> Option<Figure> {
             };
             let range = latency.interval.as_ref().and_then(|found| found.p99);
             dots.push(Dot { row, series, value, range });
-            descriptions.push(format!("{} {what} {value}", cell.system));
+            descriptions.push(format!("{} {what} {value}", labels::system(&cell.system)));
         }
     }
     if dots.is_empty() {
         return None;
     }
-    let names: Vec<&str> = columns.iter().map(|(cell, _)| cell.system.as_str()).collect();
+    // The axis has no room for the whole names.
+    let names: Vec<&str> = columns
+        .iter()
+        .map(|(cell, _)| {
+            labels::system(&cell.system)
+                .trim_start_matches("Kubernetes")
+                .trim_start_matches([',', ' '])
+        })
+        .collect();
     let has = |series| dots.iter().any(|dot| dot.series == series);
     let legend = [(0, "s1", "response time"), (1, "s2", "delivery latency")];
     let legend = legend.into_iter().filter(|(series, ..)| has(*series));

@@ -34,7 +34,7 @@ pub fn dots(names: &[&str], dots: &[Dot]) -> Plot {
     let y = Axis::up_to(f64::from(count), Scale::Named(labels.collect()));
     let (height, title) = (60 + ROW_HEIGHT * count, "time since the write was scheduled");
     responsive(height, height, |size| {
-        chart(size, [10, 28, 50, 118], (&x, title), (&y, ""), |frame| {
+        chart(size, [10, 28, 50, 160], (&x, title), (&y, ""), |frame| {
             for dot in dots {
                 let (paint, offset) = if dot.series == 0 { (FIRST, 0.17) } else { (SECOND, -0.17) };
                 let at = |value: Nanos| (value.seconds(), middle(dot.row) + offset);

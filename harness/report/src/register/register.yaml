@@ -13,10 +13,12 @@ questions:
     answer: >-
       Administrators; users who can run pods in the namespace of its ServiceAccount; accounts that may patch; add-ons such as
       Argo CD, Flux and Velero; and readers of etcd's disk or backups.
+  - question: What else is missing?
+    answer: Foreign keys, accounts for end users, and a schema for each tenant. kab has no test for these.
   - question: Is a rolling restart of the API servers dangerous?
     answer: >-
-      Yes, with many watchers: of two API servers, one gets them all, and they list again. Without a remedy, 60 plain LISTs of 6 MB killed a
-      server with 1.5 GiB. Size each server for all watchers.
+      Yes, with many older clients: of two API servers, one gets all watchers, and they list again. 60 plain LISTs of 6 MB killed a
+      server with 1.5 GiB, and streamed lists did not.
 
 severities:
   critical: "Critical: one event stops the cluster's API or destroys all data"
@@ -24,7 +26,7 @@ severities:
 
 caption: >-
   The order is our judgement of the harm. It does not say how often a risk occurs, because kab provokes each one. kab measured on
-  two cores, with no slow disk and no managed cluster. The alerts are in `scenarios/design-monitoring/alerts.yaml`, the checks are those of
+  two cores, and on no managed cluster. The alerts are in `scenarios/design-monitoring/alerts.yaml`, the checks are those of
   `kab inspect`, and `docs/design.md` has the files of the remedies.
 
 risks:
@@ -44,7 +46,7 @@ risks:
     warning: Alerts `EtcdHalfFull` and `EtcdFillingFast`; checks `etcd-size`, `growth` and `old-versions`. No warning for the stalls.
     remedy: A ResourceQuota, and size limits in the CRD and in an admission policy. Against loops of updates, a webhook with a budget of bytes.
     remains: Each write then needs that webhook. Without it, a loop can fill etcd before an alert fires.
-    runs: [etcd-quota-brownout, revision-growth, update-rate-limit, own-api-server]
+    runs: [etcd-quota-brownout, revision-growth, update-rate-limit, own-api-server, full-disk]
 
   - risk: One large kind keeps the API server in a crash loop
     severity: critical
@@ -59,12 +61,12 @@ risks:
     severity: critical
     harm: The cluster's API is down, and each restart starts the next storm.
     from: >-
-      Many clients watch all objects, and a server restarts or the CRD changes. With plain LISTs of 20 MB and one server with 4 GiB,
-      10 watchers caused no kill, and 16 did; in one of two runs, the kills did not end. A second server alone helps only in a crash.
+      Many clients watch all objects, and a server restarts or the CRD changes. 16 clients that each sent a plain LIST of 20 MB
+      exhausted a server with 4 GiB, and 10 did not.
     warning: Alert `TooManyWatchers` and check `watch-storm`, in advance. The alert can miss a storm that only saturates a few cores.
     remedy: A small priority level for each tenant's LISTs and watches, label selectors, and streamed lists (client-go's default since 1.35). For rolling restarts, read an object each second over a new connection, and change one.
-    remains: Watchers are behind for minutes. Three hung clients fill such a level, and many levels can delay controllers.
-    runs: [watch-storm, rolling-restart-storm, restart-thundering-herd, schema-change-drops-subscribers]
+    remains: Watchers are behind for minutes. A few hung clients fill such a level, and many levels can delay controllers.
+    runs: [watch-storm, rolling-restart-storm, restart-thundering-herd, schema-change-drops-subscribers, stalled-clients]
 
   - risk: One request deletes all data
     severity: critical
@@ -84,6 +86,15 @@ risks:
     remains: Writes fail, and a restarted gateway has no data. A database has outages of its own.
     runs: [control-plane-outage]
 
+  - risk: A slow disk stalls etcd
+    severity: major
+    harm: Requests take seconds, and controllers can lose their Leases.
+    from: 100 writes/s meet a disk with 500 IOPS or less. Losing a Lease took 120 IOPS and 160 writers of 500 kB.
+    warning: Alert `EtcdSlow`, but not for a short stall.
+    remedy: A disk with 3,000 IOPS. A small priority level for large writes protects the Leases.
+    remains: On a managed cluster, the provider chooses the disk.
+    runs: [slow-disk, slow-disk-lease]
+
   - risk: A client crash leaves a change of several objects half done
     severity: major
     harm: Data stay wrong until you repair them.
@@ -100,7 +111,7 @@ risks:
     warning: "`kab inspect --against`, before you apply the change."
     remedy: An admission policy that rejects the removal of a field.
     remains: The policy does not check lists, maps or deeply nested fields.
-    runs: [schema-evolution-loss]
+    runs: [schema-evolution-loss, apply-after-version-removal]
 
   - risk: Concurrent writers lose updates, or store duplicates
     severity: major
@@ -109,14 +120,14 @@ risks:
     warning: No warning. Once clients send the resourceVersion, the alert `UpdatesConflict` shows contention.
     remedy: Send patches with the resourceVersion, and retry with backoff; client-go's default gives up in bursts. Use the unique value as the name. Set finalizers at creation.
     remains: Only one value can be unique. One race between finalizers and deletes has no remedy.
-    runs: [conflict-rate, old-client-erases, uniqueness-race, finalizer-race]
+    runs: [conflict-rate, old-client-erases, uniqueness-race, finalizer-race, stale-cache-delete]
 
   - risk: Access is broader, and lasts longer, than you intend
     severity: major
     harm: Tenants' data are exposed.
     from: >-
-      Users who can deploy beside the application can act as it, and a shared controller follows references to other tenants. By default, 7 of 20
-      selected add-ons can read a new kind, as can GKE's viewer (not tested). 17 can read a database's password, too.
+      Users who can deploy beside the application can act as it, and a shared controller follows references to other tenants. Some add-ons
+      can read every kind, as they can a database's password.
     warning: Check `tenant-access` lists who can reach each kind. No warning for references, or for open watches.
     remedy: A namespace and a narrow role for each tenant, with its account elsewhere. A policy on owner references. No namespace in references.
     remains: An account that may patch can read. Open watches outlast a revocation. RBAC cannot decide by an object's content.
@@ -174,7 +185,7 @@ alternatives:
       with a broker delivers every change. `DROP` still deletes data, and access control stays your job.
     measured: Mostly. The reports show PostgreSQL with NATS beside Kubernetes, but no application with both stores.
   - name: Keep the custom resources, and copy them to SQL
-    removes: The scans. If you then delete finished objects, etcd and the API server hold less. Six projects that we read do this; only one moved to an API server of its own.
+    removes: The scans. If you then delete finished objects, etcd and the API server hold less.
     measured: No. The copy can miss changes, as any subscriber can.
   - name: A control plane of the application's own
     removes: None. But a full etcd or a crash loop no longer harms other workloads, and you set the quota, the memory and the flags.
@@ -189,6 +200,7 @@ alternatives:
 warnings:
   apply-after-version-removal: Check `managed-fields`.
   conversion-outage: Alert `WebhookFailing`; checks `readable-versions` and `storage-version`.
+  old-client-erases: No warning, because the loss causes no conflict.
   object-size-ceiling: Check `object-size`.
   quick-watches: Alert `TooManyWatchers` and check `watch-storm`.
   restore-one-application: No warning. The check `owner-references` finds such objects only after the restore.

@@ -203,6 +203,10 @@ fn every_input_changes_the_decision_and_the_url_keeps_it() {
     assert_eq!(text("fromUrl"), text("typed"));
     assert!(text("oldLink").starts_with("Yes,") && text("oldLink").contains("Without watchers"));
     assert!(text("sampleUrl").contains("structure=") && !text("sampleUrl").contains("secret"));
+    let [url, verdict]: [String; 2] = from_value(seen["preset"].clone()).unwrap();
+    assert!(url.contains("size=747+B") && url.contains("structure=16-22-371"), "{url}");
+    assert!(verdict.starts_with("Yes"), "{verdict}");
+    assert_eq!(text("presetAfterTyping"), "");
     assert!(text("badSample").starts_with("Cannot read the sample"));
     assert!(text("onManaged").contains("does not allow the remedy"));
     assert!(text("badNumber").starts_with("Writes per second:"));

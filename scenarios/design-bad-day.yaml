@@ -109,7 +109,7 @@ spec:
       otherwise: While the writes continue, some watchers are still behind after five minutes, or the API server runs out of memory.
       problem: refuted
       oneOutcome: The scenario runs one load. With 100 watchers on two cores, only one of our runs recovered, and it had one API server; see `reports/budgets.md`.
-      needs: [watch.openedWatchers == watch.watchers]
+      needs: [watch.openedWatchers == watch.watchers, write.watched.relisted >= watch.watchers || current.missing > 0]
       confirmed: current.missing == 0 && server.memory.kills == 0
       refuted: current.missing > 0 || server.memory.kills > 0
       shows: { what: watchers that were still behind at the end, value: current.missing }

@@ -4,7 +4,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: design-bad-day
-  title: With fewer watchers, the recommended design recovers from a restart under load
+  title: Under a moderate load, the recommended design recovers from a restart
   summary: When the API server of the recommended design crashes, how long do writes fail and watchers stay behind?
 spec:
   question: >-
@@ -12,7 +12,7 @@ spec:
     writes, the only server crashes, and starts again 4 s later. In the run `design-bad-day-rolling`, two servers restart gracefully instead, a minute apart.
     Other clients renew five Leases a second, as 50 nodes do. A watcher that cannot resume must get all orders again, while the writes continue.
     How many writes and renewals fail, and when are the watchers current again?
-  headline: { what: "time from the first disconnection until all watchers are current again, with any pause between restarts", value: write.watched.recovery.took }
+  headline: { what: creates and updates that did not succeed, value: write.ops.scheduled - write.ops.ok, of: write.ops.scheduled, better: lower }
   picture:
     shows: The API server restarts under the load of the recommended design.
     timeline:
@@ -112,7 +112,7 @@ spec:
       needs: [watch.openedWatchers == watch.watchers, write.watched.relisted >= watch.watchers || current.missing > 0]
       confirmed: current.missing == 0 && server.memory.kills == 0
       refuted: current.missing > 0 || server.memory.kills > 0
-      shows: { what: watchers that were still behind at the end, value: current.missing }
+      shows: { what: "time from the first disconnection until all watchers were current, with any pause between restarts", value: write.watched.recovery.took }
 
     - id: writes-return
       statement: Fewer writes fail than the clients send in a minute.
@@ -120,7 +120,6 @@ spec:
       problem: refuted
       confirmed: double(write.ops.scheduled - write.ops.ok) < 60.0 * write.rate.intended
       refuted: double(write.ops.scheduled - write.ops.ok) >= 60.0 * write.rate.intended
-      shows: { what: writes that did not succeed, value: write.ops.scheduled - write.ops.ok, of: write.ops.scheduled }
 
     - id: leases-are-renewed
       statement: Lease renewals fail for at most 10 s in total.

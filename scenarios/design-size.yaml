@@ -122,7 +122,7 @@ spec:
       otherwise: More than 1 % of the requests fail, or the p99 of writes, reads or events is more than 1 s.
       problem: refuted
       capacity: true
-      oneOutcome: The scenario runs one load. With 100 watchers on single servers, the p99 of events was 0.97 s in one run, and 1.1 s in another.
+      oneOutcome: The scenario runs one load. With 100 writes/s and 100 watchers on single servers, the p99 of events was 0.97 s in one run, and 1.1 s in another.
       needs: [run.valid, watch.openedWatchers == watch.watchers, host.backgroundCores < 0.3, host.steal < 0.1]
       confirmed: >-
         [write.response.p99, cancel.response.p99, read.response.p99, watch.lag.p99].all(time, time <= duration("1s"))

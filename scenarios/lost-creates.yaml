@@ -12,7 +12,7 @@ spec:
     Eight clients create objects with new names, through kine on PostgreSQL. kab pauses single
     PostgreSQL processes for 100 ms during an INSERT. Nothing crashes. Does every acknowledged object
     exist afterwards? The pauses provoke the loss, so its rate says nothing about production.
-    The conventional system gets the same pauses, without kine.
+    PostgreSQL and NATS get the same pauses, without kine.
   evidence:
     - says: kine's Create returns no error if the insert stored nothing and the key does not exist
       url: https://github.com/k3s-io/kine/blob/v0.17.6/pkg/logstructured/logstructured.go#L103-L107

@@ -3,11 +3,11 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: postgresql-size
-  title: PostgreSQL and NATS carry the load of the recommended design for 15 minutes
+  title: PostgreSQL and NATS carry 100 writes/s and 100 subscribers for 15 minutes
   summary: Do PostgreSQL and NATS carry the load of `design-size`?
 spec:
   question: >-
-    PostgreSQL and NATS get the rows and requests of `design-size`, and 100 subscribers, for the same 15 minutes. Do they meet
+    PostgreSQL and NATS get the rows and the default requests of `design-size`, and 100 subscribers, for the same 15 minutes. Do they meet
     the same objectives? The requests pass through a REST gateway, and NATS sends only the id and revision of a change.
     Neither uses TLS, and no quota or policy checks the writes. An update is one PUT, while on Kubernetes it is a GET and a PUT.
   headline: { what: "response time of creates and updates, p99", value: write.response.p99 }

@@ -3,7 +3,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: quick-watches
-  title: Watchers that all list again can make the API server run out of memory
+  title: If many watchers reload all objects at once, the API server can run out of memory
   summary: Can an ordinary change of a CRD kill the API server? A short form of watch-storm.
 spec:
   risk: watch-storm

@@ -13,7 +13,7 @@ spec:
     restores a copy of etcd's volume, and starts the API server. Ten watchers keep running, and resume
     from their last resourceVersion. Do they receive the next 150 creates? The watchers are kab's own
     clients; client-go informers are not tested.
-    In the conventional system, the administrator restores the volumes of both PostgreSQL and NATS, and
+    With PostgreSQL and NATS, the administrator restores the volumes of both servers, and
     ten subscribers keep running. Unlike the watchers, they keep their position on the server, so the
     restore resets it, too.
     Not tested with NATS: subscribers that store their own position, and a restore of only one server.
@@ -43,16 +43,16 @@ spec:
       expect: refuted
   picture:
     shows: Ten clients watch while an administrator restores etcd from a backup. Clients create objects before and after it.
-    note: After the restore, kab pauses so that the watchers can reconnect. Each of them should then receive 150 creates.
-    setups:
-      - { label: A plain restore, says: "of the 1,500 events after it, {after.watched.received} are ever delivered" }
-      - { label: With a revision bump, in: bump-revisions, says: "of the 1,500 events after it, {after.watched.received} are ever delivered" }
-    timeline:
-      during: [before, settle]
-      shade: [{ label: restore, steps: [stopped, restarted] }]
-      rows:
-        - { label: Creates, requests: [before, since, after] }
-        - { label: Events sent to watchers per second, level: eventsSent }
+    note: A watcher that does not list again keeps the removed objects, and receives nothing until etcd's revision passes its own.
+    setups: [{ label: A plain restore }, { label: With a revision bump, in: bump-revisions }]
+    steps:
+      - { label: "After the backup, clients create 100 objects" }
+      - { label: "Events that the watchers receive, of 1,000", value: since.watched.received, harm: below 1000 }
+      - { label: The administrator restores the backup }
+      - { label: Objects that are lost, value: since.stored.missing, harm: above 0 }
+      - { label: Times that a watcher lists again, value: streams.relists, harm: below 10 }
+      - { label: Clients create 150 more objects }
+      - { label: "Events that the watchers receive, of 1,500", value: after.watched.received, harm: below 1500 }
   tier: quick
   systems: [hardened, conventional]
   optional:

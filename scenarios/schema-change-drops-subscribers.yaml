@@ -10,8 +10,8 @@ spec:
   severity: minor
   partOf: watch-is-not-a-log
   question: >-
-    Clients watch objects that change all the time, and an administrator adds an optional field to the CRD.
-    Later, while only another kind changes, the administrator edits a description in the CRD. Which
+    Clients watch objects that change all the time, and an administrator adds an optional field to the CRD, and then edits a description in it.
+    Later, while only another kind changes, the administrator edits that description again. Which
     watches end, and which clients can resume? etcd runs without fsync.
   evidence:
     - says: Whenever a CRD's spec changes, the API server ends the watches of its objects
@@ -40,13 +40,13 @@ spec:
       expect: refuted
       overhead: { what: CPU time of etcd for the same writes and watchers, value: calm.server.etcd.cpu }
   picture:
-    shows: Clients watch while an administrator changes the CRD twice. A client that cannot resume must list all objects.
-    note: Both changes end every watch. Clients can resume after the first only because their kind had the latest write in etcd.
+    shows: Clients watch while an administrator changes the CRD three times. A client that cannot resume must list all objects.
+    note: Each change ends every watch. The last two are the same edit, so only the traffic differs. Clients can resume if their kind had the latest write in etcd.
     setups: [{ label: Kubernetes }, { label: Without the watch cache, in: no-watch-cache }]
     timeline:
       during: [calm, later]
-      shade: [{ label: a field is added, steps: [extended] }, { label: a description is edited, steps: [described] }]
-      phases: [{ label: the objects change, steps: [edited] }, { label: only another kind changes, steps: [quiet] }]
+      shade: [{ label: a field is added, steps: [extended] }, { label: a description is edited, steps: [describedBusy] }, { label: it is edited again, steps: [described] }]
+      phases: [{ label: the objects change, steps: [edited, busy] }, { label: only another kind changes, steps: [quiet] }]
       rows:
         - { label: Working watches, watches: [streams, operators] }
         - { label: LISTs of all objects, lists: [streams, operators] }
@@ -108,6 +108,23 @@ spec:
     # Wait until all watchers are connected again.
     - name: back
       wait: { until: delivered, atMost: 2m }
+    - name: busy
+      load: { rate: 20/s, duration: 10s, via: apiserver, mix: { patch: 1 }, keys: { of: fill } }
+    - name: describedBusy
+      parallel: true
+      after: 1s
+      request: &description
+        via: apiserver
+        as: admin
+        method: PATCH
+        path: /apis/apiextensions.k8s.io/v1/customresourcedefinitions/todos.k8sasbackend.com
+        headers: { content-type: application/json-patch+json }
+        body:
+          - op: add
+            path: /spec/versions/0/schema/openAPIV3Schema/description
+            value: A task.
+    - name: backAgain
+      wait: { until: delivered, atMost: 2m }
     # The same in a quiet period: other kinds change, but this one does not.
     - name: quiet
       load: { rate: 20/s, duration: 10s, via: apiserver, resource: lease }
@@ -115,11 +132,7 @@ spec:
       parallel: true
       after: 1s
       request:
-        via: apiserver
-        as: admin
-        method: PATCH
-        path: /apis/apiextensions.k8s.io/v1/customresourcedefinitions/todos.k8sasbackend.com
-        headers: { content-type: application/json-patch+json }
+        <<: *description
         body:
           - op: add
             path: /spec/versions/0/schema/openAPIV3Schema/description
@@ -160,6 +173,15 @@ spec:
       refuted: quiet.watched.ended == 0
       threshold: All or none. Anything in between is inconclusive.
       expect: { hardened: confirmed }
+
+    - id: busy-watchers-resume
+      statement: After the same edit while the objects change, all watchers resume without listing again.
+      otherwise: After the same edit while the objects change, some watchers must list again.
+      problem: never
+      needs: [describedBusy.status == 200, busy.ops.ok >= 50, busy.watched.ended >= watch.watchers]
+      confirmed: busy.watched.relisted == 0
+      refuted: busy.watched.relisted > 0
+      chance: true
 
     - id: no-change-is-missed
       statement: Every watcher receives every change, as an event or in a list.

@@ -10,8 +10,8 @@ spec:
   severity: major
   partOf: tenant-against-tenant
   question: >-
-    This tests a side effect of kab's own remedy `design/priority.yaml`, and not Kubernetes' default levels, which have far more seats.
-    That level has three seats, and a request keeps its seat until the client has read the
+    This tests a side effect of kab's own remedy `design/priority.yaml`, and compares it with Kubernetes' default levels.
+    kab's level has three seats, and a request keeps its seat until the client has read the
     response. One tenant has 3,000 orders of 9 kB. First 6 of its clients, and then 60, send a LIST or start a watch, and stop
     reading, as hung pods do. How long do the LISTs and new watches of another tenant take, which has 10 orders? The sockets of
     this machine buffer a few MB, so a smaller response would not stall. etcd runs without fsync.
@@ -22,7 +22,7 @@ spec:
   impact: outage
   affects: { when: several tenants share a small priority level for LISTs and watches }
   headline:
-    what: LISTs and watches of the other tenant that failed, with kab's own priority level
+    what: LISTs and watches of the other tenant that failed, by default with kab's own priority level
     value: >-
       listFew.attempts + watchFew.attempts + listMany.attempts + watchMany.attempts
       - listFew.outcomes.applied - watchFew.outcomes.applied - listMany.outcomes.applied - watchMany.outcomes.applied
@@ -36,13 +36,20 @@ spec:
       tradeOff: In `watch-storm`, the LISTs of 20 such levels made Lease renewals time out on two cores.
       managed: true
       expect: refuted
-      overhead: { what: "the other tenant's slowest LIST beside 60 hung clients", value: listMany.response.max }
+      overhead: &slowest { what: "the other tenant's slowest LIST beside 60 hung clients", value: listMany.response.max }
+    - name: default-levels
+      what: Leave out `design/priority.yaml`, and keep Kubernetes' default levels, which have far more seats.
+      cost: Nothing limits how much CPU time one tenant's LISTs use, so the other tenant can still be delayed.
+      tradeOff: In `watch-storm`, the default levels let the API server run out of memory.
+      managed: true
+      overhead: *slowest
   picture:
     shows: Clients of one tenant stop reading. Another tenant lists its orders, and starts watches.
-    note: Each watch lasts 1 s. The API server rejects a request with 429 after 15 s in its queue.
+    note: Each watch lasts 1 s. The API server rejects a request with 429 after 15 s in its queue. With the default levels, this test cannot tell whether a request waits for a seat or for the CPU.
     setups:
-      - { label: One level for all tenants }
+      - { label: "kab's level, for all tenants" }
       - { label: A level for each tenant, in: tenant-levels }
+      - { label: "Kubernetes' default levels", in: default-levels }
     steps:
       - { label: 6 clients hang }
       - { label: "The other tenant's slowest LIST", value: listFew.response.max, harm: above 1 }
@@ -61,9 +68,12 @@ spec:
       spec: { number: "{name}", customer: ann, quantity: 1 }
 
   steps:
-    - { name: shared, apply: { manifests: [design/priority.yaml] } }
+    - { name: shared, arms: &small [problem, tenant-levels], apply: { manifests: [design/priority.yaml] } }
     - { name: own, arms: [tenant-levels], apply: { manifests: [design-templates/tenant-priority.yaml] } }
     - { name: theirs, arms: [tenant-levels], apply: { manifests: [design-templates/tenant-priority.yaml], namespaces: 1 } }
+    - name: noLevel
+      arms: [default-levels]
+      request: { as: admin, path: /apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations/shop-lists }
     - { name: small, seed: { count: 10 } }
     - { name: large, seed: { count: 3000, namespaces: 1, payload: { size: 8KiB } } }
     - name: calm
@@ -123,8 +133,17 @@ spec:
       expect: { bare: confirmed }
 
     - id: the-clients-hold-their-seats
+      arms: *small
       control: true
       statement: Each LIST succeeds before the clients hang, and afterwards the API server rejects one of their own tenant.
       otherwise: LISTs fail before the clients hang, or the hung clients do not keep their seats.
       confirmed: calm.outcomes.applied == calm.attempts && ownList.status == 429
       refuted: calm.outcomes.applied < calm.attempts || ownList.status != 429
+
+    - id: the-clients-hang
+      arms: [default-levels]
+      control: true
+      statement: Without kab's level, each LIST succeeds before the clients hang, and the API server begins to respond to the first six of them.
+      otherwise: kab's level is installed, LISTs fail before the clients hang, or the first six clients get no response that they could leave unread.
+      confirmed: noLevel.status == 404 && calm.outcomes.applied == calm.attempts && hungLists.status == 200 && hungWatches.status == 200
+      refuted: noLevel.status != 404 || calm.outcomes.applied < calm.attempts || hungLists.status != 200 || hungWatches.status != 200

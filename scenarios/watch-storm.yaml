@@ -5,7 +5,7 @@ apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
   name: watch-storm
-  title: Watchers that all list again can make the API server run out of memory
+  title: If many watchers reload all objects at once, the API server can run out of memory
   summary: Does the API server survive when all watchers list their objects again?
 spec:
   risk: watch-storm

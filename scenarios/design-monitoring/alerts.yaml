@@ -173,7 +173,7 @@ groups:
             Requests now fail, or with `failurePolicy: Ignore`, objects are stored without validation. For a conversion webhook, the name
             is that of its CRD. Check the webhook's pods, Service and certificate; `kab inspect` does that.
 
-      # After a restart, the level also rejects watchers, but in the proven size for less than four minutes.
+      # After a restart, the level also rejects watchers, but under the published load for less than four minutes.
       - alert: PriorityLevelRejects
         expr: >-
           sum by (priority_level) (

@@ -40,11 +40,11 @@ spec:
         - { scenario: cluster-loss }
     - title: The recommended design
       run:
-        - { scenario: design-size }
+        # Two slow cores can carry these loads, and have enough CPU time left for the lists after a restart.
+        - { scenario: design-size, set: [writes=45/s, watchers=30] }
         - scenario: design-size
           as: design-size-replicated
-          set: [cluster.etcd.members=3, cluster.apiserver.replicas=2, writes=45/s]
-        # Both loads leave even two slow cores enough CPU time for the lists.
+          set: [cluster.etcd.members=3, cluster.apiserver.replicas=2, writes=20/s, watchers=20]
         - { scenario: design-bad-day, set: [writes=45/s, watchers=30] }
         - scenario: design-bad-day
           as: design-bad-day-rolling

@@ -174,7 +174,7 @@ function measuredLimits(ends, input, model) {
     if (cores > RULES.maxCores) return { kind: 'no', advice: `That exceeds a machine with ${RULES.maxCores} cores.` };
     if (cores <= RULES.testedCores) return { kind: 'yes', advice: '' };
     const run = withoutWatchers > cores / 2 ? 'threshold-writes' : 'threshold-watchers';
-    return { kind: 'unknown', advice: 'That is more than the load that we have proven on two cores, so test it.', run };
+    return { kind: 'unknown', advice: 'That is more than two cores carried in our tests, so test it.', run };
   };
   const text = `The writes and their events use ${range(amount, ends, (end) => end.cores)} cores, on ${model.machine}.`;
   const points = [{ ...agreed(rule, ends, input), title: 'CPU', text }];

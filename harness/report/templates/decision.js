@@ -110,7 +110,7 @@ function decide(needs, model, input) {
     fits ? `The fullest budget: ${budget.title}, ${range(amount, budget.shares, (share) => 100 * share)} % full.` : `What decides: ${worst.title}.`,
     (fits || worst === budget) && budget.cause,
     load.planned,
-    fits && 'This assumes a fast disk for etcd, which syncs in about 1 ms.',
+    fits && 'This assumes a fast disk for etcd, with at least 3,000 IOPS and about 1 ms for a sync.',
     ...points.map(({ remains }) => rank(worst) >= rank({ kind: 'unknown' }) && remains),
   ];
   const verdict = fits && load.neededMemory ? `Yes, with these remedies and ${size(load.neededMemory)} of memory.` : VERDICTS[worst.kind];

@@ -207,7 +207,8 @@ fn servers_may_die_while_their_disk_is_full_and_no_longer() {
     assert_eq!(problems(&[exit("etcd"), fault("full")]), 1);
     assert_eq!(problems(&[fault("full"), exit("gateway")]), 1, "an app has no such excuse");
     let manager = || exit("kube-controller-manager");
-    assert_eq!(problems(&[fault("throttled"), manager()]), 0);
+    assert_eq!(problems(&[fault("throttled"), manager(), exit("kube-scheduler")]), 0);
+    assert_eq!(problems(&[fault("throttled"), fault("well"), exit("kube-scheduler")]), 1);
     assert_eq!(problems(&[fault("throttled"), exit("etcd"), fault("well"), manager()]), 2);
     assert_eq!(problems(&[fault("cut"), exit("etcd")]), 1);
 }

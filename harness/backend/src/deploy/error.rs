@@ -49,7 +49,7 @@ pub enum DeployError {
     NoAddress { name: String },
     /// A step needs an API server, but the system has none.
     #[error(
-        "the conventional system has no API server; send requests to the gateway, and subscribe \
+        "the system `conventional` has no API server; send requests to the gateway, and subscribe \
          with informers"
     )]
     NoApiserver,
@@ -59,7 +59,7 @@ pub enum DeployError {
          apiserver`), and subscribe with plain watches (`client: raw`)"
     )]
     NoApps,
-    #[error("the conventional system needs PostgreSQL and nats-server, which were not started")]
+    #[error("the system `conventional` needs PostgreSQL and nats-server, which were not started")]
     NoServers,
     #[error(transparent)]
     Conventional(#[from] DatabaseError),

@@ -31,7 +31,7 @@ const SUITES: [(&str, &str); 7] = [
 
 /// The scenarios whose steps have changed since their published run. Until they run again, their pages show
 /// the scenario as it ran.
-const AWAITING_A_RUN: [&str; 1] = ["design-size"];
+const AWAITING_A_RUN: [&str; 0] = [];
 
 fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
@@ -83,11 +83,24 @@ fn the_readme_shows_what_is_published() {
     let matrix: Value = serde_json::from_str(&read("reports/published/matrix.json")).unwrap();
     shows("answer", &format!("{answer}\n"));
     shows("backends", &backends_table(&published));
-    assert!(!backends_table(&published).contains("not tested"));
-    assert!(matrix["provenSize"].as_str().unwrap().contains("100 writes/s, 80 watchers"));
+    for gap in ["not tested", "failed a check"] {
+        assert!(!backends_table(&published).contains(gap));
+    }
+    assert!(matrix["provenSize"].as_str().unwrap().contains("50 writes/s, 30 watchers"));
     shows("needs", &unmet_needs(matrix["needs"].as_array().unwrap()));
     let bytes = read("README.md").len();
     assert!(bytes <= 8000, "{bytes} bytes");
+}
+
+#[test]
+fn each_figure_in_the_table_of_backends_is_in_the_report_that_its_row_links_to() {
+    let table = backends_table(&read("reports/published/README.md"));
+    let links = table.lines().filter_map(|row| row.split_once("](")?.1.split_once(") |"));
+    let links: Vec<_> = links.collect();
+    assert!(links.len() >= 5);
+    for (report, figures) in links {
+        assert!(read(report).contains(figures), "{report} lacks {figures}");
+    }
 }
 
 #[test]

@@ -96,21 +96,21 @@ const VERDICTS: &[(&str, &str, &str, &str, Verdict)] = &[
     ),
     (
         "docs/design.md",
-        "Through a crash, the published run has only half that rate, and 30 watchers",
+        "The design also recovered from a crash under the published load",
         "published/design-bad-day",
         "it-recovers",
         Confirmed,
     ),
     (
         CALCULATOR,
-        "we have proven only 50 writes/s",
+        "the published load is only 25 writes/s with 20 watchers",
         "published/design-size-replicated",
         "the-load-is-carried",
         Confirmed,
     ),
     (
         CALCULATOR,
-        "a rolling restart with half that rate and 20 watchers",
+        "also in a rolling restart",
         "published/design-bad-day-rolling",
         "it-recovers",
         Confirmed,
@@ -224,7 +224,7 @@ fn each_result_in_words_is_still_the_published_one() {
 }
 
 #[test]
-fn the_calculator_allows_the_cpu_cores_and_the_recovery_of_the_proven_size_and_little_more() {
+fn the_calculator_allows_little_more_cpu_and_recovery_time_than_the_tests_passed_with() {
     let proven = Workload {
         objects: 10_000.0,
         bytes: 989.0,
@@ -275,7 +275,7 @@ fn the_alerts_follow_the_rules_of_the_budgets() {
 
 #[test]
 fn a_report_says_if_its_suggested_command_lacks_the_settings_of_its_run() {
-    for (name, has_settings) in [("design-size", false), ("design-bad-day-rolling", true)] {
+    for (name, has_settings) in [("postgresql-size", false), ("design-bad-day-rolling", true)] {
         for file in ["report.md", "report.html"] {
             let page = read(&format!("reports/published/{name}/{file}"));
             assert_eq!(page.contains("That uses the defaults"), has_settings, "{name}/{file}");

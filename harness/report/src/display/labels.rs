@@ -42,7 +42,7 @@ pub fn systems<'a>(ids: impl IntoIterator<Item = &'a str>) -> String {
                 "a gateway, a webhook and an informer with general best practice, but without remedies for single findings"
             }
             "hardenedPolicy" => {
-                "the hardened design, with a ValidatingAdmissionPolicy in place of the webhook"
+                "the hardened backend, with a ValidatingAdmissionPolicy in place of the webhook"
             }
             "conventional" => "a database and a broker behind a REST API",
             "bare" => "clients send their requests to the API server, without a gateway",

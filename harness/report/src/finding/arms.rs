@@ -8,6 +8,7 @@ use kab_verdict::tone::Tone;
 use kab_verdict::value::percent;
 
 use crate::display::labels::{self, Status};
+use crate::display::numbers::rough;
 use crate::display::prose::{Prose, prose};
 
 pub(crate) const NOT_RUN: Status = Status { tone: Tone::Neutral, sign: "–", words: "not run" };
@@ -155,8 +156,8 @@ pub(crate) fn remedy(remedy: &RemedyArm) -> ArmRow {
         format!(
             "{}: {} with it, {} without.",
             sentence(&cost.what),
-            cost.with.text,
-            cost.without.text
+            rough(&cost.with),
+            rough(&cost.without)
         )
     }));
     notes.push(on_managed_cluster(remedy).to_owned());

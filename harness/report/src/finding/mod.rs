@@ -2,7 +2,7 @@
 //! entry on the front page of a suite.
 //!
 //! An arm is one compared setup: with the problem, with a remedy, or the baseline (PostgreSQL and
-//! NATS). The hardened design follows best practice; the original one (`naive`) has known defects.
+//! NATS). The hardened backend follows best practice; the original one (`naive`) has known defects.
 
 pub mod arms;
 pub(crate) mod caveats;
@@ -180,12 +180,12 @@ impl Finding {
         }
     }
 
-    /// Describes the scale at which the problem starts. This refers to the hardened design, even if only the original
+    /// Describes the scale at which the problem starts. This refers to the hardened backend, even if only the original
     /// design has the problem.
     pub fn starts(&self) -> Option<String> {
         let words = self.tested_range.as_ref()?.describe();
         let is_avoidable = self.status.tone == Tone::Bad && self.best == Tone::Good;
-        Some(if is_avoidable { format!("with the hardened design, {words}") } else { words })
+        Some(if is_avoidable { format!("with the hardened backend, {words}") } else { words })
     }
 
     /// Returns the name of the headline number.

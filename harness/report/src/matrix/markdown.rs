@@ -84,7 +84,7 @@ fn needs(out: &mut String, needs: &[NeedResult]) -> std::fmt::Result {
     for group in needs::groups(needs) {
         writeln!(
             out,
-            "\n| {} {} | What happened | PostgreSQL, NATS |\n|---|---|---|",
+            "\n| {} {} | What happened | PostgreSQL and NATS |\n|---|---|---|",
             group.support.emoji(),
             group.heading
         )?;

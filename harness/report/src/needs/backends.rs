@@ -1,4 +1,4 @@
-//! The table that compares the original design, the hardened one, and PostgreSQL with NATS. `needs.yaml` has its texts.
+//! The table that compares the original design, the hardened one, and PostgreSQL and NATS. `needs.yaml` has its texts.
 
 use kab_verdict::results::RunResults;
 
@@ -7,6 +7,9 @@ use super::catalogue::{CATALOGUE, MeasuredRow, Test};
 use super::evidence::Evidence;
 use crate::display::labels;
 use crate::display::markdown::escape;
+use crate::display::table::Table;
+
+const FAILED_CHECK: &str = "failed a check";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Backends {
@@ -40,6 +43,16 @@ impl Backends {
         Some(Self { names, rows, caption: &table.caption })
     }
 
+    /// Returns the rows that come from `run`, so that its report shows the figures that link to it.
+    pub(crate) fn table_of(&self, run: &str) -> Option<Table> {
+        let [first, second, third] = self.names;
+        let mut table = Table::new("Three backends compared", &["", first, second, third]);
+        for row in self.rows.iter().filter(|row| row.run == Some(run)) {
+            table.row(row.what, row.cells.to_vec());
+        }
+        (!table.rows.is_empty()).then_some(table)
+    }
+
     pub(crate) fn markdown(&self) -> String {
         let rows = self.rows.iter().map(|BackendsRow { what, run, cells }| {
             let cells = cells.each_ref().map(|cell| escape(cell)).join(" | ");
@@ -63,12 +76,16 @@ impl MeasuredRow {
                 changed_steps: Vec::new(),
                 met_if: self.valid_if.clone(),
             };
-            if evidence.is_met(&test)? { evidence.fill_from(&test, &self.says) } else { None }
+            match evidence.is_met(&test) {
+                Some(true) => evidence.fill_from(&test, &self.says).ok_or(NOT_TESTED),
+                Some(false) => Err(FAILED_CHECK),
+                None => Err(NOT_TESTED),
+            }
         });
         if cells.iter().flatten().count() < 2 {
             return None;
         }
-        let cells = cells.map(|cell| cell.unwrap_or_else(|| NOT_TESTED.to_owned()));
+        let cells = cells.map(|cell| cell.unwrap_or_else(str::to_owned));
         Some(BackendsRow { what: &self.what, run: Some(&self.run), cells })
     }
 }

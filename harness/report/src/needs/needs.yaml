@@ -29,7 +29,7 @@ answers:
   managed: "On a managed cluster (EKS, GKE, AKS), use a database if you need {needs}."
   # Only if each need that concerns all applications is met.
   suited: >-
-    Custom resources suit objects of a few kB whose clients need no history of changes. Plan for at most 0.5 GB of data, and for
+    Custom resources are suitable if each object has only a few kB and clients need no history of changes. Plan for at most 0.5 GB of data, and for
     less if the objects are deeply nested or many clients watch them.
 
 backends:
@@ -62,7 +62,7 @@ backends:
     cells: [&stateless "gateway, webhook, informer", *stateless, "gateway, PostgreSQL, relay, NATS, consumer"]
   caption: >-
     Each row is one run on one machine, so compare only within a row. The highest rates are rough. PostgreSQL and NATS ran outside the
-    cluster and without TLS. When PostgreSQL was down, its application failed, too.
+    cluster and without TLS. The PostgreSQL backend worked without the control plane, but failed when we stopped its database.
 
 # The loads that were carried. `{cores}` names the machine, and how much of it was busy.
 capacity:
@@ -77,7 +77,7 @@ capacity:
       restart:
         test: { run: design-bad-day, cell: bare, metIf: &recovered { it-recovers: confirmed, nothing-is-lost: confirmed } }
         size: *size
-        yes: "after a crash and a pause of 4 s, the server needed {test:back.took} to become ready, {test:write.ops.scheduled - write.ops.ok} writes failed, and the watchers had caught up after {test}"
+        yes: "after a crash and a pause of 4 s, the server needed {test:back.took} to become ready, {test:write.ops.scheduled - write.ops.ok} writes and {test:renewed.attempts - renewed.outcomes.applied} Lease renewals failed, and the watchers had caught up after {test:write.watched.recovery.took}"
         no: &stuck no recovery without a loss within five minutes
     - setup: The same, on two servers and three members
       calm:
@@ -97,7 +97,8 @@ capacity:
         yes: *times
         no: *times
   caption: >-
-    We chose these loads, so they are not measured limits. Each cell is one run, with servers and clients on one machine; a calm day lasts 15 minutes. With 100 watchers, two of our three
+    We chose the design's loads to suit two slow cores, so they are not measured limits. On faster cores, an earlier version of the design carried 100 writes/s with 80 watchers.
+    Each cell is one run, with servers and clients on one machine; a calm day lasts 15 minutes. With 100 writes/s and 100 watchers, two of our three
     crash tests did not recover. PostgreSQL was not near its limit, and had less to do: no TLS, no quota, smaller events, and no read
     before an update.
 
@@ -510,7 +511,7 @@ needs:
     open:
       label: "Open: it depends on the disk"
       brief: With 120 IOPS, etcd fell behind, and PostgreSQL barely kept up. With 500, a large compaction delayed writes for seconds. With 3,000, small compactions did no harm.
-      says: PostgreSQL was too close to the limit for one run to decide.
+      says: "PostgreSQL is at the limit: it just met the objective in this run, and just missed it on kind."
     plain: { cell: bare, metIf: { a-small-disk-is-too-slow: refuted } }
     yes: The p99 of writes was {plain}.
     no: "The p99 of writes was {plain} with 120 IOPS, and {plain:fast.response.p99} with 3,000."
@@ -608,7 +609,7 @@ needs:
           {test:write.ops.scheduled + cancel.ops.scheduled} writes did not succeed.
         saturated: >-
           Replicated servers missed the objective, with a p99 of {test}, but this machine was too small for them.
-        missing: One API server reached this rate. Two cores are too few to test it on replicated servers.
+        missing: One API server reached this rate for 6 s. Two cores are too few to test it on replicated servers.
 
   - id: subscribers
     need: 500 subscribers at 50 changes per second on replicated servers

@@ -248,8 +248,8 @@ fn the_answer_follows_the_verdicts_up_to_no() {
     assert_eq!(with("queries", None).0, "Not known yet.");
     let (verdict, reason, first) = with("transactions", Some(false));
     assert_eq!((verdict.as_str(), first), ("Only for some applications.", "transactions"));
-    assert!(reason.contains("these: transactions.") && reason.contains(" suit "), "{reason}");
-    assert!(!with("durability", None).1.contains(" suit "));
+    assert!(reason.contains("these: transactions.") && reason.contains("suitable"), "{reason}");
+    assert!(!with("durability", None).1.contains("suitable"));
     let (verdict, _, first) = with("durability", Some(false));
     assert_eq!((verdict.as_str(), first), ("No.", "durability"));
 }
@@ -281,6 +281,17 @@ fn the_backends_are_compared_only_by_runs_that_passed_their_checks() {
         ["0 of 840", "0 of 840", "840 of 840"]
     );
     assert_eq!(cells(&runs, "write-throughput").unwrap()[0], "not tested");
+    let backends = Backends::of(&runs.iter().collect::<Vec<_>>()).unwrap();
+    let own_rows = backends.table_of("control-plane-outage").unwrap().rows;
+    assert_eq!(own_rows.len(), 1);
+    assert_eq!(own_rows[0].cells, ["0 of 840", "0 of 840", "840 of 840"]);
+    assert_eq!(backends.table_of("watch-storm"), None);
+
+    let verdicts = runs.iter_mut().flat_map(|run| &mut run.record.verdicts);
+    for verdict in verdicts.filter(|verdict| verdict.cell == "naive") {
+        verdict.verdict = Verdict::Refuted;
+    }
+    assert_eq!(cells(&runs, "control-plane-outage").unwrap()[0], "failed a check");
     for verdict in runs.iter_mut().flat_map(|run| &mut run.record.verdicts) {
         verdict.verdict = Verdict::Refuted;
     }

@@ -70,6 +70,8 @@ pub struct Page {
     pub warning_sign: Option<Prose>,
     /// The rows of the table of needs that this run decides, with all their limits. Only published pages have them.
     pub needs: Vec<NeedResult>,
+    /// The rows of the table of backends that come from this run. Only published pages have them.
+    pub backends: Option<Table>,
     /// Sentences about the reliability of the finding.
     pub certainty: Vec<String>,
     /// Conditions that favour a system, or all of them over production.
@@ -192,6 +194,7 @@ impl Page {
                 .map(register::severity_name),
             warning_sign: register::warning(&record.scenario.name),
             needs: Vec::new(),
+            backends: None,
             finding,
             certainty: evaluation.risk.as_ref().map(caveats::certainty).unwrap_or_default(),
             bias_warnings: caveats::durability_warnings(record)

@@ -187,6 +187,7 @@ impl Publication {
         for (run, mut page) in pages {
             page.needs =
                 matrix.needs.iter().filter(|need| need.run == Some(&run)).cloned().collect();
+            page.backends = matrix.backends.as_ref().and_then(|backends| backends.table_of(&run));
             let folder = to.join(run);
             files.extend(
                 page_files(page)?.into_iter().map(|(name, text)| (folder.join(name), text.into())),

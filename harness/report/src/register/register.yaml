@@ -89,10 +89,10 @@ risks:
   - risk: A slow disk stalls etcd
     severity: major
     harm: Requests take seconds, and controllers can lose their Leases.
-    from: 100 writes/s meet a disk with 500 IOPS or less. Losing a Lease took 120 IOPS and 160 writers of 500 kB.
+    from: With 120 IOPS, etcd could not keep up with 100 writes/s. With 500, one large compaction delayed writes for seconds. Losing a Lease took 120 IOPS and 160 writers of 500 kB.
     warning: Alert `EtcdSlow`, but not for a short stall.
     remedy: A disk with 3,000 IOPS. A small priority level for large writes protects the Leases.
-    remains: On a managed cluster, the provider chooses the disk.
+    remains: We tested 3,000 IOPS only with small compactions. On a managed cluster, the provider chooses the disk.
     runs: [slow-disk, slow-disk-lease]
 
   - risk: A client crash leaves a change of several objects half done
@@ -171,7 +171,7 @@ risks:
 
   - risk: Writes overload the API server
     severity: major
-    harm: Requests wait or fail, and watchers can miss changes.
+    harm: Requests wait or fail.
     from: You write hundreds of objects per second.
     warning: No warning.
     remedy: "Not tested: combine changes, and keep counters in a database."
@@ -183,7 +183,7 @@ alternatives:
     removes: >-
       A full etcd, the crash loop, the watch storm, half-done changes and scans. A database outside the cluster outlives it, and an outbox
       with a broker delivers every change. `DROP` still deletes data, and access control stays your job.
-    measured: Mostly. The reports show PostgreSQL with NATS beside Kubernetes, but no application with both stores.
+    measured: Mostly. The reports show PostgreSQL and NATS beside Kubernetes, but no application with both stores.
   - name: Keep the custom resources, and copy them to SQL
     removes: The scans. If you then delete finished objects, etcd and the API server hold less.
     measured: No. The copy can miss changes, as any subscriber can.
@@ -191,7 +191,7 @@ alternatives:
     removes: None. But a full etcd or a crash loop no longer harms other workloads, and you set the quota, the memory and the flags.
     measured: In part. kab's provider `local` is one, without nodes. kcp and vcluster were not tested.
   - name: An aggregated API server of its own
-    removes: None, but a full etcd or a storm no longer stops the cluster. Quotas stop working, and its outage blocks the deletion of namespaces. A database is simpler.
+    removes: None, but a full etcd no longer stops the cluster. Quotas stop working, and its outage blocks the deletion of namespaces. A database is simpler.
     measured: Yes, in `own-api-server`, with the stock server and a second etcd. Not with your own code or database.
   - name: kine, with SQL or NATS instead of etcd
     removes: Only etcd's quota. The API server, and so every other risk, stays the same.

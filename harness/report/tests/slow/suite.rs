@@ -368,7 +368,7 @@ fn the_starting_scale_refers_to_the_hardened_design() {
         let (_, after) = page.split_once("<b>Starts:</b> ").unwrap();
         after.split_once("</p>").unwrap().0.to_owned()
     };
-    let avoided = "with the hardened design, beyond 20 deliveries/s, the most tested, if at all";
+    let avoided = "with the hardened backend, beyond 20 deliveries/s, the most tested, if at all";
     assert_eq!(starts(25_000, 0), avoided);
     assert_eq!(starts(25_000, 25_000), "at or below 20 deliveries/s");
 }

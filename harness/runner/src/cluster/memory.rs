@@ -78,7 +78,7 @@ pub fn describe(memory: Option<Memory>, is_in_pod: bool, conditions: &mut Condit
         true => " The API server's container has a memory limit, which the kernel and the kubelet enforce.",
         false => {
             " kab enforces the memory limit itself. Ten times a second, it reads each server's memory without its \
-             binary, kills the server if that is above the limit, and starts it again with a kubelet's backoff."
+             binary, kills the server if that is above the limit, and starts it again after a backoff."
         }
     });
 }

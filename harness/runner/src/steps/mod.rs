@@ -417,7 +417,7 @@ pub enum StepError {
     #[error("{action} for the writers in PostgreSQL failed: {message}")]
     Counters { action: &'static str, message: String },
     #[error(
-        "only the conventional system has a database; add `systems: [conventional]` to the step"
+        "only the system `conventional` has a database; add `systems: [conventional]` to the step"
     )]
     NoDatabase,
     #[error("cannot connect to PostgreSQL as {role}: {source}")]

@@ -40,7 +40,7 @@ fn unsupported_settings(
 ) -> Vec<Problem> {
     let mut problems = Vec::new();
     if let (Some(defects), Some(_)) = (spec.get("defects"), only_conventional) {
-        let message = "the conventional system does not have these defects";
+        let message = "the system `conventional` does not have these defects";
         problems
             .push(defects.problem(message).help("only systems with custom resources have them"));
     }
@@ -62,7 +62,7 @@ fn unsupported_settings(
     for (node, what) in needs {
         let Some(node) = node else { continue };
         problems.push(
-            node.problem(format!("the conventional system cannot {what}"))
+            node.problem(format!("the system `conventional` cannot {what}"))
                 .also(conventional.place.first_line(), "this one")
                 .help("remove one of the two"),
         );
@@ -105,7 +105,7 @@ fn no_api_server(step: &StepView<'_>, alone: bool) -> Option<Problem> {
                   server"
         }
     };
-    Some(field.problem("the conventional system has no API server").help(help))
+    Some(field.problem("the system `conventional` has no API server").help(help))
 }
 
 /// Reports a step that needs PostgreSQL but also runs for another system.
@@ -118,7 +118,7 @@ fn no_database(step: &StepView<'_>, systems: &[&Node]) -> Option<Problem> {
     let system = systems.iter().find(without)?;
     Some(
         field
-            .problem("only the conventional system has a database")
+            .problem("only the system `conventional` has a database")
             .also(system.place.first_line(), "this one has none")
             .help("add `systems: [conventional]` to the step"),
     )

@@ -20,6 +20,7 @@ pub(crate) fn summary(page: &Page) -> String {
 
 fn write(out: &mut String, page: &Page) -> std::fmt::Result {
     finding::top(out, page)?;
+    page.backends.iter().try_for_each(|item| table(out, item))?;
     page.costs.iter().take(1).chain(&page.thresholds).try_for_each(|item| table(out, item))?;
     for (figure, numbers) in page.curves.iter().filter(|_| page.thresholds.is_some()) {
         image(out, page, figure)?;

@@ -13,7 +13,7 @@ pub enum FaultError {
     )]
     NoNodes,
     #[error(
-        "the `store` of the conventional system is PostgreSQL, not a node: it can only become \
+        "the `store` of the system `conventional` is PostgreSQL, not a node: it can only become \
          `full`, `throttled` or `healthy`, and only if kab started it on a separate disk (`cluster.disk`)"
     )]
     DatabaseIsNoNode,

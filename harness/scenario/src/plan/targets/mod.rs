@@ -220,7 +220,7 @@ impl Targets<'_> {
             let concerns_disk = name == STORE
                 && matches!(becomes, NodeState::Full | NodeState::Throttled | NodeState::Healthy);
             return (!concerns_disk).then(|| {
-                "the `store` of the conventional system is PostgreSQL, not a node: it can only \
+                "the `store` of the system `conventional` is PostgreSQL, not a node: it can only \
                  become `full`, `throttled` and `healthy`; add `systems` to the step, or name a process to `pause`"
                     .to_owned()
             });

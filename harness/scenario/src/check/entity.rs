@@ -22,9 +22,6 @@ const BARE: &str = "bare";
 /// Fields of `spec` that apply only to systems with applications.
 const APP_SETTINGS: [&str; 4] = ["defects", "instances", "deployedBy", "toleratedExits"];
 
-/// The application processes, which `bare` does not have.
-const APPS: [&str; 6] = ["gateway", "webhook", "informer", "operator", "relay", "consumer"];
-
 /// Checks the entity, and the settings and steps that run with `bare`.
 pub fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
     let Some(spec) = root.get("spec") else { return Vec::new() };
@@ -86,7 +83,7 @@ pub fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
             problems.extend(entity.get(part).into_iter().flat_map(|node| template(part, node)));
         }
     }
-    problems.extend(steps.iter().filter_map(|step| missing_component(step, has_operator)));
+    problems.extend(steps.iter().filter_map(missing_component));
     problems
 }
 
@@ -252,8 +249,8 @@ fn misplaced_repeats(node: &Node, in_list: bool, problems: &mut Vec<Problem>) {
     node.entries().iter().for_each(|(_, below)| misplaced_repeats(below, false, problems));
 }
 
-/// Reports a step that needs a component that `bare` does not have.
-fn missing_component(step: &StepView<'_>, has_operator: bool) -> Option<Problem> {
+/// Reports a step that needs a component that `bare` does not have. The plan checks the targets of faults.
+fn missing_component(step: &StepView<'_>) -> Option<Problem> {
     let (verb, node) = step.verb?;
     let field = |node: &Node, key: &str, values: &[&str]| {
         let value = node.get(key)?;
@@ -282,20 +279,6 @@ fn missing_component(step: &StepView<'_>, has_operator: bool) -> Option<Problem>
             "write `client: raw` for plain watches, or `client: runtime` for those of the kube-rs \
              library",
         ),
-        "fault" => {
-            let (key, process) = node.entries().first()?;
-            let name = process.text().unwrap_or("subscriber");
-            let is_app = key.name == "subscriber"
-                || APPS.iter().any(|app| name.split('-').any(|part| part == *app));
-            if has_operator && name == "operator" {
-                return None;
-            }
-            let help = "this system has only `etcd` and `kube-apiserver`";
-            return is_app.then(|| {
-                let message = format!("the system `bare` has no `{name}`");
-                process.problem(message).help(help)
-            });
-        }
         _ => return None,
     };
     Some(Problem::new(place, format!("the system `bare` has no {what}")).help(help))

@@ -145,3 +145,12 @@ fn the_target_must_exist_for_every_axis_value() {
     assert_accepted(&axis("[3]"), &["{ kill: etcd-1 }"]);
     assert_rejected(&axis("[3, 1]"), &[("{ kill: etcd-1 }", "naive-members=1")]);
 }
+
+#[test]
+fn bare_has_a_webhook_only_for_a_write_budget() {
+    let bare = crate::testing::entity("", "");
+    let budget = format!("{bare}, writeBudget: {{ perSecond: 1kB, burst: 5kB }}");
+    assert_accepted(&budget, &["{ kill: webhook }", "{ pause: webhook }"]);
+    assert_rejected(&budget, &[("{ kill: gateway }", "no process is named `gateway`")]);
+    assert_rejected(&bare, &[("{ kill: webhook }", "no process is named `webhook`")]);
+}

@@ -29,6 +29,7 @@ mod with_downloads {
 }
 mod with_servers;
 mod slow {
+    mod list;
     pub mod manual;
     mod nightly;
     mod published;

@@ -2,12 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
+use serde::Deserialize;
+
 use crate::diagnostic::problem::Problems;
-use crate::load::{Loaded, load, load_text};
+use crate::load::{Loaded, load, load_text, parse_yaml};
 use crate::model::Tier;
 use crate::parse::built_in;
 use crate::parse::catalogue::stem;
-use crate::parse::read::yaml_files;
+use crate::parse::read::{read, yaml_files};
+use crate::suite::FAMILIES;
 
 /// A scenario that can be run by its name.
 #[derive(Debug, Clone)]
@@ -20,10 +23,11 @@ pub struct Entry {
 }
 
 /// The description of a scenario in the list.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct About {
     pub summary: String,
     /// How long the scenario takes.
+    #[serde(default)]
     pub tier: Tier,
     /// The risk that the scenario tests, if any.
     pub risk: Option<String>,
@@ -36,20 +40,50 @@ impl From<Loaded> for About {
     }
 }
 
+impl About {
+    /// Parses only three lines of a built-in scenario, because loading all of them takes seconds. A test ensures that
+    /// they are valid, and that loading them gives the same result.
+    fn of_built_in(text: &str) -> Option<Self> {
+        let is_wanted = |line: &&str| {
+            ["  summary:", "  tier:", "  risk:"].iter().any(|key| line.starts_with(key))
+        };
+        let lines: Vec<_> = text.lines().filter(is_wanted).collect();
+        serde_json::from_value(parse_yaml("", lines.join("\n")).ok()?).ok()
+    }
+}
+
 /// Returns the scenarios in `dir`, then the built-in ones that they do not shadow, each sorted by
 /// name. A missing folder counts as empty.
 pub fn catalogue(dir: &Path) -> Vec<Entry> {
+    let has_manifests = built_in::has_manifests(dir);
     let files = yaml_files(dir).into_iter().map(|file| {
         let path = dir.join(&file);
-        let about = load(&path.display().to_string(), &[]).map(About::from);
+        let unchanged = built_in::scenarios().find(|(name, text)| {
+            has_manifests && *name == stem(&file) && read(&path).is_ok_and(|copy| copy == *text)
+        });
+        let about = match unchanged.and_then(|(_, text)| About::of_built_in(text)) {
+            Some(about) => Ok(about),
+            None => load(&path.display().to_string(), &[]).map(About::from),
+        };
         Entry { name: stem(&file).to_owned(), path: Some(path), about }
     });
     let mut entries: Vec<_> = files.collect();
     for (name, text) in built_in::scenarios() {
         if entries.iter().all(|entry| entry.name != name) {
-            let about = load_text(name, text.to_owned(), None, &[]).map(About::from);
+            let about = match About::of_built_in(text) {
+                Some(about) => Ok(about),
+                None => load_text(name, text.to_owned(), None, &[]).map(About::from),
+            };
             entries.push(Entry { name: name.to_owned(), path: None, about });
         }
     }
     entries
+}
+
+/// Returns the name and the summary of the suite of each of the five families.
+pub fn family_summaries() -> impl Iterator<Item = (&'static str, String)> {
+    FAMILIES.into_iter().filter_map(|family| {
+        let (_, text) = built_in::suites().find(|(name, _)| *name == family)?;
+        Some((family, About::of_built_in(text)?.summary))
+    })
 }

@@ -3,7 +3,8 @@
 use std::io::IsTerminal;
 use std::path::Path;
 
-use kab_scenario::Entry;
+use kab_scenario::suite::PREFIX;
+use kab_scenario::{Entry, family_summaries};
 use serde_json::json;
 
 use super::families::{Family, Member, families};
@@ -19,8 +20,12 @@ pub fn run(args: &List) -> Result<Exit, Failure> {
         let entries: Vec<_> = entries.iter().map(as_json).collect();
         print(&format!("{:#}", serde_json::Value::from(entries)))?;
     } else if std::io::stdout().is_terminal() {
-        print_families(folder, &entries, widest)?;
+        print(&wrapped(by_family(folder, &entries, widest)))?;
     } else {
+        for (suite, summary) in family_summaries() {
+            let suite = format!("{PREFIX}{suite}");
+            print(&format!("{suite:widest$}  {summary}"))?;
+        }
         for entry in &entries {
             print(&format!("{:widest$}  {}", entry.name, summary_line(entry)))?;
         }
@@ -29,21 +34,33 @@ pub fn run(args: &List) -> Result<Exit, Failure> {
     Ok(if any_invalid { Exit::Usage } else { Exit::AsExpected })
 }
 
-fn print_families(folder: &Path, entries: &[Entry], widest: usize) -> Result<(), Failure> {
+fn by_family(folder: &Path, entries: &[Entry], widest: usize) -> String {
+    let mut text = "The five families of scenarios\n".to_owned();
+    for (suite, summary) in family_summaries() {
+        text += &format!("  {PREFIX}{suite}\n      {summary}\n");
+    }
     for Family { heading, members } in families(folder, entries) {
-        print(&format!("\n{heading}"))?;
+        text += &format!("\n{heading}\n");
         for Member { entry, duration, suites } in members {
             let summary = entry
                 .about
                 .as_ref()
-                .map_or_else(|_| summary_line(entry), |about| about.summary.clone());
-            print(format!("  {:widest$} {duration:>7}  {suites}", entry.name).trim_end())?;
-            print(&format!("      {summary}"))?;
+                .map_or_else(|_| invalid(&entry.name), |about| about.summary.clone());
+            text += format!("  {:widest$} {duration:>7}  {suites}", entry.name).trim_end();
+            text += &format!("\n      {summary}\n");
         }
     }
-    print(
-        "\nRun one with `kab run NAME`, or a family with `kab run suite:NAME`. The durations are for two cores.",
-    )
+    text + "\nRun one with `kab run NAME`, or a family with `kab run suite:NAME`. The durations are for two cores."
+}
+
+/// Wraps `text` like `--help`: between words, at the width of the terminal, and with the indentation of each line.
+fn wrapped(text: String) -> String {
+    let mut page = clap::Command::new("list").about(text).help_template("{about}");
+    page.render_help().to_string().trim_end().to_owned()
+}
+
+fn invalid(name: &str) -> String {
+    format!("is invalid; `kab run {name} --dry-run` shows the errors")
 }
 
 fn summary_line(entry: &Entry) -> String {
@@ -52,7 +69,7 @@ fn summary_line(entry: &Entry) -> String {
             let risk = about.risk.as_ref().map(|risk| format!(", {risk}")).unwrap_or_default();
             format!("{} ({}{risk})", about.summary, json!(about.tier).as_str().unwrap_or_default())
         }
-        Err(_) => format!("is invalid; `kab run {} --dry-run` shows the errors", entry.name),
+        Err(_) => invalid(&entry.name),
     }
 }
 

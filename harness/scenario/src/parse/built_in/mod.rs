@@ -8,6 +8,8 @@ mod files;
 use std::path::Path;
 use std::sync::OnceLock;
 
+use super::read::read;
+
 /// A file's folder below `scenarios/`, its name without `.yaml`, and its text.
 pub type File = (&'static str, &'static str, &'static str);
 
@@ -36,6 +38,14 @@ pub(crate) fn scenarios() -> impl Iterator<Item = (&'static str, &'static str)> 
 
 pub(crate) fn suites() -> impl Iterator<Item = (&'static str, &'static str)> {
     in_folder("suites")
+}
+
+/// Returns true if `dir` has an unchanged copy of each manifest that built-in scenarios share.
+pub(crate) fn has_manifests(dir: &Path) -> bool {
+    let files = FILES.get_or_init(from_source_tree).iter();
+    files.filter(|(folder, ..)| !["", "suites"].contains(folder)).all(|(folder, name, text)| {
+        read(&dir.join(folder).join(format!("{name}.yaml"))).is_ok_and(|copy| copy == *text)
+    })
 }
 
 /// Returns the text of a manifest that built-in scenarios share, such as `crds/records.yaml`.

@@ -17,7 +17,7 @@ pub const GROUP: &str = "k8s-as-backend.example.com";
 /// Name of its CustomResourceDefinition.
 pub const DEFINITION: &str = "k8sasbackends.k8s-as-backend.example.com";
 
-/// What an instance is wanted to be.
+/// The desired state of the instance.
 #[derive(CustomResource, Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[kube(
     group = "k8s-as-backend.example.com",
@@ -26,35 +26,37 @@ pub const DEFINITION: &str = "k8sasbackends.k8s-as-backend.example.com";
     plural = "k8sasbackends",
     singular = "k8sasbackend",
     shortname = "kab",
+    doc = "An instance of the Todo application. The operator deploys its gateway, webhook and informer.",
     namespaced,
     status = "BackendStatus",
     derive = "PartialEq",
     printcolumn = r#"{"name":"Size","type":"integer","jsonPath":".spec.size"}"#,
     printcolumn = r#"{"name":"Version","type":"string","jsonPath":".status.productVersion"}"#,
-    printcolumn = r#"{"name":"Ready","type":"string","jsonPath":".status.conditions[?(@.type=='Ready')].status"}"#
+    printcolumn = r#"{"name":"Ready","type":"string","jsonPath":".status.conditions[?(@.type=='Ready')].status"}"#,
+    printcolumn = r#"{"name":"Variant","type":"string","jsonPath":".spec.variant"}"#,
+    printcolumn = r#"{"name":"Age","type":"date","jsonPath":".metadata.creationTimestamp"}"#
 )]
 #[serde(rename_all = "camelCase")]
 pub struct BackendSpec {
-    /// How many replicas of the app there are to be.
+    /// The number of replicas of the gateway, and of the informer.
     #[serde(default = "one")]
     #[schemars(range(min = 0, max = 100))]
     pub size: i32,
-    /// Which version of the product is to run: the tag of its image, unless
-    /// `image` says otherwise.
+    /// The version to run. It is the tag of the image, unless `image` is set.
     #[schemars(length(min = 1, max = 63))]
     pub product_version: String,
     /// The image to run instead of `kab:PRODUCT_VERSION`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<String>,
-    /// Which of the systems it is.
+    /// The system to deploy. `naive` is the original design.
     #[serde(default = "hardened")]
     #[schemars(schema_with = "variants")]
     pub variant: System,
-    /// What is wrong with it; what the variant has, unless this says otherwise.
+    /// The deliberate defects of the instance. The default is those of the variant.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "defects")]
     pub defects: Option<Defects>,
-    /// Leaves out the informer that notifies the app itself.
+    /// Leaves out the informer, so that the instance sends no notifications.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_informer: bool,
     /// Rejects a Todo that has the same message as another.
@@ -67,29 +69,29 @@ pub struct BackendSpec {
     /// Lets the gateway read from a cache while the control plane is down.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stale_reads: bool,
-    /// Whom the informers notify; the app itself, unless this says otherwise.
+    /// The URL of the subscriber that the informer notifies. The default is the gateway.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subscriber_url: Option<String>,
 }
 
-/// How an instance is.
+/// The state that the operator has observed.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct BackendStatus {
-    /// `Ready`, `Progressing`, `Degraded`.
+    /// The conditions `Ready`, `Progressing` and `Degraded`.
     #[serde(default)]
     #[schemars(schema_with = "conditions")]
     pub conditions: Vec<Condition>,
-    /// The generation that all of this is about.
+    /// The generation that this status describes.
     #[serde(default)]
     pub observed_generation: i64,
-    /// Which version runs, in every replica.
+    /// The version that all replicas run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub product_version: Option<String>,
-    /// Where the gateway takes requests.
+    /// The URLs of the gateway.
     #[serde(default)]
     pub addresses: Vec<String>,
-    /// What was made for it: `Kind name`, in the order in which it is made.
+    /// The objects that the operator has created, as `Kind name`, in the order of their creation.
     #[serde(default)]
     pub objects: Vec<String>,
 }

@@ -48,6 +48,7 @@ fn schema(defects: &Defects) -> Value {
     }
     json!({
         "type": "object",
+        "description": "A task with a due date. The gateway stores each Todo as one object.",
         "required": ["spec"],
         "properties": { "spec": spec(), "status": status() },
     })
@@ -65,6 +66,7 @@ fn spec() -> Value {
     );
     json!({
         "type": "object",
+        "description": "The content of the Todo, which clients write.",
         "required": ["message", "when"],
         "properties": {
             "message": {
@@ -72,7 +74,7 @@ fn spec() -> Value {
                 "minLength": 1, "maxLength": LONGEST_MESSAGE, "pattern": NOT_BLANK,
             },
             "when": {
-                "type": "string", "description": "When, RFC 3339.",
+                "type": "string", "description": "The due date (RFC 3339), such as 2030-01-01T09:00:00Z.",
                 "format": "date-time", "maxLength": 64, "pattern": TIME_PATTERN,
                 "x-kubernetes-validations": [{
                     "rule": years, "message": century, "messageExpression": message_expression,
@@ -129,9 +131,11 @@ fn status() -> Value {
     });
     json!({
         "type": "object",
+        "description": "The state of the notifications about this Todo.",
         "properties": {
             "conditions": {
                 "type": "array", "items": condition,
+                "description": "Whether the notifications were delivered.",
                 "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["type"],
             },
             "deadLetters": {
@@ -155,12 +159,13 @@ fn status() -> Value {
     })
 }
 
+/// kubectl shows a column of the type `date` as an age, which is invalid for a time in the future.
 fn columns() -> Value {
     json!([
-        { "name": "When", "type": "date", "jsonPath": ".spec.when" },
-        { "name": "Message", "type": "string", "jsonPath": ".spec.message", "priority": 1 },
+        { "name": "When", "type": "string", "jsonPath": ".spec.when" },
+        { "name": "Message", "type": "string", "jsonPath": ".spec.message" },
         {
-            "name": "Undelivered", "type": "integer", "jsonPath": ".status.deadLetters[*].subscriber",
+            "name": "Undelivered-To", "type": "integer", "jsonPath": ".status.deadLetters[*].subscriber",
             "priority": 1,
         },
         { "name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp" },

@@ -49,19 +49,6 @@ pub struct LocalOperator {
     first: K8sAsBackend,
 }
 
-/// Starts the operator and creates the instance [`FIRST`]. Waits until the instance is ready and
-/// its webhook, if any, is active.
-///
-/// # Errors
-/// If the instance does not become ready, the error includes its conditions.
-#[boxed(?Send)]
-pub async fn deploy(
-    spec: &DeploySpec,
-    supervisor: &Supervisor,
-) -> Result<LocalOperator, DeployError> {
-    deploy_with(spec, &Options::default(), &instance_spec(spec), supervisor).await
-}
-
 /// Returns the default instance spec for a system: one replica of version 1.0.0.
 pub fn instance_spec(spec: &DeploySpec) -> BackendSpec {
     BackendSpec {
@@ -78,7 +65,11 @@ pub fn instance_spec(spec: &DeploySpec) -> BackendSpec {
     }
 }
 
-/// Like [`deploy`], with custom settings for the operator and the first instance.
+/// Starts the operator and creates the instance [`FIRST`]. Waits until the instance is ready and
+/// its webhook, if any, is active.
+///
+/// # Errors
+/// If the instance does not become ready, the error includes its conditions.
 #[boxed(?Send)]
 pub async fn deploy_with(
     spec: &DeploySpec,
@@ -215,6 +206,10 @@ impl LocalOperator {
     /// Returns that URL as a socket address, or `None` if it is not one.
     pub fn gateway_address(&self) -> Option<SocketAddr> {
         self.gateway_url().strip_prefix("http://")?.trim_end_matches('/').parse().ok()
+    }
+
+    pub const fn spec(&self) -> &DeploySpec {
+        &self.spec
     }
 
     /// The operator's process.

@@ -1,6 +1,7 @@
 //! Prints progress messages with the elapsed time to stderr. During long waits, a spinner or a repeated message
-//! shows that kab is still working.
+//! shows that kab is still working. Each running load has a line of its own.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::thread;
@@ -10,7 +11,8 @@ use anstream::{AutoStream, ColorChoice};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use kab_evidence::clock::Mono;
 use kab_evidence::credentials::redact;
-use kab_lab::progress::Progress;
+use kab_lab::progress::{LoadStatus, Progress};
+use kab_report::display::numbers::rough_time;
 
 /// Without a terminal, the last message is repeated after this much silence.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(8);
@@ -48,6 +50,8 @@ struct LastMessage {
     at: Mono,
     /// When the last line of any kind was printed.
     printed: Mono,
+    /// The line of each running load, by its step.
+    loads: BTreeMap<String, String>,
 }
 
 impl StderrProgress {
@@ -60,7 +64,12 @@ impl StderrProgress {
         };
         let bar = ProgressBar::with_draw_target(None, target);
         let start = Mono::now();
-        let last = LastMessage { message: String::new(), at: start, printed: start };
+        let last = LastMessage {
+            message: String::new(),
+            at: start,
+            printed: start,
+            loads: BTreeMap::new(),
+        };
         let last = Arc::new(Mutex::new(last));
         if bar.is_hidden() {
             let last = Arc::downgrade(&last);
@@ -82,6 +91,22 @@ impl StderrProgress {
         progress
     }
 
+    /// Shows the spinner, and the loads below it.
+    fn show_spinner(&self, last: &LastMessage) {
+        let (spinner, indent) = match self.prefix {
+            Some(_) => ("{spinner} {elapsed:>3} {wide_msg}", 6),
+            None => ("         {spinner} {elapsed}", 9),
+        };
+        let lines: Vec<_> =
+            last.loads.values().map(|line| format!("{:indent$}{line}", "")).collect();
+        self.style(&if lines.is_empty() {
+            spinner.to_owned()
+        } else {
+            format!("{spinner}\n{{prefix}}")
+        });
+        self.bar.set_prefix(redact(&lines.join("\n")));
+    }
+
     fn style(&self, template: &str) {
         if let Ok(style) = ProgressStyle::with_template(template) {
             self.bar.set_style(style);
@@ -97,13 +122,13 @@ impl Progress for StderrProgress {
         let first_line = message.lines().next().unwrap_or_default();
         if let Some(prefix) = &self.prefix {
             (last.message, last.at) = (format!("{prefix}{first_line}"), now);
-            self.style("{spinner} {elapsed:>3} {wide_msg}");
             self.bar.set_message(redact(&last.message));
         } else {
             self.bar.suspend(|| print(self.start, now, message));
-            *last = LastMessage { message: first_line.to_owned(), at: now, printed: now };
-            self.style("         {spinner} {elapsed}");
+            last.message = first_line.to_owned();
+            (last.at, last.printed) = (now, now);
         }
+        self.show_spinner(&last);
         if !self.bar.is_hidden() {
             self.bar.reset();
             self.bar.enable_steady_tick(Duration::from_millis(250));
@@ -129,6 +154,20 @@ impl Progress for StderrProgress {
         self.bar.suspend(|| print(self.start, last.printed, message));
     }
 
+    fn load(&self, step: &str, status: Option<LoadStatus>) {
+        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        // In a log, the line replaces the status, so it must name the run.
+        let run =
+            if self.bar.is_hidden() { self.prefix.as_deref().unwrap_or_default() } else { "" };
+        match status {
+            Some(status) => last
+                .loads
+                .insert(step.to_owned(), format!("{run}load {step:?}: {}", describe(&status))),
+            None => last.loads.remove(step),
+        };
+        self.show_spinner(&last);
+    }
+
     fn bytes(&self, what: &str, done: u64, total: Option<u64>) {
         self.style("         {msg} {bytes} of {total_bytes} ({eta})");
         self.bar.set_message(what.to_owned());
@@ -148,11 +187,27 @@ impl Drop for StderrProgress {
     }
 }
 
+fn describe(status: &LoadStatus) -> String {
+    let mut parts = Vec::new();
+    parts.extend(status.left.map(|left| format!("{:.0} s left", left.as_secs_f64())));
+    parts.push(format!("{:.0} ops/s", status.per_second));
+    parts.extend(
+        status.latency.map(|mean| format!("mean latency {}", rough_time(mean.as_secs_f64()))),
+    );
+    parts.push(format!("{} failed", status.failed));
+    for (count, outcome) in [(status.unknown, "unknown"), (status.dropped, "dropped")] {
+        if count > 0 {
+            parts.push(format!("{count} {outcome}"));
+        }
+    }
+    parts.join(", ")
+}
+
 fn print(start: Mono, now: Mono, message: &str) {
     anstream::eprintln!("{:>6.1}s  {}", now.since(start).as_secs_f64(), redact(message));
 }
 
-/// Repeats the last message with its age after each silence, until the [`StderrProgress`] is dropped.
+/// Prints the loads, or else repeats the last message with its age, after each silence, until the [`StderrProgress`] is dropped.
 fn heartbeat(start: Mono, last: &Weak<Mutex<LastMessage>>) {
     let mut pause = HEARTBEAT_INTERVAL;
     loop {
@@ -165,8 +220,11 @@ fn heartbeat(start: Mono, last: &Weak<Mutex<LastMessage>>) {
             pause = HEARTBEAT_INTERVAL.saturating_sub(silent).max(Duration::from_millis(100));
             continue;
         }
-        let age = now.since(last.at).as_secs();
-        print(start, now, &format!("{} ({age} s so far)", last.message));
+        if last.loads.is_empty() {
+            let age = now.since(last.at).as_secs();
+            print(start, now, &format!("{} ({age} s so far)", last.message));
+        }
+        last.loads.values().for_each(|line| print(start, now, line));
         last.printed = now;
         pause = HEARTBEAT_INTERVAL;
     }

@@ -1,6 +1,9 @@
 //! Lets slow operations report progress without depending on how it is displayed.
 
 use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
 
 /// Receives progress updates.
 pub trait Progress: Send + Sync {
@@ -24,6 +27,23 @@ pub trait Progress: Send + Sync {
 
     /// Reports that `done` of `total` bytes of the download `what` have arrived.
     fn bytes(&self, what: &str, done: u64, total: Option<u64>);
+
+    /// Reports the state of a step's load, or `None` at its end. Several loads can run at a time.
+    fn load(&self, _step: &str, _status: Option<LoadStatus>) {}
+}
+
+/// The state of a running load. The counts are totals since its start.
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
+pub struct LoadStatus {
+    /// `None` while kab cannot estimate it.
+    pub left: Option<Duration>,
+    /// The operations that ended in the last second, without dropped ones.
+    pub per_second: f64,
+    /// The mean response time of these operations.
+    pub latency: Option<Duration>,
+    pub failed: u64,
+    pub unknown: u64,
+    pub dropped: u64,
 }
 
 /// Discards all updates.
@@ -60,22 +80,25 @@ pub async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce(&dyn Progress) -> T + Send + 'static,
 ) -> T {
     let (sender, mut messages) = tokio::sync::mpsc::unbounded_channel();
-    let task = tokio::task::spawn_blocking(move || work(&ChannelProgress(sender)));
+    // The receiver is dropped when the run is stopped.
+    let forwarder = Forwarder(move |message| drop(sender.send(message)));
+    let task = tokio::task::spawn_blocking(move || work(&forwarder));
     while let Some(message) = messages.recv().await {
         message.print(progress);
     }
     task.await.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))
 }
 
-/// A progress message from the blocking thread.
-enum ProgressMessage {
+/// A progress message from another thread or process.
+#[derive(Debug, Serialize, Deserialize)]
+pub enum ProgressMessage {
     Status(String),
     Alert(String),
     Bytes(String, u64, Option<u64>),
 }
 
 impl ProgressMessage {
-    fn print(self, progress: &dyn Progress) {
+    pub(crate) fn print(self, progress: &dyn Progress) {
         match self {
             Self::Status(text) => progress.status(&text),
             Self::Alert(text) => progress.alert(&text),
@@ -84,19 +107,19 @@ impl ProgressMessage {
     }
 }
 
-struct ChannelProgress(tokio::sync::mpsc::UnboundedSender<ProgressMessage>);
+/// Passes each message to a function.
+pub struct Forwarder<F>(pub F);
 
-impl Progress for ChannelProgress {
+impl<F: Fn(ProgressMessage) + Send + Sync> Progress for Forwarder<F> {
     fn status(&self, text: &str) {
-        // The receiver is dropped when the run is stopped.
-        let _ = self.0.send(ProgressMessage::Status(text.to_owned()));
+        self.0(ProgressMessage::Status(text.to_owned()));
     }
 
     fn alert(&self, text: &str) {
-        let _ = self.0.send(ProgressMessage::Alert(text.to_owned()));
+        self.0(ProgressMessage::Alert(text.to_owned()));
     }
 
     fn bytes(&self, what: &str, done: u64, total: Option<u64>) {
-        let _ = self.0.send(ProgressMessage::Bytes(what.to_owned(), done, total));
+        self.0(ProgressMessage::Bytes(what.to_owned(), done, total));
     }
 }

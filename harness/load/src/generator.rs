@@ -13,6 +13,7 @@ use kab_wire::{Reactor, Waker};
 use tokio::sync::oneshot;
 
 use crate::engine::{Engine, StopSignal};
+use crate::live::{Counters, Sample};
 use crate::spec::LoadSpec;
 use crate::summary::LoadSummary;
 
@@ -46,7 +47,19 @@ pub async fn run_load(
     oplog: &Arc<JsonlWriter<OpRecord>>,
     stop: impl Future<Output = ()>,
 ) -> Result<LoadSummary, LoadError> {
-    let (mut engine, mut result) = EngineThread::start(spec.clone(), Arc::clone(oplog))?;
+    run_sampled_load(spec, oplog, stop, |_| {}).await
+}
+
+/// Like [`run_load`], and calls `on_sample` once a second, outside the generator's thread.
+pub async fn run_sampled_load(
+    spec: &LoadSpec,
+    oplog: &Arc<JsonlWriter<OpRecord>>,
+    stop: impl Future<Output = ()>,
+    mut on_sample: impl FnMut(Sample),
+) -> Result<LoadSummary, LoadError> {
+    let counters = Arc::new(Counters::default());
+    let (mut engine, mut result) =
+        EngineThread::start(spec.clone(), Arc::clone(oplog), Arc::clone(&counters))?;
     let mut stop = pin!(stop);
     let mut stopped = false;
     let ended = loop {
@@ -57,6 +70,7 @@ pub async fn run_load(
                 stopped = true;
                 engine.stop(StopSignal::FINISH);
             }
+            sample = counters.next_sample(spec.start) => on_sample(sample),
         }
     };
     engine.join();
@@ -76,6 +90,7 @@ impl EngineThread {
     fn start(
         spec: LoadSpec,
         oplog: Arc<JsonlWriter<OpRecord>>,
+        counters: Arc<Counters>,
     ) -> Result<(Self, oneshot::Receiver<LoadResult>), LoadError> {
         let stop_signal = Arc::new(StopSignal::default());
         let thread_signal = Arc::clone(&stop_signal);
@@ -91,7 +106,7 @@ impl EngineThread {
                 }
             };
             let _ = started.send(reactor.waker());
-            let ended = Engine::new(&spec, &oplog, &thread_signal, reactor).run();
+            let ended = Engine::new(&spec, &oplog, &thread_signal, &counters, reactor).run();
             // Release the log first, so that the caller can close it when the result arrives.
             drop(oplog);
             let _ = result_sender.send(ended.map_err(LoadError::Wait));

@@ -7,7 +7,7 @@
 //! | when to send (`timing/`) | [`schedule`] (open loop), [`closed`], [`arrivals`] |
 //! | what to send (`operation/`) | [`workload`], [`keys`], [`payload`], combined in [`work`] |
 //! | how to encode it | [`dialect`] |
-//! | sending | [`spec`], [`generator`], `engine`, [`summary`] |
+//! | sending | [`spec`], [`generator`], `engine`, [`live`], [`summary`] |
 //! | receiving notifications | [`subscriber`] |
 //!
 //! On top of this, [`seed`](mod@seed) creates initial data, [`workers`] splits a load across
@@ -17,6 +17,7 @@ pub mod capacity;
 pub mod dialect;
 mod engine;
 pub mod generator;
+pub mod live;
 mod operation;
 mod random;
 pub mod seed;
@@ -33,8 +34,9 @@ pub use timing::{arrivals, closed, schedule};
 pub use arrivals::Arrivals;
 pub use closed::{Closed, ThinkTime, Until};
 pub use dialect::{BuiltIn, CustomResource, Dialect, Gateway, Spread, Template, share};
-pub use generator::{LoadError, run_load};
+pub use generator::{LoadError, run_load, run_sampled_load};
 pub use keys::{Keys, Popularity};
+pub use live::Sample;
 pub use payload::Todos;
 pub use schedule::{Schedule, ScheduleError};
 pub use seed::{SeedError, SeedSpec, seed};

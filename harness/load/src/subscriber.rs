@@ -30,7 +30,7 @@ use tokio::task::{JoinHandle, JoinSet};
 pub const NOTIFICATIONS_PATH: &str = "/api/todonotifications";
 
 /// Generous: a notification has only a few short fields.
-const MAX_BODY_BYTES: usize = 64 * 1024;
+pub const MAX_BODY_BYTES: usize = 64 * 1024;
 
 /// How long running requests may take during shutdown.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);

@@ -54,6 +54,8 @@ pub enum CellError {
     Servers(#[from] ServersError),
     #[error("internal error: no control plane binaries were resolved; please report it")]
     NoBinaries,
+    #[error("cannot start the subscriber: {0}")]
+    Subscriber(#[source] std::io::Error),
     #[error("cannot deploy the system under test: {0}")]
     Deploy(#[from] DeployError),
     #[error(transparent)]

@@ -5,6 +5,7 @@
 //!
 //! | module | responsibility |
 //! |---|---|
+//! | `kept` | keeps a system running for `kab up --system` |
 //! | `run` | runs or resumes a plan, cell by cell; threshold searches |
 //! | `environment` | finds binaries and starts the cluster, with any provider |
 //! | `operator` | sets up the user's operator under test |
@@ -23,6 +24,7 @@ mod api;
 mod cluster;
 mod environment;
 mod error;
+mod kept;
 mod link;
 mod load;
 mod metrics;
@@ -45,6 +47,7 @@ pub use environment::leftovers::{PendingCleanup, given_servers, server_of};
 pub use environment::requirements::{Machine, Requirement};
 pub use environment::shared::SharedCluster;
 pub use error::{CellError, RunError};
+pub use kept::keep;
 pub use load::workers::{WorkerError, run_pod_worker, run_process_worker, run_worker_server};
 pub use request::Request;
 pub use run::resume::{Reopened, ResumeError, resume};

@@ -72,8 +72,16 @@ impl Link {
 
     /// Queues `message`. If it cannot be written, [`Self::next`] reveals that the peer is gone.
     pub fn send(&self, message: &impl Serialize) {
-        if let Ok(line) = write(message) {
-            let _ = self.outgoing.send(line);
+        self.sender()(message);
+    }
+
+    /// Returns a function that sends like [`Self::send`], also while [`Self::next`] waits.
+    pub fn sender<M: Serialize>(&self) -> impl Fn(&M) + use<M> {
+        let outgoing = self.outgoing.clone();
+        move |message| {
+            if let Ok(line) = write(message) {
+                let _ = outgoing.send(line);
+            }
         }
     }
 

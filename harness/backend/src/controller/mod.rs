@@ -35,8 +35,8 @@ mod status;
 mod tls;
 
 pub use manifest::{OPERATOR, manifest};
-pub(crate) use names::short_name;
 pub use names::{ADDRESS_ANNOTATION, INSTANCE_LABEL, MANAGED_SELECTOR, NAMESPACE_LABEL};
+pub(crate) use names::{COMPONENT_LABEL, short_name};
 pub use resource::{BackendSpec, BackendStatus, DEFINITION, GROUP, K8sAsBackend, definition};
 
 pub(crate) use status::pending_rollout;

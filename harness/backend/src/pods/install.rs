@@ -14,9 +14,9 @@ use kube::runtime::wait;
 use serde_json::{Value, json};
 
 use super::node_port::{await_open, expose};
-use super::{KubernetesPods, OPERATOR_NAMESPACE, PodsSpec, health};
+use super::{KubernetesPods, OPERATOR_NAMESPACE, PodsSpec, health, run};
 use crate::controller::{
-    BackendSpec, K8sAsBackend, OPERATOR, OperatorConfig, manifest, pending_rollout,
+    BackendSpec, COMPONENT_LABEL, K8sAsBackend, OPERATOR, OperatorConfig, manifest, pending_rollout,
 };
 use crate::deploy::{DeployError, MANAGER, POLL_INTERVAL, apply_namespace, labelled};
 use crate::kubernetes;
@@ -43,6 +43,10 @@ impl KubernetesPods {
             Some(Admission::Webhook) => await_webhook_active(deploy, &client, None).await?,
             Some(Admission::Policy) => await_policy_active(deploy, &client).await?,
             None => {}
+        }
+        if spec.subscriber_url.is_some() {
+            // The informer's pod is ready before it watches.
+            run::await_ready(COMPONENT_LABEL, "informer", 1, &deploy.namespace, &client).await?;
         }
         let system = kubernetes::KubernetesSystem::attach(deploy, gateway).await?;
         Ok(Self { spec: spec.clone(), client, system, routing: tokio::sync::Mutex::default() })
@@ -86,6 +90,7 @@ pub fn instance_spec(spec: &PodsSpec) -> BackendSpec {
     BackendSpec {
         image: Some(spec.image.clone()),
         no_informer: spec.no_informer,
+        subscriber_url: spec.subscriber_url.clone(),
         ..crate::operator::instance_spec(&spec.deploy)
     }
 }

@@ -44,6 +44,8 @@ pub struct PodsSpec {
     pub node: IpAddr,
     /// See [`BackendSpec::no_informer`].
     pub no_informer: bool,
+    /// See [`BackendSpec::subscriber_url`].
+    pub subscriber_url: Option<String>,
 }
 
 /// A deployed naive or hardened system whose apps run in pods.

@@ -78,7 +78,7 @@ pub(super) async fn run<C: Serialize>(
     let deployments: Api<Deployment> = Api::namespaced(client.clone(), namespace);
     apply(&maps, MANAGER, name, &map).await?;
     apply(&deployments, MANAGER, name, &deployment).await?;
-    await_ready(name, app.replicas.max(1), namespace, client).await
+    await_ready("app.kubernetes.io/name", name, app.replicas.max(1), namespace, client).await
 }
 
 /// Returns the labels that select the pods of the Deployment `name`.
@@ -86,15 +86,16 @@ pub(super) fn labels(name: &str) -> Value {
     json!({ "app.kubernetes.io/name": name })
 }
 
-/// Waits until `count` pods of `name` have logged their readiness message.
-async fn await_ready(
+/// Waits until `count` pods whose `label` is `name` have logged their readiness message.
+pub(super) async fn await_ready(
+    label: &str,
     name: &str,
     count: u32,
     namespace: &str,
     client: &Client,
 ) -> Result<(), DeployError> {
     let pods: Api<Pod> = Api::namespaced(client.clone(), namespace);
-    let selected = ListParams::default().labels(&format!("app.kubernetes.io/name={name}"));
+    let selected = ListParams::default().labels(&format!("{label}={name}"));
     let all_ready = async {
         loop {
             let found = pods.list(&selected).await;

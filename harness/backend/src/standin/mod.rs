@@ -28,6 +28,7 @@ mod container;
 mod error;
 mod network;
 mod pod;
+mod token;
 mod volumes;
 mod watch;
 mod workload;
@@ -65,6 +66,7 @@ struct Shared {
     ports: Mutex<HashMap<Port, (SocketAddr, TcpSocket)>>,
     /// The directories in which each Secret is mounted, keyed by namespace and name.
     mounts: Mutex<HashMap<(String, String), Vec<PathBuf>>>,
+    tokens: Mutex<Vec<token::TokenFile>>,
     /// The last error of each Deployment, keyed by name.
     problems: Mutex<BTreeMap<String, String>>,
     pod_counter: AtomicU32,
@@ -82,6 +84,7 @@ impl StandIn {
             containers: Mutex::default(),
             ports: Mutex::default(),
             mounts: Mutex::default(),
+            tokens: Mutex::default(),
             problems: Mutex::default(),
             pod_counter: AtomicU32::new(0),
         });
@@ -104,6 +107,18 @@ impl StandIn {
     /// Returns the errors that currently keep pods from starting.
     pub fn problems(&self) -> Vec<String> {
         locked(&self.shared.problems).values().cloned().collect()
+    }
+
+    /// Gives each pod a new token, and returns the first error. A run ends before the first tokens expire.
+    #[boxed]
+    pub async fn renew_tokens(&self) -> Result<(), DeployError> {
+        let tokens = locked(&self.shared.tokens).clone();
+        let mut result = Ok(());
+        for token in &tokens {
+            let renewed = token.renew(&self.shared).await;
+            result = result.and(renewed);
+        }
+        result
     }
 
     /// Stops all containers, allowing each `grace` to exit.

@@ -5,16 +5,15 @@ use std::path::PathBuf;
 
 use futures::future::{join_all, select_all, try_join_all};
 use k8s_openapi::api::apps::v1::Deployment;
-use k8s_openapi::api::core::v1::{self as core, PodSpec, ServiceAccount};
+use k8s_openapi::api::core::v1::{self as core, PodSpec};
 use kab_evidence::clock::Mono;
 use kube::ResourceExt;
-use kube::api::Api;
 
 use super::container::{ContainerProcess, Launch};
 use super::network::{PodNetwork, local_path};
+use super::token::TokenFile;
 use super::{Container, Shared, StandInError, locked, volumes};
-use crate::deploy::access::{kubeconfig, token};
-use crate::deploy::{GRACE, write_json};
+use crate::deploy::GRACE;
 
 /// A pod of a Deployment.
 #[derive(Debug)]
@@ -91,11 +90,15 @@ impl Pod {
             return Ok(None);
         }
         let account = spec.service_account_name.as_deref().unwrap_or("default");
-        let accounts: Api<ServiceAccount> = Api::namespaced(shared.client.clone(), &self.namespace);
-        let token = token(&accounts, account).await?;
+        let token = TokenFile {
+            namespace: self.namespace.clone(),
+            account: account.to_owned(),
+            path: self.dir.join("token"),
+        };
+        token.renew(shared).await?;
         let path = self.dir.join("kubeconfig");
-        let config = kubeconfig(&shared.spec.kubeconfig, &self.namespace, account, &token)?;
-        write_json(&path, &config)?;
+        token.write_kubeconfig(shared, &path)?;
+        locked(&shared.tokens).push(token);
         Ok(Some(path))
     }
 

@@ -90,6 +90,7 @@ pub(super) fn write_secret(folder: &Path, secret: &Secret) -> Result<(), StandIn
 
 /// Unregisters and deletes the volumes of a stopped pod.
 pub(super) fn remove_all(shared: &Shared, dir: &Path) {
+    locked(&shared.tokens).retain(|token| !token.path.starts_with(dir));
     for folders in locked(&shared.mounts).values_mut() {
         folders.retain(|folder| !folder.starts_with(dir));
     }

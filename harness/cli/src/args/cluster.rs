@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use kab_scenario::model::{Datastore, EtcdMinor, Minor, Provider};
+use kab_scenario::model::{Datastore, EtcdMinor, Minor, Provider, System};
 
 /// Selects the cluster, instead of the scenario.
 #[derive(Debug, Clone, Default, Args)]
@@ -92,6 +92,7 @@ pub struct Assets {
 #[derive(Debug, Clone, Args)]
 #[command(
     after_help = "Example:\n  export KUBECONFIG=$(kab up)\n  kubectl get namespaces\n  kab down\n\n  \
+                  eval \"$(kab up --system hardened --env)\"\n  curl $KAB_GATEWAY/api/todo\n  kab down\n\n  \
                   kab up --provider kind --name nodes --workers 2\n  \
                   kab run quickstart --lab nodes\n  kab down --name nodes"
 )]
@@ -99,6 +100,12 @@ pub struct Up {
     /// Name the cluster, so that several can run.
     #[arg(long, default_value = "default")]
     pub name: String,
+    /// Deploy this system with a subscriber, and wait until it serves [default: an empty cluster]
+    #[arg(long, value_name = "NAME", value_parser = system_parser())]
+    pub system: Option<System>,
+    /// Print shell commands that export KUBECONFIG, KAB_GATEWAY and KAB_LOGS, instead of the kubeconfig's path.
+    #[arg(long, requires = "system")]
+    pub env: bool,
     /// Select the cluster provider.
     #[arg(long, value_enum, default_value = "local")]
     pub provider: UpProvider,
@@ -143,6 +150,13 @@ pub struct Clean {
     /// exists; can be repeated.
     #[arg(long, value_name = "LAB")]
     pub forget: Vec<String>,
+}
+
+/// Accepts the systems that have a gateway.
+fn system_parser() -> impl TypedValueParser<Value = System> {
+    let systems = System::ALL.into_iter().filter(|system| *system != System::Bare);
+    PossibleValuesParser::new(systems.map(System::name))
+        .try_map(|name| System::from_name(&name).ok_or("unknown system"))
 }
 
 /// Parses `--provider`. The scenario crate does not depend on clap, so the help for each value is here.

@@ -75,7 +75,7 @@ pub enum Command {
     History(History),
     /// Write what a run or suite measured as CSV or Prometheus text.
     Export(Export),
-    /// Start a cluster that keeps running, and print the path of its kubeconfig.
+    /// Start a cluster that keeps running, empty or with a system to try, and print the path of its kubeconfig.
     Up(Up),
     /// Stop a cluster that `kab up` started.
     Down(Down),

@@ -50,6 +50,8 @@ impl ClusterArgs {
         if !clusters.iter().any(|lab| lab.name == KEPT && lab.held) {
             up(&Up {
                 name: KEPT.to_owned(),
+                system: None,
+                env: false,
                 provider: UpProvider::Kind,
                 workers: 0,
                 kubernetes: self.kubernetes.first().cloned(),

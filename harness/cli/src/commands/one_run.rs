@@ -83,7 +83,7 @@ pub fn start_run(
 }
 
 /// Completes a request with the environment: kab's own path, the state folder and the latest calibration.
-fn request(
+pub fn request(
     loaded: Loaded,
     plan: Plan,
     out: PathBuf,

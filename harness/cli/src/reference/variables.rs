@@ -18,6 +18,8 @@ const USERS: Variables = &[
         "KAB_STATE",
         "Folder for the data of running clusters [default: `$XDG_STATE_HOME/kab`, or `~/.local/state/kab`]",
     ),
+    ("KAB_GATEWAY", "URL of the gateway, which `kab up --env` exports for your commands"),
+    ("KAB_LOGS", "Folder with the system's logs, which `kab up --env` exports for your commands"),
     (
         "KAB_ENGINE",
         "Container engine: `docker`, `podman` or `nerdctl` [default: the first that responds]",

@@ -2,6 +2,7 @@
 #![allow(dead_code, clippy::unwrap_used, clippy::panic)]
 
 pub mod kept_cluster;
+pub mod kept_system;
 pub mod shell;
 pub mod undecided;
 

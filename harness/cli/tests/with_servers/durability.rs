@@ -41,11 +41,11 @@ const MILESTONES: [&str; 9] = [
     "cell 1 of 2",
     "starting etcd",
     "control plane ready",
-    "step listen",
-    "step fill",
-    "step write",
+    r#"step "listen""#,
+    r#"step "fill""#,
+    r#"step "write""#,
     "operations:",
-    "step stored",
+    r#"step "stored""#,
     "cell 2 of 2",
 ];
 
@@ -164,7 +164,7 @@ fn resume_keeps_finished_cells_and_sets_unfinished_ones_aside() {
     let sandbox = Sandbox::new();
     let mut kab = start(&sandbox);
     kab.await_line("cell 2 of 2");
-    kab.await_line("step write");
+    kab.await_line(r#"step "write""#);
     // A second kab on the same run is rejected. Pause the first, so that it is still in this step when it is killed.
     kab.signal(Signal::STOP);
     let second = sandbox.output(&["resume", sandbox.out().to_str().unwrap()]);
@@ -237,7 +237,7 @@ fn an_interrupted_run_keeps_its_verdicts_and_resumes() {
     let ended = sandbox.repeat_if_late(|| {
         let mut kab = start(&sandbox);
         kab.await_line("cell 2 of 2");
-        kab.await_line("step write");
+        kab.await_line(r#"step "write""#);
         kab.signal(Signal::INT);
         kab.wait()
     });

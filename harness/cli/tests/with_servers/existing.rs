@@ -278,7 +278,7 @@ fn an_unreachable_cluster_can_be_forgotten_and_does_not_block_cleanup() {
     let mut command = sandbox.kab(&[&args[..], &[out.to_str().unwrap()]].concat());
     command.env("KUBECONFIG", cluster.local.kubeconfig());
     let mut kab = KabProcess::start(command);
-    kab.await_line("step fill");
+    kab.await_line(r#"step "fill""#);
     kab.signal(rustix::process::Signal::KILL);
     kab.wait();
     drop(cluster);

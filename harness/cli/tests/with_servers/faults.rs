@@ -18,7 +18,7 @@ const SETTLE: &str = "steps.settle.wait.atMost=500ms";
 fn assert_kill_invalidates_run(components: &[&str]) -> Sandbox {
     let sandbox = Sandbox::new();
     let mut kab = sandbox.short_quickstart(&[LOAD, SETTLE]);
-    kab.await_line("step write");
+    kab.await_line(r#"step "write""#);
     let ports = sandbox.ports();
     for component in components {
         kill(sandbox.pid_of(component), Signal::KILL);
@@ -60,7 +60,7 @@ fn an_apiserver_that_may_exit_is_started_again() {
     let ready = "steps.linger={name: linger, request: {via: apiserver, as: admin, path: /readyz, \
                  until: {status: 200, atMost: 5m}}}";
     let mut kab = sandbox.short_quickstart(&[LOAD, SETTLE, ready, "toleratedExits=[apiserver]"]);
-    kab.await_line("step write");
+    kab.await_line(r#"step "write""#);
     let ports = sandbox.ports();
     kill(sandbox.pid_of("kube-apiserver"), Signal::KILL);
     kab.await_line("kube-apiserver started again");
@@ -88,7 +88,7 @@ fn killed_webhook_gateway_and_informer() {
 fn assert_signal_interrupts_run(signal: Signal) {
     let sandbox = Sandbox::new();
     let mut kab = sandbox.short_quickstart(&[LOAD, SETTLE]);
-    kab.await_line("step write");
+    kab.await_line(r#"step "write""#);
     let ports = sandbox.ports();
     kab.signal(signal);
     let ended = kab.wait();
@@ -116,7 +116,7 @@ fn terminated() {
 fn killed_kab() {
     let sandbox = Sandbox::new();
     let mut kab = sandbox.short_quickstart(&[LOAD, SETTLE]);
-    kab.await_line("step write");
+    kab.await_line(r#"step "write""#);
     let ports = sandbox.ports();
     assert!(!ports.is_empty());
     kab.signal(Signal::KILL);

@@ -102,7 +102,7 @@ fn a_database_recovers_from_a_full_disk_and_the_disk_is_unmounted() {
     // A killed kab cannot unmount the disk, so `kab clean` must.
     std::fs::remove_dir_all(&out).unwrap();
     let mut kab = KabProcess::start(sandbox.kab(&args));
-    kab.await_line("step meanwhile");
+    kab.await_line(r#"step "meanwhile""#);
     assert_eq!(mounted(&sandbox).len(), 1);
     kab.signal(Signal::KILL);
     kab.wait();
@@ -124,7 +124,7 @@ fn a_full_evidence_disk_fails_the_run_and_names_the_file() {
     let mut kab = KabProcess::start(
         sandbox.kab(&[&args[..], &["--set", "steps.fill.seed.count=20"]].concat()),
     );
-    kab.await_line("step write");
+    kab.await_line(r#"step "write""#);
     let ports = sandbox.ports();
     let filler = disk.fill();
     let ended = kab.wait();

@@ -185,7 +185,7 @@ fn a_broken_connection_is_an_error_and_gives_no_verdict() {
 
     let mut kab =
         start(proxied(), &["--set=steps.direct.load={rate: 5/s, duration: 5m, via: apiserver}"]);
-    kab.await_line("step direct");
+    kab.await_line(r#"step "direct""#);
     setup.proxy.rejects.store(true, SeqCst);
     setup.assert_error(kab, "kab lost its connection");
 }

@@ -109,10 +109,10 @@ fn no_server_outlives_kab_after_a_kill() {
     for signal in [Signal::INT, Signal::KILL] {
         let sandbox = Sandbox::new();
         let mut kab = start(&sandbox, &FLOOD);
-        kab.await_line("step hit");
+        kab.await_line(r#"step "hit""#);
         let ports = sandbox.ports();
         kab.await_line("killed kube-apiserver");
-        kab.await_line("step up");
+        kab.await_line(r#"step "up""#);
         kab.signal(signal);
         kab.wait();
         sandbox.assert_nothing_left(&ports);

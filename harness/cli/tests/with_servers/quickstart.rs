@@ -18,7 +18,7 @@ fn the_quickstart_ends_with_a_report_and_leaves_nothing() {
     let sandbox = Sandbox::new();
     let ended = sandbox.repeat_if_late(|| {
         let mut kab = sandbox.quickstart(&SETTINGS);
-        kab.await_line("step write");
+        kab.await_line(r#"step "write""#);
         let ports = sandbox.ports();
         assert!(ports.len() >= 4, "etcd, apiserver, gateway and webhook listen: {ports:?}");
         let ended = kab.wait();
@@ -28,6 +28,11 @@ fn the_quickstart_ends_with_a_report_and_leaves_nothing() {
 
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
     assert_eq!(ended.stdout.lines().last(), sandbox.out().canonicalize().unwrap().to_str());
+    let progress = ended.stderr.lines().find(|line| line.contains(r#"load "write": "#)).unwrap();
+    assert!(
+        [" s left, ", " ops/s, ", ", 0 failed"].iter().all(|part| progress.contains(part)),
+        "{progress}"
+    );
     let record = sandbox.record();
     assert_eq!(record.state, RunState::Complete);
     assert!(record.validity.is_valid(), "{:?}", record.validity);

@@ -74,7 +74,7 @@ fn no_aggregated_server_outlives_kab() {
         let sandbox = Sandbox::new();
         let wait = "steps.crash={name: crash, wait: {until: elapsed, atMost: 5m}}";
         let mut kab = start(&sandbox, &[AGGREGATED, wait]);
-        kab.await_line("step crash");
+        kab.await_line(r#"step "crash""#);
         assert!(sandbox.processes().iter().any(|line| line.contains("apiextensions-apiserver")));
         let ports = sandbox.ports();
         kab.signal(signal);

@@ -47,7 +47,7 @@ fn a_limit_slows_down_both_databases_and_ends_with_the_run() {
         fs::remove_dir_all(sandbox.out()).unwrap();
         let sets = ["cluster.etcd.fsync=true", "steps.rest.wait.atMost=5m"];
         let mut kab = sandbox.run(&[SCENARIO, "--system", "naive"], &sets);
-        kab.await_line("step rest");
+        kab.await_line(r#"step "rest""#);
         let device = devices(&sandbox).pop().unwrap();
         assert!(limits(&device).contains("3000"), "{device}");
         kab.signal(signal);

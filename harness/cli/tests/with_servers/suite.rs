@@ -143,7 +143,7 @@ fn an_interrupted_suite_keeps_finished_runs_and_resumes() {
     let out = sandbox.out();
     let args = ["run", &name, "-v", "--seed", "1", "--out", out.to_str().unwrap()];
     let mut kab = KabProcess::start(sandbox.kab(&args));
-    kab.await_line("step stay");
+    kab.await_line(r#"step "stay""#);
     kab.signal(Signal::INT);
     assert_eq!(kab.wait().code, Some(130));
     sandbox.assert_nothing_left(&sandbox.ports());

@@ -8,7 +8,7 @@ use crate::common::Sandbox;
 fn every_write_has_the_spans_of_its_request() {
     let sandbox = Sandbox::new();
     let mut kab = sandbox.short_quickstart(&["cluster.apiserver.tracing=true"]);
-    kab.await_line("step write");
+    kab.await_line(r#"step "write""#);
     let ports = sandbox.ports();
     let ended = super::up_down::assert_down_spares_run(&sandbox, kab);
     sandbox.assert_nothing_left(&ports);

@@ -51,7 +51,7 @@ fn two_workers_send_one_load() {
 fn a_killed_worker_is_reported_and_its_operations_are_logged() {
     let sandbox = Sandbox::new();
     let mut kab = start(&sandbox);
-    kab.await_line("step write");
+    kab.await_line(r#"step "write""#);
     kab.await_line("the load is split across 2 processes");
     let ports = sandbox.ports();
     // A kill before the first operation would cancel the whole load.

@@ -161,6 +161,11 @@ impl RunFolder {
 }
 
 impl CellFolder {
+    /// For the logs and spans of a system that belongs to no run.
+    pub fn at(path: &Path) -> Self {
+        Self(path.to_owned())
+    }
+
     pub fn path(&self) -> &Path {
         &self.0
     }

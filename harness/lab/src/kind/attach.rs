@@ -48,6 +48,9 @@ impl Kind {
     /// `run_name`.
     pub fn attach(labs: &Labs, name: &str, run_name: &str) -> Result<Self, KindError> {
         let lab = labs.list()?.into_iter().find(|lab| lab.name == name && lab.held);
+        if lab.as_ref().is_some_and(|lab| lab.system().is_some()) {
+            return Err(KindError::HasSystem(name.to_owned()));
+        }
         let path = lab.map(|lab| lab.path).ok_or_else(|| no_such_cluster(labs, name))?;
         let mut kind = Self::from_saved(&path)?.ok_or_else(|| no_such_cluster(labs, name))?;
         kind.subfolder = Some(run_name.to_owned());

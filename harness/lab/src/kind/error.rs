@@ -46,6 +46,11 @@ pub enum KindError {
     NoLab { name: String, known: Vec<String> },
     #[error("another run uses test cluster {0:?}; wait until it ends, or use another cluster")]
     InUse(String),
+    #[error(
+        "test cluster {0:?} has a system from `kab up --system`, whose data a run would delete; use \
+         another cluster"
+    )]
+    HasSystem(String),
     #[error("no node is named {name:?}; the nodes are {}", known.join(", "))]
     NoNode { name: String, known: Vec<String> },
     #[error(

@@ -9,6 +9,7 @@
 //! STATE/labs/NAME/containers  owner labels of the lab's containers
 //! STATE/labs/NAME/visits      kubeconfig path of an external cluster with kab's objects
 //! STATE/labs/NAME/disks       mount points of in-memory disks
+//! STATE/labs/NAME/system.json the system of `kab up --system`, and its addresses
 //! STATE/labs/NAME/...         the lab's other files
 //! ```
 //!
@@ -21,6 +22,7 @@ mod keeper;
 mod server_dir;
 mod shutdown;
 mod sweep;
+mod system;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -35,10 +37,11 @@ use crate::disk;
 
 use crate::process::ProcessId;
 pub use down::DownOutcome;
-pub use keeper::{Keeper, start_keeper};
+pub use keeper::{Keeper, KeeperMessage, StartingKeeper, start_keeper};
 pub use shutdown::{ShutdownListener, ShutdownReason};
 use sweep::remove_lab;
 pub use sweep::{Sweep, Swept};
+pub use system::{Expiry, SystemAccess, SystemRecord};
 
 /// An error from creating, finding or removing a lab's state.
 #[derive(Debug, thiserror::Error)]
@@ -221,6 +224,14 @@ impl Labs {
             .collect();
         labs.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(labs)
+    }
+
+    /// Returns the lab or leftover of this name, if there is one. Fails if the name is invalid.
+    pub fn find(&self, name: &str) -> Result<Option<LabEntry>, StateError> {
+        if !is_valid_name(name) {
+            return Err(StateError::BadName(name.to_owned()));
+        }
+        Ok(self.0.join(name).is_dir().then(|| self.read_entry(name)))
     }
 
     /// Returns the log file of the lab's [`Keeper`].

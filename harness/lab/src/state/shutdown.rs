@@ -44,10 +44,17 @@ impl ShutdownListener {
             }
         };
         tokio::select! {
-            _ = self.terminate.recv() => ShutdownReason::Signal("SIGTERM"),
-            _ = self.interrupt.recv() => ShutdownReason::Signal("SIGINT"),
-            _ = self.hang_up.recv() => ShutdownReason::Signal("SIGHUP"),
+            name = self.signal() => ShutdownReason::Signal(name),
             death = death => ShutdownReason::Death(death),
+        }
+    }
+
+    /// Waits for a signal, and returns its name.
+    pub async fn signal(&mut self) -> &'static str {
+        tokio::select! {
+            _ = self.terminate.recv() => "SIGTERM",
+            _ = self.interrupt.recv() => "SIGINT",
+            _ = self.hang_up.recv() => "SIGHUP",
         }
     }
 }

@@ -168,6 +168,7 @@ impl Engine<'_> {
             }
         }
         let (record, ended, request, body) = flight.close(outcome, class, detail);
+        self.counters.count(&record);
         self.oplog.append(record);
         self.tally.end(&ended);
         self.spare.push(request);

@@ -21,6 +21,7 @@ use kab_wire::{Event, Reactor, ReadBuffer, Ready, Request};
 
 use crate::arrivals::{ArrivalQueue, Due};
 use crate::dialect::RequestBuffer;
+use crate::live::Counters;
 use crate::spec::{LoadSpec, Waiting};
 use crate::summary::{LoadSummary, Tally};
 use crate::work::Prepared;
@@ -37,6 +38,7 @@ pub(crate) struct Engine<'a> {
     spec: &'a LoadSpec,
     oplog: &'a JsonlWriter<OpRecord>,
     stop_signal: &'a StopSignal,
+    counters: &'a Counters,
     reactor: Reactor,
     scratch: ReadBuffer,
     pools: Vec<Pool>,
@@ -69,6 +71,7 @@ impl<'a> Engine<'a> {
         spec: &'a LoadSpec,
         oplog: &'a JsonlWriter<OpRecord>,
         stop_signal: &'a StopSignal,
+        counters: &'a Counters,
         reactor: Reactor,
     ) -> Self {
         let max_connections = |index: usize| spec.connections_of(index);
@@ -84,6 +87,7 @@ impl<'a> Engine<'a> {
             spec,
             oplog,
             stop_signal,
+            counters,
             reactor,
             scratch: ReadBuffer::default(),
             pools,

@@ -6,6 +6,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::Report;
+use crate::live::Sample;
 
 /// The protocol version. Increase it for any change that the other side could misread.
 pub const PROTOCOL: u32 = 1;
@@ -25,7 +26,12 @@ pub enum CoordinatorMessage<J> {
         job: J,
     },
     /// Sets the start of the schedule, which is the same for all workers.
-    Start { at: Mono },
+    Start {
+        at: Mono,
+        /// Requests [`WorkerMessage::Progress`], which an older coordinator cannot read.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        progress: bool,
+    },
     /// Send nothing more, and report.
     Stop,
 }
@@ -41,6 +47,8 @@ pub enum WorkerMessage {
         /// The number of operations in its slice.
         scheduled: u64,
     },
+    /// Its totals so far, once a second.
+    Progress { sample: Sample },
     /// All its operations have ended.
     Done { report: Box<Report> },
     /// The worker cannot run the job.
@@ -99,7 +107,7 @@ mod tests {
     fn messages_round_trip() {
         let commands = [
             CoordinatorMessage::Assign { worker: 1, of: 4, job: "a job\nof two lines".to_owned() },
-            CoordinatorMessage::Start { at: Mono::from_nanos(u64::MAX) },
+            CoordinatorMessage::Start { at: Mono::from_nanos(u64::MAX), progress: true },
             CoordinatorMessage::Stop,
         ];
         for command in commands {
@@ -110,6 +118,7 @@ mod tests {
         let report = Box::new(Report { reached: 7, ..Report::default() });
         for reply in [
             WorkerMessage::Ready { clock: "boot".into(), scheduled: 9 },
+            WorkerMessage::Progress { sample: Sample { ok: 3, ..Sample::default() } },
             WorkerMessage::Done { report },
             WorkerMessage::Failed { reason: "no".into() },
         ] {
@@ -120,7 +129,9 @@ mod tests {
     /// If these lines change, increase `PROTOCOL`.
     #[test]
     fn version_1_format_is_stable() {
-        let start = write(&CoordinatorMessage::<()>::Start { at: Mono::from_nanos(5) }).unwrap();
+        let start =
+            write(&CoordinatorMessage::<()>::Start { at: Mono::from_nanos(5), progress: false })
+                .unwrap();
         assert_eq!(start, "{\"protocol\":1,\"message\":\"start\",\"at\":5}\n");
         let ready = write(&WorkerMessage::Ready { clock: "b".into(), scheduled: 2 }).unwrap();
         assert_eq!(

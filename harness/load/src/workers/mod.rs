@@ -11,6 +11,7 @@
 //!              <───────  ready {clock, scheduled}
 //!   (once all are ready)
 //!   start {at}                ───────>   first operation due at `at` + offset
+//!              <───────  progress {sample}, once a second
 //!   stop                      ───────>   sends nothing more, awaits what is in flight
 //!              <───────  done {report}   or   failed {reason}
 //! ```

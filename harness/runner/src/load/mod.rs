@@ -2,6 +2,7 @@
 //! two crates do not depend on each other.
 
 pub mod job;
+pub mod meter;
 pub mod watchers;
 pub mod workers;
 

@@ -119,7 +119,7 @@ async fn lifecycle(
     if cluster.kind().is_some() {
         progress.status("checking the cluster's network, and starting the system's pods");
     }
-    let deploy = System::deploy(planned, &mut cluster, &folder, &work_dir).boxed_local();
+    let deploy = System::deploy(planned, &mut cluster, &folder, &work_dir, None).boxed_local();
     let Some(system) = stop.interrupt(deploy).await.transpose()? else {
         return Ok(RunState::Interrupted);
     };

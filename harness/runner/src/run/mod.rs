@@ -138,7 +138,7 @@ async fn cells(
 }
 
 /// `text` and `set` are the scenario as the run stores it.
-fn new_record(request: &Request, nonce: u64, text: &str, set: Vec<String>) -> RunRecord {
+pub fn new_record(request: &Request, nonce: u64, text: &str, set: Vec<String>) -> RunRecord {
     let Request { loaded, plan, asked, .. } = request;
     let scenario = &loaded.scenario;
     RunRecord {

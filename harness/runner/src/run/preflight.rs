@@ -63,7 +63,7 @@ pub async fn check(
     }
     if let Some(step) = unobserved_updates(spec) {
         recorder.warn(format!(
-            "step {step} updates objects, and the old status can already meet the condition; add \
+            "step {step:?} updates objects, and the old status can already meet the condition; add \
              `object.status.observedGeneration == object.metadata.generation` to the condition"
         ));
     }

@@ -8,9 +8,10 @@ use kab_evidence::id::OpId;
 use kab_evidence::jsonl::JsonlWriter;
 use kab_evidence::oplog::OpRecord;
 use kab_evidence::results::{LoadResults, Media};
+use kab_lab::progress::Progress;
 use kab_load::LoadSummary;
 use kab_load::workers::{Lost, Report};
-use kab_load::{Arrivals, EncodingCounts, run_load};
+use kab_load::{Arrivals, EncodingCounts, run_sampled_load};
 use kab_scenario::describe::counted;
 use kab_scenario::model::{Encoding, Load};
 
@@ -19,6 +20,7 @@ use super::{target, tenants};
 use crate::cluster::Cluster;
 use crate::load::arrivals;
 use crate::load::job::Job;
+use crate::load::meter::meter;
 use crate::load::workers::{Outcome, distribute, distribute_to_pods};
 use crate::recorder::CellRecorder;
 use crate::stop::Stop;
@@ -68,11 +70,13 @@ pub async fn run(
 pub async fn send_from_this_process(
     job: &Job,
     oplog: &Arc<JsonlWriter<OpRecord>>,
+    progress: &dyn Progress,
     stop: &Stop,
 ) -> Result<(Mono, LoadSummary), StepError> {
     let mut spec = job.spec(0, 1, Mono::now()).await?;
     spec.start = Mono::now().plus(START_DELAY);
-    Ok((spec.start, run_load(&spec, oplog, stop.wait()).await?))
+    let mut meter = meter(job, 1, progress);
+    Ok((spec.start, run_sampled_load(&spec, oplog, stop.wait(), |sample| meter(0, sample)).await?))
 }
 
 async fn run_in_process(
@@ -81,7 +85,8 @@ async fn run_in_process(
     recorder: &CellRecorder<'_>,
     stop: &Stop,
 ) -> Result<LoadResults, StepError> {
-    let (_, summary) = send_from_this_process(job, &recorder.oplog, stop).await?;
+    let (_, summary) =
+        send_from_this_process(job, &recorder.oplog, recorder.progress, stop).await?;
     if let Some(failure) = &summary.first_failure {
         let message = failure.detail.as_deref().unwrap_or("no details");
         recorder
@@ -141,7 +146,7 @@ fn summarize(report: &Report, job: &Job, recorder: &CellRecorder<'_>) -> LoadRes
         counted(report.reached, "operation")
     ));
     if let Some(warning) = encoding_warning(job.load.traffic.encoding, report.media) {
-        recorder.warn(format!("step {}: {warning}", job.step));
+        recorder.warn(format!("step {:?}: {warning}", job.step));
     }
     let EncodingCounts { json, cbor, protobuf, other } = report.media;
     LoadResults {

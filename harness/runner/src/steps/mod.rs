@@ -141,11 +141,11 @@ impl<'a> Steps<'a> {
         metrics: &Metrics,
     ) -> RunState {
         let reason = with_causes(error);
-        self.recorder.warn(format!("step {step}: {reason}"));
+        self.recorder.warn(format!("step {step:?}: {reason}"));
         // On kind, this notices a kill by the kernel.
         self.cluster.track_processes();
         if !self.is_due_to_outage(step, error).await {
-            return RunState::Failed { reason: format!("step {step}: {reason}") };
+            return RunState::Failed { reason: format!("step {step:?}: {reason}") };
         }
         self.recorder.notice("a server was down for lack of memory during this step, so kab takes that for the cause, and skips the remaining steps");
         self.stop.interrupt(metrics.read()).await;
@@ -185,7 +185,7 @@ impl<'a> Steps<'a> {
         let expected = Cost::of_step(step).expected.as_secs();
         // Steps of unknown duration are estimated at one second.
         let estimate = if expected > 1 { format!(", about {expected} s") } else { String::new() };
-        recorder.status(&format!("step {}: {}{estimate}", step.name, step.verb.name()));
+        recorder.status(&format!("running step {:?} ({}{estimate})", step.name, step.verb.name()));
         recorder.run.step_started(&step.name, recorded(step.verb.name()))?;
         let oplog = recorder.oplog.health();
         let results = tokio::select! {
@@ -289,7 +289,8 @@ const fn accompanies(step: &Step) -> bool {
 fn still_running(running: &mut Vec<&str>, ended: &str) -> Option<String> {
     running.retain(|name| *name != ended);
     let steps = if running.len() == 1 { "step" } else { "steps" };
-    (!running.is_empty()).then(|| format!("waiting for {steps} {}", running.join(", ")))
+    let names: Vec<_> = running.iter().map(|name| format!("{name:?}")).collect();
+    (!running.is_empty()).then(|| format!("waiting for {steps} {}", names.join(", ")))
 }
 
 fn boxed<'a, T: Into<StepResults> + 'a>(
@@ -478,7 +479,8 @@ mod tests {
     fn the_status_names_only_steps_that_still_run() {
         let mut running = vec!["a", "b", "c"];
         let statuses = ["b", "c", "a"].map(|ended| still_running(&mut running, ended));
-        let expected = [Some("waiting for steps a, c"), Some("waiting for step a"), None];
+        let expected =
+            [Some(r#"waiting for steps "a", "c""#), Some(r#"waiting for step "a""#), None];
         assert_eq!(statuses.each_ref().map(Option::as_deref), expected);
     }
 }

@@ -52,7 +52,7 @@ pub async fn run(
         probes.push(tested);
     }
     let capacity = search.capacity();
-    recorder.notice(&format!("{name}: {capacity}"));
+    recorder.notice(&format!("step {name:?}: {capacity}"));
     Ok(SearchResults { capacity: Some(record(step, &capacity, probes)) })
 }
 
@@ -156,7 +156,7 @@ impl Prober<'_> {
             return Ok(Some(outcome.start));
         }
         let oplog = Arc::new(JsonlWriter::append_to(&job.oplog)?);
-        let (start, summary) = send_from_this_process(job, &oplog, stop).await?;
+        let (start, summary) = send_from_this_process(job, &oplog, recorder.progress, stop).await?;
         if let Some(oplog) = Arc::into_inner(oplog) {
             oplog.finish()?;
         }

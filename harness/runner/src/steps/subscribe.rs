@@ -77,7 +77,7 @@ pub async fn run(
         spec.max_concurrent_lists = Some(MAX_GENTLE_LISTS);
         if step.relist != Some(relist) {
             recorder.warn(format!(
-                "to protect your cluster, the watchers of step {name} list only metadata, {MAX_GENTLE_LISTS} at a \
+                "to protect your cluster, the watchers of step {name:?} list only metadata, {MAX_GENTLE_LISTS} at a \
                  time, which costs less than real informers do; `--allow-disruptive` lifts that"
             ));
         }

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use kab_backend::bare::CustomEntity;
+use kab_backend::controller::BackendSpec;
 use kab_backend::conventional::Endpoints;
 use kab_backend::deploy::{DeployError, DeploySpec};
 use kab_backend::kubernetes;
@@ -26,9 +27,12 @@ pub fn name(number: u32) -> String {
 pub async fn by_operator(
     first: &DeploySpec,
     count: u32,
+    subscriber_url: Option<String>,
     supervisor: &Supervisor,
 ) -> Result<(LocalOperator, Deployed), DeployError> {
-    let operator = operator::deploy(first, supervisor).await?;
+    let desired = BackendSpec { subscriber_url, ..operator::instance_spec(first) };
+    let operator =
+        operator::deploy_with(first, &operator::Options::default(), &desired, supervisor).await?;
     for number in 2..=count {
         let name = name(number);
         operator.apply_instance(&name, &name, &operator::instance_spec(first)).await?;
@@ -42,15 +46,15 @@ pub async fn by_operator(
 /// The image of the running kab binary, which is loaded into every node.
 const IMAGE: &str = IMAGES[0];
 
-fn pods_spec(spec: &DeploySpec, kind: &Kind) -> PodsSpec {
+fn pods_spec(spec: &DeploySpec, kind: &Kind, subscriber_url: Option<String>) -> PodsSpec {
     PodsSpec {
         deploy: DeploySpec { spans_dir: kind.evidence(), ..spec.clone() },
         image: IMAGE.to_owned(),
         spans: kind.evidence_on_nodes(),
         node: kind.nodes()[0].address,
-        // As with processes, only `subscribe` starts informers. The app's own would add a status
-        // write to each change.
-        no_informer: true,
+        // An informer that notifies the app itself would add a status write to each change.
+        no_informer: subscriber_url.is_none(),
+        subscriber_url,
     }
 }
 
@@ -59,7 +63,7 @@ const NETWORK_TIMEOUT: Duration = Duration::from_secs(45);
 
 /// Fails if pods and this machine cannot reach each other, or if pods have no DNS.
 pub async fn check_network(spec: &DeploySpec, kind: &Kind) -> Result<(), DeployError> {
-    pods::check_network(&pods_spec(spec, kind), spec.host, NETWORK_TIMEOUT).await
+    pods::check_network(&pods_spec(spec, kind, None), spec.host, NETWORK_TIMEOUT).await
 }
 
 /// Deploys `count` instances as pods through kab's operator, and returns the first. With `backing`
@@ -67,10 +71,11 @@ pub async fn check_network(spec: &DeploySpec, kind: &Kind) -> Result<(), DeployE
 pub async fn in_pods(
     spec: &DeploySpec,
     count: u32,
+    subscriber_url: Option<String>,
     kind: &Kind,
     backing: Option<&Endpoints>,
 ) -> Result<Deployed, DeployError> {
-    let spec = pods_spec(spec, kind);
+    let spec = pods_spec(spec, kind, subscriber_url);
     if let Some(backing) = backing {
         let system = pods::ConventionalPods::deploy(&spec, backing).await?;
         return Ok(Deployed::ConventionalPods(Box::new(system)));

@@ -43,12 +43,14 @@ pub struct System {
 }
 
 impl System {
-    /// Deploys the system of `planned`, with its configuration files in `work_dir`.
+    /// Deploys the system of `planned`, with its configuration files in `work_dir`. If the operator deploys it,
+    /// its informer notifies `subscriber_url`.
     pub async fn deploy(
         planned: &plan::Cell,
         cluster: &mut Cluster<'_>,
         folder: &CellFolder,
         work_dir: &Path,
+        subscriber_url: Option<String>,
     ) -> Result<Self, CellError> {
         let (variant, supervisor) = (planned.system, cluster.supervisor);
         let replicas = match cluster.local() {
@@ -90,7 +92,8 @@ impl System {
                 instances::bare(&spec, entity, is_installed, supervisor).boxed_local().await?
             }
             (Some(kind), _) => {
-                let first = instances::in_pods(&spec, count, kind, backing.as_ref());
+                let first =
+                    instances::in_pods(&spec, count, subscriber_url, kind, backing.as_ref());
                 let first = first.boxed_local().await?;
                 if let Deployed::Pods(pods) = &first
                     && must_stop_operator(&planned.spec)
@@ -101,7 +104,9 @@ impl System {
             }
             (None, DeployedBy::Operator) if variant.on_kubernetes() => {
                 let (operator, first) =
-                    instances::by_operator(&spec, count, supervisor).boxed_local().await?;
+                    instances::by_operator(&spec, count, subscriber_url, supervisor)
+                        .boxed_local()
+                        .await?;
                 cluster.set_operator(operator);
                 first
             }

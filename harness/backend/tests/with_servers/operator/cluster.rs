@@ -125,6 +125,7 @@ impl Cluster {
         let (spans_dir, prefix) = (kind.evidence(), format!("{namespace}-"));
         Some(PodsSpec {
             no_informer: false,
+            subscriber_url: None,
             deploy: DeploySpec { spans_dir, prefix, ..deploy.clone() },
             image: IMAGES[0].to_owned(),
             spans: kind.evidence_on_nodes(),

@@ -43,7 +43,7 @@ fn a_system_in_pods_is_measured_as_one_in_processes() {
     let before = engine_resources(&engine);
     let ended = sandbox.repeat_if_late(|| {
         let mut kab = start(&sandbox, "harness/cli/tests/kind.yaml");
-        kab.await_line("step write");
+        kab.await_line(r#"step "write""#);
         assert!(
             !mangle_rules(&engine, &sandbox).contains("NFQUEUE"),
             "packets to the node are still held back"
@@ -128,7 +128,7 @@ fn a_reused_cluster_is_left_unchanged() {
         KabProcess::start(command)
     };
     let mut kab = run(&args);
-    kab.await_line("step fill");
+    kab.await_line(r#"step "fill""#);
     assert_ne!(objects(), initial, "there was nothing to leave behind");
     kab.signal(Signal::KILL);
     kab.wait();

@@ -89,7 +89,7 @@ fn a_killed_server_invalidates_the_run_and_clean_removes_leaked_containers() {
     let sandbox = Sandbox::with_containers();
     let before = engine_resources(&engine);
     let mut kab = start(&sandbox, &images, &["steps.write.load.duration=5m"]);
-    kab.await_line("step write");
+    kab.await_line(r#"step "write""#);
     assert_ne!(engine_resources(&engine), before, "there was nothing to leave behind");
     let postgres = container(&sandbox, "postgres");
     assert_eq!(engine.run(["port", &postgres]).unwrap().trim(), "", "a port is published");
@@ -103,7 +103,7 @@ fn a_killed_server_invalidates_the_run_and_clean_removes_leaked_containers() {
     let short =
         ["steps.fill.seed.count=20", "steps.write.load.duration=3s", "steps.settle.wait.atMost=1s"];
     let mut kab = sandbox.run(&args, &short);
-    kab.await_line("step write");
+    kab.await_line(r#"step "write""#);
     // kab must not finish before the engine has killed the server.
     kab.signal(Signal::STOP);
     engine.run(["kill", &container(&sandbox, "nats-server")]).unwrap();

@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::stream::{FuturesUnordered, StreamExt};
 use kab_evidence::clock::{Mono, origin};
 use kab_evidence::error::with_causes;
+use kab_load::Sample;
 use kab_load::workers::{CoordinatorMessage, Merged, Next, WorkerMessage, WorkerPool, read};
 use serde::Serialize;
 
@@ -43,6 +44,7 @@ pub async fn coordinate<J: Serialize>(
     mut links: Vec<&mut Link>,
     offsets: Option<&[Offset]>,
     stop: impl Future<Output = ()>,
+    mut on_sample: impl FnMut(u32, Sample),
 ) -> Coordinated {
     let workers = u32::try_from(links.len()).unwrap_or(u32::MAX);
     let mut pool = match offsets {
@@ -76,6 +78,10 @@ pub async fn coordinate<J: Serialize>(
         };
         ended.extend(line.is_none().then_some(worker));
         let next = match line.as_deref().map(read::<WorkerMessage>) {
+            Some(Ok(WorkerMessage::Progress { sample })) => {
+                on_sample(worker, sample);
+                Next::Wait
+            }
             Some(Ok(message)) => pool.on_message(worker, message),
             Some(Err(error)) => pool.lose(worker, with_causes(&error)),
             None => pool.lose(worker, EXITED),
@@ -109,7 +115,7 @@ fn start_all(links: &[&mut Link], offsets: &[Offset]) -> Mono {
     let start = Mono::now().plus(remote.unwrap_or(START_DELAY));
     for (worker, link) in links.iter().enumerate() {
         let at = offsets.get(worker).map_or(start, |offset| offset.on_other_clock(start));
-        link.send(&CoordinatorMessage::<()>::Start { at });
+        link.send(&CoordinatorMessage::<()>::Start { at, progress: true });
     }
     start
 }

@@ -1,15 +1,22 @@
 //! Sends a load from the worker pods of an existing cluster.
 
 use futures::future::{join_all, try_join_all};
+use kab_lab::progress::Progress;
 use kab_load::workers::Lost;
 
 use super::WorkersError;
 use super::coordinator::{Coordinated, EXITED, coordinate};
 use crate::load::job::{Endpoint, Job};
+use crate::load::meter::meter;
 use crate::stop::Stop;
 use crate::worker_pods::{SessionError, WorkerPods};
 
-pub async fn send(job: &Job, pods: &WorkerPods, stop: &Stop) -> Result<Coordinated, WorkersError> {
+pub async fn send(
+    job: &Job,
+    pods: &WorkerPods,
+    progress: &dyn Progress,
+    stop: &Stop,
+) -> Result<Coordinated, WorkersError> {
     let mut sessions = try_join_all((0..pods.count()).map(|worker| pods.session(worker))).await?;
     let mut for_pods = job.clone();
     if let Endpoint::Apiserver { kubeconfigs, .. } = &mut for_pods.endpoint {
@@ -17,7 +24,14 @@ pub async fn send(job: &Job, pods: &WorkerPods, stop: &Stop) -> Result<Coordinat
     }
     let offsets: Vec<_> = sessions.iter().map(|session| session.offset).collect();
     let links = sessions.iter_mut().map(|session| &mut session.link).collect();
-    let mut coordinated = coordinate(&for_pods, links, Some(&offsets), stop.wait()).await;
+    let mut coordinated = coordinate(
+        &for_pods,
+        links,
+        Some(&offsets),
+        stop.wait(),
+        meter(job, pods.count(), progress),
+    )
+    .await;
     let (has_started, lost) = (coordinated.start.is_some(), &mut coordinated.merged.lost);
     if has_started {
         let reported = (0..).zip(sessions);

@@ -26,6 +26,7 @@ pub use server::run_worker_server;
 pub use worker::{WorkerError, run_process_worker};
 
 use super::job::{Job, JobError};
+use super::meter::meter;
 use crate::cluster::Cluster;
 use crate::link::Link;
 use crate::recorder::CellRecorder;
@@ -76,7 +77,14 @@ pub async fn distribute_to_pods(
     recorder: &CellRecorder<'_>,
     stop: &Stop,
 ) -> Result<Option<Outcome>, WorkersError> {
-    outcome(in_cluster::send(job, pods, stop).await?, job, pods.count(), recorder, stop).await
+    outcome(
+        in_cluster::send(job, pods, recorder.progress, stop).await?,
+        job,
+        pods.count(),
+        recorder,
+        stop,
+    )
+    .await
 }
 
 /// Runs `job` on several workers. Returns `None` if the run was stopped before the load began.
@@ -91,15 +99,21 @@ pub async fn distribute(
     recorder: &CellRecorder<'_>,
     stop: &Stop,
 ) -> Result<Option<Outcome>, WorkersError> {
+    let on_sample = meter(job, workers, recorder.progress);
     // On a busy node, pods can start after the parallel steps have ended. The scenario's other loads
     // use processes too, so that they take the same path and can be compared.
     if let Some(kind) = cluster.kind().filter(|_| !workload.has_parallel_workers) {
         let (pods, mut links) = Pods::start(job, workers, kind, cluster, system, stop).await?;
         cluster.track_processes();
         recorder.status(&format!("the load is split across {workers} pods"));
-        let coordinated =
-            coordinate(&pods.job_for_pods(job), links.iter_mut().collect(), None, stop.wait())
-                .await;
+        let coordinated = coordinate(
+            &pods.job_for_pods(job),
+            links.iter_mut().collect(),
+            None,
+            stop.wait(),
+            on_sample,
+        )
+        .await;
         drop(links);
         pods.end(job, workers).await?;
         return outcome(coordinated, job, workers, recorder, stop).await;
@@ -113,7 +127,8 @@ pub async fn distribute(
     }
     cluster.track_processes();
     recorder.status(&format!("the load is split across {workers} processes"));
-    let coordinated = coordinate(job, links.iter_mut().collect(), None, stop.wait()).await;
+    let coordinated =
+        coordinate(job, links.iter_mut().collect(), None, stop.wait(), on_sample).await;
     drop(links);
     // Only the exit of a worker that did not report is unexpected.
     for lost in &coordinated.merged.lost {

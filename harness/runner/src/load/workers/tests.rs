@@ -111,7 +111,7 @@ async fn coordinate(
     mut links: Vec<Link>,
     stop: impl Future<Output = ()>,
 ) -> Coordinated {
-    super::coordinate(job, links.iter_mut().collect(), None, stop).await
+    super::coordinate(job, links.iter_mut().collect(), None, stop, |_, _| {}).await
 }
 
 fn oplogs(dir: &Path) -> Vec<OpRecord> {
@@ -188,6 +188,34 @@ async fn the_operations_of_a_dead_worker_are_accounted_for() {
 }
 
 #[tokio::test]
+async fn each_worker_reports_its_progress_once_a_second() {
+    let (_server, address) = Server::start().await;
+    let dir = tempfile::tempdir().unwrap();
+    let (mut links, _tasks): (Vec<_>, Vec<_>) = (0..2).map(|_| worker()).unzip();
+    let job = job(address, dir.path(), 3_600.0);
+    let mut samples = [Vec::new(), Vec::new()];
+    let enough = tokio::sync::Notify::new();
+    let on_sample = |worker: u32, sample: kab_load::Sample| {
+        samples[worker as usize].push(sample);
+        if samples.iter().all(|samples| samples.iter().skip(1).any(|sample| sample.ok > 0)) {
+            enough.notify_one();
+        }
+    };
+    let links = links.iter_mut().collect();
+    let merged = super::coordinate(&job, links, None, enough.notified(), on_sample).await.merged;
+    assert_eq!(merged.lost, []);
+    assert!(
+        samples
+            .iter()
+            .all(|samples| samples.is_sorted_by(|a, b| a.elapsed.as_secs() < b.elapsed.as_secs()))
+    );
+    let [first, second] = samples.map(|mut samples| samples.pop().unwrap());
+    let logged: u64 = oplogs(dir.path()).iter().filter_map(OpRecord::response_nanos).sum();
+    assert!(first.ok + second.ok <= merged.report.ok);
+    assert!((1..=logged).contains(&(first.response_nanos + second.response_nanos)));
+}
+
+#[tokio::test]
 async fn a_stop_reaches_all_workers() {
     let (server, address) = Server::start().await;
     let dir = tempfile::tempdir().unwrap();
@@ -254,7 +282,8 @@ async fn a_worker_in_a_pod_keeps_its_log_until_it_is_fetched() {
         let mut session = Session::open(Link::over(own)).await.unwrap();
         let offsets = [session.offset];
         let links = vec![&mut session.link];
-        let start = super::coordinate(&job, links, Some(&offsets), pending()).await.start;
+        let start =
+            super::coordinate(&job, links, Some(&offsets), pending(), |_, _| {}).await.start;
         assert!(oplogs(dir.path()).is_empty());
         // A stop can cross the report.
         session.link.send(&kab_load::workers::CoordinatorMessage::<()>::Stop);

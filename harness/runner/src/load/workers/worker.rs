@@ -9,7 +9,7 @@ use kab_evidence::clock::{Mono, origin};
 use kab_evidence::error::with_causes;
 use kab_evidence::jsonl::{JsonlError, JsonlWriter};
 use kab_load::workers::{CoordinatorMessage, ProtocolError, Report, WorkerMessage, read};
-use kab_load::{LoadError, run_load};
+use kab_load::{LoadError, run_sampled_load};
 
 use crate::link::{Link, lines_of};
 use crate::load::job::{Job, JobError};
@@ -82,12 +82,19 @@ pub(super) async fn send_part(
     let oplog = Arc::new(JsonlWriter::append_to(&job.oplog_of(worker))?);
     let scheduled = spec.arrivals.count().unwrap_or(0);
     link.send(&WorkerMessage::Ready { clock: origin(), scheduled });
-    spec.start = match next(link).await? {
-        Some(CoordinatorMessage::Start { at }) => at,
+    let (start, sends_progress) = match next(link).await? {
+        Some(CoordinatorMessage::Start { at, progress }) => (at, progress),
         Some(CoordinatorMessage::Stop) | None => return Err(WorkerError::Cancelled),
         Some(other) => return Err(unexpected(&other, "the start")),
     };
-    let summary = run_load(&spec, &oplog, stopped(link)).await?;
+    spec.start = start;
+    let send = link.sender::<WorkerMessage>();
+    let on_sample = move |sample| {
+        if sends_progress {
+            send(&WorkerMessage::Progress { sample });
+        }
+    };
+    let summary = run_sampled_load(&spec, &oplog, stopped(link), on_sample).await?;
     let lines = Arc::into_inner(oplog).map_or(Ok(0), JsonlWriter::finish)?;
     Ok(Report::of(&summary, job.first_sequence, workers, lines))
 }

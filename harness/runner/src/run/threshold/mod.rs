@@ -46,7 +46,7 @@ pub async fn find(
                 RunState::Complete => {
                     let limit = cut_short.map(|CutShort { step, .. }| LimitRecord {
                         claim: searched.claim.clone(),
-                        reason: format!("a server ran out of memory in step {step}"),
+                        reason: format!("a server ran out of memory in step {step:?}"),
                     });
                     recorder.update_cell(|cell| cell.limit = limit)?;
                 }

@@ -243,7 +243,7 @@ async fn round(
         attempts.iter().filter(|attempt| attempt.outcome == Class::Invalid).collect();
     if let (Some(first), Counter::Field(_)) = (invalid.first(), &step.counter) {
         recorder.warn(format!(
-            "step {name}: the API server rejected {} as invalid, which lowers the rates of this round: {}",
+            "step {name:?}: the API server rejected {} as invalid, which lowers the rates of this round: {}",
             counted(invalid.len() as u64, "attempt"),
             first.message
         ));

@@ -1,5 +1,6 @@
 //! Tests on kind that need several clusters, or wait for a timeout.
 
+mod tour;
 mod worker_pods;
 
 use kab_evidence::folder::RunFolder;

@@ -183,7 +183,7 @@ fn pods_follow_the_rules_of_a_managed_cluster(cluster: &Existing<'_>) {
     );
 
     let mut kab = cluster.run(&[set, &secret("registry"), LONG_LOAD]);
-    kab.await_line("step write");
+    kab.await_line(r#"step "write""#);
     let pods = cluster.kept.kubectl("-n kab01 get pods,secrets -o yaml");
     let ended = kab.wait();
     for part in ["runAsUser: 1000650000", "do-not-disrupt", "imagePullSecrets", ".dockerconfigjson"]
@@ -243,7 +243,7 @@ impl Existing<'_> {
 
     fn run_until_it_writes(&self) -> KabProcess {
         let mut kab = self.run(&[LONG_LOAD]);
-        kab.await_line("step write");
+        kab.await_line(r#"step "write""#);
         while self.kept.kubectl("-n kab01 get records -o name").is_empty() {
             assert!(kab.child.try_wait().unwrap().is_none(), "{}", kab.wait().stderr);
             std::thread::sleep(POLL_INTERVAL);

@@ -2,6 +2,9 @@
 //!
 //! kab's child processes exit with their parent, so `kab up` starts `kab hold` in the background to own them.
 
+mod addresses;
+mod system;
+
 use std::ffi::OsString;
 
 use kab_lab::kind::Kind;
@@ -18,57 +21,90 @@ use crate::args::{Down, Up, UpProvider};
 use crate::exit::{Exit, Failure, OrExit};
 use crate::progress::StderrProgress;
 
+impl Up {
+    /// Returns the options that select the system and the cluster, without those that have their default.
+    fn options(&self) -> Vec<OsString> {
+        let options: [(&str, Option<OsString>); 7] = [
+            ("--system", self.system.map(|system| system.name().into())),
+            ("--provider", (self.provider == UpProvider::Kind).then(|| "kind".into())),
+            ("--workers", (self.workers > 0).then(|| self.workers.to_string().into())),
+            ("--kubernetes", self.kubernetes.as_ref().map(Into::into)),
+            ("--node-image", self.node_image.as_ref().map(Into::into)),
+            ("--kind-config", self.kind_config.as_ref().map(Into::into)),
+            ("--assets", self.assets.dir.as_ref().map(Into::into)),
+        ];
+        options
+            .into_iter()
+            .filter_map(|(name, value)| Some([name.into(), value?]))
+            .flatten()
+            .collect()
+    }
+
+    fn hold_args(&self) -> Vec<OsString> {
+        [vec!["hold".into(), "--name".into(), self.name.clone().into()], self.options()].concat()
+    }
+
+    /// Returns `kab up` or `kab down` for this cluster, as a user would type it.
+    fn command(&self, verb: &str) -> String {
+        match self.name.as_str() {
+            "default" => format!("kab {verb}"),
+            name => format!("kab {verb} --name {name}"),
+        }
+    }
+}
+
 /// Starts `kab hold` in the background, and returns when the cluster is ready.
 pub fn up(args: &Up) -> Result<Exit, Failure> {
-    let progress = StderrProgress::new();
     let labs = Labs::from_env().or_exit(Exit::Environment)?;
     let has_node_options =
         args.workers > 0 || args.node_image.is_some() || args.kind_config.is_some();
     if has_node_options && args.provider == UpProvider::Local {
         return Err(Failure::usage("only a kind cluster has nodes; add `--provider kind`"));
     }
+    if let Some(system) = args.system {
+        return system::up(args, system, &labs);
+    }
+    if let Ok(Some(lab)) = labs.find(&args.name)
+        && lab.held
+        && let Some(record) = lab.system()
+    {
+        return Err(system::name_in_use(args, &record));
+    }
+    let progress = StderrProgress::new();
     if args.provider == UpProvider::Local {
         // Downloads and builds take minutes, so do them here, where the user sees the progress.
         let finder = finder_for_version(&args.assets, args.kubernetes.as_deref())?;
         finder.find(true, &progress).or_exit(Exit::Environment)?;
     }
     let program = std::env::current_exe().or_exit(Exit::Environment)?;
-    let mut hold: Vec<OsString> = vec!["hold".into(), "--name".into(), args.name.clone().into()];
-    if let Some(dir) = &args.assets.dir {
-        hold.extend(["--assets".into(), dir.clone().into()]);
-    }
-    hold.extend(args.kubernetes.iter().flat_map(|minor| ["--kubernetes".into(), minor.into()]));
-    match args.provider {
-        UpProvider::Local => {
-            progress.status("starting etcd, kube-apiserver and kube-controller-manager");
-        }
-        UpProvider::Kind => {
-            let workers = args.workers.to_string();
-            hold.extend(["--provider", "kind", "--workers", &workers].map(OsString::from));
-            hold.extend(args.node_image.iter().flat_map(|i| ["--node-image".into(), i.into()]));
-            hold.extend(args.kind_config.iter().flat_map(|f| ["--kind-config".into(), f.into()]));
-            progress.status("creating a kind cluster; this takes about a minute");
-        }
-    }
-    let keeper =
-        start_keeper(&program, hold, &labs.keeper_log(&args.name)).or_exit(Exit::Environment)?;
+    progress.status(match args.provider {
+        UpProvider::Local => "starting etcd, kube-apiserver and kube-controller-manager",
+        UpProvider::Kind => "creating a kind cluster; this takes about a minute",
+    });
+    let keeper = start_keeper(&program, args.hold_args(), &labs.keeper_log(&args.name))
+        .or_exit(Exit::Environment)?;
     progress.status(&format!(
         "control plane {:?} is ready; it runs until process {} exits",
         args.name, keeper.pid
     ));
-    let down =
-        if args.name == "default" { String::new() } else { format!(" --name {}", args.name) };
     let kubeconfig =
         kab_cluster::client::read(keeper.ready_line.as_ref()).or_exit(Exit::Environment)?;
     progress
         .status(&format!("its context is {:?}", kubeconfig.current_context.unwrap_or_default()));
-    anstream::eprintln!("\n  export KUBECONFIG={}\n  kab down{down}\n", keeper.ready_line);
+    anstream::eprintln!(
+        "\n  export KUBECONFIG={}\n  {}\n",
+        keeper.ready_line,
+        args.command("down")
+    );
     print(&keeper.ready_line)?;
     Ok(Exit::AsExpected)
 }
 
 /// `kab hold`: runs the control plane until a signal arrives or a component exits.
 pub fn hold(args: &Up) -> Result<Exit, Failure> {
+    if let Some(system) = args.system {
+        return system::hold(args, system);
+    }
     if args.provider == UpProvider::Kind {
         return hold_kind(args);
     }

@@ -1,4 +1,4 @@
-# The account for backup.py (docs/backup.md). It can read, create and delete the objects of all tenants, so let only
+# The account for backup.py (docs/backup.md). It can read, create, change and delete the objects of all tenants, so let only
 # administrators deploy in its namespace.
 apiVersion: v1
 kind: Namespace
@@ -12,7 +12,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: shop-backup }
 rules:
-  - { apiGroups: [shop.example.com], resources: ["*"], verbs: [get, list, create, delete] }
+  - { apiGroups: [shop.example.com], resources: ["*"], verbs: [get, list, create, patch, delete] }
   - { apiGroups: [shop.example.com], resources: ["*/status", "*/finalizers"], verbs: [update] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,26 +1,33 @@
 #!/usr/bin/env python3
 """Exports all kinds of an API group at one resourceVersion, and restores them with their owners, statuses and pending deletes.
 
+If `restore` exits with 0, each live object of the export exists, and survives the garbage collector.
 This is an example to copy, and docs/backup.md has the procedure. Further options, such as --context and --as, go to kubectl.
 """
 
 import argparse
 import gzip
 import http.client
+import itertools
 import json
 import os
+import re
 import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import zlib
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
+from enum import Enum, auto
+from functools import cache
 from graphlib import CycleError, TopologicalSorter
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 from urllib.parse import quote
 
 Object = dict[str, Any]
@@ -31,10 +38,15 @@ PAGE_SIZE = 500
 WRITERS = 8
 # A new quota can reject creates for five minutes.
 RETRY_SECONDS = 360
-RESTORED_METADATA = ("name", "generateName", "namespace", "labels", "annotations", "finalizers", "ownerReferences")
+MAX_CONFLICTS = 5
+RESTORED_METADATA = ("name", "generateName", "namespace", "labels", "annotations", "finalizers")
 
 
 class Failure(Exception):
+    pass
+
+
+class Forbidden(Failure):
     pass
 
 
@@ -42,48 +54,72 @@ class NotFound(Failure):
     pass
 
 
+class Conflict(Failure):
+    pass
+
+
 class Api:
     def __init__(self, socket_path: str) -> None:
         self.socket_path = socket_path
+        self.discover = cache(lambda path: self.send("GET", path))
 
     def send(self, method: str, path: str, body: Any = None) -> Any:
         """Repeats only the requests that the server has certainly not carried out."""
+        request = f"{method} {path.split('?')[0]}"
+        headers = {"Content-Type": "application/merge-patch+json" if method == "PATCH" else "application/json", "User-Agent": MANAGER}
+        # With escapes and spaces, a large object could exceed the size limit of a request.
+        data = None if body is None else json.dumps(body, ensure_ascii=False, separators=(",", ":")).encode()
         for attempt in range(RETRY_SECONDS):
             with closing(http.client.HTTPConnection("localhost")) as connection:
                 connection.sock = socket.socket(socket.AF_UNIX)
                 connection.sock.settimeout(90)
                 connection.sock.connect(self.socket_path)
-                connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json", "User-Agent": MANAGER})
-                response = connection.getresponse()
-                text = response.read().decode()
+                try:
+                    connection.request(method, path, data, headers)
+                    response = connection.getresponse()
+                    text = response.read().decode()
+                except (ConnectionError, http.client.HTTPException) as error:
+                    raise Failure(f"{request}: {error}") from error
             if response.status < 300:
                 return json.loads(text)
             status = json.loads(text) if text.startswith("{") else {}
-            message = f"{method} {path.split('?')[0]}: {response.status} {status.get('message', text.strip())}"
-            is_quota_busy = "status unknown for quota" in text or (method == "POST" and status.get("reason") == "Conflict")
-            if response.status != 429 and not is_quota_busy:
+            message = f"{request}: {response.status} {status.get('message', text.strip())}"
+            is_quota_busy = (response.status == 403 and "status unknown for quota" in text) or status.get("reason") == "Conflict"
+            if response.status != 429 and not (method == "POST" and is_quota_busy):
                 break
             if attempt % 60 == 5:
                 log(f"still retrying {message}")
             time.sleep(1)
-        raise NotFound(message) if response.status == 404 else Failure(message)
+        raise {403: Forbidden, 404: NotFound, 409: Conflict}.get(response.status, Failure)(message)
+
+    def versions(self, group: str) -> list[str]:
+        if not group:
+            return ["v1"]
+        return [version["groupVersion"] for found in self.discover("/apis")["groups"] if found["name"] == group for version in found["versions"]]
+
+    def kinds(self, api_version: str) -> dict[str, Object]:
+        return {resource["kind"]: resource for resource in self.discover(root_of(api_version))["resources"] if "list" in resource["verbs"]}
+
+    def may_patch(self, path: str) -> bool:
+        try:
+            self.send("PATCH", f"{path}?dryRun=All", {})
+        except Failure as failure:
+            return not isinstance(failure, Forbidden)
+        return True
 
     def snapshot(self, api_version: str) -> Iterator[tuple[str, Object]]:
         """The first page has the current resourceVersion, and all other pages are read at that one."""
         root = f"/apis/{api_version}"
         exact = ""
-        for plural in (resource["name"] for resource in self.send("GET", root)["resources"] if "list" in resource["verbs"]):
+        for plural in (resource["name"] for resource in self.kinds(api_version).values()):
             position = exact
             while True:
                 page = self.send("GET", f"{root}/{plural}?limit={PAGE_SIZE}{position}")
                 exact = exact or f"&resourceVersionMatch=Exact&resourceVersion={page['metadata']['resourceVersion']}"
                 for item in page["items"]:
                     metadata = item["metadata"]
-                    # These would double the memory.
-                    for entry in metadata.get("managedFields", []):
-                        entry.pop("fieldsV1", None)
                     scope = f"/namespaces/{metadata['namespace']}" if "namespace" in metadata else ""
-                    yield f"{root}{scope}/{plural}/{metadata['name']}", item
+                    yield f"{root}{scope}/{plural}/{metadata['name']}", without_field_lists(item)
                 if not page["metadata"].get("continue"):
                     break
                 position = f"&continue={quote(page['metadata']['continue'])}"
@@ -94,7 +130,7 @@ def connect(kubectl_options: list[str]) -> Iterator[Api]:
     """kubectl proxy authenticates the requests. Only this user can open its socket, and it ends even if this script is killed."""
     with tempfile.TemporaryDirectory() as folder:
         until_input_closes = '"$@" & exec >&-; read -r _; kill $! 2> /dev/null'
-        command = ["sh", "-c", until_input_closes, "sh", "kubectl", "proxy", f"--unix-socket={folder}/api", *kubectl_options]
+        command = ["sh", "-c", until_input_closes, "sh", "kubectl", "proxy", f"--unix-socket={folder}/api", "--append-server-path", *kubectl_options]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True) as proxy:
             if not (proxy.stdout and proxy.stdout.readline()):
                 raise Failure("kubectl proxy did not start; its message is above")
@@ -102,156 +138,503 @@ def connect(kubectl_options: list[str]) -> Iterator[Api]:
 
 
 def log(message: str) -> None:
-    sys.stderr.write(message + "\n")
+    """Tenants choose parts of the messages, so this replaces control characters."""
+    sys.stderr.write(re.sub(r"[\x00-\x1f\x7f-\x9f]", " ", message) + "\n")
 
 
-def owners(item: Object) -> list[Object]:
+def root_of(api_version: str) -> str:
+    return "/api/v1" if api_version == "v1" else f"/apis/{api_version}"
+
+
+def group_of(api_version: str) -> str:
+    return api_version.rpartition("/")[0]
+
+
+def uid(item: Object) -> str:
+    return str(item["metadata"]["uid"])
+
+
+def references(item: Object) -> list[Object]:
     return list(item["metadata"].get("ownerReferences", []))
+
+
+def finalizers(item: Object) -> set[str]:
+    return set(item["metadata"].get("finalizers", []))
+
+
+def writers(item: Object) -> list[tuple[str, str]]:
+    return [(entry.get("manager"), entry.get("subresource", "")) for entry in item["metadata"].get("managedFields", [])]
 
 
 def is_deleting(item: Object) -> bool:
     return "deletionTimestamp" in item["metadata"]
 
 
+def is_cascading(item: Object) -> bool:
+    return is_deleting(item) and bool({"foregroundDeletion", "orphan"} & finalizers(item))
+
+
+def without_field_lists(item: Object) -> Object:
+    """These would double the memory."""
+    for entry in item["metadata"].get("managedFields", []):
+        entry.pop("fieldsV1", None)
+    return item
+
+
 def content(item: Object) -> Object:
-    """Leaves out the status, and the metadata that the server sets."""
+    """Leaves out the status, the owners, and the metadata that the server sets."""
     metadata = {key: item["metadata"][key] for key in RESTORED_METADATA if item["metadata"].get(key)}
     return {key: value for key, value in item.items() if key != "status"} | {"metadata": metadata}
 
 
+def generation(item: Object) -> int:
+    return int(item["metadata"].get("generation", 1))
+
+
+def map_observed(value: Any, change: Callable[[int], int], is_own: bool = True, depth: int = 8) -> Any:
+    """Changes the observedGeneration of a status and of its conditions. In other places, that field can describe another object."""
+    if isinstance(value, list) and depth:
+        return [map_observed(entry, change, is_own, depth - 1) for entry in value]
+    if isinstance(value, dict) and depth:
+        value = {key: map_observed(entry, change, key == "conditions", depth - 1) for key, entry in value.items()}
+        observed = value.get("observedGeneration")
+        if is_own and isinstance(observed, (int, str)) and re.fullmatch("[0-9]{1,18}", str(observed)):
+            value["observedGeneration"] = type(observed)(change(int(observed)))
+    return value
+
+
+def status_at(item: Object, new: int) -> Object:
+    """Returns the field `status` for a copy with the generation `new`. A change is pending in the copy if it is pending in `item`."""
+
+    def change(observed: int) -> int:
+        if observed == generation(item):
+            return new
+        return min(observed, new - 1) if observed < generation(item) else observed
+
+    return {"status": map_observed(item["status"], change)} if "status" in item else {}
+
+
+def comparable(item: Object) -> Object:
+    status = map_observed(item.get("status"), lambda observed: observed < generation(item))
+    return content(item) | {"status": status, "deletionTimestamp": is_deleting(item)}
+
+
+class Owner(NamedTuple):
+    api_version: str
+    kind: str
+    name: str
+    namespace: str  # Of the dependent.
+
+    @staticmethod
+    def of(item: Object, reference: Object) -> "Owner":
+        return Owner(reference["apiVersion"], reference["kind"], reference["name"], item["metadata"].get("namespace", ""))
+
+    def __str__(self) -> str:
+        return f"{self.kind} {self.name} ({self.api_version})"
+
+
 def export(api: Api, api_version: str, file: Path) -> None:
-    """Writes one object in each line, and their number in the last. A failed export leaves an earlier file as it is."""
-    count = 0
+    """Writes one object in each line, and their number and kinds in the last. A failed export leaves an earlier file as it is."""
+    kinds = api.kinds(api_version)
+    log_other_kinds(api, api_version)
+    uids = []
     with tempfile.TemporaryDirectory(dir=file.parent) as folder:
         partial = Path(folder, "export")
         with gzip.open(partial, "wt") as lines:
             for path, item in api.snapshot(api_version):
                 lines.write(json.dumps({"path": path, "object": item}) + "\n")
-                count += 1
-            lines.write(json.dumps({"count": count}) + "\n")
-        if count == 0:
+                uids.append(uid(item))
+                for reference in references(item):
+                    if group_of(reference["apiVersion"]) != group_of(api_version) or reference["kind"] not in kinds:
+                        log(f"{path}: a restore needs its owner {Owner.of(item, reference)}, which is not exported")
+            lines.write(json.dumps({"count": len(uids), "kinds": sorted(kinds)}) + "\n")
+        if not uids:
             raise Failure(f"the cluster has no objects of {api_version}, so nothing was written; check the context")
+        keep_if_unrelated(file, set(uids))
         partial.replace(file)
-    log(f"exported {count} objects to {file}")
+    log(f"exported {len(uids)} objects to {file}")
 
 
-def read_export(api_version: str, file: Path) -> Objects:
+def log_other_kinds(api: Api, api_version: str) -> None:
+    seen = set(api.kinds(api_version))
+    for version in api.versions(group_of(api_version)):
+        try:
+            for kind in sorted(api.kinds(version).keys() - seen):
+                log(f"WARNING: the kind {kind} is left out, because it does not serve {api_version}; export {version} to another file")
+                seen.add(kind)
+        except Failure as failure:
+            log(f"WARNING: {version} can have kinds that are left out: {failure}")
+
+
+def keep_if_unrelated(file: Path, uids: set[str]) -> None:
+    if not file.is_file() or file.stat().st_size == 0:
+        return
+    with suppress(Failure, OSError), reading(file) as entries:
+        if any(uid(entry["object"]) in uids for entry in entries if "object" in entry):
+            return
+    names = (file.with_name(f"{file.name}.old-{number}") for number in itertools.count(1))
+    kept = file.rename(next(name for name in names if not name.exists()))
+    log(f"WARNING: the new export shares no UID with the earlier {file}, which is kept as {kept}; check the context")
+
+
+@contextmanager
+def reading(file: Path) -> Iterator[Iterator[Object]]:
     try:
         with gzip.open(file, "rt") as lines:
-            *entries, end = map(json.loads, lines)
-        saved = {entry["path"]: entry["object"] for entry in entries}
+            yield map(json.loads, lines)
+    except (EOFError, KeyError, TypeError, ValueError, gzip.BadGzipFile, zlib.error) as error:
+        raise Failure(f"{file} is truncated or is no export ({error}), so nothing was written; use another export") from error
+
+
+def read_export(api_version: str, file: Path) -> tuple[Objects, set[str]]:
+    """Returns the objects and the exported kinds. Older exports do not list their kinds."""
+    saved: Objects = {}
+    end: Object = {}
+    with reading(file) as entries:
+        for entry in entries:
+            if "count" in entry:
+                end = entry
+            else:
+                entry["object"]["metadata"].pop("managedFields", None)
+                saved[entry["path"]] = entry["object"]
         if end.get("count") != len(saved):
             raise ValueError("lines are missing")
-    except (EOFError, KeyError, ValueError, gzip.BadGzipFile, zlib.error) as error:
-        raise Failure(f"{file} is truncated or is no export ({error}), so nothing was written; use another export") from error
     if not all(path.startswith(f"/apis/{api_version}/") for path in saved):
         raise Failure(f"{file} is no export of {api_version}; name the group and version of the export")
-    return saved
+    return saved, set(end.get("kinds", []))
+
+
+class Link(NamedTuple):
+    reference: Object
+    owner: Owner
+    path: str  # Of the owner, if the export has it.
+    is_outside: bool  # The kind of the owner was not exported.
+
+    @property
+    def is_gone(self) -> bool:
+        return not self.path and not self.is_outside
+
+
+class Cascade(Enum):
+    """What the deletion of an object does to its dependents."""
+
+    BACKGROUND = auto()
+    FOREGROUND = auto()
+    ORPHAN = auto()
+    AFTER_FINALIZER = auto()
+
+
+class Graph:
+    """The owners of the exported objects, as the garbage collector sees them."""
+
+    def __init__(self, saved: Objects, was_exported: Callable[[Owner], bool]) -> None:
+        self.saved = saved
+        paths = {uid(item): path for path, item in saved.items()}
+
+        def link(item: Object, reference: Object) -> Link:
+            owner = Owner.of(item, reference)
+            if not was_exported(owner):
+                return Link(reference, owner, "", is_outside=True)
+            path = paths.get(reference["uid"], "")
+            return Link(reference, owner, path if path and self.is_at(owner, path) else "", is_outside=False)
+
+        self.links = {path: [link(item, reference) for reference in references(item)] for path, item in saved.items()}
+        self.collected = self.find_collected()
+
+    def is_at(self, owner: Owner, path: str) -> bool:
+        """For the garbage collector, an owner with the right UID is still gone if its name or namespace is wrong."""
+        metadata = self.saved[path]["metadata"]
+        is_in_scope = not owner.namespace or metadata.get("namespace") in (None, owner.namespace)
+        return is_in_scope and (owner.kind, owner.name) == (self.saved[path]["kind"], metadata["name"])
+
+    def find_collected(self) -> dict[str, Cascade]:
+        """Returns the objects that the garbage collector was deleting, or was about to delete. It continues after the restore."""
+        dependents = defaultdict(list)
+        for path, links in self.links.items():
+            for link in links:
+                dependents[link.path].append(path)
+        collected: dict[str, Cascade] = {}
+        pending = list(self.saved)
+        while pending:
+            path = pending.pop()
+            item = self.saved[path]
+            causes = {Cascade.BACKGROUND if link.is_gone else collected.get(link.path) for link in self.links[path]}
+            loses_all_owners = causes and causes <= {Cascade.BACKGROUND, Cascade.FOREGROUND}
+            if path in collected or not (loses_all_owners or is_cascading(item)):
+                continue
+            if "orphan" in finalizers(item):
+                collected[path] = Cascade.ORPHAN
+            elif "foregroundDeletion" in finalizers(item) or (Cascade.FOREGROUND in causes and not is_deleting(item)):
+                collected[path] = Cascade.FOREGROUND
+            else:
+                collected[path] = Cascade.AFTER_FINALIZER if finalizers(item) else Cascade.BACKGROUND
+            pending += dependents[path]
+        return collected
+
+    def kept_links(self, path: str) -> list[Link]:
+        """Leaves out the links that the garbage collector would remove. With only those, an object would not survive."""
+        links = [link for link in self.links[path] if not link.is_gone]
+        if path in self.collected:
+            return links or self.links[path]
+        return [link for link in links if self.collected.get(link.path) in (None, Cascade.AFTER_FINALIZER)]
+
+    def levels(self) -> Iterator[list[str]]:
+        """Each level has its owners in earlier levels, except the last, which has the cycles and their dependents."""
+        remaining = dict.fromkeys(self.saved)
+        sorter: TopologicalSorter[str] = TopologicalSorter()
+        for path in remaining:
+            sorter.add(path, *(link.path for link in self.kept_links(path) if link.path))
+        with suppress(CycleError):
+            sorter.prepare()
+        while level := sorter.get_ready():
+            yield list(level)
+            sorter.done(*level)
+            for path in level:
+                del remaining[path]
+        yield list(remaining)
+
+
+class Found(NamedTuple):
+    """Has either an owner, or the reason why no object can refer to it."""
+
+    item: Object
+    problem: str = ""
+
+
+class OutsideOwners:
+    """Looks up owners by name, and remembers the results."""
+
+    def __init__(self, api: Api) -> None:
+        self.api = api
+        self.read = cache(self.read_now)
+        self.find = cache(self.find_now)
+
+    def path_of(self, owner: Owner) -> str:
+        # The API server does not validate a reference, so a tenant could otherwise choose any path.
+        if owner.name in (".", "..") or "/" in owner.name:
+            raise Failure("no object can have that name")
+        for version in sorted(self.api.versions(group_of(owner.api_version)), key=lambda version: version != owner.api_version):
+            if resource := self.api.kinds(version).get(owner.kind):
+                if resource["namespaced"] and not owner.namespace:
+                    raise Failure("a namespaced object cannot own a cluster-scoped one")
+                scope = f"/namespaces/{owner.namespace}" if resource["namespaced"] else ""
+                return f"{root_of(version)}{scope}/{resource['name']}/{quote(owner.name)}"
+        raise Failure("the cluster does not serve that kind")
+
+    def read_now(self, owner: Owner) -> Found:
+        try:
+            metadata = self.api.send("GET", self.path_of(owner)).get("metadata", {})
+        except NotFound:
+            return Found({}, "is missing")
+        except Failure as failure:
+            return Found({}, f"cannot be read: {failure}")
+        if not metadata.get("uid"):
+            return Found({}, "has no UID")
+        item = {"metadata": {key: metadata[key] for key in metadata.keys() & {"uid", "namespace", "finalizers", "ownerReferences", "deletionTimestamp"}}}
+        return Found({}, "is being deleted") if is_cascading(item) else Found(item)
+
+    def find_now(self, owner: Owner) -> Found:
+        """The owner must survive, too: one chain of its own owners must end at an object that stays, or in a cycle."""
+        found = self.read(owner)
+        if found.problem or is_deleting(found.item):
+            return Found({}, found.problem or "is being deleted")
+        chain = [found.item]
+        dead_ends = set()
+        problem = ""
+        while chain:
+            item = chain[-1]
+            if not references(item) or is_deleting(item) or chain.count(item) > 1:
+                return found
+            for reference in references(item):
+                above = self.read(Owner.of(item, reference))
+                if above.problem or uid(above.item) != reference["uid"]:
+                    problem = f"depends on {Owner.of(item, reference)}, which {above.problem or 'now has another UID'}"
+                elif uid(above.item) not in dead_ends:
+                    chain.append(above.item)
+                    break
+            else:
+                dead_ends.add(uid(chain.pop()))
+        return Found({}, problem)
 
 
 class Restore:
-    def __init__(self, api: Api, api_version: str, saved: Objects) -> None:
+    def __init__(self, api: Api, api_version: str, file: Path) -> None:
         self.api = api
         self.api_version = api_version
-        self.saved = saved
-        self.paths = {item["metadata"]["uid"]: path for path, item in saved.items()}
-        self.levels = self.sort_by_owners()
-        for item in saved.values():
-            # The garbage collector keeps an object that has any owner left, and removes only its other references.
-            if existing := [owner for owner in owners(item) if owner["uid"] in self.paths]:
-                item["metadata"]["ownerReferences"] = existing
-        self.collected = self.find_collected()
-        self.stored = dict(api.snapshot(api_version))
+        self.saved, listed_kinds = read_export(api_version, file)
+        self.certain_kinds = listed_kinds | {item["kind"] for item in self.saved.values()}
+        self.kinds = listed_kinds or self.certain_kinds | set(api.kinds(api_version))
+        self.graph = Graph(self.saved, self.was_exported)
+        self.not_created: set[str] = set()
+        self.stored: Objects = {}
+        self.read_cluster()
 
-    def sort_by_owners(self) -> list[list[str]]:
-        """Each level has its owners in earlier levels."""
-        sorter: TopologicalSorter[str] = TopologicalSorter()
-        for path, item in self.saved.items():
-            for owner in owners(item):
-                if owner["apiVersion"].split("/")[0] != self.api_version.split("/")[0]:
-                    raise Failure(f"{path} has an owner of another group, {owner['kind']} {owner['name']}; remove that reference, in the cluster or the export")
-            sorter.add(path, *(self.paths[owner["uid"]] for owner in owners(item) if owner["uid"] in self.paths))
-        try:
-            sorter.prepare()
-        except CycleError as error:
-            raise Failure(f"these objects own each other: {error.args[1]}; remove one reference, in the cluster or the export") from error
-        levels = []
-        while level := sorter.get_ready():
-            levels.append(list(level))
-            sorter.done(*level)
-        return levels
+    def was_exported(self, owner: Owner) -> bool:
+        """A kind that serves the exported version today may have served only another one at the time of an older export."""
+        if owner.api_version == self.api_version:
+            return owner.kind in self.kinds
+        return group_of(owner.api_version) == group_of(self.api_version) and owner.kind in self.certain_kinds
 
-    def find_collected(self) -> set[str]:
-        """Returns the objects that the garbage collector was about to delete or to orphan. It continues after the restore."""
-        collected: set[str] = set()
-        for path in (path for level in self.levels for path in level):
-            item = self.saved[path]
-            is_cascading = is_deleting(item) and {"foregroundDeletion", "orphan"} & set(item["metadata"].get("finalizers", []))
-            if is_cascading or any(owner["uid"] not in self.paths or self.paths[owner["uid"]] in collected for owner in owners(item)):
-                collected.add(path)
-        return collected
+    def read_cluster(self) -> None:
+        self.outside = OutsideOwners(self.api)
+        self.stored.clear()
+        self.stored.update(self.api.snapshot(self.api_version))
 
-    def wanted(self, path: str) -> Object:
-        """Returns the saved content with the new UIDs of its owners."""
-        item = content(self.saved[path])
-        if owners(item):
-            item["metadata"]["ownerReferences"] = [owner | {"uid": self.new_uid(owner["uid"])} for owner in owners(item)]
-        return item
+    def find_owner(self, path: str, link: Link) -> Found:
+        if link.is_outside:
+            return self.outside.find(link.owner)
+        if link.is_gone:
+            return Found({"metadata": {"uid": link.reference["uid"]}})
+        if link.path not in self.stored:
+            return Found({}, "is missing")
+        if is_cascading(self.stored[link.path]) and path not in self.graph.collected:
+            return Found({}, "is being deleted")
+        return Found(self.stored[link.path])
 
-    def new_uid(self, uid: str) -> str:
-        owner = self.stored.get(self.paths.get(uid, ""))
-        return str(owner["metadata"]["uid"]) if owner else uid
+    def wanted_references(self, path: str) -> list[Object]:
+        """Returns the references whose owners are in the cluster now, with the new UIDs."""
+        return [link.reference | {"uid": uid(owner)} for link in self.graph.kept_links(path) if (owner := self.find_owner(path, link).item)]
+
+    def wanted_status(self, path: str) -> Object:
+        stored = self.stored.get(path, {"metadata": {}})
+        # A delete raises the generation.
+        awaits_delete = is_deleting(self.saved[path]) and not is_deleting(stored)
+        return status_at(self.saved[path], generation(stored) + awaits_delete)
+
+    def preconditions(self, path: str) -> Object:
+        return {key: self.stored[path]["metadata"][key] for key in ("uid", "resourceVersion")}
+
+    def store(self, path: str, method: str, target: str, body: Object) -> None:
+        # Without Strict, the server would silently drop the fields that its CRD lacks.
+        self.stored[path] = without_field_lists(self.api.send(method, f"{target}?fieldValidation=Strict", body))
 
     def create(self, path: str) -> None:
+        item = content(self.saved[path]) | self.wanted_status(path)
+        if wanted := self.wanted_references(path):
+            item["metadata"]["ownerReferences"] = wanted
+        try:
+            if any(link.path in self.not_created for link in self.graph.kept_links(path)) and not self.api.may_patch(path):
+                raise Failure(f"{path}: waits for its owner, because this account may not patch the object to add the reference later")
+            self.store(path, "POST", path.rpartition("/")[0], item)
+        except Failure:
+            self.not_created.add(path)
+            raise
+
+    def restore(self, path: str) -> None:
+        is_new = path not in self.stored
+        if is_new:
+            self.create(path)
+        self.not_created.discard(path)
         saved = self.saved[path]
-        status = {"status": saved["status"]} if "status" in saved else {}
-        if any(self.paths[owner["uid"]] not in self.stored for owner in owners(saved) if owner["uid"] in self.paths):
-            return
-        wanted = self.wanted(path)
-        if path not in self.stored:
-            # Without Strict, the server would silently drop the fields that its CRD lacks.
-            self.stored[path] = self.api.send("POST", f"{path.rpartition('/')[0]}?fieldValidation=Strict", wanted | status)
         stored = self.stored[path]
+        status = self.wanted_status(path)
         # If only this script has created the object, its status can be the default of the CRD.
-        writers = [(entry.get("manager"), entry.get("subresource")) for entry in stored["metadata"].pop("managedFields", [])]
-        lacks_status = "status" not in stored or writers == [(MANAGER, None)]
-        if status and stored.get("status") != saved["status"] and lacks_status and content(stored) == wanted:
-            try:
-                self.stored[path] = self.api.send("PUT", f"{path}/status?fieldValidation=Strict", stored | status)
-            except NotFound:
-                if path not in self.collected:
-                    raise
-            self.stored[path]["metadata"].pop("managedFields", None)
+        lacks_status = is_new or "status" not in stored or writers(stored) == [(MANAGER, "")]
+        if status and lacks_status and stored.get("status") != status["status"] and content(stored) == content(saved):
+            self.store(path, "PUT", f"{path}/status", stored | status | {"metadata": stored["metadata"] | {"managedFields": None}})
+        # If this waited, the foreground deletion of an owner could pass the finalizer of the object, and reach its dependents.
+        if is_deleting(saved) and not is_cascading(saved):
+            self.delete(path)
+
+    def lacks_references(self, path: str) -> bool:
+        """Is false for an object that is no copy from this script, because its user may have removed an owner on purpose."""
+        saved = self.saved[path]
+        stored = self.stored.get(path)
+        if not stored or uid(stored) == uid(saved) or (path in self.graph.collected and (references(stored) or is_cascading(saved))):
+            return False
+        lacking = {reference["uid"] for reference in self.wanted_references(path)} - {reference["uid"] for reference in references(stored)}
+        return bool(lacking) and ((MANAGER, "") in writers(stored) or content(stored) == content(saved))
+
+    def add_references(self, path: str) -> None:
+        if self.lacks_references(path):
+            wanted = self.wanted_references(path)
+            merged = wanted + [reference for reference in references(self.stored[path]) if reference not in wanted]
+            self.store(path, "PATCH", path, {"metadata": self.preconditions(path) | {"ownerReferences": merged}})
 
     def delete(self, path: str) -> None:
-        if self.differences(path) == ["deletionTimestamp"]:
-            metadata = self.stored[path]["metadata"]
-            self.api.send("DELETE", path, {"preconditions": {key: metadata[key] for key in ("uid", "resourceVersion")}})
+        stored = self.stored.get(path)
+        if not stored or is_deleting(stored) or content(stored) != content(self.saved[path]):
+            return
+        if stored.get("status") == self.wanted_status(path).get("status"):
+            response = self.api.send("DELETE", path, {"preconditions": self.preconditions(path)})
+            if is_deleting(response):
+                self.stored[path] = without_field_lists(response)
+
+    def apply(self, activity: str, action: Callable[[str], None], paths: list[str]) -> int:
+        """The garbage collector can change or delete an object between two requests, so this reads it again after a conflict."""
+
+        def until_no_conflict(path: str) -> None:
+            try:
+                for _ in range(MAX_CONFLICTS):
+                    with suppress(Conflict):
+                        return action(path)
+                    self.stored[path] = without_field_lists(self.api.send("GET", path))
+                action(path)
+            except NotFound:
+                if path not in self.graph.collected or path not in self.stored:
+                    raise
+
+        return for_each(activity, until_no_conflict, paths)
+
+    def write(self) -> int:
+        """Returns the number of requests that failed."""
+        failures = sum(self.apply("restoring", self.restore, level) for level in self.graph.levels())
+        failures += self.apply("adding owners", self.add_references, [path for path in self.saved if self.lacks_references(path)])
+        failures += self.apply("deleting again", self.delete, [path for path, item in self.saved.items() if is_cascading(item)])
+        self.read_cluster()
+        return failures
+
+    def has_right_owners(self, path: str) -> bool:
+        stored = self.stored[path]
+        wanted = self.wanted_references(path)
+        kept = self.graph.kept_links(path)
+        # `count_unlinked` reports these.
+        ignored = {link.owner for link in kept if self.find_owner(path, link).problem}
+        if kept or uid(stored) == uid(self.saved[path]):
+            ignored |= {link.owner for link in self.graph.links[path] if link not in kept}
+        found = references(stored)
+        return all(reference in found for reference in wanted) and all(reference in wanted or Owner.of(stored, reference) in ignored for reference in found)
 
     def differences(self, path: str) -> list[str]:
         if path not in self.stored:
             return ["missing"]
-        wanted = self.wanted(path) | {"status": self.saved[path].get("status"), "deletionTimestamp": is_deleting(self.saved[path])}
-        found = content(self.stored[path]) | {"status": self.stored[path].get("status"), "deletionTimestamp": is_deleting(self.stored[path])}
-        return [key for key in wanted | found if wanted.get(key) != found.get(key)]
+        wanted = comparable(self.saved[path])
+        found = comparable(self.stored[path])
+        return [key for key in wanted | found if wanted.get(key) != found.get(key) or (key == "metadata" and not self.has_right_owners(path))]
 
-    def write(self) -> int:
-        """Returns the number of requests that failed."""
-        failures = sum(for_each("restoring", self.create, level) for level in self.levels)
-        failures += for_each("deleting again", self.delete, [path for path, item in self.saved.items() if is_deleting(item)])
-        self.stored.clear()
-        self.stored.update(self.api.snapshot(self.api_version))
-        return failures
+    def count_others(self) -> int:
+        """Names the objects that the export lacks."""
+        others = [path for path, item in self.stored.items() if path not in self.saved and item["kind"] in self.kinds]
+        for path in others:
+            log(f"{path}: not in the export")
+        return len(others)
 
-    def compare(self) -> None:
-        compared = [path for path in self.saved if path not in self.collected]
-        problems = [f"{path}: {', '.join(fields)}" for path in compared if (fields := self.differences(path))]
-        problems += [f"{path}: not in the export" for path in self.stored if path not in self.saved]
-        for path in sorted(self.collected):
+    def count_unlinked(self, paths: list[str]) -> int:
+        """Names each outside owner and each owner with a problem, and counts the objects that have the latter."""
+        unlinked = set()
+        for path in paths:
+            for link in self.graph.kept_links(path):
+                if problem := self.find_owner(path, link).problem:
+                    log(f"{path}: its owner {link.owner} {problem}")
+                    unlinked.add(path)
+                elif link.is_outside:
+                    log(f"{path}: its owner {link.owner} was found by name")
+        return len(unlinked)
+
+    def compare(self, allow_others: bool) -> None:
+        for path in sorted(self.graph.collected):
             log(f"{path}: not compared, because the garbage collector was working on it during the export")
-        if problems:
-            log("\n".join(problems))
-            raise Failure(f"the cluster differs from the export in {len(problems)} objects; do not start the application")
+        compared = [path for path in self.saved if path not in self.graph.collected]
+        unlinked = self.count_unlinked(compared)
+        different = 0 if allow_others else self.count_others()
+        for path in compared:
+            if fields := self.differences(path):
+                log(f"{path}: {', '.join(fields)}")
+                different += 1
+        if different:
+            raise Failure(f"the cluster differs from the export in {different} objects; do not start the application")
+        if unlinked:
+            raise Failure(f"all {len(compared)} objects exist, but {unlinked} lack an owner; create the owners above or let this account read them, and repeat the restore")
         log(f"all {len(compared)} objects equal the export")
 
 
@@ -277,15 +660,21 @@ def main() -> None:
     parser.add_argument("command", choices=["export", "restore", "compare"])
     parser.add_argument("api_version", help="the group and version, such as shop.example.com/v1")
     parser.add_argument("file", type=Path)
+    parser.add_argument("--allow-other-objects", action="store_true", help="restore or compare although the cluster has objects that the export lacks")
     args, kubectl_options = parser.parse_known_args()
     os.umask(0o077)
+    # The API server accepts objects with 10,000 levels, and Python by default only 1,000.
+    sys.setrecursionlimit(25_000)
+    threading.stack_size(16 << 20)
     with connect(kubectl_options) as api:
         if args.command == "export":
             export(api, args.api_version, args.file)
             return
-        restore = Restore(api, args.api_version, read_export(args.api_version, args.file))
+        restore = Restore(api, args.api_version, args.file)
+        if args.command == "restore" and not args.allow_other_objects and (others := restore.count_others()):
+            raise Failure(f"the cluster has {others} objects that the export lacks, so nothing was written; check the context, or add --allow-other-objects")
         failures = restore.write() if args.command == "restore" else 0
-        restore.compare()
+        restore.compare(args.allow_other_objects)
         if failures:
             raise Failure(f"{failures} requests failed; run the restore again")
 
@@ -293,7 +682,9 @@ def main() -> None:
 if __name__ == "__main__":
     try:
         main()
-    except (Failure, OSError, http.client.HTTPException) as error:
+    except (Failure, OSError) as error:
         sys.exit(f"FAILED: {error}")
+    except RecursionError:
+        sys.exit("FAILED: an object is nested too deeply for this version of Python; run the script with Python 3.11")
     except KeyboardInterrupt:
         sys.exit("FAILED: interrupted; run the same command again")

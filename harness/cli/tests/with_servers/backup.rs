@@ -1,5 +1,10 @@
 //! Runs the commands of `docs/backup.md` between two control planes. kubectl, and not the script, judges the result.
 
+mod cases;
+mod clusters;
+mod graphs;
+mod promise;
+
 use std::collections::BTreeSet;
 
 use kab_lab::local::ComponentSpec;
@@ -107,7 +112,7 @@ fn the_procedure_moves_all_data_despite_a_kill_and_overwrites_nothing() {
     let config = sandbox.path().join("config");
     std::fs::write(&config, kubeconfig([("old", &old), ("new", &new)]).to_string()).unwrap();
     let shell = Shell::new(&sandbox, &config);
-    let [export, install, restore, finish] = &commands_of("backup.md")[..] else {
+    let [export, install, restore, finish, _grant] = &commands_of("backup.md")[..] else {
         panic!("the page has changed")
     };
 

@@ -1,0 +1,347 @@
+//! Tests single rules of the script. The cases share two control planes.
+
+use kab_test_needs::needs;
+use serde_json::{Value, json};
+
+use super::clusters::{
+    ACCOUNT, BETA, CARRIER, CONFIG_MAP, Clusters, DEPOT, EARLIER, FINALIZER, Objects, PARCEL,
+    ROUTE, SECRET, V1, is_deleting, reference, references,
+};
+use super::{NEW, OLD, SCRIPT, promise};
+use crate::common::{KabProcess, assert_exit};
+
+#[needs(kubectl)]
+#[test]
+fn a_restore_keeps_each_live_object() {
+    // The first cases need no garbage collector, which finds new kinds only after up to 30 s.
+    run_cases(&[
+        other_objects_stop_a_restore_before_its_first_write,
+        an_unrelated_export_keeps_the_earlier_file,
+        a_server_can_have_a_path,
+        a_pending_change_stays_pending,
+        outside_owners_and_cycles_are_restored,
+        a_repeat_adds_only_the_missing_owner,
+        promise::seeded_graphs_survive,
+        the_earlier_export_and_role_still_work,
+    ]);
+}
+
+#[needs(nightly)]
+#[test]
+fn a_restore_copes_with_rare_objects_and_failures() {
+    run_cases(&[
+        an_outside_owner_must_survive_too,
+        large_and_deep_objects_are_restored,
+        a_patch_keeps_a_concurrent_change,
+        a_rejected_owner_delays_its_dependents_only_with_the_earlier_role,
+    ]);
+}
+
+fn run_cases(cases: &[fn(&Clusters)]) {
+    let clusters = Clusters::start();
+    for case in cases {
+        case(&clusters);
+        clusters.clear();
+        clusters.shell.succeeds("rm -f ./*.gz*");
+    }
+}
+
+#[track_caller]
+fn run(clusters: &Clusters, arguments: &str, code: i32) -> String {
+    assert_exit(&clusters.command(SCRIPT, arguments).output().unwrap(), code)
+}
+
+#[track_caller]
+fn export(clusters: &Clusters) -> String {
+    run(clusters, &format!("export {V1} v1.gz --context old"), 0)
+}
+
+#[track_caller]
+fn restore(clusters: &Clusters, context: &str, code: i32) -> String {
+    run(clusters, &format!("restore {V1} v1.gz --context {context}"), code)
+}
+
+#[track_caller]
+fn assert_contains(output: &str, texts: &[&str]) {
+    for text in texts {
+        assert!(output.contains(text), "{text:?} is not in: {output}");
+    }
+}
+
+#[track_caller]
+fn assert_owners(objects: &Objects, dependent: &str, owners: &[&str]) {
+    let expected: Vec<_> = owners.iter().map(|&owner| reference(&objects[owner])).collect();
+    assert_eq!(references(&objects[dependent]), expected, "{dependent}");
+}
+
+fn other_objects_stop_a_restore_before_its_first_write(clusters: &Clusters) {
+    let old = &clusters.old;
+    old.add(PARCEL, "kept", &[]);
+    let returned = old.add(PARCEL, "returned", &[]);
+    export(clusters);
+    old.delete(&returned, "Background");
+    let newer = old.add(DEPOT, "newer", &[]);
+    let before = clusters.read_with_kubectl("old");
+    assert_contains(
+        &restore(clusters, "old", 1),
+        &["newer: not in the export", "--allow-other-objects"],
+    );
+    assert_eq!(clusters.read_with_kubectl("old"), before);
+
+    restore(clusters, "old --allow-other-objects", 0);
+    let mut after = clusters.read_with_kubectl("old");
+    assert!(after.remove("returned").is_some());
+    assert_eq!(after, before);
+
+    old.delete(&newer, "Background");
+    old.delete(&returned, "Background");
+    restore(clusters, "old", 0);
+    assert!(clusters.read_with_kubectl("old").contains_key("returned"));
+}
+
+fn an_unrelated_export_keeps_the_earlier_file(clusters: &Clusters) {
+    let shell = &clusters.shell;
+    shell.succeeds("echo damaged > v1.gz");
+    clusters.old.add(PARCEL, "first", &[]);
+    assert_contains(&export(clusters), &["kept as v1.gz.old-1"]);
+    clusters.old.add(PARCEL, "second", &[]);
+    assert!(!export(clusters).contains("shares no UID"));
+    shell.succeeds("cp v1.gz good.gz");
+    clusters.new.add(PARCEL, "first", &[]);
+    let output = run(clusters, &format!("export {V1} v1.gz --context new"), 0);
+    assert_contains(&output, &["shares no UID", "kept as v1.gz.old-2"]);
+    shell.succeeds(
+        "grep damaged v1.gz.old-1; cmp good.gz v1.gz.old-2; test $(zcat v1.gz | wc -l) = 2",
+    );
+}
+
+fn a_server_can_have_a_path(clusters: &Clusters) {
+    let shell = &clusters.shell;
+    clusters.old.add(PARCEL, "behind-a-gateway", &[]);
+    let _gateway = KabProcess::start(shell.command(&format!(
+        "exec {OLD} --as {ACCOUNT} proxy --port 0 --api-prefix /clusters/one/ > gateway"
+    )));
+    shell.await_success(&format!("{OLD} version; grep 127.0.0.1 gateway"), "");
+    shell.succeeds(&format!(
+        "export KUBECONFIG=gateway-config
+        kubectl config set-cluster one --server http://$(grep -o '127.*' gateway)/clusters/one
+        kubectl config set-context one --cluster one
+        {SCRIPT} export {V1} v1.gz --context one
+        zgrep behind-a-gateway v1.gz"
+    ));
+}
+
+fn a_pending_change_stays_pending(clusters: &Clusters) {
+    let status = |observed: i64| json!({ "observedGeneration": observed, "conditions": [{ "observedGeneration": observed }], "route": { "observedGeneration": 2 } });
+    for (name, observed) in [("pending", 1), ("current", 2)] {
+        let parcel = clusters.old.add(PARCEL, name, &[]);
+        clusters.old.patch(&parcel, &json!({ "spec": { "weight": 2 } }));
+        clusters.old.patch(&parcel, &json!({ "status": status(observed) }));
+    }
+    export(clusters);
+    run(clusters, &format!("compare {V1} v1.gz --context old"), 0);
+    restore(clusters, "new", 0);
+    let new = clusters.read_with_kubectl("new");
+    for (name, observed) in [("pending", 0), ("current", 1)] {
+        assert_eq!(new[name]["metadata"]["generation"], 1);
+        assert_eq!(new[name]["status"], status(observed));
+    }
+    clusters.new.patch(&new["pending"], &json!({ "status": status(1) }));
+    assert_contains(&restore(clusters, "new", 1), &["pending: status"]);
+}
+
+/// Restores into the old cluster, which is like one whose garbage collector has not found a new kind yet.
+fn an_outside_owner_must_survive_too(clusters: &Clusters) {
+    let old = &clusters.old;
+    let carrier = old.add(CARRIER, "carrier", &[]);
+    let closed = old.add(ROUTE, "closed", &[CARRIER.gone("carrier")]);
+    let open = old.add(ROUTE, "open", &[reference(&closed), reference(&carrier)]);
+    let parcels = [("on-closed", &closed), ("on-open", &open)]
+        .map(|(name, route)| old.add(PARCEL, name, &[reference(route)]));
+    export(clusters);
+    parcels.iter().for_each(|parcel| old.delete(parcel, "Background"));
+    assert_contains(
+        &restore(clusters, "old", 1),
+        &["depends on Carrier carrier", "but 1 lack an owner"],
+    );
+    let restored = clusters.read_with_kubectl("old");
+    assert_owners(&restored, "on-closed", &[]);
+    assert_owners(&restored, "on-open", &["open"]);
+}
+
+fn large_and_deep_objects_are_restored(clusters: &Clusters) {
+    let shell = &clusters.shell;
+    let deep = "[".repeat(1200) + &"]".repeat(1200);
+    let large = format!("\"{}\"", "ü".repeat(600_000));
+    let mut parcel = PARCEL.object("odd");
+    parcel["spec"] = "SPEC".into();
+    let spec = format!(r#"{{"deep":{deep},"large":{large}}}"#);
+    shell
+        .run(&format!("{OLD} create -f -"), &parcel.to_string().replace("\"SPEC\"", &spec))
+        .unwrap();
+    export(clusters);
+    restore(clusters, "new", 0);
+    assert!(shell.succeeds(&format!("{NEW} get parcel odd -o 'jsonpath={{.spec}}'")) == spec);
+    // serde_json cannot read this depth.
+    shell.succeeds(&format!("{OLD} delete parcel odd; {NEW} delete parcel odd"));
+}
+
+fn outside_owners_and_cycles_are_restored(clusters: &Clusters) {
+    let old = &clusters.old;
+    for (kind, name) in [(ROUTE, "route"), (CARRIER, "carrier"), (CONFIG_MAP, "tariff")] {
+        old.add(PARCEL, &format!("of-{name}"), &[reference(&old.add(kind, name, &[]))]);
+        if kind != ROUTE {
+            clusters.new.add(kind, name, &[]);
+        }
+    }
+    let left = old.add(PARCEL, "left", &[]);
+    old.set_owners(&left, &[reference(&old.add(PARCEL, "right", &[reference(&left)]))]);
+    let output = export(clusters);
+    assert_contains(
+        &output,
+        &[
+            "the kind Route is left out",
+            "of-tariff: a restore needs its owner ConfigMap tariff",
+            "Route route",
+            "Carrier carrier",
+        ],
+    );
+    assert!(!output.contains("Parcel"), "{output}");
+    run(clusters, &format!("export {BETA} beta.gz --context old"), 0);
+    run(clusters, &format!("restore {BETA} beta.gz --context new"), 0);
+    assert_eq!(restore(clusters, "new", 0).matches("was found by name").count(), 3);
+    let new = clusters.survivors();
+    for owner in ["route", "carrier", "tariff"] {
+        assert_owners(&new, &format!("of-{owner}"), &[owner]);
+    }
+    assert_owners(&new, "left", &["right"]);
+    assert_owners(&new, "right", &["left"]);
+}
+
+fn a_repeat_adds_only_the_missing_owner(clusters: &Clusters) {
+    let Clusters { old, new, .. } = clusters;
+    let mut unknown = CARRIER.gone("unknown");
+    unknown["apiVersion"] = "no group/ü".into();
+    let owners = [
+        ("waiting", CONFIG_MAP.gone("late"), "late (v1) is missing"),
+        ("replaced", CONFIG_MAP.gone("late"), "late (v1) is missing"),
+        ("of-leaving", CONFIG_MAP.gone("leaving"), "leaving (v1) is being deleted"),
+        ("of-secret", SECRET.gone("secret"), "secrets/secret: 403"),
+        ("of-path", CONFIG_MAP.gone("../configmaps/late"), "no object can have that name"),
+        ("of-text", CONFIG_MAP.gone("late?ü\nx"), "late?ü x (v1) is missing"),
+        ("of-unknown", unknown, "does not serve that kind"),
+    ];
+    for (name, owner, _) in &owners {
+        old.add(PARCEL, name, std::slice::from_ref(owner));
+    }
+    new.add(SECRET, "secret", &[]);
+    let leaving = new.add(CONFIG_MAP, "leaving", &[]);
+    new.delete(
+        &new.patch(&leaving, &json!({ "metadata": { "finalizers": [FINALIZER] } })),
+        "Background",
+    );
+    export(clusters);
+    let output = restore(clusters, "new", 1);
+    let restored = clusters.survivors();
+    for (name, _, message) in owners {
+        assert_contains(&output, &[&format!("{name}: its owner"), message]);
+        assert_owners(&restored, name, &[]);
+    }
+
+    let late = new.add(CONFIG_MAP, "late", &[]);
+    let added = reference(&new.add(CARRIER, "added", &[]));
+    new.patch(
+        &restored["waiting"],
+        &json!({ "spec": { "weight": 9 }, "metadata": { "ownerReferences": [added] } }),
+    );
+    let mut replacement = PARCEL.object("replaced");
+    replacement["spec"]["weight"] = 9.into();
+    new.delete(&replacement, "Background");
+    new.create(&replacement);
+    let mut expected = clusters.read_with_kubectl("new");
+    restore(clusters, "new", 1);
+    let found = clusters.survivors();
+    let metadata = &mut expected.get_mut("waiting").unwrap()["metadata"];
+    metadata["ownerReferences"] = json!([reference(&late), added]);
+    metadata["resourceVersion"] = found["waiting"]["metadata"]["resourceVersion"].clone();
+    assert_eq!(found, expected);
+}
+
+fn a_patch_keeps_a_concurrent_change(clusters: &Clusters) {
+    let Clusters { old, new, shell, .. } = clusters;
+    old.add(PARCEL, "waiting", &[CONFIG_MAP.gone("late")]);
+    old.add(PARCEL, "delayed", &[]);
+    export(clusters);
+    let waiting = new.add(PARCEL, "waiting", &[]);
+    new.add(CONFIG_MAP, "late", &[]);
+    let hold = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/with_servers/backup/hold-creates.yaml");
+    shell.succeeds(&format!("{NEW} create -f {hold}"));
+    let probe = format!(
+        "echo '{}' | {NEW} create --validate=false --dry-run=server -f -",
+        PARCEL.object("probe")
+    );
+    shell.await_error(&probe, "status unknown");
+    let mut repeat = KabProcess::start(
+        clusters.command(SCRIPT, &format!("restore {V1} v1.gz --context new --v=6")),
+    );
+    repeat.await_line("403 Forbidden");
+    new.set_owners(&waiting, &[reference(&new.add(CARRIER, "added", &[]))]);
+    shell.succeeds(&format!("{NEW} delete -f {hold}"));
+    assert_contains(&repeat.wait().stderr, &["409 Conflict", "waiting: metadata"]);
+    assert_owners(&clusters.survivors(), "waiting", &["late", "added"]);
+}
+
+/// Exports a depot that owns a parcel, and restores them while the CRD rejects the depot, and again afterwards.
+/// Returns the objects between the two restores.
+fn restore_rejected_owner(clusters: &Clusters) -> Objects {
+    let shell = &clusters.shell;
+    let depot = clusters.old.add(DEPOT, "depot", &[]);
+    clusters.old.add(PARCEL, "stored", &[reference(&depot)]);
+    export(clusters);
+    let require = |fields: Value| {
+        let patch = json!([{ "op": "add", "path": "/spec/versions/0/schema/openAPIV3Schema/required", "value": fields }]);
+        shell
+            .succeeds(&format!("{NEW} patch crd depots.shop.example.com --type json -p '{patch}'"));
+    };
+    let probe = format!(
+        "echo '{}' | {NEW} create --validate=false --dry-run=server -f -",
+        DEPOT.object("probe")
+    );
+    require(json!(["status"]));
+    shell.await_error(&probe, "Required");
+    assert_contains(&restore(clusters, "new", 1), &["422", "depot: missing"]);
+    require(json!([]));
+    shell.await_success(&probe, "");
+    let between = clusters.survivors();
+    restore(clusters, "new", 0);
+    assert_owners(&clusters.survivors(), "stored", &["depot"]);
+    between
+}
+
+/// The role stays, so only the last case of a test can call this.
+fn install_earlier_role(clusters: &Clusters) {
+    clusters.shell.succeeds(&format!("{NEW} apply -f {EARLIER}/backup-role.yaml"));
+    clusters.shell.await_error(&format!("{NEW} auth can-i patch parcels --as {ACCOUNT} >&2"), "no");
+}
+
+fn a_rejected_owner_delays_its_dependents_only_with_the_earlier_role(clusters: &Clusters) {
+    assert_owners(&restore_rejected_owner(clusters), "stored", &[]);
+    clusters.clear();
+    install_earlier_role(clusters);
+    assert!(restore_rejected_owner(clusters).is_empty());
+}
+
+fn the_earlier_export_and_role_still_work(clusters: &Clusters) {
+    install_earlier_role(clusters);
+    clusters.shell.succeeds(&format!("gzip < {EARLIER}/backup-export.jsonl > v1.gz"));
+    clusters.new.add(ROUTE, "route", &[]);
+    for _ in 0..2 {
+        assert_contains(&restore(clusters, "new", 0), &["abandoned: not compared"]);
+        let new = clusters.survivors();
+        assert_eq!(Vec::from_iter(new.keys()), ["depot", "returned", "route", "routed", "stored"]);
+        assert_owners(&new, "stored", &["depot"]);
+        assert_owners(&new, "routed", &["route"]);
+        assert_eq!(new["stored"]["status"], json!({ "shelf": 7 }));
+        assert!(is_deleting(&new["returned"]));
+    }
+}

@@ -120,7 +120,7 @@ fn a_start_that_fails_or_is_interrupted_leaves_nothing() {
 fn servers_start_again_and_tokens_are_renewed() {
     let sandbox = Sandbox::new();
     let (database, _) = up(&sandbox, "database", "conventional");
-    for server in ["postgres", "nats-server"] {
+    for server in ["postgres", "nats.conf"] {
         kill_and_await_restart(&database, server);
         database.assert_serves();
     }

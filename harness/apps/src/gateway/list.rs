@@ -38,7 +38,8 @@ pub(super) struct ListParams {
     params(ListParams),
     responses(
         (status = 200, description = "A page of Todos", body = PageView<'static>,
-            headers(("Stale" = bool, description = "Present if the response comes from a cache, because the control plane is down"))),
+            headers(("Stale" = bool, description = "Present if the response comes from a cache, because the control plane is down"),
+                    ("Age" = u64, description = "With `Stale`: the seconds since that cache was last up to date"))),
         (status = 400, description = "A parameter is invalid"),
         (status = 403, description = "Not allowed"),
         (status = 410, description = "`continue` has expired; start again without it"),

@@ -83,7 +83,8 @@ pub(super) async fn create<S: Store + NoticeStore>(
     responses(
         (status = 200, description = "The Todo", body = TodoView<'static>,
             headers(("ETag" = String, description = "Version of the Todo"),
-                    ("Stale" = bool, description = "Present if the response comes from a cache, because the control plane is down"))),
+                    ("Stale" = bool, description = "Present if the response comes from a cache, because the control plane is down"),
+                    ("Age" = u64, description = "With `Stale`: the seconds since that cache was last up to date"))),
         (status = 304, description = "The client already has this version"),
         (status = 403, description = "Not allowed"),
         (status = 404, description = "No such Todo"),

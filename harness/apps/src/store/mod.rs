@@ -77,6 +77,14 @@ pub struct Entity {
     pub op: Option<OpId>,
 }
 
+/// A result from the cache for outages.
+#[derive(Debug)]
+pub struct Stale<T> {
+    pub value: T,
+    /// The time since the cache was last in contact with the store.
+    pub age: Duration,
+}
+
 /// Filter and paging of a list request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Query {
@@ -246,12 +254,12 @@ pub trait Store: Send + Sync + 'static {
     fn list(&self, op: Option<OpId>, query: &Query) -> impl Future<Output = Timed<Page>> + Send;
 
     /// Returns the last known version of an entity, if the store keeps a cache for outages.
-    fn get_stale(&self, _code: &str) -> Option<Entity> {
+    fn get_stale(&self, _code: &str) -> Option<Stale<Entity>> {
         None
     }
 
     /// Returns a page from that cache.
-    fn list_stale(&self, _query: &Query) -> Option<Page> {
+    fn list_stale(&self, _query: &Query) -> Option<Stale<Page>> {
         None
     }
 

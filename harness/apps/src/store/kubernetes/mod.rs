@@ -18,8 +18,8 @@ use serde_json::Value;
 
 use super::url::escaped;
 use super::{
-    ChangeStream, Draft, Entity, Limitation, Page, Position, Query, Revision, Store, StoreError,
-    Timed, Write,
+    ChangeStream, Draft, Entity, Limitation, Page, Position, Query, Revision, Stale, Store,
+    StoreError, Timed, Write,
 };
 use crate::defect::{Defect, Defects};
 use crate::entity::{Todo, is_name, name_of};
@@ -32,7 +32,7 @@ mod object;
 mod status;
 mod upstream;
 
-use breaker::Breaker;
+use breaker::{Breaker, Verb};
 use changes::Versioned;
 use index::Index;
 use object::{StoredMetadata, StoredTodo, unreadable};
@@ -113,16 +113,15 @@ impl KubernetesStore {
 
     /// Starts the cache and the probes that stale reads need.
     pub fn enable_stale_reads(&mut self) {
-        self.index();
-        self.breaker = Some(Breaker::start(&self.upstream, &self.collection));
+        self.breaker = Some(Breaker::start(&self.upstream, &self.collection, self.index()));
     }
 
     fn index(&self) -> &Index {
         self.index.get_or_init(|| Index::start(self.todos.clone()))
     }
 
-    fn stale_index(&self) -> Option<&Index> {
-        self.breaker.as_ref()?.may_read().then(|| self.index())
+    fn stale_index(&self, verb: Verb) -> Option<&Index> {
+        self.breaker.as_ref()?.allows(verb).then(|| self.index())
     }
 
     fn name<'a>(&self, code: &'a str) -> Cow<'a, str> {
@@ -310,18 +309,24 @@ impl Store for KubernetesStore {
         })
     }
 
-    fn get_stale(&self, code: &str) -> Option<Entity> {
-        self.stale_index()?.get(&self.name(code)).filter(|entity| entity.code == code)
+    fn get_stale(&self, code: &str) -> Option<Stale<Entity>> {
+        let index = self.stale_index(Verb::Get)?;
+        let age = index.age()?;
+        let value = index.get(&self.name(code)).filter(|entity| entity.code == code)?;
+        Some(Stale { value, age })
     }
 
-    fn list_stale(&self, query: &Query) -> Option<Page> {
+    fn list_stale(&self, query: &Query) -> Option<Stale<Page>> {
         let after = match &query.from {
             Some(token) => token.strip_prefix(STALE_TOKEN)?,
             None => "",
         };
         let limit = if self.paged { query.page_size() } else { u32::MAX };
-        let page = self.stale_index()?.page(query.when.as_deref(), after, limit).ok()?;
-        Some(Page { next: page.next.map(|name| format!("{STALE_TOKEN}{name}")), ..page })
+        let index = self.stale_index(Verb::List)?;
+        let age = index.age()?;
+        let page = index.page(query.when.as_deref(), after, limit).ok()?;
+        let next = page.next.map(|name| format!("{STALE_TOKEN}{name}"));
+        Some(Stale { value: Page { next, ..page }, age })
     }
 
     async fn update(
@@ -386,6 +391,13 @@ impl Store for KubernetesStore {
             };
             let mut removed = self.request(Method::DELETE, &path, options, op).await;
             removed.sent = first_sent;
+            let may_be_deleted = matches!(
+                removed.result,
+                Ok(_) | Err(StoreError::NotFound(_) | StoreError::Indeterminate(_))
+            );
+            if may_be_deleted && self.breaker.is_some() {
+                self.index().forget(&self.name(code), &entity);
+            }
             // A conflict means that the Todo or its status changed after the read.
             let retry =
                 matches!(removed.result, Err(StoreError::Conflict(_))) && attempt < MAX_ATTEMPTS;

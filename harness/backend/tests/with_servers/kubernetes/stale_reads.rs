@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use http_body_util::Full;
-use k8s_openapi::api::rbac::v1::RoleBinding;
+use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use kab_backend::system::System;
-use kube::api::{Api, DeleteParams, ListParams};
-use serde_json::Value;
+use kab_evidence::clock::Mono;
+use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams};
+use serde_json::{Value, json};
 
 use crate::support::{ControlPlane, Instance, SystemConfig, TIMEOUT, exchange};
 
@@ -28,6 +29,18 @@ async fn read_until(instance: &Instance, rest: &str, is_met: impl Fn(&Response) 
 
 fn is_stale(response: &Response) -> bool {
     response.headers().contains_key("stale")
+}
+
+fn age(response: &Response) -> Duration {
+    Duration::from_secs(response.headers()["age"].to_str().unwrap().parse().unwrap())
+}
+
+/// Leaves the gateway only `verbs`. A watch that is already open continues.
+async fn restrict(instance: &Instance, verbs: &[&str]) {
+    let roles: Api<Role> = Api::namespaced(instance.admin.clone(), &instance.spec.namespace);
+    let rule = json!({ "apiGroups": ["k8sasbackend.com"], "resources": ["todos"], "verbs": verbs });
+    let patch = Patch::Merge(json!({ "rules": [rule] }));
+    roles.patch("gateway", &PatchParams::default(), &patch).await.unwrap();
 }
 
 /// Deploys a system with the Todos `a` and `b` in its cache.
@@ -86,4 +99,51 @@ async fn an_outage_gives_marked_reads_and_rejects_only_unsent_writes() {
         assert_eq!(early_write.0, 503);
         assert!(stale.todos().get_opt("early").await.unwrap().is_none());
     }
+}
+
+#[tokio::test]
+async fn a_second_outage_undoes_neither_a_delete_nor_the_revocation_of_list() {
+    let plane = ControlPlane::start().await;
+    let healthy = deploy(&plane, "healthy", true).await;
+    // The informer of this gateway cannot return after the first outage.
+    let behind = deploy(&plane, "behind", true).await;
+    restrict(&behind, &["get", "delete"]).await;
+    read_until(&behind, "", |response| response.status() == 403).await;
+
+    let server =
+        plane.local.children().into_iter().find(|child| child.name() == "kube-apiserver").unwrap();
+    server.pause();
+    for instance in [&healthy, &behind] {
+        read_until(instance, "/a", |response| is_stale(response) || response.status() == 503).await;
+    }
+    let first_outage = Mono::now();
+    server.resume();
+    for instance in [&healthy, &behind] {
+        read_until(instance, "/a", |response| response.status() == 200 && !is_stale(response))
+            .await;
+        assert!(!read(instance, "/a").await.headers().contains_key("age"));
+        let todo = crate::support::todo("c", "m", "2027-01-02T03:04:05Z");
+        instance.todos().create(&Default::default(), &todo).await.unwrap();
+        let url = format!("{}/api/todo/a", instance.deployed.gateway_url());
+        let deleted = exchange(http::Request::delete(url).body(Full::default()).unwrap()).await;
+        assert_eq!(deleted.status(), 200);
+    }
+    read_until(&healthy, "?cached=true&when=2027-01-02T03:04:05Z", |page| {
+        page.body()["items"][0].is_object()
+    })
+    .await;
+
+    server.pause();
+    read_until(&behind, "/b", is_stale).await;
+    for rest in ["/a", "/c", ""] {
+        assert_eq!(read(&behind, rest).await.status(), 503, "{rest}");
+    }
+    let page = read(&healthy, "").await;
+    let codes: Vec<_> =
+        page.body()["items"].as_array().unwrap().iter().map(|todo| &todo["code"]).collect();
+    assert_eq!(codes, ["b", "c"]);
+    let unwatched = Mono::now().since(first_outage);
+    let older = age(&read(&behind, "/b").await);
+    assert!(older >= unwatched && older > age(&page), "{older:?}, {page:?}");
+    server.resume();
 }

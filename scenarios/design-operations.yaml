@@ -8,7 +8,7 @@ metadata:
 spec:
   question: >-
     kab installs the recommended design over 200 orders, and over some older ones that break its limits for labels and
-    annotations. With the optional guards in force, a tenant sends the requests of kubectl. A faulty tenant sends large
+    annotations. With the optional guards and a budget for writes in force, a tenant sends the requests of kubectl. A faulty tenant sends large
     orders, updates in a loop, and stops reading. Then kab upgrades the CRD and rolls it back, runs the garbage collector and a storage migration, restores an
     exported order as Velero would, removes a tenant, and deletes the application's files twice. Is an order lost, does an
     operation fail or hang, or is the other tenant harmed? The rollback follows the upgrade at once, so no order has data in the new field.
@@ -34,6 +34,8 @@ spec:
       - { label: Orders that are missing, value: open.stored.missing, harm: above 0 }
   tier: quick
   systems: [bare]
+  # The webhook of design-budget/. Its burst lets the faulty tenant fill its quota.
+  writeBudget: { perSecond: 25kB, burst: 20MB }
   cluster:
     controllerManager:
       flags: { controllers: "namespace-controller,garbage-collector-controller,resourcequota-controller,storage-version-migrator-controller" }
@@ -311,8 +313,26 @@ spec:
       after: 3s
       request: &backup { as: admin, headers: { impersonate-user: "system:serviceaccount:shop-backup:backup" }, path: "/apis/shop.example.com/v1/orders?limit=1", deadline: 1m }
     - { name: backupOfTenant, parallel: true, after: 3s, request: { <<: *backup, path: "/apis/shop.example.com/v1/namespaces/{namespace}-0/orders?limit=1" } }
-    # The migration below would need a minute for these orders.
-    - { name: cleared, request: { as: admin, method: DELETE, path: *theirs, deadline: 1m } }
+    # The migration below would need a minute for these orders. On a slow machine, one request does not delete them all.
+    - name: cleared
+      request:
+        as: admin
+        method: DELETE
+        path: "/apis/shop.example.com/v1/namespaces/{namespace}-0/orders?fieldSelector=metadata.name!=large-0"
+        deadline: 1m
+        until: { status: 200, atMost: 5m }
+
+    # First aid stops the faulty account, and stays in force for all that follows.
+    - name: account
+      request:
+        as: admin
+        headers: *asFaulty
+        method: POST
+        path: /apis/authentication.k8s.io/v1/selfsubjectreviews
+        body: { apiVersion: authentication.k8s.io/v1, kind: SelfSubjectReview }
+        select: /status/userInfo/username
+    - { name: firstAid, apply: { manifests: [design-templates/stop-writer.yaml] } }
+    - { name: stopped, request: { <<: *faulty, method: PATCH, path: *first, body: { spec: { note: stopped } }, until: { status: 403, atMost: 30s } } }
 
     # An upgrade, and its rollback.
     - name: upgraded
@@ -594,7 +614,7 @@ spec:
 
     - id: the-guards-are-in-force
       control: true
-      statement: The guards reject a long annotation and a late finalizer, and only they keep the CRD from being deleted.
+      statement: The guards reject a long annotation, a late finalizer and a stopped account, and only they keep the CRD from being deleted.
       otherwise: The guards are not active, or something else protects the CRD.
-      confirmed: counted.found && tooLarge.status == 403 && lateFinalizer.status == 403 && deletable.status == 200
-      refuted: "!counted.found || tooLarge.status != 403 || lateFinalizer.status != 403 || deletable.status != 200"
+      confirmed: counted.found && tooLarge.status == 403 && lateFinalizer.status == 403 && stopped.status == 403 && deletable.status == 200
+      refuted: "!counted.found || tooLarge.status != 403 || lateFinalizer.status != 403 || stopped.status != 403 || deletable.status != 200"

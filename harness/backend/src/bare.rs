@@ -106,9 +106,9 @@ impl BareSystem {
             webhook::at_url(&format!("https://{}{BUDGET_PATH}", running.address()?), &authority);
         self.processes.push(running.child);
         let name = cluster_name(&self.spec.namespace);
-        let hook = webhook::budget(&name, &resource.group, &resource.plural, &client_config);
+        let hooks = webhook::budget(&name, &resource.group, &resource.plural, &client_config);
         let configurations: Api<ValidatingWebhookConfiguration> = Api::all(self.client.clone());
-        apply(&configurations, MANAGER, &name, &webhook::configuration(&name, &[hook])).await
+        apply(&configurations, MANAGER, &name, &webhook::configuration(&name, &hooks)).await
     }
 
     pub fn namespace(&self) -> &str {

@@ -5,11 +5,12 @@ use std::path::Path;
 use crate::common::files_below;
 
 /// `with_servers::design` runs the scenario.
-const TESTS: [&str; 4] = [
+const TESTS: [&str; 5] = [
     include_str!("../../../scenarios/design-operations.yaml"),
     include_str!("with_servers/design_files.rs"),
     include_str!("with_servers/backup.rs"),
     include_str!("with_servers/alerts.rs"),
+    include_str!("with_servers/in_containers/long_kind/write_budget.rs"),
 ];
 
 /// A comment does not count.

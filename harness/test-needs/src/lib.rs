@@ -44,6 +44,7 @@ const NEEDS: &[Need] = {
     &[
         need("go", "`go` on `PATH`", With(&["go"])),
         need("kubectl", "`kubectl` on `PATH`", With(&["kubectl"])),
+        need("jq", "`jq` on `PATH`", With(&["jq"])),
         need(
             "chromium",
             "Chromium on `PATH` or in `KAB_CHROMIUM`, which can start its sandbox and open a file in `target/tmp`",

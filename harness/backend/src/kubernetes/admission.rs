@@ -41,7 +41,7 @@ pub(super) async fn register_webhook(
     }
     let mut hooks = vec![hook];
     if spec.limits.write_budget.is_some() {
-        hooks.push(webhook::budget_beside(&hooks[0], namespace, &client_config(BUDGET_PATH)));
+        hooks.extend(webhook::budget_beside(&hooks[0], namespace, &client_config(BUDGET_PATH)));
     }
     let name = webhook::configuration_name(namespace, defects);
     let configurations: Api<ValidatingWebhookConfiguration> = Api::all(client.clone());

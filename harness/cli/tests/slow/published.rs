@@ -31,7 +31,7 @@ const SUITES: [(&str, &str); 7] = [
 
 /// The scenarios whose steps have changed since their published run. Until they run again, their pages show
 /// the scenario as it ran.
-const AWAITING_A_RUN: [&str; 0] = [];
+const AWAITING_A_RUN: [&str; 2] = ["design-operations", "update-rate-limit"];
 
 fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()

@@ -7,15 +7,16 @@ use super::existing::Cluster;
 use crate::common::Sandbox;
 use crate::common::shell::{Shell, commands_of};
 
-const TENANT: &str = "kubectl --namespace tenant-1 --as system:serviceaccount:tenant-1:app";
-const PAY: &str =
+pub(super) const TENANT: &str =
+    "kubectl --namespace tenant-1 --as system:serviceaccount:tenant-1:app";
+pub(super) const PAY: &str =
     r#"patch order daily --subresource status --type merge -p '{"status":{"phase":"Paid"}}'"#;
 
 /// The largest order, as docs/design.md states it.
 const MAX_ORDER_BYTES: usize = 24_000;
 
 /// Installs the design and the tenant `tenant-1`, but not the quota, which needs a controller manager.
-fn install(shop: &Shell) {
+pub(super) fn install(shop: &Shell) {
     shop.succeeds(&commands_of("design.md").concat());
     shop.succeeds("kubectl delete resourcequota orders --namespace tenant-1");
     // The API server loads policies, roles and the end of the quota in the background.
@@ -29,7 +30,7 @@ fn install(shop: &Shell) {
     );
 }
 
-fn order(name: &str) -> Value {
+pub(super) fn order(name: &str) -> Value {
     json!({
         "apiVersion": "shop.example.com/v1", "kind": "Order", "metadata": { "name": name },
         "spec": { "number": name, "customer": "ann", "quantity": 1, "note": "n".repeat(1000) },
@@ -46,7 +47,6 @@ fn kubectl_works_with_the_files_of_the_manual() {
     shop.succeeds("kubectl apply --server-side --field-manager gitops -f scenarios/design-guards/");
     the_withdrawn_policy_replaces_the_old_one(&shop);
     a_tenant_applies_edits_labels_restores_and_deletes(&shop);
-    the_first_aid_finds_a_loop_and_stops_only_its_writes(&shop);
     no_order_exceeds_the_stated_size(&shop);
     the_role_without_patch_allows_replace(&shop);
     the_split_accounts_replace_the_default_one(&shop);
@@ -64,31 +64,6 @@ fn the_withdrawn_policy_replaces_the_old_one(shop: &Shell) {
     shop.await_error(&removal, "try again later");
     shop.succeeds("kubectl apply -f scenarios/design-optional/update-interval.yaml");
     shop.await_success(&removal, "");
-}
-
-fn the_first_aid_finds_a_loop_and_stops_only_its_writes(shop: &Shell) {
-    let [find, stop, undo] = &commands_of("update-loops.md")[..] else {
-        panic!("the page has changed")
-    };
-    assert!(stop.contains("design-templates/stop-writer.yaml"));
-    shop.run(&format!("{TENANT} create -f -"), &order("hot").to_string()).unwrap();
-    let write = format!("{TENANT} label order hot --overwrite --field-manager faulty turn=$RANDOM");
-    let found =
-        shop.succeeds(&format!("while :; do {write}; done >&2 &\ntrap 'kill $!' EXIT\n{find}"));
-    let busiest = found.lines().next().unwrap();
-    assert!(
-        busiest.contains("tenant-1") && busiest.contains("faulty") && found.contains("/app"),
-        "{found}"
-    );
-
-    shop.succeeds(stop);
-    shop.await_error(&write, "has stopped the writes");
-    shop.fails(&format!("{TENANT} {}", PAY.replace("daily", "hot")), "has stopped the writes");
-    shop.succeeds(&format!(
-        "{TENANT} get orders; kubectl label --namespace tenant-1 order hot other=writer"
-    ));
-    shop.succeeds(undo);
-    shop.await_success(&write, "");
 }
 
 fn a_tenant_applies_edits_labels_restores_and_deletes(shop: &Shell) {

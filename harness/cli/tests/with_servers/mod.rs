@@ -38,6 +38,7 @@ mod tour;
 mod tracing;
 mod up_down;
 mod up_system;
+mod update_loops;
 mod what_happened;
 mod workers;
 mod workload;

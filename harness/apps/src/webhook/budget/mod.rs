@@ -23,6 +23,9 @@ use super::review::ReviewRequest;
 
 pub const BUDGET_PATH: &str = "/budget";
 
+/// Added to each create, because the create and the later delete each store a version of the namespace's ResourceQuota.
+const QUOTA_BYTES: usize = 3000;
+
 /// What each namespace may write through one replica of the webhook.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -57,19 +60,38 @@ async fn review(
     if request.dry_run || old == new {
         return Ok(request.reply(None));
     }
-    // Otherwise a loop would keep the objects of its namespace from being deleted.
-    let must_pass = pending_finalizers(new) < pending_finalizers(old);
+    let Charge { bytes, must_pass } = Charge::of(old, new);
     let mut buckets = buckets.lock().unwrap_or_else(PoisonError::into_inner);
     let now = Mono::now();
     let delay = buckets.delay(&request.namespace, now);
     if delay.is_zero() || must_pass {
-        buckets.charge(&request.namespace, new.len(), now);
+        buckets.charge(&request.namespace, bytes, now);
         return Ok(request.reply(None));
     }
     Ok(request.reply(Some(too_many_requests(&request.namespace, delay))))
 }
 
-/// Counts the finalizers of an object that is being deleted. No client can add one to such an object.
+struct Charge {
+    bytes: usize,
+    /// Otherwise a loop would keep the objects of its namespace from being deleted.
+    must_pass: bool,
+}
+
+impl Charge {
+    /// `old` is empty for a create, and `new` for a delete. The registration sends only deletes that can store a version.
+    fn of(old: &str, new: &str) -> Self {
+        let pending = pending_finalizers(old);
+        match (old, new) {
+            ("", _) => Self { bytes: new.len() + QUOTA_BYTES, must_pass: false },
+            (_, "") if pending == 0 => Self { bytes: old.len(), must_pass: true },
+            // A repeated delete adds a finalizer, and the garbage collector stores another version to remove it.
+            (_, "") => Self { bytes: 2 * old.len(), must_pass: false },
+            _ => Self { bytes: new.len(), must_pass: pending_finalizers(new) < pending },
+        }
+    }
+}
+
+/// Counts the finalizers of an object that is being deleted. No update can add one to such an object.
 fn pending_finalizers(object: &str) -> usize {
     #[derive(Deserialize)]
     struct Object {

@@ -33,7 +33,7 @@ impl InstancePlan<'_> {
         };
         let mut hooks = vec![self.hook(client(VALIDATION_PATH))];
         if self.spec.write_budget.is_some() {
-            hooks.push(budget_beside(&hooks[0], &self.names.namespace, &client(BUDGET_PATH)));
+            hooks.extend(budget_beside(&hooks[0], &self.names.namespace, &client(BUDGET_PATH)));
         }
         let body = json!({ "webhooks": hooks });
         if self.has(Defect::SharedWebhook) {

@@ -78,37 +78,60 @@ pub(crate) fn webhook(
     webhook
 }
 
-/// Exempts those who could remove the budget anyway: administrators and the garbage collector. As a match condition, it
-/// also holds while the webhook is down.
+/// Exempts those who could remove the budget anyway: administrators, the garbage collector and the namespace controller.
+/// As a match condition, it also holds while the webhook is down.
 const IS_NO_ADMINISTRATOR: &str = "!authorizer.group('admissionregistration.k8s.io')\
                                    .resource('validatingwebhookconfigurations').check('delete').allowed()";
 
-/// Returns the entry that sends the writes of a kind in all namespaces to the budget.
-pub(crate) fn budget(name: &str, group: &str, plural: &str, client_config: &Value) -> Value {
-    json!({
-        "name": format!("budget.{name}"),
-        "admissionReviewVersions": ["v1"],
-        "sideEffects": "NoneOnDryRun",
-        "failurePolicy": "Fail",
-        "timeoutSeconds": SHORT_TIMEOUT,
-        "rules": [{
-            "apiGroups": [group], "apiVersions": ["*"], "resources": [plural, format!("{plural}/status")],
-            "operations": ["CREATE", "UPDATE"], "scope": "Namespaced",
-        }],
-        "matchConditions": [{ "name": "no-administrator", "expression": IS_NO_ADMINISTRATOR }],
-        "clientConfig": client_config,
-    })
+/// Whether a delete adds a finalizer for the garbage collector, and so stores a version of the object.
+const ADDS_FINALIZER: &str = "request.options.?propagationPolicy.orValue('') in ['Foreground', 'Orphan'] \
+                              || request.options.?orphanDependents.orValue(false)";
+
+/// Returns the entries that send the writes of a kind in all namespaces to the budget. The second one is for first
+/// deletes, which must also pass while the webhook is down.
+pub(crate) fn budget(name: &str, group: &str, plural: &str, client_config: &Value) -> [Value; 2] {
+    let entry = |prefix: &str, failure_policy: &str, operations: &[&str], condition: String| {
+        json!({
+            "name": format!("{prefix}.{name}"),
+            "admissionReviewVersions": ["v1"],
+            "sideEffects": "NoneOnDryRun",
+            "failurePolicy": failure_policy,
+            "timeoutSeconds": SHORT_TIMEOUT,
+            "rules": [{
+                "apiGroups": [group], "apiVersions": ["*"], "resources": [plural, format!("{plural}/status")],
+                "operations": operations, "scope": "Namespaced",
+            }],
+            "matchConditions": [
+                { "name": "no-administrator", "expression": IS_NO_ADMINISTRATOR },
+                { "name": "stores-a-version", "expression": condition },
+            ],
+            "clientConfig": client_config,
+        })
+    };
+    let is_repeated = "has(oldObject.metadata.deletionTimestamp)";
+    let writes = format!("request.operation != 'DELETE' || {is_repeated} && ({ADDS_FINALIZER})");
+    let first_deletes =
+        format!("!{is_repeated} && (has(oldObject.metadata.finalizers) || {ADDS_FINALIZER})");
+    [
+        entry("budget", "Fail", &["CREATE", "UPDATE", "DELETE"], writes),
+        entry("first-delete", "Ignore", &["DELETE"], first_deletes),
+    ]
 }
 
-/// Returns the entry for the Todos of one namespace. It fails as their `validation` does.
-pub(crate) fn budget_beside(validation: &Value, namespace: &str, client_config: &Value) -> Value {
-    let mut hook =
+/// Returns the entries for the Todos of one namespace. Writes fail as their `validation` does.
+pub(crate) fn budget_beside(
+    validation: &Value,
+    namespace: &str,
+    client_config: &Value,
+) -> [Value; 2] {
+    let mut hooks =
         budget(validation["name"].as_str().unwrap_or_default(), GROUP, PLURAL, client_config);
-    hook["namespaceSelector"] = namespace_selector(namespace);
-    for key in ["failurePolicy", "timeoutSeconds"] {
-        hook[key] = validation[key].clone();
+    hooks[0]["failurePolicy"] = validation["failurePolicy"].clone();
+    for hook in &mut hooks {
+        hook["namespaceSelector"] = namespace_selector(namespace);
+        hook["timeoutSeconds"] = validation["timeoutSeconds"].clone();
     }
-    hook
+    hooks
 }
 
 /// Selects one namespace by the label that the API server sets automatically.
@@ -119,6 +142,16 @@ pub(super) fn namespace_selector(namespace: &str) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_run_registers_the_budget_as_the_manual_does() {
+        let file =
+            concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/design-budget/registration.yaml");
+        let objects = kab_scenario::read_objects(file.as_ref()).unwrap();
+        let hooks = &objects[0].object["webhooks"];
+        let client_config = &hooks[0]["clientConfig"];
+        assert_eq!(*hooks, json!(budget("{plural}.{group}", "{group}", "{plural}", client_config)));
+    }
 
     /// The tests in `tests/kubernetes` override the timeout, so they cannot check it.
     #[test]

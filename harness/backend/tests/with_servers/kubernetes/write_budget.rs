@@ -27,7 +27,7 @@ fn large(name: &str) -> Todo {
     todo
 }
 
-fn status(result: kube::Result<Todo>) -> u16 {
+fn status<T>(result: kube::Result<T>) -> u16 {
     match result {
         Ok(_) => 200,
         Err(kube::Error::Api(status)) => status.code,
@@ -49,7 +49,7 @@ async fn label(todos: &Api<Todo>, value: &str) -> u16 {
 
 #[tokio::test]
 async fn each_stored_write_counts_with_the_whole_object() {
-    let (instance, tenant) = deploy("budget-counts", 50_000).await;
+    let (instance, tenant) = deploy("budget-counts", 53_000).await;
     let dry_run = PostParams { dry_run: true, ..PostParams::default() };
     tenant.create(&dry_run, &large("a")).await.unwrap();
     tenant.create(&PostParams::default(), &large("a")).await.unwrap();
@@ -64,7 +64,7 @@ async fn each_stored_write_counts_with_the_whole_object() {
     let url = format!("{}/api/todo", instance.deployed.gateway_url());
     let rejected = exchange(http::Request::post(url).body(body).unwrap()).await;
     assert_eq!(rejected.status(), 429);
-    // Three objects of about 21 kB leave this debt, at one byte per second.
+    // Three objects of about 21 kB, and 3 kB for the create, leave this debt, at one byte per second.
     let seconds: u32 = rejected.headers()["retry-after"].to_str().unwrap().parse().unwrap();
     assert!((9_000..15_000).contains(&seconds), "{seconds}");
 }
@@ -88,4 +88,43 @@ async fn an_empty_budget_blocks_neither_administrators_nor_finalizers() {
     assert_eq!(patch_metadata(&tenant, remove_last.clone()).await, 500);
     assert_eq!(patch_metadata(&instance.todos(), remove_last).await, 200);
     assert_eq!(status(tenant.get("a").await), 404);
+}
+
+#[tokio::test]
+async fn a_create_also_pays_for_the_writes_of_the_quota() {
+    let (_instance, tenant) = deploy("budget-creates", 6000).await;
+    for (name, expected) in [("a", 200), ("b", 200), ("c", 429)] {
+        let created = tenant.create(&PostParams::default(), &todo(name, "m", WHEN)).await;
+        assert_eq!(status(created), expected, "{name}");
+    }
+}
+
+#[tokio::test]
+async fn deletes_pay_for_the_versions_that_they_store_but_a_first_one_always_passes() {
+    let (instance, tenant) = deploy("budget-deletes", 50_000).await;
+    for name in ["plain", "a", "b", "c"] {
+        let mut todo = large(name);
+        todo.metadata.finalizers = (name != "plain").then(|| vec!["a.io/x".to_owned()]);
+        instance.todos().create(&PostParams::default(), &todo).await.unwrap();
+    }
+    let delete =
+        async |name: &str, options: DeleteParams| status(tenant.delete(name, &options).await);
+    assert_eq!(delete("plain", DeleteParams::background()).await, 200);
+    // The first of these costs 21 kB, and the last one 42 kB.
+    for _ in 0..3 {
+        assert_eq!(delete("a", DeleteParams::background()).await, 200);
+    }
+    assert_eq!(delete("a", DeleteParams::foreground()).await, 200);
+
+    assert_eq!(delete("a", DeleteParams::foreground()).await, 429);
+    assert_eq!(delete("a", DeleteParams::orphan()).await, 429);
+    let deprecated = format!("{}/a?orphanDependents=true", tenant.resource_url());
+    let deprecated = http::Request::delete(deprecated).body(Vec::new()).unwrap();
+    assert_eq!(status(tenant.clone().into_client().request_text(deprecated).await), 429);
+    assert_eq!(delete("b", DeleteParams::foreground()).await, 200);
+
+    instance.stop("webhook").await;
+    assert_eq!(delete("c", DeleteParams::foreground()).await, 200);
+    assert_eq!(delete("c", DeleteParams::foreground()).await, 500);
+    assert_eq!(delete("c", DeleteParams::default()).await, 200);
 }

@@ -2,6 +2,7 @@
 
 mod tour;
 mod worker_pods;
+mod write_budget;
 
 use kab_evidence::folder::RunFolder;
 use kab_evidence::record::Verdict;

@@ -112,6 +112,11 @@ impl Difference {
         }
     }
 
+    /// Returns true for a constraint on a whole value, whose errors can name any field in it.
+    pub const fn concerns_whole(&self) -> bool {
+        matches!(self, Self::Rule(_) | Self::Junctor(_))
+    }
+
     /// Returns true for a rule that compares a value with the previous one.
     pub fn is_transition_rule(&self) -> bool {
         matches!(self, Self::Rule(cel) | Self::Constrained { constraint: cel, .. } if cel.contains("oldSelf"))

@@ -3,13 +3,13 @@
 //! Without a trial, the schemas decide: what can lose or reject is a problem. With a trial, the
 //! objects decide: a change is a problem if it affects one, and otherwise a warning.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kab_report::display::numbers::counted;
 use kab_verdict::value::grouped;
 
 use super::schema::shown;
-use super::{CrdChange, FieldChange, Harm, Upgrade};
+use super::{CrdChange, Difference, FieldChange, Harm, Upgrade};
 use crate::checks::install;
 use crate::checks::managed_fields;
 use crate::crd::Crd;
@@ -17,7 +17,7 @@ use crate::evidence;
 use crate::inspection::{Findings, Severity};
 use crate::names::Examples;
 use crate::seen::Unseen;
-use crate::trial::{Effect, Trial};
+use crate::trial::{Effect, Invalid, Trial, ratcheted_whole};
 
 /// The effects of a trial at or below one path.
 type Effects<'a> = Vec<(&'a str, Effect, &'a Examples)>;
@@ -196,9 +196,62 @@ impl<'a> Report<'a, '_> {
             trial.gaps.is_empty()
                 && !self.upgrade.is_rejected()
                 && changes.iter().all(|change| change.versions.contains(&trial.version))
-                // The API server does not always name the exact field.
-                && !harmed.any(|(at, effect)| *effect != Effect::Lost && is_within(path, at))
+                && !harmed
+                    .any(|(at, effect)| is_within(path, at) && self.can_hide(at, *effect, changes))
         })
+    }
+
+    /// Returns true if an `effect` at the field `parent` can hide what the `changes` of a field in it do.
+    fn can_hide(&self, parent: &str, effect: Effect, changes: &[&FieldChange]) -> bool {
+        let skips_rules = match effect {
+            Effect::Lost => return false,
+            Effect::Invalid(Invalid::Undecodable) => return true,
+            Effect::Invalid(why) | Effect::StatusInvalid(why) => why.skips_rules(),
+            Effect::UpdateFails | Effect::ApplyFails | Effect::Defaulted => false,
+        };
+        let is_open = changes.iter().any(|change| match change.difference {
+            Difference::Constrained { .. } => true,
+            Difference::Rule(_) => skips_rules,
+            _ => false,
+        });
+        // The API server does not always name the exact field, so an error without a known cause can have any below it.
+        let has_known_cause = self.upgrade.fields.iter().any(|change| match &change.difference {
+            Difference::Constrained { of: Some(of), .. } => of == parent,
+            difference if difference.concerns_whole() => is_within(parent, &change.path),
+            difference => change.path == parent && difference.harm() >= Harm::Unknown,
+        });
+        is_open || !has_known_cause
+    }
+
+    /// Returns a sentence for each object or list that clients can no longer edit in the invalid objects.
+    fn blocked_edits(
+        &self,
+        path: &str,
+        changes: &[&FieldChange],
+        effects: &Effects<'_>,
+    ) -> BTreeSet<String> {
+        let version = self.trial.and_then(|trial| self.upgrade.new.version(&trial.version));
+        let concerns_whole = changes.iter().any(|change| change.difference.concerns_whole());
+        let blocked = effects.iter().filter_map(|&(at, effect, _)| {
+            let invalid = match effect {
+                // The API server checks no duplicates in an object that has some already.
+                Effect::Invalid(Invalid::Duplicate) => return None,
+                Effect::Invalid(_) if concerns_whole => path,
+                Effect::Invalid(Invalid::Missing) => at.rsplit_once('.')?.0,
+                Effect::Invalid(_) => at,
+                _ => return None,
+            };
+            ratcheted_whole(invalid, &version?.schema())
+        });
+        // For the object itself, the trial has tried an update.
+        let sentences = blocked.filter(|whole| !whole.is_empty()).map(|whole| {
+            format!(
+                "Until you correct such an object, a change of anything else in its {} fails, too, because the API server \
+                 tolerates that invalid value only while all of it stays unchanged.",
+                shown(whole)
+            )
+        });
+        sentences.collect()
     }
 
     fn field(&mut self, path: &str, changes: &[&'a FieldChange], effects: &Effects<'_>) {
@@ -236,11 +289,13 @@ impl<'a> Report<'a, '_> {
         let more: Vec<_> =
             changes.iter().skip(1).map(|change| format!("{}.", sentence(change))).collect();
         let tried = self.trial.map_or(0, |trial| trial.tried);
+        let blocked_edits = self.blocked_edits(path, changes, effects);
         let finding = self.out.add(severity, &subject, title);
         finding.details.extend(more);
         finding.details.extend(
             effects.iter().map(|(at, effect, objects)| describe(at, *effect, objects, tried)),
         );
+        finding.details.extend(blocked_edits);
         finding.details.extend(outlook.map(str::to_owned));
         if changes.iter().any(|change| change.difference.is_transition_rule()) {
             finding.detail(

@@ -22,7 +22,7 @@ use kab_report::display::numbers::counted;
 use serde_json::{Value, json};
 
 pub use self::copies::Copies;
-use self::paths::Invalid;
+pub use self::paths::{Invalid, ratcheted_whole};
 use self::server::{APPLY, Api, JSON, MERGE, Response};
 pub use self::server::{ServerUse, TrialServer};
 pub use self::validation::{Validation, validate};

@@ -29,6 +29,11 @@ pub enum Invalid {
 }
 
 impl Invalid {
+    /// Returns true if the field has a value, but the API server evaluates no CEL rule for it after this error.
+    pub const fn skips_rules(self) -> bool {
+        matches!(self, Self::WrongType | Self::NotInEnum | Self::TooLong | Self::TooManyItems)
+    }
+
     /// Returns true if server-side apply cannot parse an object with this error.
     pub const fn breaks_apply(self) -> bool {
         matches!(self, Self::WrongType | Self::Duplicate | Self::Missing)
@@ -99,13 +104,46 @@ pub fn errors(status: &Value, schema: &Value) -> BTreeSet<(String, Invalid)> {
                 "FieldValueTooMany" => Invalid::TooManyItems,
                 _ => Invalid::Other,
             };
-            (in_schema(cause["field"].as_str().unwrap_or_default(), schema), why)
+            (in_schema(field_of(cause), schema), why)
         })
         .collect();
     if errors.is_empty() {
         errors.insert((String::new(), Invalid::Other));
     }
     errors
+}
+
+/// For `allOf`, `anyOf`, `oneOf` and `not`, only the message names the field: `"spec.a" must validate ...`.
+fn field_of(cause: &Value) -> &str {
+    let field = cause["field"].as_str().unwrap_or_default();
+    if !["", "<nil>"].contains(&field) {
+        return field;
+    }
+    let message = cause["message"].as_str().unwrap_or_default();
+    let endings = ["\" must validate ", "\" must not validate "];
+    let quoted = endings.iter().find_map(|ending| message.split_once(ending)?.0.rsplit('"').next());
+    quoted.unwrap_or(field)
+}
+
+/// Returns the object or list that an update must leave unchanged for the API server to tolerate an invalid value at
+/// `path`. That is the outermost list without keys around it, or else the value itself, unless it is a scalar.
+pub fn ratcheted_whole<'a>(path: &'a str, mut schema: &Value) -> Option<&'a str> {
+    let mut rest = path;
+    while !rest.is_empty() {
+        if let Some(after) = rest.strip_prefix("[]") {
+            if schema["x-kubernetes-list-type"] != "map" {
+                return path.strip_suffix(rest);
+            }
+            (rest, schema) = (after, &schema["items"]);
+            continue;
+        }
+        rest = rest.trim_start_matches('.');
+        (rest, schema) = match property_at(rest, schema) {
+            Some((name, property)) => (&rest[name.len()..], property),
+            None => (rest.strip_prefix('*')?, &schema["additionalProperties"]),
+        };
+    }
+    (schema["type"] == "object" || schema["type"] == "array").then_some(path)
 }
 
 /// Follows a field such as `spec.users[ann].ports[2]` through `schema`, as far as possible.

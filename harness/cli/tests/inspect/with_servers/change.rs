@@ -347,3 +347,74 @@ fn a_stricter_status_breaks_creates_only_without_the_subresource() {
         );
     }
 }
+
+/// The API server's own responses to the edits decide what the findings must say.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_invalid_value_blocks_the_edits_around_it_and_spoils_no_other_finding() {
+    let loose = json!({ "type": "object", "properties": { "a": { "type": "integer" }, "b": { "type": "integer" }, "c": { "type": "integer" } } });
+    let with = |key: &str, value: Value| {
+        let mut strict = loose.clone();
+        strict["properties"]["c"]["minimum"] = 1.into();
+        strict[key] = value;
+        strict
+    };
+    let mut limited = loose.clone();
+    limited["properties"]["a"]["maximum"] = 0.into();
+    let list = |items: &Value| json!({ "type": "array", "items": items });
+    let trunk = |fields: Value| {
+        crd("Trunk", &json!({ "type": "object", "properties": fields }).to_string())
+    };
+    let old = trunk(
+        json!({ "rule": loose, "choice": loose, "needy": loose, "plain": loose, "list": list(&loose) }),
+    );
+    let mut next = trunk(json!({
+        "rule": with("x-kubernetes-validations", json!([{ "rule": "!has(self.a)" }])),
+        "choice": with("not", json!({ "required": ["a"] })),
+        "needy": with("required", json!(["c"])),
+        "plain": limited,
+        "list": list(&limited),
+    }));
+    let cases = [
+        ("rule", "rule", true),
+        ("choice", "choice", true),
+        ("needy", "needy.c", true),
+        ("plain", "plain.a", false),
+        ("list", "list[].a", true),
+    ];
+    let spec = |name: &str, b: u8| {
+        let value = json!({ "a": 1, "b": b });
+        json!({ name: if name == "list" { json!([value]) } else { value } })
+    };
+    let plane = Plane::start(0).await;
+    plane.apply(&old).await;
+    plane.apply_all(cases.map(|(name, ..)| object("Trunk", "default", name, spec(name, 1)))).await;
+    write(&plane.sandbox, "next.yaml", std::slice::from_ref(&next));
+    let inspected = inspect(&plane.sandbox, &["next.yaml", "--context", "admin"]);
+    let id = |path: &str| format!("change/trunks.test.example.com/spec.{path}");
+    for unused in ["rule.c", "choice.c"] {
+        inspected.assert_finding(&id(unused), "warning", &["none of the tried objects"]);
+    }
+
+    // The second version shows when the new CRD is in force.
+    let mut second = next["spec"]["versions"][0].clone();
+    (second["name"], second["storage"]) = ("v2".into(), false.into());
+    next["spec"]["versions"].as_array_mut().unwrap().push(second);
+    plane.apply(&next).await;
+    let trunks = "/apis/test.example.com/v1/namespaces/default/trunks";
+    plane.until("GET", &trunks.replace("/v1/", "/v2/"), 200).await;
+    for (name, path, is_blocked) in cases {
+        let edit = json!({ "spec": spec(name, 2) });
+        let (status, body) = plane
+            .send("PATCH", &format!("{trunks}/{name}"), "application/merge-patch+json", &edit)
+            .await;
+        assert_eq!(status, if is_blocked { 422 } else { 200 }, "{body}");
+        inspected.assert_finding(&id(path), "problem", &["can no longer be created"]);
+        let finding = inspected.get("findings", &id(path)).to_string();
+        assert_eq!(finding.contains("anything else"), is_blocked, "{finding}");
+        assert_eq!(
+            finding.contains(&format!("in its `spec.{name}` fails")),
+            is_blocked,
+            "{finding}"
+        );
+    }
+}

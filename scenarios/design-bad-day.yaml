@@ -115,11 +115,12 @@ spec:
       shows: { what: "time from the first disconnection until all watchers were current, with any pause between restarts", value: write.watched.recovery.took }
 
     - id: writes-return
-      statement: Fewer writes fail than the clients send in a minute.
-      otherwise: At least as many writes fail as the clients send in a minute.
+      statement: Writes fail for less than a minute.
+      otherwise: Writes fail, at least now and then, for a minute or longer.
       problem: refuted
-      confirmed: double(write.ops.scheduled - write.ops.ok) < 60.0 * write.rate.intended
-      refuted: double(write.ops.scheduled - write.ops.ok) >= 60.0 * write.rate.intended
+      confirmed: write.failingFor < duration("1m")
+      refuted: write.failingFor >= duration("1m")
+      shows: { what: time from the first failed write to the last, value: write.failingFor }
 
     - id: leases-are-renewed
       statement: Lease renewals fail for at most 10 s in total.
@@ -168,3 +169,10 @@ spec:
       otherwise: The first fault takes more than 55 s, so that in a rolling restart, both servers can be down together.
       confirmed: down.took <= duration("55s")
       refuted: down.took > duration("55s")
+
+    - id: few-writes-fail
+      statement: Fewer writes fail than the clients send in a minute.
+      otherwise: At least as many writes fail as the clients send in a minute.
+      problem: refuted
+      confirmed: double(write.ops.scheduled - write.ops.ok) < 60.0 * write.rate.intended
+      refuted: double(write.ops.scheduled - write.ops.ok) >= 60.0 * write.rate.intended

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/scenario.schema.json
-# Needs root.
+# Needs root, and 8 GiB of free memory.
 apiVersion: kab.dev/v1alpha1
 kind: Scenario
 metadata:
@@ -88,9 +88,10 @@ spec:
         select: /spec/holderIdentity
         until: { status: 200, found: true, atMost: 1m }
 
+    # These end after a number of updates, because many cores would otherwise fill the disk.
     - name: fast
       arms: [problem]
-      load: &writers { resource: configMap, mix: { patch: 1 }, keys: { of: fill, pick: sequential }, payload: { size: 500kB }, deadline: 60s, arrivals: { closed: { clients: 40, until: 20s } } }
+      load: &writers { resource: configMap, mix: { patch: 1 }, keys: { of: fill, pick: sequential }, payload: { size: 500kB }, deadline: 60s, arrivals: { closed: { clients: 40, until: { operations: 160 } } } }
     - { name: fast2, arms: [problem], parallel: true, after: 1s, load: { <<: *writers, keys: { of: fill2, pick: sequential } } }
     - { name: fast3, arms: [problem], parallel: true, after: 2s, load: { <<: *writers, keys: { of: fill3, pick: sequential } } }
     - { name: fast4, arms: [problem], parallel: true, after: 3s, load: { <<: *writers, keys: { of: fill4, pick: sequential } } }
@@ -108,7 +109,7 @@ spec:
 
     - name: some
       arms: [problem]
-      load: *writers
+      load: { <<: *writers, arrivals: { closed: { clients: 40, until: 20s } } }
     - { name: afterSome, arms: [problem], request: *renewal }
     - { name: renewedSome, arms: [problem], request: { <<: *renewal, until: { status: 200, otherThan: "{afterSome}", atMost: 10s } } }
     - { name: holderSome, arms: [problem], request: *holder }
@@ -165,7 +166,7 @@ spec:
     - id: a-fast-disk-copes
       arms: [problem]
       control: true
-      statement: With 3,000 IOPS and 125 MB/s, the controller manager keeps its Lease beside 160 writers.
+      statement: With 3,000 IOPS and 125 MB/s, the controller manager keeps its Lease beside up to 160 writers.
       otherwise: Even with 3,000 IOPS and 125 MB/s, the controller manager loses its Lease, so the CPU can be the cause.
       needs: [fast.ops.ok + fast2.ops.ok + fast3.ops.ok + fast4.ops.ok >= 160]
       confirmed: renewedFast.value != afterFast.value && holderFast.value == elected.value

@@ -107,7 +107,7 @@ spec:
     - id: writes-are-stored-and-heard
       statement: Every write is stored, and heard of.
       # Not all of them: on a busy machine, webhook timeouts reject some writes.
-      needs: [write.ops.ok > 0, write.stored.expected == write.ops.ok, watch.opened > 0]
+      needs: [write.ops.ok > 50, write.stored.expected == write.ops.ok, watch.opened > 0]
       confirmed: write.stored.missing == 0 && write.delivery.delivered == write.ops.ok
       refuted: write.stored.missing > 0 || write.delivery.lost > 0
       expect: { hardened: confirmed }

@@ -14,7 +14,7 @@ spec:
   claims:
     - id: the-limit-acts
       statement: One client writes at most 20 times a second.
-      needs: [limited.ops.sent > 0]
+      needs: [limited.ops.ok > 0]
       confirmed: limited.ops.ok <= 63
       refuted: limited.ops.ok > 63
       expect: { naive: confirmed, conventional: confirmed }

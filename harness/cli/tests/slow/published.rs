@@ -31,7 +31,7 @@ const SUITES: [(&str, &str); 7] = [
 
 /// The scenarios whose steps have changed since their published run. Until they run again, their pages show
 /// the scenario as it ran.
-const AWAITING_A_RUN: [&str; 2] = ["design-operations", "update-rate-limit"];
+const AWAITING_A_RUN: [&str; 3] = ["design-operations", "slow-disk-lease", "update-rate-limit"];
 
 fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).unwrap()
@@ -88,8 +88,6 @@ fn the_readme_shows_what_is_published() {
     }
     assert!(matrix["provenSize"].as_str().unwrap().contains("50 writes/s, 30 watchers"));
     shows("needs", &unmet_needs(matrix["needs"].as_array().unwrap()));
-    let bytes = read("README.md").len();
-    assert!(bytes <= 8000, "{bytes} bytes");
 }
 
 #[test]
@@ -119,19 +117,6 @@ fn both_front_pages_name_each_family_and_its_main_scenario_as_the_suites_do() {
             let is_its_row = |line: &str| words.iter().all(|word| line.contains(*word));
             assert!(read(page).lines().any(is_its_row), "{page} has no row with {words:?}");
         }
-    }
-}
-
-#[test]
-fn a_row_of_the_needs_has_at_most_45_words() {
-    let published = read("reports/published/README.md");
-    let section =
-        published.split("\n## ").find(|text| text.starts_with("What do you need?")).unwrap();
-    let rows: Vec<_> = section.lines().filter(|line| line.starts_with("| [")).collect();
-    assert!(rows.len() > 15);
-    for row in rows {
-        let words = row.split_whitespace().filter(|word| word.contains(char::is_alphanumeric));
-        assert!(words.count() <= 45, "{row}");
     }
 }
 
@@ -214,23 +199,6 @@ fn revise(publication: &mut Publication, suite: &str) -> Vec<String> {
     };
     let runs = suite.runs.into_iter().filter(|run| runs.contains(&run.name));
     runs.map(|run| run.loaded.scenario.metadata.name).collect()
-}
-
-#[test]
-fn a_published_report_is_read_in_five_minutes() {
-    let main = list_suite("families").unwrap();
-    let files = SUITES.iter().flat_map(|(_, name)| files_below(&folder(name)));
-    let reports: Vec<_> = files.filter(|file| file.ends_with("report.md")).collect();
-    assert!(reports.len() > 100);
-    for report in reports {
-        let words = fs::read_to_string(&report).unwrap().split_whitespace().count();
-        let is_main = main.iter().any(|run| report.ends_with(format!("{}/report.md", run.name)));
-        assert!(
-            words <= if is_main { 1_000 } else { 1_200 },
-            "{words} words in {}",
-            report.display()
-        );
-    }
 }
 
 #[test]

@@ -103,6 +103,26 @@ fn a_wrong_manifest_after_a_kill_is_not_blamed_on_the_memory() {
     );
 }
 
+/// The first API server rejects the manifest while the second one waits for its restart.
+#[test]
+fn an_invalid_request_counts_even_during_an_outage() {
+    let sandbox = Sandbox::new();
+    let sets = [
+        "cluster.apiserver.replicas=2",
+        "cluster.memory.maxBackoff=5m",
+        "steps.hit.request.server=1",
+        "steps.crash={name: crash, apply: {manifests: [{apiVersion: v1, kind: ConfigMap, metadata: {name: No_Name}}]}}",
+    ];
+    let ended = start(&sandbox, &[&FLOOD[..], &sets].concat()).wait();
+    let record = sandbox.record();
+    assert!(!record.cells[0].memory_kills.is_empty(), "{}", ended.stderr);
+    assert!(
+        matches!(&record.state, RunState::Failed { reason } if reason.contains("422")),
+        "{}",
+        ended.stderr
+    );
+}
+
 #[needs(nightly)]
 #[test]
 fn no_server_outlives_kab_after_a_kill() {

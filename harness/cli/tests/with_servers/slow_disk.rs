@@ -19,8 +19,8 @@ fn devices(sandbox: &Sandbox) -> Vec<String> {
         .collect()
 }
 
-/// Reads the limits of `device` in the cgroups of this process, which kab's children inherit.
-fn limits(device: &str) -> String {
+/// Reads the write IOPS of `device` in the cgroups of this process, which kab's children inherit.
+fn iops(device: &str) -> Option<u32> {
     let mut text = String::new();
     for group in procfs::process::Process::myself().unwrap().cgroups().unwrap() {
         for folder in Path::new(&group.pathname).ancestors().map(Path::display) {
@@ -32,7 +32,9 @@ fn limits(device: &str) -> String {
             }
         }
     }
-    text.lines().filter(|line| line.starts_with(&format!("{device} "))).collect()
+    let limits = text.lines().find_map(|line| line.strip_prefix(&format!("{device} ")))?;
+    let in_v2 = limits.split(' ').find_map(|limit| limit.strip_prefix("wiops="));
+    Some(in_v2.unwrap_or(limits).parse().unwrap())
 }
 
 #[needs(root)]
@@ -43,19 +45,26 @@ fn a_limit_slows_down_both_databases_and_ends_with_the_run() {
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
     assert_eq!(devices(&sandbox), [""; 0]);
 
-    for signal in [Signal::INT, Signal::KILL] {
+    // A slow machine keeps the rate low by itself, so only the kernel can show that the fault acts.
+    let stay_slow = "steps.fast={name: fast, wait: {until: elapsed, atMost: 1ms}}";
+    for (system, fault, expected, signal) in [
+        ("naive", None, 3000, Signal::INT),
+        ("naive", Some(stay_slow), 20, Signal::KILL),
+        ("conventional", Some(stay_slow), 20, Signal::INT),
+    ] {
         fs::remove_dir_all(sandbox.out()).unwrap();
-        let sets = ["cluster.etcd.fsync=true", "steps.rest.wait.atMost=5m"];
-        let mut kab = sandbox.run(&[SCENARIO, "--system", "naive"], &sets);
+        let mut sets = vec!["cluster.etcd.fsync=true", "steps.rest.wait.atMost=5m"];
+        sets.extend(fault);
+        let mut kab = sandbox.run(&[SCENARIO, "--system", system], &sets);
         kab.await_line(r#"step "rest""#);
         let device = devices(&sandbox).pop().unwrap();
-        assert!(limits(&device).contains("3000"), "{device}");
+        let during_the_run = iops(&device);
         kab.signal(signal);
         kab.wait();
         if signal == Signal::KILL {
             assert_exit(&sandbox.output(&["clean"]), 0);
         }
         assert_eq!(devices(&sandbox), [""; 0]);
-        assert_eq!(limits(&device), "");
+        assert_eq!([during_the_run, iops(&device)], [Some(expected), None], "{system}");
     }
 }

@@ -112,3 +112,42 @@ fn a_project_has_its_samples_in_any_subfolder_or_kab_says_that_it_has_none() {
         "{stderr}"
     );
 }
+
+#[test]
+fn kab_names_what_the_scenario_lacks_of_a_sample() {
+    let with = |fields: &str, more: &[&str]| {
+        let files = [("crd.yaml", CRD), ("a.yaml", &format!("{COUPON}{fields}"))];
+        let outcome = init(&files, &[&["crd.yaml", "--sample", "a.yaml"], more].concat());
+        assert_eq!(outcome.code, Some(0), "{}", outcome.stderr);
+        (outcome.stderr, outcome.scenario)
+    };
+    let (stderr, scenario) = with("status: { phase: Spent }", &[]);
+    assert!(scenario.contains("Spent") && !stderr.contains("leaves out"), "{stderr}{scenario}");
+    let (stderr, scenario) = with("status: { phase: Spent }", &["--operator", "true"]);
+    assert!(
+        !scenario.contains("Spent") && stderr.contains("the operator must write it"),
+        "{stderr}"
+    );
+    let (stderr, scenario) = with("status: { phse: Spent }", &[]);
+    assert!(!scenario.contains("Spent") && stderr.contains("`status.phse`"), "{stderr}");
+    let (stderr, scenario) =
+        with(&format!("metadata: {{ uid: u }}\nspec: {{ text: {} }}", "a".repeat(3000)), &[]);
+    assert!(
+        stderr.contains("leaves out `metadata.uid`")
+            && stderr.contains("`spec.text` has a placeholder"),
+        "{stderr}"
+    );
+    assert!(scenario.contains("size: 3000B"), "{scenario}");
+}
+
+#[test]
+fn the_scenario_has_a_headline_and_does_not_blame_the_crd_for_a_busy_machine() {
+    let text = init(&[("crd.yaml", CRD)], &["crd.yaml"]).scenario;
+    let spec = &kab_scenario::parse_yaml("coupons.yaml", text).unwrap()["spec"];
+    assert_eq!(spec["headline"]["value"], "write.cost.cpuPerOp");
+    for claim in spec["claims"].as_array().unwrap() {
+        let is_about_time = claim["id"] == "writes-are-fast";
+        assert_eq!(claim["capacity"] == true, is_about_time);
+        assert_eq!(claim["needs"].to_string().contains("host.backgroundCores"), is_about_time);
+    }
+}

@@ -197,3 +197,8 @@ fn a_run_of_54ab5b6e_keeps_its_verdicts_its_fields_and_its_watchers() {
 fn a_run_of_88e403d8_keeps_its_verdicts_its_fields_and_its_tenants() {
     assert_suite_kept("88e403d8", "tenants", "listen");
 }
+
+#[test]
+fn a_run_of_b30c9540_keeps_its_verdicts_its_fields_and_its_disk() {
+    assert_suite_kept("b30c9540", "limits", "whose rates the kernel limits");
+}

@@ -123,7 +123,8 @@ pub struct Listed {
     pub name: String,
     /// Name or path of the scenario.
     pub scenario: String,
-    sets: Vec<String>,
+    /// The suite's changes to the scenario, as `--set` arguments.
+    pub sets: Vec<String>,
     place: Place,
 }
 

@@ -16,6 +16,7 @@ mod plan;
 mod rates;
 mod remedies;
 mod robust;
+mod samples;
 mod shipped;
 mod slow {
     mod kept;

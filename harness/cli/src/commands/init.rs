@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use kab_scenario::init::{
-    Draft, OperatorOptions, Sample, draft, has_definition, is_kustomization, kustomized,
+    Draft, OperatorOptions, Sample, StatusLeftOut, draft, has_definition, is_kustomization,
+    kustomized,
 };
 use kab_scenario::{ObjectInFile, Problems, crd_folder, read_objects};
 use serde_json::Value;
@@ -56,7 +57,7 @@ pub fn run(args: &Init) -> Result<Exit, Failure> {
     report_missing_sample(given, &draft, &samples);
     if !draft.keeps_content {
         anstream::eprintln!(
-            "the CRD's schema defines no fields for data, so an API server drops whatever you write \
+            "the CRD's schema defines no fields for data outside of `status`, so an API server drops whatever you write \
              into `spec`; the template has only metadata"
         );
     }
@@ -107,6 +108,24 @@ fn describe_sample(sample: &Sample) {
             "the template leaves out the sample's finalizers ({}), because objects cannot be deleted \
              unless a controller removes them",
             finalizers.join(", ")
+        );
+    }
+    match &sample.status_left_out {
+        Some(StatusLeftOut::OperatorWritesIt) => anstream::eprintln!(
+            "the template leaves out the sample's `status`, because the operator must write it"
+        ),
+        Some(StatusLeftOut::Mismatches(mismatches)) => anstream::eprintln!(
+            "the template leaves out the sample's `status`, because it does not match the CRD: {}",
+            mismatches.join("; ")
+        ),
+        None => {}
+    }
+    if !sample.left_out.is_empty() {
+        anstream::eprintln!("the template leaves out `{}`", sample.left_out.join("`, `"));
+    }
+    for field in &sample.replaced {
+        anstream::eprintln!(
+            "`{field}` has a placeholder instead of the sample's value, so that the objects differ"
         );
     }
 }

@@ -358,7 +358,7 @@ fn bad_input_is_an_error_and_no_result() {
 fn the_json_of_a_change_keeps_its_fields() {
     let [old, next] = ["old", "next"].map(|name| format!("{SAMPLES}/{name}.yaml"));
     let inspected = inspect(&Sandbox::new(), &[&next, "--against", &old, SKIP]);
-    ["change.json", "../bd88970/change.json", "../88e403d8/change.json"]
+    ["change.json", "../bd88970/change.json", "../88e403d8/change.json", "../b30c9540/change.json"]
         .into_iter()
         .for_each(|sample| inspected.assert_has_fields_of(sample));
 }

@@ -14,3 +14,12 @@ fn each_step_finds_what_is_known() {
     let verdicts: Vec<_> = record.verdicts.iter().map(|found| found.verdict).collect();
     assert_eq!(verdicts, [Verdict::Confirmed; 5], "{}", output.stderr);
 }
+
+#[test]
+fn an_own_crd_keeps_its_status_its_counter_and_its_restored_objects() {
+    let sandbox = Sandbox::new();
+    let output = sandbox.run(&["harness/cli/tests/with_servers/plain-status.yaml"], &[]).wait();
+    let record = sandbox.completed_record(&output);
+    let verdicts: Vec<_> = record.verdicts.iter().map(|found| found.verdict).collect();
+    assert_eq!(verdicts, [Verdict::Confirmed; 4], "{}", output.stderr);
+}

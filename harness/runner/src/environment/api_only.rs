@@ -146,10 +146,16 @@ async fn check_unused(
 /// Explains why `installed` cannot store `entity`. A dry run before the first step tests its schema.
 fn mismatch(installed: &CustomResourceDefinition, entity: &Entity) -> Option<&'static str> {
     let wanted = entity.outline().version;
-    let is_served =
-        installed.spec.versions.iter().any(|version| version.served && version.name == wanted);
+    let has_status = entity.status.is_some() || entity.template.contains_key("status");
+    let is_served = installed.spec.versions.iter().any(|version| {
+        let has_subresource =
+            version.subresources.as_ref().is_some_and(|subresources| subresources.status.is_some());
+        // The API server would silently drop a status that kab writes as a field.
+        let drops_status = has_status && has_subresource && !entity.has_status_subresource();
+        version.served && version.name == wanted && !drops_status
+    });
     (!is_served || installed.spec.scope != "Namespaced").then_some(
-        "it has another scope or other versions than `entity.manifest`; replace that file with the \
+        "it has another scope, other subresources or other versions than `entity.manifest`; replace that file with the \
          output of `kubectl get crd NAME -o yaml`",
     )
 }

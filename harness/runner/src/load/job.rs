@@ -231,10 +231,10 @@ pub fn dialect(resource: Resource, custom: Option<&Outline>, namespace: &str) ->
         }
         (Resource::Status, custom) => {
             // Only scenarios with an entity have a status.
-            let custom = custom.cloned().unwrap_or_default();
-            let status = custom.of_status().template;
-            let template = Template::new(&status, &status);
-            Arc::new(custom_resource(&custom, namespace).with_template(template).status())
+            let custom = custom.cloned().unwrap_or_default().of_status();
+            let template = Template::new(&custom.template, &custom.patch);
+            let resource = custom_resource(&custom, namespace).with_template(template);
+            Arc::new(if custom.status_is_field { resource } else { resource.status() })
         }
         (Resource::ConfigMap, _) => Arc::new(BuiltIn::config_maps(namespace)),
         (Resource::Lease, _) => Arc::new(BuiltIn::leases(namespace)),

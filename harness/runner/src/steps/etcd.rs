@@ -16,12 +16,14 @@ use crate::cluster::{Cluster, ControlPlane};
 use crate::recorder::CellRecorder;
 use crate::sync::locked;
 use crate::system::System;
+use crate::workload::Workload;
 
 pub async fn run(
     name: &str,
     task: Maintenance,
     cluster: &Cluster<'_>,
     system: &System,
+    workload: &Workload,
     recorder: &CellRecorder<'_>,
 ) -> Result<EtcdResults, StepError> {
     let etcd = cluster.etcd().ok_or(DeployError::NoApiserver)?;
@@ -56,6 +58,11 @@ pub async fn run(
         Maintenance::Status => {}
     }
     let took = Mono::now().since(began);
+    match task {
+        Maintenance::Backup => workload.note_backup(),
+        Maintenance::Restore | Maintenance::RestoreBumped => workload.note_restore(),
+        _ => {}
+    }
     let after = etcd.status().await.map_err(LabError::from)?;
     recorder.notice(&format!(
         "etcd: {} took {:.3} s; {} kB, {} kB in use",

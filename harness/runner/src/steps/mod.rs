@@ -242,14 +242,16 @@ impl<'a> Steps<'a> {
             Verb::Disturb(spec) => {
                 self.abortable(disturb::run(name, spec, cluster, system, workload, recorder))
             }
-            Verb::Etcd(spec) => self.abortable(etcd::run(name, *spec, cluster, system, recorder)),
+            Verb::Etcd(spec) => {
+                self.abortable(etcd::run(name, *spec, cluster, system, workload, recorder))
+            }
             Verb::Request(spec) => {
                 let is_alone = || self.unfinished.get() == 0;
                 self.abortable(request::run(
                     name, spec, cluster, system, workload, recorder, is_alone,
                 ))
             }
-            Verb::Servers(spec) => self.abortable(servers::run(spec, cluster)),
+            Verb::Servers(spec) => self.abortable(servers::run(spec, cluster, workload)),
             Verb::Sql(spec) => self.abortable(sql::run(name, spec, system, recorder)),
             Verb::Transfer(spec) => {
                 self.abortable(transfer::run(name, spec, cluster, system, workload, recorder))

@@ -7,13 +7,24 @@ use kab_scenario::model::ServersTask;
 
 use super::{StepError, nanoseconds};
 use crate::cluster::Cluster;
+use crate::workload::Workload;
 
-pub async fn run(task: &ServersTask, cluster: &Cluster<'_>) -> Result<ServersResults, StepError> {
+pub async fn run(
+    task: &ServersTask,
+    cluster: &Cluster<'_>,
+    workload: &Workload,
+) -> Result<ServersResults, StepError> {
     let servers = cluster.servers.as_ref().ok_or(StepError::NoDatabase)?;
     let began = Mono::now();
     match task {
-        ServersTask::Backup => servers.back_up()?,
-        ServersTask::Restore => servers.restore(cluster.supervisor).await?,
+        ServersTask::Backup => {
+            servers.back_up()?;
+            workload.note_backup();
+        }
+        ServersTask::Restore => {
+            servers.restore(cluster.supervisor).await?;
+            workload.note_restore();
+        }
         ServersTask::RevokeSubscribers => {
             servers.nats().ok_or(NoProcess)?.revoke_subscribers().await?;
         }

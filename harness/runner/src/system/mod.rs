@@ -15,7 +15,7 @@ use kab_backend::deploy::{DeploySpec, Limits};
 use kab_backend::system::Deployed;
 use kab_evidence::folder::CellFolder;
 use kab_scenario::model::{
-    self, DeployedBy, Entity, Identity, Method, Outline, ProcessKind, Spec, Step, Verb,
+    self, DeployedBy, Identity, Method, Outline, ProcessKind, Spec, Step, Verb,
 };
 use kab_scenario::plan;
 use tokio::sync::{RwLock, RwLockReadGuard};
@@ -120,7 +120,7 @@ impl System {
         Ok(Self {
             first: RwLock::new(first),
             others: RwLock::new(others),
-            entity: entity.map(Entity::outline),
+            entity: planned.spec.outline(),
             operator: Mutex::default(),
         })
     }

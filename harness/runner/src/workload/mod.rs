@@ -28,6 +28,7 @@ pub struct Workload {
     pub seeded: Mutex<HashMap<String, Seed>>,
     /// The entities of each `seed` step that loads have deleted.
     pub deleted: Mutex<HashMap<String, BTreeSet<u64>>>,
+    deleted_at_backup: Mutex<HashMap<String, BTreeSet<u64>>>,
     /// The values that `request` steps selected, by placeholder name.
     pub selected: Mutex<HashMap<String, String>>,
     /// The objects that `request` steps listed. Only the steps that an `itemsOf` names have an entry.
@@ -58,6 +59,17 @@ impl Workload {
             has_parallel_workers,
             ..Self::default()
         }
+    }
+
+    pub fn note_backup(&self) {
+        let deleted = locked(&self.deleted).clone();
+        *locked(&self.deleted_at_backup) = deleted;
+    }
+
+    /// A restore brings back the entities that loads have deleted since the backup.
+    pub fn note_restore(&self) {
+        let deleted = locked(&self.deleted_at_backup).clone();
+        *locked(&self.deleted) = deleted;
     }
 
     /// Reserves `count` operation ids, and returns the sequence number of the first.

@@ -2,6 +2,7 @@
 
 use crate::diagnostic::problem::Problem;
 use crate::model::step_view::StepView;
+use crate::model::steps::VerbKind;
 use crate::parse::tree::Node;
 
 /// These would apply only to the cluster's own servers, which do not have the objects.
@@ -26,9 +27,11 @@ pub(crate) fn problem(root: &Node, steps: &[StepView<'_>]) -> Option<Problem> {
     let is_set = |path: &&str| spec.at(path).is_some_and(|found| found.node.to_json() != false);
     let datastore = spec.get("cluster")?.text_at("datastore").filter(|name| *name != "etcd");
     let conversion = entity.at("/manifest/spec/conversion/webhook");
-    let is_unsupported = |(verb, step): &(&str, &Node)| {
-        *verb == "scanFiles"
-            || step.text().is_some_and(|task| *verb == "etcd" && MAINTENANCE.contains(&task))
+    let is_unsupported = |(verb, step): &(VerbKind, &Node)| {
+        *verb == VerbKind::ScanFiles
+            || step
+                .text()
+                .is_some_and(|task| *verb == VerbKind::Etcd && MAINTENANCE.contains(&task))
     };
     let step = steps.iter().filter_map(|step| step.verb).find(is_unsupported);
     let what = (SETTINGS
@@ -37,7 +40,9 @@ pub(crate) fn problem(root: &Node, steps: &[StepView<'_>]) -> Option<Problem> {
         .map(|path| format!("`{}`", path[1..].replace('/', "."))))
     .or_else(|| datastore.map(|name| format!("the datastore `{name}`")))
     .or_else(|| conversion.map(|_| "a conversion webhook".to_owned()))
-    .or_else(|| step.map(|(verb, step)| format!("the step `{}`", step.text().unwrap_or(verb))))?;
+    .or_else(|| {
+        step.map(|(verb, step)| format!("the step `{}`", step.text().unwrap_or(verb.name())))
+    })?;
     Some(
         setting
             .problem(format!("`cluster.aggregated` does not work with {what}"))

@@ -10,20 +10,8 @@ use crate::parse::tree::Node;
 const HELP: &str = "name a field with `type: integer` in the CRD. Without one, `seed` one object, and send it a `load` with \
                     `mix: {update: 1}` and `retries`; its `retried` and `ops.failed` then show the conflicts";
 
-/// One object gets fewer updates in a second, even without fsync.
-const MAX_INCREMENTS_PER_SECOND: f64 = 2_000.0;
-
 pub(super) fn problem(step: &Node, entity: &Entity) -> Option<Problem> {
     let field = step.at("/counter/field")?.node;
-    if field.text()?.starts_with("status.") && !entity.has_status_subresource() {
-        let problem = field.problem(
-            "the CRD has no status subresource, through which kab would write this counter",
-        );
-        return Some(
-            problem
-                .help("name a field below `spec`, or add `subresources: {status: {}}` to the CRD"),
-        );
-    }
     wrong_field(field, entity.schema()?).or_else(|| low_maximum(step, field, entity))
 }
 
@@ -59,7 +47,8 @@ fn wrong_field(field: &Node, mut schema: &Value) -> Option<Problem> {
 }
 
 fn low_maximum(step: &Node, field: &Node, entity: &Entity) -> Option<Problem> {
-    let range = entity.counter_range(field.text()?);
+    let step: Contend = serde_json::from_value(step.to_json()).ok()?;
+    let range = entity.counter_range(field.text()?, &step);
     let highest = range.highest?;
     let room = highest.saturating_sub(range.start);
     let help =
@@ -73,20 +62,12 @@ fn low_maximum(step: &Node, field: &Node, entity: &Entity) -> Option<Problem> {
                 .help(help),
         );
     }
-    let step: Contend = serde_json::from_value(step.to_json()).ok()?;
-    let seconds = step.time.duration().as_secs_f64();
-    let writers = f64::from(*step.writers.iter().max()?);
-    let in_bursts = step.bursts.map_or(f64::INFINITY, |bursts| {
-        (seconds / bursts.pause.duration().as_secs_f64()).ceil()
-            * writers
-            * f64::from(bursts.updates)
-    });
     let message = format!(
         "this counter starts at {}, and the CRD allows at most {highest}, so the API server rejects all but the first \
          {room} increments",
         range.start
     );
-    let can_reach = in_bursts.min(seconds * MAX_INCREMENTS_PER_SECOND) > room as f64;
+    let can_reach = step.max_increments() > room;
     can_reach.then(|| field.problem(message).help(help).warning())
 }
 
@@ -99,7 +80,9 @@ mod tests {
         for (schema, template, expected) in [
             ("type: integer, minimum: 3", "level: 7", ""),
             ("type: integer, maximum: 27", "level: 7", ""),
-            ("type: integer, maximum: 26", "level: 7", "starts at 7,"),
+            ("type: integer, maximum: 26", "level: 7", ""),
+            ("type: integer, maximum: 19", "level: 7", "starts at 0,"),
+            ("type: integer, minimum: 7, maximum: 26", "level: 7", "starts at 7,"),
             ("type: integer, minimum: -2, maximum: 7", "level: 7", "starts at -2,"),
             ("type: integer, minimum: 3, exclusiveMinimum: true, maximum: 9", "", "starts at 4,"),
             ("type: integer, minimum: 3, maximum: 4, exclusiveMaximum: true", "", "cannot rise"),

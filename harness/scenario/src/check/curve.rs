@@ -34,7 +34,7 @@ pub(crate) fn unknown_measurement(value: &Node, steps: &[StepView<'_>]) -> Optio
     let root = parts.next()?;
     let step = steps.iter().find(|step| step.name == Some(root));
     let known = measure::ROOTS.iter().find(|(name, _)| *name == root).map(|(_, kind)| *kind);
-    let of_step = step.and_then(|step| measured(step.verb?.0));
+    let of_step = step.and_then(|step| measured(step.verb?.0.name()));
     let problem = |message| value.problem(message);
     let Some(mut kind) = known.or(of_step) else {
         let names = steps.iter().filter_map(|step| step.name);

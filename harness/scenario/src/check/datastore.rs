@@ -4,10 +4,11 @@
 use crate::diagnostic::problem::Problem;
 use crate::model::Datastore;
 use crate::model::step_view::StepView;
+use crate::model::steps::VerbKind;
 use crate::model::version::VERSION_POINTERS;
 use crate::parse::tree::Node;
 
-const ETCD_ONLY_STEPS: [&str; 2] = ["etcd", "scanFiles"];
+const ETCD_ONLY_STEPS: [VerbKind; 2] = [VerbKind::Etcd, VerbKind::ScanFiles];
 
 const ETCD_ONLY_SETTINGS: [&str; 5] =
     ["/etcd/version", "/etcd/members", "/etcd/quota", "/etcd/flags", "/disk"];

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::model::cost::{Cost, format_size};
 use crate::model::steps::load::MAX_SAFE_RATE;
-use crate::model::steps::{Step, Verb};
+use crate::model::steps::{Step, Verb, VerbKind};
 use crate::parse::tree::Node;
 
 /// A step that writes more is disruptive: all users of a cluster share etcd's 2 GiB.
@@ -14,7 +14,7 @@ const MAX_SAFE_BYTES: u64 = 100_000_000;
 const MAX_SAFE_BYTES_PER_SECOND: f64 = 1e6;
 
 /// Returns the reason why the step can disrupt a shared cluster, if it can.
-pub(crate) fn disruption(verb: &str, node: &Node) -> Option<String> {
+pub(crate) fn disruption(verb: VerbKind, node: &Node) -> Option<String> {
     let mut step = parsed(verb, node)?;
     // kab cannot write to the etcd of such a cluster.
     if let Verb::Seed(seed) = &mut step.verb {
@@ -30,8 +30,8 @@ pub(crate) fn disruption(verb: &str, node: &Node) -> Option<String> {
 }
 
 /// Requests per second of the step `verb`, if it sends them at a rate.
-pub(crate) fn rate(verb: &str, node: &Node) -> f64 {
-    let step = parsed(verb, node).filter(|_| ["load", "request"].contains(&verb));
+pub(crate) fn rate(verb: VerbKind, node: &Node) -> f64 {
+    let step = parsed(verb, node).filter(|_| [VerbKind::Load, VerbKind::Request].contains(&verb));
     step.map_or(0.0, |step| {
         let Cost { requests, expected, .. } = Cost::of_step(&step);
         per_second(requests, expected)
@@ -39,8 +39,8 @@ pub(crate) fn rate(verb: &str, node: &Node) -> f64 {
 }
 
 /// Returns `None` for an invalid step, which other checks report.
-fn parsed(verb: &str, node: &Node) -> Option<Step> {
-    serde_json::from_value(json!({ "name": "step", verb: node.to_json() })).ok()
+fn parsed(verb: VerbKind, node: &Node) -> Option<Step> {
+    serde_json::from_value(json!({ "name": "step", verb.name(): node.to_json() })).ok()
 }
 
 // Counts are far below 2^53.
@@ -69,7 +69,8 @@ mod tests {
         let source: Arc<Source> = Source::new("step", step);
         let root = parse(&source).0.unwrap();
         let (verb, node) = &root.entries()[0];
-        disruption(&verb.name, node).unwrap_or_default()
+        let verb = VerbKind::ALL.into_iter().find(|kind| kind.name() == verb.name).unwrap();
+        disruption(verb, node).unwrap_or_default()
     }
 
     #[test]

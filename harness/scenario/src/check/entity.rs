@@ -8,9 +8,10 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::Place;
 use crate::diagnostic::suggest::suggestion;
+use crate::model::Entity;
 use crate::model::placeholder::{Form, Piece, form, pieces};
 use crate::model::step_view::StepView;
-use crate::model::steps::load;
+use crate::model::steps::{VerbKind, load};
 use crate::model::system::ProcessKind;
 use crate::parse::crd::is_removed_version;
 use crate::parse::substring;
@@ -82,6 +83,7 @@ pub fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
         for part in ["template", "patch", "status"] {
             problems.extend(entity.get(part).into_iter().flat_map(|node| template(part, node)));
         }
+        problems.extend(ignored_status(entity));
     }
     problems.extend(steps.iter().filter_map(missing_component));
     problems
@@ -91,9 +93,9 @@ pub fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
 fn needs_entity(step: &StepView<'_>) -> bool {
     let Some((verb, node)) = step.verb else { return false };
     match verb {
-        "load" | "seed" | "subscribe" => load::resource(node) == "entity",
-        "search" => node.get("load").is_none_or(|load| load::resource(load) == "entity"),
-        "check" | "contend" | "transfer" => true,
+        VerbKind::Load | VerbKind::Seed | VerbKind::Subscribe => load::resource(node) == "entity",
+        VerbKind::Search => node.get("load").is_none_or(|load| load::resource(load) == "entity"),
+        VerbKind::Check | VerbKind::Contend | VerbKind::Transfer => true,
         _ => false,
     }
 }
@@ -177,16 +179,28 @@ fn manifest(manifest: &Node, wanted: Option<&Node>, has_operator: bool) -> Vec<P
     problems
 }
 
+/// With the subresource, the API server ignores the status in a write of the object.
+fn ignored_status(entity: &Node) -> Vec<Problem> {
+    let has_subresource = || {
+        serde_json::from_value::<Entity>(entity.to_json())
+            .is_ok_and(|entity| entity.has_status_subresource())
+    };
+    let ignored = |part| {
+        let status = entity.get(part)?.get("status")?;
+        let help = "the CRD has a status subresource, so write it into `entity.status`, for a load with `resource: status`";
+        has_subresource()
+            .then(|| status.problem(format!("remove `status` from the {part}")).help(help))
+    };
+    ["template", "patch"].into_iter().filter_map(ignored).collect()
+}
+
 /// Checks the fields and placeholders of `part`: `template`, `patch` or `status`.
 fn template(part: &str, node: &Node) -> Vec<Problem> {
     let mut problems = Vec::new();
-    let keys: &[&str] = if part == "status" { &[] } else { &["apiVersion", "kind", "status"] };
+    let keys: &[&str] = if part == "status" { &[] } else { &["apiVersion", "kind"] };
     for key in keys {
         problems.extend(node.get(key).map(|field| {
-            let help = match *key {
-                "status" => "write it into `entity.status`, for a load with `resource: status`",
-                _ => "kab takes it from the manifest",
-            };
+            let help = "kab takes it from the manifest";
             field.problem(format!("remove `{key}` from the {part}")).help(help)
         }));
     }
@@ -259,21 +273,23 @@ fn missing_component(step: &StepView<'_>) -> Option<Problem> {
     // Beside other systems, `via` keeps its default.
     let uses_default_gateway = node.get("via").is_none() && step.is_for(BARE);
     let (place, what, help) = match verb {
-        "load" | "request" | "boundary" if uses_default_gateway => {
+        VerbKind::Load | VerbKind::Request | VerbKind::Boundary if uses_default_gateway => {
             (node.head(), "gateway", "add `via: apiserver`")
         }
-        "transfer" if step.is_for(BARE) => {
+        VerbKind::Transfer if step.is_for(BARE) => {
             (node.head(), "gateway", "transfers need a system with Todos, such as `hardened`")
         }
-        "load" | "request" | "boundary" => {
+        VerbKind::Load | VerbKind::Request | VerbKind::Boundary => {
             if let Some(place) = field(node, "as", &["gateway", "informer"]) {
                 (place, "app, and no account of one", "remove `as`, or write `as: load`")
             } else {
                 (field(node, "via", &["gateway"])?, "gateway", "leave `via` out")
             }
         }
-        "search" => (field(node.get("load")?, "via", &["gateway"])?, "gateway", "leave `via` out"),
-        "subscribe" => (
+        VerbKind::Search => {
+            (field(node.get("load")?, "via", &["gateway"])?, "gateway", "leave `via` out")
+        }
+        VerbKind::Subscribe => (
             field(node, "client", &["informer"])?,
             "informer",
             "write `client: raw` for plain watches, or `client: runtime` for those of the kube-rs \
@@ -306,5 +322,23 @@ mod tests {
                 "{systems}, {step}: {errors}"
             );
         }
+    }
+
+    #[test]
+    fn a_template_can_have_a_status_only_without_the_subresource() {
+        let errors = |subresources: &str| {
+            let entity = crate::testing::entity("", "")
+                .replace("template: {", "template: { status: { speed: 1 },")
+                .replace("storage: true,", &format!("storage: true, subresources: {subresources},"))
+                .replace(
+                    "openAPIV3Schema: {",
+                    "openAPIV3Schema: { x-kubernetes-preserve-unknown-fields: true,",
+                );
+            load_errors(scenario(&format!(
+                "{entity}, steps: [{{ name: s, seed: {{ count: 1 }} }}]"
+            )))
+        };
+        assert_eq!(errors("{}"), "");
+        assert!(errors("{ status: {} }").contains("remove `status` from the template"));
     }
 }

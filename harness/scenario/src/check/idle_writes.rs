@@ -5,7 +5,10 @@ use serde_json::Value;
 use crate::diagnostic::problem::Problem;
 use crate::model::placeholder::{Form, Piece, form, pieces};
 use crate::model::steps::request::placeholders;
-use crate::model::{Load, Method, OpKind, Pick, Resource, SingleRequest, Spec, Step, Verb, Via};
+use crate::model::{
+    Load, Maintenance, Method, OpKind, Pick, Resource, ServersTask, SingleRequest, Spec, Step,
+    Verb, Via,
+};
 use crate::parse::tree::Node;
 
 /// Up to this rate, requests test whether writes are accepted, and are no load.
@@ -27,15 +30,35 @@ pub fn warnings(root: &Node, spec: &Spec) -> Vec<Problem> {
 fn constant_status(root: &Node, spec: &Spec) -> Option<Problem> {
     let writes_status = |step: &Step| match &step.verb {
         Verb::Load(load) => {
-            load.traffic.resource == Resource::Status && load.share_with_payload() > 0.0
+            load.traffic.resource == Resource::Status
+                && load.share_with_payload() > 0.0
+                && !visits_each_once(load, spec)
         }
         _ => false,
     };
     let status = root.at("/spec/entity/status")?;
-    (spec.steps.iter().any(writes_status) && !varies(&status.node.to_json())).then(|| {
-        status
-            .problem("this status is always the same, so only the first write changes each object")
-            .help("put `{op}`, `{text}` or `{time}` into one of its texts")
+    let has_subresource = spec.entity.as_ref()?.has_status_subresource();
+    (has_subresource && spec.steps.iter().any(writes_status) && !varies(&status.node.to_json()))
+        .then(|| {
+            status
+                .problem(
+                    "this status is always the same, so only the first write changes each object",
+                )
+                .help("put `{op}`, `{text}` or `{time}` into one of its texts")
+        })
+}
+
+fn visits_each_once(load: &Load, spec: &Spec) -> bool {
+    load.traffic.keys.as_ref().is_some_and(|keys| {
+        keys.pick == Pick::Sequential
+            && created_by(&keys.of, spec).is_some_and(|count| load.operations() <= count)
+    })
+}
+
+fn created_by(name: &str, spec: &Spec) -> Option<u64> {
+    spec.steps.iter().find_map(|step| match &step.verb {
+        Verb::Seed(seed) if step.name == name => Some(seed.count),
+        _ => None,
     })
 }
 
@@ -95,12 +118,21 @@ fn repeated_deletes(step: &Step, load: &Load, spec: &Spec, node: &Node) -> Optio
         _ => 0.0,
     };
     let earlier = |steps: &[Step]| -> f64 {
-        steps.iter().take_while(|other| other.name != step.name).map(deletes_of).sum()
+        let mut deleted = 0.0;
+        let mut at_backup = 0.0;
+        for other in steps.iter().take_while(|other| other.name != step.name) {
+            match other.verb {
+                Verb::Etcd(Maintenance::Backup) | Verb::Servers(ServersTask::Backup) => {
+                    at_backup = deleted;
+                }
+                Verb::Etcd(Maintenance::Restore | Maintenance::RestoreBumped)
+                | Verb::Servers(ServersTask::Restore) => deleted = at_backup,
+                _ => deleted += deletes_of(other),
+            }
+        }
+        deleted
     };
-    let created = spec.steps.iter().find_map(|other| match &other.verb {
-        Verb::Seed(seed) if other.name == keys.of => Some(seed.count),
-        _ => None,
-    })?;
+    let created = created_by(&keys.of, spec)?;
     let group = Step::groups(&spec.steps)
         .find(|group| group.iter().any(|other| other.name == step.name))?;
     let all = earlier(&spec.steps) + deletes(load);
@@ -217,5 +249,18 @@ mod tests {
                 "{message}"
             );
         }
+    }
+
+    #[test]
+    fn a_restore_undoes_only_the_deletes_after_its_backup() {
+        let load = "load: { rate: 6/s, duration: 1s, mix: { delete: 1 }, keys: { of: fill, pick: sequential } }";
+        let message = |first, second| {
+            with_steps(&format!(
+                "{{ name: fill, seed: {{ count: 9 }} }}, {{ name: a, {first} }}, {{ name: b, {second} }}, \
+                 {{ name: c, etcd: restore }}, {{ name: d, {load} }}"
+            ))
+        };
+        assert_eq!(message("etcd: backup", load), "");
+        assert!(message(load, "etcd: backup").contains("delete 12"));
     }
 }

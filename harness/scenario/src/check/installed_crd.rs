@@ -3,6 +3,7 @@
 
 use crate::diagnostic::problem::Problem;
 use crate::model::step_view::StepView;
+use crate::model::steps::VerbKind;
 use crate::parse::crd::KIND;
 use crate::parse::tree::Node;
 
@@ -43,20 +44,20 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
 }
 
 /// Only steps that use the user's own account can: kab's accounts are limited to its namespace.
-fn can_change(verb: &str, step: &Node, kind: Option<&str>) -> bool {
+fn can_change(verb: VerbKind, step: &Node, kind: Option<&str>) -> bool {
     let is_outside =
         |key| step.text_at(key).is_some_and(|path| !path.contains("/namespaces/{namespace}/"));
     let as_admin = step.text_at("as") == Some("admin");
     match verb {
-        "request" => {
+        VerbKind::Request => {
             as_admin
                 && is_outside("path")
                 && step.text_at("method").is_some_and(|method| method != "GET")
         }
-        "boundary" => as_admin && is_outside("path"),
-        "copy" => is_outside("of"),
-        "access" => true,
-        "apply" => step.items_of("manifests").iter().any(|manifest| {
+        VerbKind::Boundary => as_admin && is_outside("path"),
+        VerbKind::Copy => is_outside("of"),
+        VerbKind::Access => true,
+        VerbKind::Apply => step.items_of("manifests").iter().any(|manifest| {
             let namespace = manifest.get("metadata").and_then(|named| named.text_at("namespace"));
             matches!(manifest.text_at("kind"), Some(KIND | "Namespace"))
                 || manifest.text_at("kind") == kind

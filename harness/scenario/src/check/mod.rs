@@ -34,10 +34,10 @@ use std::collections::{HashMap, HashSet};
 use crate::diagnostic::problem::{MAX_SHOWN, Problem};
 use crate::diagnostic::suggest::quoted;
 use crate::measure::{self, is_arithmetic};
+use crate::model::OpKind;
 use crate::model::step_view::StepView;
 use crate::model::steps::subscribe::starts_informers;
-use crate::model::steps::{self, Context, load};
-use crate::model::{OpKind, Verb};
+use crate::model::steps::{Context, VerbKind, load};
 use crate::parse::tree::{Data, Node};
 use claim::{ResultType, Scope, StepFacts};
 
@@ -184,7 +184,9 @@ fn reserved_name(name: &Node) -> Option<Problem> {
 }
 
 fn views(steps: &[Node]) -> Vec<StepView<'_>> {
-    let verb = |step| Verb::NAMES.into_iter().find_map(|v| Some((v, Node::get(step, v)?)));
+    let verb = |step| {
+        VerbKind::ALL.into_iter().find_map(|verb| Some((verb, Node::get(step, verb.name())?)))
+    };
     let view = |step| StepView {
         name: Node::text_at(step, "name"),
         verb: verb(step),
@@ -212,9 +214,7 @@ fn verb_problems(spec: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
         let Some((verb, node)) = step.verb else { continue };
         let context =
             Context { spec, earlier: &steps[..index], later: &steps[index + 1..], instances };
-        problems.extend(
-            steps::verb_info(verb).map_or_else(Vec::new, |known| (known.problems)(node, &context)),
-        );
+        problems.extend((verb.info().problems)(node, &context));
         if problems.len() > MAX_SHOWN {
             break;
         }
@@ -229,7 +229,7 @@ fn facts(steps: &[Node]) -> Vec<StepFacts<'_>> {
     // The step that each `check` step refers to, if it names one.
     let check_targets: Vec<_> = steps
         .iter()
-        .filter(|step| step.is(&["check"]))
+        .filter(|step| step.is(&[VerbKind::Check]))
         .filter_map(|step| Some(step.verb?.1.text_at("stored")))
         .collect();
     let checked: HashSet<_> = check_targets.iter().flatten().collect();
@@ -239,15 +239,15 @@ fn facts(steps: &[Node]) -> Vec<StepFacts<'_>> {
     let mut delivered = unsure;
     let mut facts = Vec::new();
     for step in &steps {
-        delivered |= step
-            .verb
-            .is_some_and(|(verb, subscribe)| verb == "subscribe" && starts_informers(subscribe));
+        delivered |= step.verb.is_some_and(|(verb, subscribe)| {
+            verb == VerbKind::Subscribe && starts_informers(subscribe)
+        });
         let Some(name) = step.name else { continue };
-        let verb = step.verb.map_or("", |(verb, _)| verb);
+        let verb = step.verb.map(|(verb, _)| verb);
         let checked = unsure || checked.contains(&name);
         let kinds = match step.verb {
-            Some(("load", node)) => load::kinds(node),
-            Some(("seed", _)) => Some(vec![OpKind::Create]),
+            Some((VerbKind::Load, node)) => load::kinds(node),
+            Some((VerbKind::Seed, _)) => Some(vec![OpKind::Create]),
             _ => None,
         };
         facts.push(StepFacts { name, verb, delivered, checked, kinds });

@@ -9,6 +9,7 @@ use crate::diagnostic::suggest::{quoted, suggestion};
 use crate::measure::is_arithmetic;
 use crate::model::picture::HEADLINE;
 use crate::model::step_view::StepView;
+use crate::model::steps::VerbKind;
 use crate::model::system::System;
 use crate::parse::tree::{Data, Node};
 
@@ -17,7 +18,8 @@ const ROW_FORMS: [&str; 5] = ["requests", "latency", "level", "watches", "lists"
 const CURVE_FORMS: [&str; 3] = ["points", "over", "search"];
 
 /// The verbs whose requests a timeline can draw.
-const SENDERS: [&str; 5] = ["request", "load", "seed", "contend", "history"];
+const SENDERS: [VerbKind; 5] =
+    [VerbKind::Request, VerbKind::Load, VerbKind::Seed, VerbKind::Contend, VerbKind::History];
 
 /// Call it before `--set`, which may remove steps or cells: the picture then leaves them out.
 pub fn problems(root: &Node) -> Vec<Problem> {
@@ -38,7 +40,7 @@ pub fn problems(root: &Node) -> Vec<Problem> {
         problems.extend(needs_one(curve, "a curve", &CURVE_FORMS));
         let axes: Vec<_> = spec.entries_of("matrix").iter().map(|(key, _)| &*key.name).collect();
         problems.extend(curve.get("over").and_then(|axis| unknown(axis, "axis", &axes)));
-        problems.extend(unknown_steps(curve.get("search"), &["search"], &steps));
+        problems.extend(unknown_steps(curve.get("search"), &[VerbKind::Search], &steps));
     }
     for (key, _) in picture.items_of("steps").iter().flat_map(|row| row.entries_of("for")) {
         let name = Node::from_json(&key.name.as_str().into(), &key.place);
@@ -52,7 +54,11 @@ pub fn problems(root: &Node) -> Vec<Problem> {
                 problems.extend(claim::problems(&[value], scope, ResultType::NumberOrDuration));
             }
             Some(text) if text.contains('.') => problems.extend(unknown_measurement(value, &steps)),
-            _ => problems.extend(unknown_steps([value], &["request", "load", "sql"], &steps)),
+            _ => problems.extend(unknown_steps(
+                [value],
+                &[VerbKind::Request, VerbKind::Load, VerbKind::Sql],
+                &steps,
+            )),
         }
     }
     problems
@@ -74,7 +80,7 @@ fn timeline(form: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
         problems.extend(needs_one(row, "a row", &ROW_FORMS));
         let of = |keys: [&'static str; 2]| keys.into_iter().flat_map(|key| row.items_of(key));
         problems.extend(unknown_steps(of(["requests", "latency"]), &SENDERS, steps));
-        problems.extend(unknown_steps(of(["watches", "lists"]), &["subscribe"], steps));
+        problems.extend(unknown_steps(of(["watches", "lists"]), &[VerbKind::Subscribe], steps));
     }
     problems
 }
@@ -94,12 +100,13 @@ fn unknown(name: &Node, what: &str, known: &[&str]) -> Option<Problem> {
 /// Reports the `names` that are no step with one of `verbs`. Without `verbs`, any step will do.
 fn unknown_steps<'a>(
     names: impl IntoIterator<Item = &'a Node>,
-    verbs: &[&str],
+    verbs: &[VerbKind],
     steps: &[StepView<'_>],
 ) -> Vec<Problem> {
     let fits = |step: &&StepView<'_>| verbs.is_empty() || step.verb.is_none() || step.is(verbs);
     let known: Vec<_> = steps.iter().filter(fits).filter_map(|step| step.name).collect();
-    let what = match verbs {
+    let verbs: Vec<_> = verbs.iter().map(|verb| verb.name()).collect();
+    let what = match verbs[..] {
         [] => "step".to_owned(),
         _ => format!("step with the verb `{}`", verbs.join("` or `")),
     };

@@ -8,6 +8,7 @@ use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::Place;
 use crate::diagnostic::suggest::{quoted, suggestion};
 use crate::model::step_view::StepView;
+use crate::model::steps::VerbKind;
 use crate::model::steps::request::{LITERAL, placeholders};
 use crate::parse::substring;
 use crate::parse::tree::Node;
@@ -21,15 +22,15 @@ const OF_BEFORE: &[&str] = &["namespace", EARLIER, "i"];
 const SHARED: &[&str] = &["namespace", EARLIER];
 
 /// A verb, its fields, and the placeholders that the runner expands in and below these. Any other field has none.
-const EXPANDED: [(&str, &[&str], &[&str]); 9] = [
-    ("request", &["path", "bodyFrom", "body", "headers", "until/otherThan"], OF_REQUEST),
-    ("boundary", &["path", "body", "headers"], OF_BOUNDARY),
-    ("boundary", &["before/path", "before/body"], OF_BEFORE),
-    ("boundary", &["filler/of"], &["n"]),
-    ("apply", &["manifests"], &["namespace", EARLIER, "i", "filler"]),
-    ("copy", &["of"], SHARED),
+const EXPANDED: [(VerbKind, &[&str], &[&str]); 9] = [
+    (VerbKind::Request, &["path", "bodyFrom", "body", "headers", "until/otherThan"], OF_REQUEST),
+    (VerbKind::Boundary, &["path", "body", "headers"], OF_BOUNDARY),
+    (VerbKind::Boundary, &["before/path", "before/body"], OF_BEFORE),
+    (VerbKind::Boundary, &["filler/of"], &["n"]),
+    (VerbKind::Apply, &["manifests"], &["namespace", EARLIER, "i", "filler"]),
+    (VerbKind::Copy, &["of"], SHARED),
     (
-        "access",
+        VerbKind::Access,
         &[
             "objects",
             "identities",
@@ -41,8 +42,8 @@ const EXPANDED: [(&str, &[&str], &[&str]); 9] = [
         ],
         SHARED,
     ),
-    ("sql", &["statement"], &["namespace"]),
-    ("subscribe", &["selector"], &["i"]),
+    (VerbKind::Sql, &["statement"], &["namespace"]),
+    (VerbKind::Subscribe, &["selector"], &["i"]),
 ];
 
 /// The placeholders of all steps, and those of an entity's template.
@@ -95,7 +96,7 @@ struct Check<'a> {
     spec: &'a Node,
     steps: &'a [StepView<'a>],
     earlier: &'a [StepView<'a>],
-    verb: &'a str,
+    verb: VerbKind,
     instances: u64,
     problems: &'a mut Vec<Problem>,
 }
@@ -111,7 +112,8 @@ impl Check<'_> {
         }
         node.items().iter().for_each(|item| self.visit(item, field, is_repeated));
         for (key, value) in node.entries() {
-            let repeats = self.verb == "apply" && node.entries().len() == 1 && is_repeat(&key.name);
+            let repeats =
+                self.verb == VerbKind::Apply && node.entries().len() == 1 && is_repeat(&key.name);
             if !repeats {
                 // The names of headers are sent as they are.
                 let field = if field == "headers" { "" } else { field };
@@ -181,14 +183,15 @@ impl Check<'_> {
     /// Returns the names of the earlier requests that have a value.
     fn selecting_steps(&self) -> impl Iterator<Item = &str> {
         let selects = |step: &&StepView<'_>| {
-            step.verb
-                .is_some_and(|(verb, request)| verb == "request" && request.get("select").is_some())
+            step.verb.is_some_and(|(verb, request)| {
+                verb == VerbKind::Request && request.get("select").is_some()
+            })
         };
         self.earlier.iter().filter(selects).filter_map(|step| step.name)
     }
 
     fn is_placeholder(&self, inside: &str) -> bool {
-        let mut requests = self.steps.iter().filter(|step| step.is(&["request"]));
+        let mut requests = self.steps.iter().filter(|step| step.is(&[VerbKind::Request]));
         match inside.split_once(':') {
             // CEL has maps such as `{name:1}` and `{number: 5}`.
             Some((name, argument)) => {
@@ -232,7 +235,10 @@ impl Check<'_> {
             return (format!("{shown} has no instance"), "raise `instances`".to_owned());
         }
         if expanded.contains(&EARLIER)
-            && self.earlier.iter().any(|step| step.name == Some(name) && step.is(&["request"]))
+            && self
+                .earlier
+                .iter()
+                .any(|step| step.name == Some(name) && step.is(&[VerbKind::Request]))
         {
             let help = "add a JSON pointer to that step, such as `select: /metadata/name`";
             return (

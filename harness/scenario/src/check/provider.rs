@@ -8,8 +8,8 @@ use crate::diagnostic::problem::Problem;
 use crate::model::cluster::SETTINGS;
 use crate::model::provider::{Support, is_control_plane_process};
 use crate::model::step_view::StepView;
+use crate::model::steps::VerbKind;
 use crate::model::steps::fault::STORE;
-use crate::model::steps::verb_info;
 use crate::model::unit::Bytes;
 use crate::model::{Etcd, Provider};
 use crate::parse::tree::{Data, Node};
@@ -54,7 +54,7 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
         let Some((verb, node)) = step.verb else { continue };
         total_rate = rate(verb, node) + if step.parallel { total_rate } else { 0.0 };
         let place = || node.head();
-        let support = verb_info(verb).map_or(Support::EVERYWHERE, |info| (info.support)(node));
+        let support = (verb.info().support)(node);
         if !support.includes(provider) {
             let message = format!("the provider `{name}` does not support this `{verb}` step");
             problems.push(Problem::new(place(), message).help(support.help).unsupported());
@@ -70,10 +70,10 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
             let help = format!("to allow it, add `--allow-disruptive {context}`");
             lacking_permission.push(Problem::new(place(), message).help(help));
         }
-        if verb == "fault" {
+        if verb == VerbKind::Fault {
             problems.extend(unmanaged_process(node, provider));
         }
-        if let Some(fault) = node.get("node").filter(|_| verb == "fault") {
+        if let Some(fault) = node.get("node").filter(|_| verb == VerbKind::Fault) {
             problems.extend(unsupported_node(fault, provider));
             problems.extend(disk::wrong_fault(fault, root));
         }

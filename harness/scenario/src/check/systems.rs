@@ -3,7 +3,6 @@
 
 use crate::diagnostic::problem::Problem;
 use crate::model::step_view::StepView;
-use crate::model::steps;
 use crate::parse::tree::Node;
 
 const CONVENTIONAL: &str = "conventional";
@@ -97,7 +96,7 @@ fn stale_reads_without_gateway(spec: &Node, systems: &[&Node]) -> Option<Problem
 /// Reports a step of the conventional system that needs an API server.
 fn no_api_server(step: &StepView<'_>, alone: bool) -> Option<Problem> {
     let (verb, node) = step.verb?;
-    let field = (steps::verb_info(verb)?.needs_api_server)(node)?;
+    let field = (verb.info().needs_api_server)(node)?;
     let help = match alone {
         true => "use the gateway",
         false => {
@@ -111,7 +110,7 @@ fn no_api_server(step: &StepView<'_>, alone: bool) -> Option<Problem> {
 /// Reports a step that needs PostgreSQL but also runs for another system.
 fn no_database(step: &StepView<'_>, systems: &[&Node]) -> Option<Problem> {
     let (verb, node) = step.verb?;
-    let field = (steps::verb_info(verb)?.needs_database)(node)?;
+    let field = (verb.info().needs_database)(node)?;
     let without = |system: &&&Node| {
         system.text().is_some_and(|system| system != CONVENTIONAL && step.is_for(system))
     };

@@ -14,7 +14,7 @@ use crate::model::placeholder::{Bounds, Form, Piece, form, pieces};
 use crate::model::{Entity, Outline, Payload, Size, Spec, Verb};
 use crate::parse::tree::{Data, KeyedNode, Node};
 
-/// Pointer to the template. The status is separate, directly below [`ENTITY`].
+/// Pointer to the template. The status can also be directly below [`ENTITY`].
 const TEMPLATE: &str = "/spec/entity/template";
 const ENTITY: &str = "/spec/entity";
 
@@ -71,10 +71,11 @@ pub fn problems(root: &Node, spec: &Spec) -> Vec<Problem> {
 /// Maps `path` in an object to its node in the template. Generated values map to their nearest
 /// ancestor.
 fn nearest<'a>(root: &'a Node, path: &str) -> Option<KeyedNode<'a>> {
-    let part = if path.starts_with("/status") { ENTITY } else { TEMPLATE };
     let mut path = path;
     loop {
-        if let Some(found) = root.at(&format!("{part}{path}")) {
+        let parts: &[&str] =
+            if path.starts_with("/status") { &[ENTITY, TEMPLATE] } else { &[TEMPLATE] };
+        if let Some(found) = parts.iter().find_map(|part| root.at(&format!("{part}{path}"))) {
             return Some(found);
         }
         path = &path[..path.rfind('/')?];
@@ -229,10 +230,9 @@ const NAME: &str = "write-1-1";
 /// An object as the API server sees it: complete, with the defaults of `schema`.
 fn object(entity: &Entity, schema: &Value, sampler: &Sampler<'_>) -> Value {
     let outline = entity.outline();
-    let mut object = sampler.value(&Value::Object(entity.template.clone()));
-    if let Some(status) = &entity.status {
-        object["status"] = sampler.value(&Value::Object(status.clone()));
-    }
+    let template =
+        if entity.status.is_some() { outline.with_status() } else { entity.template.clone() };
+    let mut object = sampler.value(&Value::Object(template));
     object["apiVersion"] = json!(format!("{}/{}", outline.group, outline.version));
     object["kind"] = json!(outline.kind);
     if !object["metadata"].is_object() {

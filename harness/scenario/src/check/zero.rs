@@ -3,7 +3,7 @@
 
 use crate::diagnostic::problem::Problem;
 use crate::model::step_view::StepView;
-use crate::model::steps::{self, NonZeroRules, zero};
+use crate::model::steps::{NonZeroRules, zero};
 use crate::parse::tree::{KeyedNode, Node};
 
 const SPEC: NonZeroRules = &[
@@ -20,8 +20,7 @@ pub(crate) fn problems(root: &Node, steps: &[StepView<'_>]) -> Vec<Problem> {
         check_rules(spec, SPEC, &mut problems);
     }
     for (verb, node) in steps.iter().filter_map(|step| step.verb) {
-        let rules = steps::verb_info(verb).map_or(&[][..], |known| known.nonzero);
-        check_rules(node, rules, &mut problems);
+        check_rules(node, verb.info().nonzero, &mut problems);
     }
     problems
 }

@@ -8,6 +8,7 @@ pub mod moved;
 pub mod operator;
 pub mod parameters;
 pub mod path;
+pub mod removed;
 mod unquoted;
 
 use crate::parse::tree::Node;

@@ -1,9 +1,8 @@
 //! Keeps old `--set` arguments working after a built-in scenario has changed, by translating paths
 //! that it no longer has.
 
-use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::{Place, Source};
-use crate::expand::path::Path;
+use crate::expand::path::{self, Path};
 use crate::parse::tree::Node;
 
 enum Replacement {
@@ -14,10 +13,15 @@ enum Replacement {
     /// The field was removed. Its value had to equal that of `source`, which is now copied to
     /// `target`.
     Matches { source: &'static str, target: &'static str },
+    /// The axis had more values, with these names.
+    Names(&'static [&'static str]),
 }
 
 /// Scenario name, old path, and replacement.
-const MOVED: [(&str, &str, Replacement); 7] = [
+const MOVED: [(&str, &str, Replacement); 10] = [
+    ("threshold-list", "matrix.cores.values", Replacement::Names(&["one", "all"])),
+    ("threshold-watchers", "matrix.cores.values", Replacement::Names(&["one", "all"])),
+    ("threshold-writes", "matrix.cores.values", Replacement::Names(&["one", "all"])),
     (
         "workload",
         "steps.consumers.subscribe.count",
@@ -63,36 +67,6 @@ const MOVED: [(&str, &str, Replacement); 7] = [
     ),
 ];
 
-/// A scenario, its steps that have no replacement, and the reason.
-const REMOVED: [(&str, &[&str], &str); 1] = [(
-    "update-rate-limit",
-    &["limited", "probe", "inForce"],
-    "it belonged to a policy against fast updates, which kab has withdrawn because it did harm",
-)];
-
-/// Drops the `sets` for steps that kab has removed from the scenario, and returns a warning for each.
-pub(crate) fn drop_removed(root: &Node, sets: &mut Vec<String>) -> Vec<Problem> {
-    let name = root.get("metadata").and_then(|metadata| metadata.text_at("name"));
-    let mut warnings = Vec::new();
-    for (_, steps, why) in REMOVED.iter().filter(|(scenario, ..)| Some(*scenario) == name) {
-        for step in *steps {
-            let path = format!("steps.{step}");
-            let is_for_step = |set: &String| {
-                set.strip_prefix(&path).is_some_and(|rest| rest.starts_with(['.', '=']))
-            };
-            let source = Source::new("--set", path.as_str());
-            let place = |range| Place::new(&source, range);
-            if sets.iter().any(is_for_step) && !Path::parse(&path, place).is_in(root) {
-                sets.retain(|set| !is_for_step(set));
-                let message =
-                    format!("kab ignores this setting, because the step `{step}` no longer exists");
-                warnings.push(Problem::new(place(0..path.len()), message).help(*why).warning());
-            }
-        }
-    }
-    warnings
-}
-
 /// Translates old paths in `sets`. Leaves them unchanged if `root` still has them, as the scenario
 /// of a stored run does.
 pub(crate) fn translate(root: &Node, sets: &[String]) -> Vec<String> {
@@ -104,7 +78,9 @@ pub(crate) fn translate(root: &Node, sets: &[String]) -> Vec<String> {
         let is_old = |set: &str| set.starts_with(&prefix);
         let source = Source::new("--set", *old);
         let place = |range| Place::new(&source, range);
-        if !sets.iter().any(|set| is_old(set)) || Path::parse(old, place).is_in(root) {
+        let is_current =
+            || !matches!(replacement, Replacement::Names(_)) && Path::parse(old, place).is_in(root);
+        if !sets.iter().any(|set| is_old(set)) || is_current() {
             continue;
         }
         match replacement {
@@ -115,6 +91,16 @@ pub(crate) fn translate(root: &Node, sets: &[String]) -> Vec<String> {
             }
             Replacement::Axis(first) => {
                 sets = first.iter().map(|set| (*set).to_owned()).chain(sets).collect();
+            }
+            Replacement::Names(names) => {
+                let last =
+                    sets.iter().rfind(|set| is_old(set)).and_then(|set| path::parse(set).ok());
+                if last.is_some_and(|(_, values)| values.items().len() == names.len()) {
+                    sets.insert(
+                        0,
+                        format!("{}=[{}]", old.replace(".values", ".names"), names.join(", ")),
+                    );
+                }
             }
             Replacement::Matches { source, target } => {
                 sets.retain(|set| !is_old(set));

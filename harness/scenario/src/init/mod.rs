@@ -22,11 +22,8 @@ use crate::parse::kustomize;
 use crate::parse::objects::{ObjectInFile, sources};
 use crate::parse::tree::{Data, Node};
 pub use bounds::{ObjectAtBound, objects_at_bounds};
-pub use sample::Sample;
+pub use sample::{Sample, StatusLeftOut};
 use template::Template;
-
-/// The payload size in bytes, unless the CRD has a lower limit.
-const DEFAULT_SIZE: u64 = 1_000;
 
 /// A generated scenario.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -88,13 +85,27 @@ pub fn draft(
     let sample = sample::choose(&mut entity, samples);
     let empty = json!({});
     let schema = entity.schema().unwrap_or(&empty);
-    let keeps_content = keeps_content(schema);
-    let Template { object, max_text, unknown, broken_rules } = match sample {
+    let Template { mut object, text_size, unknown, broken_rules } = match sample {
         Some(sample) => template::from_sample(schema, &sample.object),
         None => template::generate(schema),
     };
-    let sample = sample.map(|found| Sample::new(found, schema, &object));
-    let mut templates = indented(&object);
+    let (sample, status) =
+        sample.map(|found| Sample::new(found, schema, &object, operator.is_some())).unzip();
+    let status = status.flatten();
+    let keeps_content = status.is_some() || keeps_content(schema);
+    let mut writes_status = false;
+    let mut templates = match status {
+        Some(status) if entity.has_status_subresource() => {
+            // Each new object has the default already.
+            writes_status = status != schema["properties"]["status"]["default"];
+            format!("{}    status:\n{}", indented(&object), indented(&status))
+        }
+        Some(status) => {
+            object["status"] = status;
+            indented(&object)
+        }
+        None => indented(&object),
+    };
     let patch = operator.and_then(|_| template::patch(schema, &object));
     let changes_spec = patch.is_some() || template::varies(&object);
     if let Some(patch) = patch {
@@ -105,7 +116,6 @@ pub fn draft(
     }
     let outline = entity.outline();
     let name = scenario_name.unwrap_or(&outline.plural).to_owned();
-    let size = max_text.map_or(DEFAULT_SIZE, |max| max.min(DEFAULT_SIZE));
     let mut choice = if several { format!("\n    name: {}", outline.kind) } else { String::new() };
     choice.extend(entity.version.iter().map(|version| format!("\n    version: {version}")));
     let (summary, question) = match operator {
@@ -126,8 +136,10 @@ pub fn draft(
         ("KIND", outline.kind),
         ("CRD_FILE", json!(manifest).to_string()),
         ("CHOICE", choice),
-        ("SIZE", format!("{size}B")),
+        ("SIZE", format!("{text_size}B")),
         ("    TEMPLATE\n", templates),
+        ("    STATUS_STEP\n", if writes_status { STATUS_STEP } else { "" }.to_owned()),
+        ("    STATUS_CLAIM\n", if writes_status { STATUS_CLAIM } else { "" }.to_owned()),
     ];
     if let Some(OperatorOptions { command, manifests, ready }) = operator {
         let ready = ready.clone().unwrap_or_else(|| entity.default_reconciled());
@@ -220,11 +232,13 @@ spec:
     TEMPLATE
 "#;
 
-const WITHOUT_OPERATOR: &str = r#"  steps:
+const WITHOUT_OPERATOR: &str = r#"  headline: { what: CPU time of the servers for each request, value: write.cost.cpuPerOp, better: lower }
+  steps:
     - name: listen
       subscribe: { count: 10 }
     - name: fill
       seed: { count: 50, payload: { size: SIZE } }
+    STATUS_STEP
     - name: write
       load:
         rate: 20/s
@@ -256,14 +270,36 @@ const WITHOUT_OPERATOR: &str = r#"  steps:
       statement: 99 % of the requests get a response within 1 s.
       otherwise: More than 1 % of the requests get no response within 1 s.
       problem: refuted
+      capacity: true
+      needs: # a slow response counts only if other programs left the CPU cores to the run
+        - host.backgroundCores < 0.3 || write.response.bound.p99.high <= duration("1s")
       confirmed: write.response.bound.p99.high <= duration("1s")
       refuted: write.response.bound.p99.low > duration("1s")
+    STATUS_CLAIM
 "#;
+
+const STATUS_STEP: &str =
+    "    - name: statuses # a create cannot have a status, so these objects get theirs now
+      load:
+        resource: status
+        arrivals: { closed: { clients: 2, until: { operations: 50 } } }
+        mix: { patch: 1 }
+        keys: { of: fill, pick: sequential }
+";
+
+const STATUS_CLAIM: &str = "    - id: statuses-are-accepted
+      statement: The API server accepts every write of a status.
+      otherwise: Some writes of a status fail.
+      problem: refuted
+      confirmed: statuses.ops.ok > 0 && statuses.ops.failed + statuses.ops.indeterminate == 0
+      refuted: statuses.ops.failed + statuses.ops.indeterminate > 0
+";
 
 const WITH_OPERATOR: &str = r#"  operator:
     command: COMMAND # relative to the folder where you run kab
     manifests: MANIFESTS
     reconciled: READY # true when the operator is done with an object: check it
+  headline: { what: "time until an object is reconciled, p99", value: write.delivery.lag.p99, better: lower }
   steps:
     - name: reconciled # a change counts as delivered when the condition above is true
       subscribe: { when: reconciled }
@@ -288,7 +324,10 @@ const WITH_OPERATOR: &str = r#"  operator:
       statement: The operator reconciles each KIND, 99 % of them within 5 s.
       otherwise: The operator leaves at least one KIND unreconciled, or needs more than 5 s for over 1 % of them.
       problem: refuted
-      needs: [write.delivery.expected >= 190]
+      needs:
+        - write.delivery.expected >= 190
+        # A delay counts only if other programs left the CPU cores to the run.
+        - write.delivery.lost > 0 || host.backgroundCores < 0.3 || write.delivery.lag.p99 <= duration("5s")
       confirmed: write.delivery.lost == 0 && write.delivery.lag.p99 <= duration("5s")
       refuted: write.delivery.lost > 0 || write.delivery.lag.p99 > duration("5s")
     - id: requests-succeed

@@ -14,6 +14,13 @@ const TEXT_FIELDS: [&str; 6] = ["description", "message", "note", "text", "comme
 /// The fields of an object that kab or the operator write.
 pub const NOT_CONTENT: [&str; 4] = ["apiVersion", "kind", "metadata", "status"];
 
+/// kubectl and kab write these annotations for one particular object.
+const OWN_ANNOTATIONS: [&str; 2] =
+    ["kubectl.kubernetes.io/last-applied-configuration", "kab.dev/op"];
+
+/// The size of `{text}` in bytes, unless the CRD has a lower limit, or it replaces a longer text.
+const DEFAULT_TEXT_SIZE: u64 = 1_000;
+
 /// A field with a smaller `maxLength` is too short for the payload.
 const MIN_TEXT_LENGTH: u64 = 64;
 
@@ -28,8 +35,8 @@ const MAX_RANGE: i32 = 65_535;
 pub struct Template {
     /// The content, with placeholders such as `{text}`, which a load replaces with its payload.
     pub object: Value,
-    /// The maximum length of its `{text}`, if limited.
-    pub max_text: Option<u64>,
+    /// The size of its `{text}` in bytes.
+    pub text_size: u64,
     /// Fields for which no valid value was found.
     pub unknown: Vec<String>,
     /// Messages of the validation rules that it breaks.
@@ -51,8 +58,8 @@ pub fn generate(schema: &Value) -> Template {
     };
     let broken_rules = repair(&mut object, schema);
     keep_ranges(&mut object, schema);
-    let max_text = text_field(schema, &mut object);
-    Template { object, max_text, unknown, broken_rules }
+    let text_size = text_field(schema, &mut object);
+    Template { object, text_size, unknown, broken_rules }
 }
 
 /// Replaces each integer with its range, unless a rule can forbid some of the values.
@@ -88,7 +95,7 @@ pub fn from_sample(schema: &Value, sample: &Value) -> Template {
     let mut object = content(sample);
     for key in ["labels", "annotations"] {
         let mut entries = sample["metadata"][key].as_object().cloned().unwrap_or_default();
-        entries.shift_remove("kubectl.kubernetes.io/last-applied-configuration");
+        entries.retain(|name, _| !OWN_ANNOTATIONS.contains(&name.as_str()));
         if !entries.is_empty() {
             object["metadata"][key] = entries.into();
         }
@@ -101,8 +108,8 @@ pub fn from_sample(schema: &Value, sample: &Value) -> Template {
             *value = json!("{name}");
         }
     }
-    let max_text = text_field(schema, &mut object);
-    Template { object, max_text, ..Template::default() }
+    let text_size = text_field(schema, &mut object);
+    Template { object, text_size, ..Template::default() }
 }
 
 /// Returns a patch that increases a number in `spec`, if nothing in `spec` changes with each
@@ -162,12 +169,13 @@ fn content(object: &Value) -> Value {
 }
 
 /// Protects texts that look like placeholders, and removes empty fields, as an API server does.
-fn escape(value: &mut Value) {
+pub(super) fn escape(value: &mut Value) {
     match value {
         Value::String(text) => *text = escaped(text),
         Value::Array(items) => items.iter_mut().for_each(escape),
         Value::Object(fields) => {
-            fields.retain(|_, field| !field.is_null());
+            let kept = std::mem::take(fields).into_iter().filter(|(_, field)| !field.is_null());
+            *fields = kept.map(|(name, field)| (escaped(&name), field)).collect();
             fields.values_mut().for_each(escape);
         }
         _ => {}
@@ -201,8 +209,12 @@ fn optional_fields(spec: &Value) -> Map<String, Value> {
     fields.into_iter().flatten().filter_map(value).collect()
 }
 
-/// Puts `{text}` into a free-text field, or else an annotation. Returns its maximum length.
-fn text_field(schema: &Value, template: &mut Value) -> Option<u64> {
+/// Puts `{text}` into a free-text field, or else an annotation. Returns its size.
+fn text_field(schema: &Value, template: &mut Value) -> u64 {
+    let replace = |field: &mut Value| {
+        let replaced = std::mem::replace(field, json!("{text}"));
+        DEFAULT_TEXT_SIZE.max(replaced.as_str().map_or(0, str::len) as u64)
+    };
     let fields = schema.pointer("/properties/spec/properties").and_then(Value::as_object);
     let free = |schema: &Value| {
         let rules = ["enum", "pattern", "format", "minLength"];
@@ -216,11 +228,10 @@ fn text_field(schema: &Value, template: &mut Value) -> Option<u64> {
     if let Some((name, schema)) = found
         && let Some(Value::Object(spec)) = template.get_mut("spec")
     {
-        spec.insert(name.to_owned(), json!("{text}"));
-        return schema["maxLength"].as_u64();
+        let size = replace(spec.entry(name).or_insert(Value::Null));
+        return schema["maxLength"].as_u64().map_or(size, |max| max.min(size));
     }
-    template["metadata"]["annotations"]["example.com/note"] = json!("{text}");
-    None
+    replace(&mut template["metadata"]["annotations"]["example.com/note"])
 }
 
 #[cfg(test)]
@@ -244,8 +255,8 @@ mod tests {
             "oneOf": [{ "required": ["one"] }, { "required": ["two"] }],
         });
         let schema = json!({ "type": "object", "properties": { "spec": spec } });
-        let Template { object: template, max_text: max, unknown, .. } = generate(&schema);
-        assert_eq!((max, unknown), (Some(300), Vec::new()));
+        let Template { object: template, text_size: max, unknown, .. } = generate(&schema);
+        assert_eq!((max, unknown), (300, Vec::new()));
         let spec = &template["spec"];
         assert_eq!((&spec["a"], &spec["b"]), (&json!("1h"), &json!("{number:5..10}")));
         assert_eq!((&spec["c"], &spec["d"]), (&json!(["x", "x"]), &json!(1)));

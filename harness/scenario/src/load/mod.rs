@@ -15,10 +15,10 @@ use crate::check::{self, schema};
 use crate::diagnostic::problem::{Problem, Problems};
 use crate::diagnostic::source::{Place, Source};
 use crate::expand::axis::{self, AxisSearch, ResolvedAxis, display_value};
-use crate::expand::{files, moved, normalize, parameters};
+use crate::expand::{files, moved, normalize, parameters, removed};
 use crate::model::{Remedy, Scenario, System};
 use crate::parse::tree::Node;
-use crate::parse::{catalogue, read, renamed, yaml};
+use crate::parse::{built_in, catalogue, read, renamed, yaml};
 
 /// Limit for the values of all axes together, because each value is validated separately.
 const MAX_AXIS_VALUES: usize = 1_000;
@@ -53,6 +53,13 @@ impl Loaded {
         let has_credentials = !self.credentials.is_empty();
         let stored = has_credentials.then(|| credentials::stored(&self.text, &self.sets)).flatten();
         stored.unwrap_or_else(|| (self.text.clone(), self.sets.clone()))
+    }
+
+    /// Returns true if the text is that of a built-in scenario, also if it came from a file.
+    pub fn is_built_in(&self) -> bool {
+        let Some(path) = &self.path else { return true };
+        read::read(path)
+            .is_ok_and(|text| built_in::scenarios().any(|(_, built_in)| built_in == text))
     }
 
     /// The axis that kab searches, if there is one.
@@ -166,7 +173,7 @@ fn load_with(
     // `--set` looks for the current names; its values may have old ones, too.
     renamed::normalize(&mut root);
     let mut current_sets = moved::translate(&root, sets);
-    warnings.extend(moved::drop_removed(&root, &mut current_sets));
+    warnings.extend(removed::drop_sets(&root, &mut current_sets));
     let found = credentials::Found::of(&root, &current_sets);
     let hidden = |problems: Vec<Problem>| -> Vec<_> {
         problems.into_iter().map(|problem| problem.without(&found.credentials)).collect()
@@ -215,7 +222,7 @@ fn load_with(
         remaining.extend(check::template::problems(&root, &scenario.spec));
         remaining.extend(check::crd_references::problems(&root, &scenario.spec));
         remaining.extend(check::requests::warnings(&root));
-        remaining.extend(check::unwatched::problem(&root, &scenario.spec));
+        remaining.extend(check::unwatched::warnings(&root, &scenario.spec));
         remaining.extend(check::possible_typos(&root));
         remaining.extend(check::idle_writes::warnings(&root, &scenario.spec));
     } else {

@@ -1,13 +1,14 @@
 //! An untyped view of a step, for checks that must work even if the file does not deserialize.
 
+use crate::model::steps::VerbKind;
 use crate::parse::tree::Node;
 
 /// The common fields of a step. Missing or invalid fields are `None`.
 #[derive(Clone, Copy)]
 pub(crate) struct StepView<'a> {
     pub(crate) name: Option<&'a str>,
-    /// The key of the step's action, such as `load`, and the settings under that key.
-    pub(crate) verb: Option<(&'static str, &'a Node)>,
+    /// The step's action, and the settings under its key.
+    pub(crate) verb: Option<(VerbKind, &'a Node)>,
     /// True if the step starts together with the previous one.
     pub(crate) parallel: bool,
     /// The systems that run the step; `None` means all.
@@ -16,7 +17,7 @@ pub(crate) struct StepView<'a> {
 
 impl<'a> StepView<'a> {
     /// Returns true if the step has one of these verbs.
-    pub(crate) fn is(&self, verbs: &[&str]) -> bool {
+    pub(crate) fn is(&self, verbs: &[VerbKind]) -> bool {
         self.verb.is_some_and(|(verb, _)| verbs.contains(&verb))
     }
 
@@ -27,6 +28,6 @@ impl<'a> StepView<'a> {
 
     /// Returns true for `load` and `seed` steps.
     pub(crate) fn writes(&self) -> bool {
-        self.is(&["load", "seed"])
+        self.is(&[VerbKind::Load, VerbKind::Seed])
     }
 }

@@ -1,6 +1,7 @@
 //! Formats a plan as the text that `--dry-run` prints.
 
 use std::fmt::Write;
+use std::time::Duration;
 
 use crate::expand::axis::display_value;
 use crate::model::cost::{Cost, format_duration, format_size};
@@ -18,9 +19,14 @@ const MAX_ARGUMENT_CHARS: usize = 120;
 impl Plan {
     /// Describes the cluster, steps, cells and claims of the plan.
     pub fn describe(&self) -> String {
+        self.describe_with(None)
+    }
+
+    /// Like [`Self::describe`]. The `recorded` duration of a published run replaces the estimate.
+    pub fn describe_with(&self, recorded: Option<Duration>) -> String {
         let mut text = String::new();
         // Writing to a string cannot fail.
-        let _ = self.write(&mut text);
+        let _ = self.write(&mut text, recorded);
         text
     }
 
@@ -34,19 +40,26 @@ impl Plan {
         steps.filter_map(move |written| Some((written, in_a_cell(&written.name)?)))
     }
 
-    fn write(&self, out: &mut String) -> std::fmt::Result {
+    fn write(&self, out: &mut String, recorded: Option<Duration>) -> std::fmt::Result {
         let spec = &self.scenario.spec;
         writeln!(out, "{}: {}", self.scenario.metadata.name, self.scenario.metadata.summary)?;
         writeln!(out, "\n{}", wrapped(&spec.question, ""))?;
         let total = self.cost();
         let each = counted(self.cells.len() as u64, "cell");
-        writeln!(
-            out,
-            "\nexpected time: about {}, at most {}; starting the cluster takes more time in each \
-             cell",
-            format_duration(total.expected),
-            format_duration(total.worst)
-        )?;
+        match recorded {
+            Some(time) => writeln!(
+                out,
+                "\nexpected time: about {}, as in the published run on two cores; slower cores need longer",
+                format_duration(time)
+            )?,
+            None => writeln!(
+                out,
+                "\nexpected time: about {}, at most {}; starting the cluster takes more time in each \
+                 cell",
+                format_duration(total.expected),
+                format_duration(total.worst)
+            )?,
+        }
         writeln!(out, "{each}, {}, seed {}", volume(total), self.seed)?;
         for set in &self.sets {
             // An argument can contain a whole CRD.
@@ -79,7 +92,8 @@ impl Plan {
             self.cells.iter().take(MAX_CELLS_SHOWN).map(|cell| cell.id.len()).max().unwrap_or(0);
         for cell in self.cells.iter().take(MAX_CELLS_SHOWN) {
             let cost = Cost::of(&cell.spec.steps);
-            writeln!(out, "  {:width$}  {}", cell.id, cost.summary())?;
+            let summary = if recorded.is_some() { volume(cost) } else { cost.summary() };
+            writeln!(out, "  {:width$}  {summary}", cell.id)?;
         }
         if self.cells.len() > MAX_CELLS_SHOWN {
             writeln!(out, "  and {} more", self.cells.len() - MAX_CELLS_SHOWN)?;

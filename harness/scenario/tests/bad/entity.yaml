@@ -15,7 +15,7 @@ spec:
         group: shop.example.com
         scope: Cluster
         names: { plural: orders }
-        versions: [{ name: v1, served: true, storage: true }]
+        versions: [{ name: v1, served: true, storage: true }, { name: v2, served: false, subresources: { status: {} } }]
     version: v2
     template:
       kind: Order

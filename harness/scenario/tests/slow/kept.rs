@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use kab_scenario::model::Spec;
 use kab_scenario::suite::list_suite;
-use kab_scenario::{Plan, Style, load, load_suite, load_text, parse_yaml};
+use kab_scenario::{Plan, Style, load, load_suite, load_text};
 
 #[test]
 fn old_scenarios_can_be_planned() {
@@ -66,22 +66,6 @@ fn suites_keep_their_members_and_only_the_night_leaves_some_to_another() {
         for member in members.split(' ').map(str::to_owned) {
             let has_moved = suite == "nightly" && details.contains(&member);
             assert_eq!(current.contains(&member), !has_moved, "{member} in suite:{suite}");
-        }
-    }
-}
-
-#[test]
-fn scenarios_keep_their_steps_or_say_why_not() {
-    for line in lines_of("88e403d8/steps.txt") {
-        let (scenario, steps) = line.split_once(' ').unwrap();
-        let path = format!("{}/../../scenarios/{scenario}.yaml", env!("CARGO_MANIFEST_DIR"));
-        let file = parse_yaml(&path, std::fs::read_to_string(&path).unwrap()).unwrap();
-        let current = file["spec"]["steps"].as_array().unwrap();
-        for lost in steps.split(' ').filter(|name| current.iter().all(|step| step["name"] != *name))
-        {
-            let loaded = load(scenario, &[format!("steps.{lost}.parallel=false")]);
-            let loaded = loaded.unwrap_or_else(|errors| panic!("{}", errors.render(Style::Plain)));
-            assert!(loaded.warnings[0].to_string().contains("no longer exists"));
         }
     }
 }

@@ -68,7 +68,7 @@ impl Counters {
         Steps { planned, system, .. }: &Steps<'_>,
     ) -> Result<Self, StepError> {
         let start = match (&step.counter, &planned.spec.entity) {
-            (Counter::Field(field), Some(entity)) => entity.counter_range(field).start,
+            (Counter::Field(field), Some(entity)) => entity.counter_range(field, step).start,
             _ => 0,
         };
         Ok(match step.strategy.is_sql() {

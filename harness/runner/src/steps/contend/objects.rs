@@ -92,7 +92,11 @@ impl Kind {
 
     /// The suffix of the object's path for writing the counter.
     fn subresource(&self) -> &'static str {
-        if self.field.starts_with("/status/") { "/status" } else { "" }
+        if self.is_in_status() && !self.rest.status_is_field { "/status" } else { "" }
+    }
+
+    fn is_in_status(&self) -> bool {
+        self.field.starts_with("/status/")
     }
 
     fn number(&self, value: u64) -> Value {
@@ -192,11 +196,10 @@ impl Objects {
     /// Builds the server-side apply with which `writer` sets `value`.
     fn count(&self, name: &str, writer: u32, force: bool, value: u64) -> HttpRequest {
         let subresource = self.kind.subresource();
-        // A status is applied alone.
-        let rest = if subresource.is_empty() {
-            self.kind.rest.example(name, TEXT)
-        } else {
+        let rest = if self.kind.is_in_status() {
             self.kind.rest.of_status().example(name, TEXT)
+        } else {
+            self.kind.rest.example(name, TEXT)
         };
         let mut object = self.kind.object(name, rest);
         self.kind.put(&mut object, value);

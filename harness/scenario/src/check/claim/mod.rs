@@ -14,6 +14,7 @@ use crate::diagnostic::problem::{MAX_SHOWN, Problem};
 use crate::diagnostic::source::Place;
 use crate::diagnostic::suggest::suggestion;
 use crate::model::OpKind;
+use crate::model::steps::VerbKind;
 use crate::parse::substring;
 use crate::parse::tree::Node;
 
@@ -44,8 +45,8 @@ const STACK_SIZE: usize = 16 << 20;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StepFacts<'a> {
     pub name: &'a str,
-    /// The step's action, such as `load`; empty if the step has no valid one.
-    pub verb: &'a str,
+    /// `None` if the step has no valid one.
+    pub(crate) verb: Option<VerbKind>,
     /// True if a subscriber is running when the step starts.
     pub delivered: bool,
     /// True if a `check` step verifies its writes.

@@ -5,6 +5,7 @@ use cel::Context;
 use super::{ResultType, StepFacts};
 use crate::diagnostic::suggest::suggestion;
 use crate::measure::{self, Kind, measured};
+use crate::model::steps::VerbKind;
 
 /// The measurements that an expression can use.
 #[derive(Debug, Clone, Copy)]
@@ -31,7 +32,7 @@ impl<'a> Scope<'a> {
 
     /// Returns true if the scenario has a `subscribe` step.
     pub(super) fn subscribes(self) -> bool {
-        matches!(self, Self::Claim(steps) if steps.iter().any(|step| step.verb == "subscribe"))
+        matches!(self, Self::Claim(steps) if steps.iter().any(|step| step.verb == Some(VerbKind::Subscribe)))
     }
 
     /// Returns the type of a top-level name, or an error message.
@@ -45,8 +46,9 @@ impl<'a> Scope<'a> {
                     return Ok(*kind);
                 }
                 let step = self.step(root).ok_or_else(|| format!("no step is named `{root}`"))?;
-                measured(step.verb).ok_or_else(|| {
-                    format!("`{root}` is a `{}` step, which has no measurements", step.verb)
+                let verb = step.verb.map_or("", VerbKind::name);
+                measured(verb).ok_or_else(|| {
+                    format!("`{root}` is a `{verb}` step, which has no measurements")
                 })
             }
         }
@@ -93,6 +95,6 @@ impl<'a> Scope<'a> {
             Self::Claim(steps) => steps,
             Self::Probe => &[],
         };
-        steps.iter().filter_map(|step| Some((step.name, measured(step.verb)?)))
+        steps.iter().filter_map(|step| Some((step.name, measured(step.verb?.name())?)))
     }
 }

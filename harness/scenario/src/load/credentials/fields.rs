@@ -7,13 +7,14 @@ use crate::diagnostic::source::Place;
 use crate::parse::tree::{Data, Node};
 
 /// The keys below which users write what kab only passes on.
-const DATA: [&str; 14] = [
+const DATA: [&str; 15] = [
     "command",
     "env",
     "manifests",
     "objects",
     "template",
     "patch",
+    "status",
     "headers",
     "body",
     "path",

@@ -7,6 +7,7 @@
 mod counter;
 pub mod placeholder;
 mod reconciled;
+mod status;
 
 use std::collections::BTreeMap;
 
@@ -66,9 +67,12 @@ pub struct Outline {
     pub template: Map<String, Value>,
     /// Template for patches.
     pub patch: Map<String, Value>,
-    /// Template for writes to the status subresource.
+    /// Template for writes of the status.
     #[serde(default)]
     pub status: Map<String, Value>,
+    /// True if the CRD has no status subresource, so that clients write the status like any other field.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub status_is_field: bool,
 }
 
 impl Entity {
@@ -83,13 +87,14 @@ impl Entity {
     }
 
     pub fn has_status_subresource(&self) -> bool {
-        self.written_version().is_some_and(|version| version["subresources"]["status"].is_object())
+        self.written_version().is_some_and(status::has_subresource)
     }
 
     fn written_version(&self) -> Option<&Value> {
-        let version = self.outline().version;
-        let versions = self.manifest.pointer("/spec/versions").and_then(Value::as_array)?;
-        versions.iter().find(|known| known["name"] == version.as_str())
+        self.manifest["spec"]["versions"].as_array()?.iter().find(|known| match &self.version {
+            Some(version) => known["name"] == version.as_str(),
+            None => known["storage"] == true,
+        })
     }
 
     /// Extracts the [`Outline`]. Fields missing from the CRD are empty, which cannot happen in a
@@ -99,18 +104,17 @@ impl Entity {
             let found = self.manifest.pointer(pointer).and_then(Value::as_str);
             found.unwrap_or_default().to_owned()
         };
-        let versions = self.manifest.pointer("/spec/versions").and_then(Value::as_array);
-        let stored = versions.into_iter().flatten().find(|version| version["storage"] == true);
-        let stored = stored.and_then(|version| version["name"].as_str()).map(str::to_owned);
+        let written = self.written_version().and_then(|version| version["name"].as_str());
         Outline {
             group: text("/spec/group"),
-            version: self.version.clone().or(stored).unwrap_or_default(),
+            version: self.version.as_deref().or(written).unwrap_or_default().to_owned(),
             kind: text("/spec/names/kind"),
             plural: text("/spec/names/plural"),
             namespaced: text("/spec/scope") != "Cluster",
             template: self.template.clone(),
             patch: self.patch.clone().unwrap_or_else(|| self.template.clone()),
             status: self.status.clone().unwrap_or_default(),
+            status_is_field: !self.has_status_subresource(),
         }
     }
 }

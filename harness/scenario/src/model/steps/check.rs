@@ -43,7 +43,7 @@ fn nothing_to_check(check: &Node, context: &Context<'_>) -> Option<Problem> {
             return step.verb.and_then(|(_, verb)| uncheckable_resource(verb, place, name));
         }
         Some(step) => {
-            let verb = step.verb.map_or("nothing", |(verb, _)| verb);
+            let verb = step.verb.map_or("nothing", |(verb, _)| verb.name());
             Problem::new(place, format!("`{name}` writes nothing: it is a `{verb}` step"))
                 .maybe_help(suggestion(name, names))
         }

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context, Support};
+use super::{Action, Context, Support, VerbKind};
 use crate::diagnostic::problem::Problem;
 use crate::model::step_view::StepView;
 use crate::parse::tree::Node;
@@ -88,7 +88,9 @@ impl Action for Maintenance {
             );
         }
         let has_copy = |earlier: &StepView<'_>| {
-            earlier.verb.is_some_and(|(verb, step)| verb == "etcd" && is(step, Self::Backup))
+            earlier
+                .verb
+                .is_some_and(|(verb, step)| verb == VerbKind::Etcd && is(step, Self::Backup))
         };
         if restores && !context.earlier.iter().any(has_copy) {
             return problem("there is no copy to restore", "add an earlier step `etcd: backup`");

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::subscribe::starts_informers;
-use super::{Action, Context, NonZeroRules, Support};
+use super::{Action, Context, NonZeroRules, Support, VerbKind};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{nearest, quoted};
 use crate::model::cluster::DiskLimit;
@@ -257,7 +257,9 @@ impl Action for Fault {
 /// Counts the subscribers with informers that earlier steps start.
 fn subscribers(context: &Context<'_>) -> u64 {
     let subscribes = context.earlier.iter().filter_map(|step| match step.verb {
-        Some(("subscribe", subscribe)) if starts_informers(subscribe) => subscribe.get("count"),
+        Some((VerbKind::Subscribe, subscribe)) if starts_informers(subscribe) => {
+            subscribe.get("count")
+        }
         _ => None,
     });
     subscribes.filter_map(Node::count).sum()

@@ -3,7 +3,9 @@
 
 use std::time::Duration;
 
-use super::{Action, Context, HELP_ZERO_DURATION, HELP_ZERO_TIMEOUT, NonZeroRules, Support};
+use super::{
+    Action, Context, HELP_ZERO_DURATION, HELP_ZERO_TIMEOUT, NonZeroRules, Support, VerbKind,
+};
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::source::Place;
 use crate::diagnostic::suggest::{quoted, suggestion};
@@ -256,12 +258,13 @@ fn mix(load: &Node) -> Vec<Problem> {
 fn unknown_keys(keys: &Node, earlier: &[StepView<'_>], later: &[StepView<'_>]) -> Option<Problem> {
     let of = keys.get("of")?;
     let name = of.text()?;
-    let seeds =
-        |steps: &[StepView<'_>]| steps.iter().any(|s| s.is(&["seed"]) && s.name == Some(name));
+    let seeds = |steps: &[StepView<'_>]| {
+        steps.iter().any(|s| s.is(&[VerbKind::Seed]) && s.name == Some(name))
+    };
     let place = of.place.first_line();
     let seed = earlier.iter().find(|step| step.name == Some(name));
     match seed.map(|step| step.verb) {
-        Some(Some(("seed", seed))) => {
+        Some(Some((VerbKind::Seed, seed))) => {
             let (hot, created) =
                 (keys.at("/pick/hot/keys")?, seed.get("count").and_then(Node::count)?);
             (hot.node.count()? >= created).then(|| {
@@ -272,8 +275,8 @@ fn unknown_keys(keys: &Node, earlier: &[StepView<'_>], later: &[StepView<'_>]) -
             })
         }
         Some(verb) => {
-            let verb = verb.map_or("nothing", |(verb, _)| verb);
-            let names = earlier.iter().filter(|s| s.is(&["seed"])).filter_map(|s| s.name);
+            let verb = verb.map_or("nothing", |(verb, _)| verb.name());
+            let names = earlier.iter().filter(|s| s.is(&[VerbKind::Seed])).filter_map(|s| s.name);
             Some(
                 Problem::new(
                     place,
@@ -290,7 +293,7 @@ fn unknown_keys(keys: &Node, earlier: &[StepView<'_>], later: &[StepView<'_>]) -
             .help(format!("move this step after `{name}`")),
         ),
         None => {
-            let names = earlier.iter().filter(|s| s.is(&["seed"])).filter_map(|s| s.name);
+            let names = earlier.iter().filter(|s| s.is(&[VerbKind::Seed])).filter_map(|s| s.name);
             Some(
                 Problem::new(place, format!("no earlier step is named {}", quoted(name)))
                     .maybe_help(suggestion(name, names)),
@@ -456,7 +459,7 @@ pub(super) fn status(load: &Node, spec: &Node) -> Option<Problem> {
 fn mismatched_seed(load: &Node, earlier: &[StepView<'_>]) -> Option<Problem> {
     let of = load.at("/keys/of")?.node;
     let seed = earlier.iter().find(|step| step.name.is_some() && step.name == of.text())?;
-    let (("seed", seed), wanted) = (seed.verb?, resource(load)) else { return None };
+    let ((VerbKind::Seed, seed), wanted) = (seed.verb?, resource(load)) else { return None };
     let created = resource(seed);
     let is_its_status = created == "entity" && wanted == "status";
     (created != wanted && !is_its_status).then(|| {

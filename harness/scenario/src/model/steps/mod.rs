@@ -26,6 +26,7 @@ pub(crate) mod transfer;
 pub(crate) mod wait;
 pub(crate) mod webhook;
 
+use std::fmt;
 use std::time::Duration;
 
 use schemars::JsonSchema;
@@ -38,7 +39,6 @@ use crate::model::step_view::StepView;
 use crate::model::system::System;
 use crate::model::traffic::Load;
 use crate::model::unit::{Bytes, Span};
-use crate::parse::renamed;
 use crate::parse::tree::{Data, Node};
 use access::Access;
 use apply::Apply;
@@ -146,7 +146,7 @@ pub(crate) struct Context<'a> {
     pub instances: u64,
 }
 
-/// The constants and checks of an [`Action`], for lookup by verb name.
+/// The constants and checks of an [`Action`], for a step that is not deserialized yet.
 /// Each field holds the item of that trait with the same name.
 pub(crate) struct VerbInfo {
     pub nonzero: NonZeroRules,
@@ -201,6 +201,28 @@ macro_rules! verbs {
         #[derive(Debug, Clone, PartialEq)]
         pub enum Verb {
             $($(#[$doc])* $verb($type),)*
+        }
+
+        /// A verb without its settings.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub(crate) enum VerbKind {
+            $($verb,)*
+        }
+
+        impl VerbKind {
+            pub(crate) const ALL: [Self; Verb::NAMES.len()] = [$(Self::$verb),*];
+
+            pub(crate) const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$verb => stringify!($key),)*
+                }
+            }
+
+            pub(crate) const fn info(self) -> VerbInfo {
+                match self {
+                    $(Self::$verb => VerbInfo::of::<$type>(),)*
+                }
+            }
         }
 
         impl Verb {
@@ -267,14 +289,6 @@ macro_rules! verbs {
             }
         }
 
-        /// Looks up a verb by its current or old name.
-        pub(crate) fn verb_info(name: &str) -> Option<VerbInfo> {
-            match renamed::current(name) {
-                $(stringify!($key) => Some(VerbInfo::of::<$type>()),)*
-                _ => None,
-            }
-        }
-
         impl StepForm {
             /// Takes the verbs that are set.
             fn verbs(&mut self) -> impl Iterator<Item = Verb> {
@@ -335,6 +349,12 @@ verbs! {
     Servers(ServersTask, "ServersTask") = servers;
     /// Record random requests under random faults, and check their consistency.
     History(History, "History") = history;
+}
+
+impl fmt::Display for VerbKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
 }
 
 impl TryFrom<StepForm> for Step {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::load::MAX_SAFE_RATE;
 use super::{
     Action, Context, HELP_ZERO_DURATION, HELP_ZERO_TIMEOUT, NonZeroRules, REQUEST_TIME, Support,
-    too_many,
+    VerbKind, too_many,
 };
 use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
@@ -383,7 +383,7 @@ fn reads_stalled_response(request: &Node) -> Option<Problem> {
 /// Reports `copies` without an earlier `copy` step.
 fn no_copies(request: &Node, context: &Context<'_>) -> Option<Problem> {
     let choice = request.get("copies")?;
-    let has_copies = context.earlier.iter().any(|step| step.is(&["copy"]));
+    let has_copies = context.earlier.iter().any(|step| step.is(&[VerbKind::Copy]));
     (!has_copies).then(|| {
         choice
             .problem("there are no copies to choose from")
@@ -401,8 +401,10 @@ fn no_list(request: &Node, context: &Context<'_>) -> Option<Problem> {
                 .help("remove this key"),
         );
     }
-    let source =
-        context.earlier.iter().find(|step| step.name == list.text() && step.is(&["request"]));
+    let source = context
+        .earlier
+        .iter()
+        .find(|step| step.name == list.text() && step.is(&[VerbKind::Request]));
     let selected = source.and_then(|step| step.verb?.1.text_at("select"));
     (selected != Some("/items")).then(|| {
         list.problem("no earlier step of this name reads a list")

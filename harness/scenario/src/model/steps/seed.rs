@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::load::{self, HELP_ZERO_SIZE};
-use super::{Action, Context, NonZeroRules, Support, in_namespaces, too_many};
+use super::{Action, Context, NonZeroRules, Support, VerbKind, in_namespaces, too_many};
 use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
 use crate::model::defaults::{eight, is_one, one};
@@ -117,7 +117,7 @@ fn bad_bulk(step: &Node, context: &Context<'_>) -> Option<Problem> {
         let problem = bulk.problem("`bulk` supports only Todos");
         return Some(problem.help("for other objects, use a `copy` step"));
     }
-    if context.earlier.iter().any(|step| step.is(&["subscribe"])) {
+    if context.earlier.iter().any(|step| step.is(&[VerbKind::Subscribe])) {
         let problem = bulk.problem("`bulk` must run before all subscribers");
         return Some(problem.help("move this step up: NATS does not announce these objects"));
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context, Support};
+use super::{Action, Context, Support, VerbKind};
 use crate::diagnostic::problem::Problem;
 use crate::model::cost::Cost;
 use crate::model::unit::Span;
@@ -53,7 +53,7 @@ impl Action for ServersTask {
         }
         let earlier = || {
             let verbs = context.earlier.iter().filter_map(|earlier| earlier.verb);
-            verbs.filter(|(verb, _)| *verb == "servers").map(|(_, task)| task)
+            verbs.filter(|(verb, _)| *verb == VerbKind::Servers).map(|(_, task)| task)
         };
         let (message, help) = if earlier().any(|task| task.get("replicate").is_some()) {
             ("kab cannot restore PostgreSQL with replicas", "restore it before `replicate`")

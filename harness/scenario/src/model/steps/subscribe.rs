@@ -4,7 +4,7 @@ use kab_terms::counts::counted;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context, Support, in_namespaces, too_many};
+use super::{Action, Context, Support, VerbKind, in_namespaces, too_many};
 use crate::condition::Condition;
 use crate::diagnostic::problem::Problem;
 use crate::model::defaults::{is_one, one};
@@ -273,7 +273,7 @@ fn wrong_shares(subscribe: &Node, context: &Context<'_>) -> Option<Problem> {
         let message = "only plain watches without a `selector` can have `shares`";
         return Some(shares.problem(message).help("add `client: raw`, and remove `selector`"));
     }
-    let mut seeds = context.earlier.iter().filter(|step| step.is(&["seed"]));
+    let mut seeds = context.earlier.iter().filter(|step| step.is(&[VerbKind::Seed]));
     let is_labelled = seeds
         .any(|seed| seed.verb.and_then(|(_, seed)| seed.get("shares")?.count()) == shares.count());
     (!is_labelled).then(|| {

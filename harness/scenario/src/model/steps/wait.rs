@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
-use super::{Action, Context, NonZeroRules, Support, TRIVIAL_TIME};
+use super::{Action, Context, NonZeroRules, Support, TRIVIAL_TIME, VerbKind};
 use crate::condition;
 use crate::diagnostic::problem::Problem;
 use crate::diagnostic::suggest::{quoted, suggestion};
@@ -154,7 +154,7 @@ fn wrong_condition(wait: &Node) -> Option<Problem> {
 /// Reports an `of` that names no earlier `seed` or `load` step.
 fn unknown_step(wait: &Node, context: &Context<'_>) -> Option<Problem> {
     let of = wait.get("of")?;
-    let writers = context.earlier.iter().filter(|step| step.is(&["seed", "load"]));
+    let writers = context.earlier.iter().filter(|step| step.is(&[VerbKind::Seed, VerbKind::Load]));
     let names: Vec<_> = writers.filter_map(|step| step.name).collect();
     let name = of.text().unwrap_or_default();
     (!names.contains(&name)).then(|| {
@@ -166,7 +166,7 @@ fn unknown_step(wait: &Node, context: &Context<'_>) -> Option<Problem> {
 /// Reports a wait for deliveries without a subscriber.
 pub(super) fn no_subscriber(wait: &Node, context: &Context<'_>) -> Option<Problem> {
     let until = wait.get("until").filter(|until| until.text() == Some("delivered"))?;
-    if context.earlier.iter().any(|step| step.is(&["subscribe"])) {
+    if context.earlier.iter().any(|step| step.is(&[VerbKind::Subscribe])) {
         return None;
     }
     let message = "this step waits for deliveries, but there is no subscriber";
@@ -181,7 +181,7 @@ fn no_plain_watchers(wait: &Node, context: &Context<'_>) -> Option<Problem> {
         .earlier
         .iter()
         .filter_map(|step| step.verb)
-        .filter(|(verb, _)| *verb == "subscribe");
+        .filter(|(verb, _)| *verb == VerbKind::Subscribe);
     let watchers =
         subscribes.filter(|(_, subscribe)| !super::subscribe::starts_informers(subscribe));
     let clients = Vec::from_iter(watchers.map(|(_, subscribe)| subscribe.text_at("client")));

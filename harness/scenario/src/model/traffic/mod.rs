@@ -193,11 +193,18 @@ impl Load {
                 let time = self.arrivals.duration().unwrap_or_default().as_secs_f64();
                 // The cast saturates, so the plan still rejects an oversized step.
                 #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
-                let operations = (time * closed.planned_rate()) as u64;
+                let operations = (time * closed.planned_rate().min(self.highest_rate())) as u64;
                 operations
             }
             (None, _) => 0,
         }
+    }
+
+    /// Large objects limit the rate of a closed loop, however many clients it has.
+    fn highest_rate(&self) -> f64 {
+        const BYTES_PER_SECOND: f64 = 20e6;
+        BYTES_PER_SECOND
+            / (self.traffic.payload.total().mean() * self.share_with_payload()).max(1.0)
     }
 
     /// Estimates the duration of a closed loop that ends by count.
@@ -208,7 +215,7 @@ impl Load {
             return Duration::ZERO;
         };
         #[allow(clippy::cast_precision_loss)] // an estimate
-        let seconds = operations as f64 / closed.planned_rate();
+        let seconds = operations as f64 / closed.planned_rate().min(self.highest_rate());
         Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)
     }
 

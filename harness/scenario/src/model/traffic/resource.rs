@@ -12,7 +12,7 @@ pub enum Resource {
     #[default]
     Entity,
     /// The status of your own objects, as operators write it: `entity.status`, in the status
-    /// subresource.
+    /// subresource if the CRD has one.
     Status,
     /// ConfigMaps, a built-in kind.
     ConfigMap,

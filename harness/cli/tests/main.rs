@@ -13,6 +13,7 @@ mod common;
 mod compare;
 mod credentials;
 mod design_coverage;
+mod dry_run;
 mod export;
 mod init;
 mod inspect;
@@ -34,4 +35,5 @@ mod slow {
     mod nightly;
     mod published;
     mod quoted;
+    mod releases;
 }

@@ -44,7 +44,7 @@ pub use environment::check_cluster;
 pub use environment::cleanup::{CleanupError, clean_up};
 pub use environment::kind::spec as kind_spec;
 pub use environment::leftovers::{PendingCleanup, given_servers, server_of};
-pub use environment::requirements::{Machine, Requirement};
+pub use environment::requirements::{Launcher, Machine, Requirement};
 pub use environment::shared::SharedCluster;
 pub use error::{CellError, RunError};
 pub use kept::keep;

@@ -2,12 +2,37 @@
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
+use std::time::Duration;
 
-use kab_scenario::suite::{FAMILIES, NIGHTLY};
+use kab_scenario::Loaded;
+use kab_scenario::suite::{FAMILIES, Listed, NIGHTLY, list_suite};
 
 /// By suite and run, because another suite can run the same scenario with other settings.
 static SECONDS: LazyLock<BTreeMap<String, BTreeMap<String, u64>>> =
     LazyLock::new(|| serde_json::from_str(include_str!("durations.json")).unwrap_or_default());
+
+/// Its published run compared two versions of Kubernetes, which the suite's file does not say.
+const UPGRADE: &str = "upgrade";
+
+static RUNS: LazyLock<Vec<(Listed, u64)>> = LazyLock::new(|| {
+    let suites = SECONDS.iter().filter(|(suite, _)| *suite != UPGRADE);
+    let runs = suites.flat_map(|(suite, seconds)| {
+        let runs = list_suite(suite).unwrap_or_default().into_iter();
+        runs.filter_map(|run| seconds.get(&run.name).map(|seconds| (run, *seconds)))
+    });
+    runs.collect()
+});
+
+/// Returns the duration of a published run of the same built-in scenario with the same settings.
+pub(super) fn recorded(loaded: &Loaded) -> Option<Duration> {
+    if !loaded.is_built_in() {
+        return None;
+    }
+    let name = &loaded.scenario.metadata.name;
+    let (_, seconds) =
+        RUNS.iter().find(|(run, _)| run.scenario == *name && run.sets == loaded.sets)?;
+    Some(Duration::from_secs(*seconds))
+}
 
 /// Returns the minutes of these runs of `suite` together, unless more than a fifth of them were never published.
 pub(super) fn minutes<'a>(suite: &str, runs: impl IntoIterator<Item = &'a str>) -> Option<u64> {

@@ -1,7 +1,10 @@
 //! Tells the user what scenarios need from this machine, with `--dry-run` and before anything starts.
 
-use kab_runner::{Machine, Requirement};
-use kab_scenario::Plan;
+use std::env;
+use std::path::Path;
+
+use kab_runner::{Launcher, Machine, Requirement};
+use kab_scenario::{Loaded, Plan};
 
 use super::assets::finder;
 use crate::args::AssetArgs;
@@ -53,10 +56,61 @@ impl Requirements {
         lines.join("\n")
     }
 
+    /// Returns this `kab run` as a command that gets the missing privileges, if any are missing. It belongs in no record,
+    /// because it has paths of this machine.
+    pub fn advice_to_run<'a>(
+        &self,
+        scenarios: impl IntoIterator<Item = &'a Loaded>,
+    ) -> Option<String> {
+        let args = env::args_os().skip(1).filter(|arg| arg != "--dry-run");
+        let mut args: Vec<_> = args.map(|arg| arg.to_string_lossy().into_owned()).collect();
+        for loaded in scenarios.into_iter().filter(|loaded| !loaded.credentials.is_empty()) {
+            for arg in &mut args {
+                *arg = loaded.credentials.redact_assignments(arg);
+            }
+        }
+        Some(format!("Start kab with this command:\n  {}", self.command(&args)?))
+    }
+
+    /// The same for the scenarios that the suite in `folder` had to leave out.
+    pub fn advice_to_resume(&self, folder: &Path) -> Option<String> {
+        let command = self.command(&["resume".to_owned(), folder.display().to_string()])?;
+        Some(format!("To run the scenarios that lacked privileges, use this command:\n  {command}"))
+    }
+
+    /// Names the binary by its path, because root usually finds neither kab nor cargo.
+    fn command(&self, args: &[String]) -> Option<String> {
+        let needs = |launcher| self.0.iter().any(|(_, need)| need.met_by == Some(launcher));
+        let mut prefix = String::new();
+        if needs(Launcher::Sudo) {
+            prefix += &format!("sudo --preserve-env={} ", variables_to_keep().join(","));
+        }
+        if needs(Launcher::SystemdScope) {
+            prefix += "systemd-run --scope --property IOAccounting=yes ";
+        }
+        if prefix.is_empty() {
+            return None;
+        }
+        let binary = env::current_exe().ok()?;
+        let words = [binary.to_str()?].into_iter().chain(args.iter().map(String::as_str));
+        Some(prefix + &shlex::try_join(words).ok()?)
+    }
+
     /// Prints the requirements to stderr, if there are any.
     pub fn announce(&self) {
         if !self.0.is_empty() {
             anstream::eprintln!("{}", self.describe());
         }
     }
+}
+
+/// With these, root gets the binaries in the same way as the user. Root keeps its own state, which the user could not clean up.
+fn variables_to_keep() -> Vec<String> {
+    const OTHERS: [&str; 6] =
+        ["KUBEBUILDER_ASSETS", "GOPROXY", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"];
+    let names = env::vars_os().filter_map(|(name, _)| name.into_string().ok());
+    let names = names.filter(|name| {
+        name.starts_with("KAB_") && name != "KAB_STATE" || OTHERS.contains(&name.as_str())
+    });
+    ["PATH".to_owned()].into_iter().chain(names).collect()
 }

@@ -9,7 +9,7 @@ use super::one_run::{Reuse, default_out, start_run, suggest_resume};
 use super::operator_args::operator_overrides;
 use super::requirements::Requirements;
 use super::scenario_args::{load, seed};
-use super::{alarms, print, print_problems, problem_style, suite};
+use super::{alarms, durations, print, print_problems, problem_style, suite};
 use crate::args::Run;
 use crate::exit::{Exit, Failure, OrExit};
 
@@ -36,14 +36,19 @@ pub fn run(args: &Run) -> Result<Exit, Failure> {
     let Some((loaded, plan)) = load_and_plan(args)? else { return Ok(Exit::Usage) };
     let name = &loaded.scenario.metadata.name;
     let requirements = Requirements::of([(name, &plan)], &args.assets)?;
+    let advice = requirements.advice_to_run([&loaded]);
     if args.dry_run {
-        let (text, credentials) = (plan.describe(), &loaded.credentials);
+        let text = plan.describe_with(durations::recorded(&loaded));
+        let credentials = &loaded.credentials;
         print(&if credentials.is_empty() { text } else { credentials.redact_assignments(&text) })?;
         print(&requirements.describe())?;
+        advice.as_deref().map(print).transpose()?;
         return Ok(Exit::AsExpected);
     }
     if let Some(reason) = requirements.unmet(name) {
-        return Err(anyhow::anyhow!("cannot run {name}. {reason}")).or_exit(Exit::Environment);
+        let advice = advice.map(|advice| format!("\n{advice}")).unwrap_or_default();
+        return Err(anyhow::anyhow!("cannot run {name}. {reason}{advice}"))
+            .or_exit(Exit::Environment);
     }
     requirements.announce();
     let out = args.out.clone().unwrap_or_else(|| default_out(name, &started));

@@ -67,6 +67,8 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         print(&format!("suite {}: {}\n", metadata.name, metadata.summary))?;
         print_plans(runs, &planned.plans)?;
         print(&requirements.describe())?;
+        let advice = requirements.advice_to_run(runs.iter().map(|run| &run.loaded));
+        advice.as_deref().map(print).transpose()?;
         return Ok(Exit::AsExpected);
     }
     anstream::eprintln!("suite:{}: {}", metadata.name, metadata.summary);
@@ -88,7 +90,9 @@ pub fn run(name: &str, args: &Run) -> Result<Exit, Failure> {
         assets: args.assets.clone(),
     };
     let reviewed = review(&folder, &record, &scenarios, &mut exits, args.cluster.lab()?, &again)?;
-    finish(&folder, &record, &exits, reviewed)
+    let outcome = finish(&folder, &record, &exits, reviewed);
+    suggest_privileges(&folder, &record, &args.assets)?;
+    outcome
 }
 
 /// With `--reference`, repeats the runs that look worse, and decides the exit code. It loads those again that
@@ -365,6 +369,8 @@ fn finish(
 fn print_plans(runs: &[SuiteRun], plans: &[Plan]) -> Result<(), Failure> {
     let width = runs.iter().map(|run| run.name.len()).max().unwrap_or(0);
     let mut part = "";
+    let mut all = Cost::default();
+    let mut published = 0;
     for (run, plan) in runs.iter().zip(plans) {
         if run.part != part {
             part = &run.part;
@@ -372,14 +378,23 @@ fn print_plans(runs: &[SuiteRun], plans: &[Plan]) -> Result<(), Failure> {
         }
         let cells = plan.cells.len();
         let cells = counted(cells as u64, "cell");
-        print(&format!("  {:width$}  {cells:>8}, {}", run.name, plan.cost().summary()))?;
+        let mut cost = plan.cost();
+        if let Some(recorded) = durations::recorded(&run.loaded) {
+            cost.expected = recorded;
+            published += 1;
+        }
+        all = all + cost;
+        print(&format!("  {:width$}  {cells:>8}, {}", run.name, cost.summary()))?;
     }
-    let all: Cost = plans.iter().map(Plan::cost).sum();
     let cells: usize = plans.iter().map(|plan| plan.cells.len()).sum();
-    print(&format!(
-        "\n{cells} cells in all, {}; starting a cluster takes more time in each cell",
-        all.summary()
-    ))
+    let note = match published {
+        0 => "starting a cluster takes more time in each cell",
+        _ if published == runs.len() => "the times are those of the published runs on two cores",
+        _ => {
+            "the times are those of the published runs on two cores, or else estimates without the start of a cluster"
+        }
+    };
+    print(&format!("\n{cells} cells in all, {}; {note}", all.summary()))
 }
 
 /// Regenerates the reports and the front page of a stored suite.
@@ -422,7 +437,29 @@ pub fn resume(args: &Resume) -> Result<Exit, Failure> {
     }
     drop(reuse);
     let reviewed = review(&folder, &record, &[], &mut exits, None, args)?;
-    finish(&folder, &record, &exits, reviewed)
+    let outcome = finish(&folder, &record, &exits, reviewed);
+    suggest_privileges(&folder, &record, &args.assets)?;
+    outcome
+}
+
+/// Prints the command that runs the scenarios which were left out for lack of privileges.
+fn suggest_privileges(
+    folder: &SuiteFolder,
+    record: &SuiteRecord,
+    assets: &AssetArgs,
+) -> Result<(), Failure> {
+    let left_out = record.runs.iter().filter(|entry| entry.not_run.is_some());
+    let plans: Vec<_> = left_out
+        .filter_map(|entry| {
+            let loaded = kab_scenario::load(&entry.scenario, &entry.set).ok()?;
+            Some((&entry.name, Plan::new(&loaded, entry.seed).ok()?))
+        })
+        .collect();
+    let requirements = Requirements::of(plans.iter().map(|(name, plan)| (*name, plan)), assets)?;
+    if let Some(advice) = requirements.advice_to_resume(folder.path()) {
+        anstream::eprintln!("{advice}");
+    }
+    Ok(())
 }
 
 /// Returns the exit code of a run that has ended and has its report. With `--reference`, that includes a run that

@@ -12,7 +12,7 @@ use rustix::io::Errno;
 use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
 
 pub use super::throttle::Speed;
-use super::throttle::Throttle;
+use super::throttle::{Throttle, has_controller};
 use crate::cgroup;
 
 /// The subfolder with the mount points.
@@ -21,15 +21,57 @@ const FOLDER: &str = "disks";
 /// The file that occupies the free space.
 const BALLAST: &str = "ballast";
 
+/// A disk needs this multiple of its size in free memory: a full one uses its whole size, and the host must survive that.
+pub const MEMORY_FACTOR: u64 = 2;
+
+const MKFS: &str = "mkfs.ext4";
+
 /// A disk could not be mounted.
 #[derive(Debug, thiserror::Error)]
-#[error(
-    "cannot mount a separate disk for a store at {}: {source}. The scenario sets `cluster.disk`, \
-     which needs root; run kab as root, or remove the field", path.display()
-)]
-pub struct DiskError {
-    path: PathBuf,
-    source: io::Error,
+pub enum DiskError {
+    #[error(
+        "cannot mount the disk of `cluster.disk`: its {} MiB are more than half of the free memory, {} MiB; \
+         free some, or lower `cluster.disk`", bytes >> 20, free >> 20
+    )]
+    TooLarge { bytes: u64, free: u64 },
+    #[error(
+        "cannot mount the disk of `cluster.disk` without root; a `--dry-run` of the scenario shows how to start kab"
+    )]
+    NotPermitted,
+    #[error("cannot mount the disk of `cluster.disk` at {}: {source}", path.display())]
+    Mount { path: PathBuf, source: io::Error },
+}
+
+/// What the machine has of the things that a throttled disk needs.
+#[derive(Debug, Clone, Copy)]
+pub struct ThrottleSupport {
+    pub has_mkfs: bool,
+    pub has_loop_devices: bool,
+    /// The cgroup controller for IO covers this process and its children.
+    pub has_controller: bool,
+    /// systemd can enable that controller.
+    pub has_systemd: bool,
+}
+
+impl ThrottleSupport {
+    pub fn of_this_process() -> Self {
+        let groups = cgroup::groups_of(std::process::id(), "blkio");
+        Self {
+            has_mkfs: find_mkfs().is_some(),
+            has_loop_devices: ["/dev/loop-control", "/dev/loop0"]
+                .iter()
+                .any(|file| Path::new(file).exists()),
+            has_controller: groups.iter().any(|group| has_controller(group)),
+            has_systemd: Path::new("/run/systemd/system").exists(),
+        }
+    }
+}
+
+/// On Debian, the `PATH` of an ordinary user lacks its folder.
+fn find_mkfs() -> Option<PathBuf> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let folders = std::env::split_paths(&path).chain(["/usr/sbin", "/sbin"].map(PathBuf::from));
+    folders.map(|folder| folder.join(MKFS)).find(|file| file.is_file())
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -68,26 +110,25 @@ impl Disk {
         let memory = Self::in_memory(mount_point(folder, &format!("{name}-memory")), spec.bytes)?;
         match mount_image(&memory.0.join("image"), spec.bytes, &path) {
             Ok(()) => Ok(Self(path)),
-            Err(source) => Err(DiskError { path, source }),
+            Err(source) => Err(DiskError::Mount { path, source }),
         }
     }
 
     fn in_memory(path: PathBuf, bytes: u64) -> Result<Self, DiskError> {
-        let failed = |source| DiskError { path: path.clone(), source };
-        // A full disk uses its whole size in memory, and the host must survive that.
         let free = cgroup::memory().map(|memory| memory.available);
-        if let Some(free) = free.filter(|free| bytes > free / 2) {
-            let reason =
-                format!("{bytes} bytes are more than half of the free memory, {free} bytes");
-            return Err(failed(io::Error::other(reason)));
+        if let Some(free) = free.filter(|free| bytes > free / MEMORY_FACTOR) {
+            return Err(DiskError::TooLarge { bytes, free });
         }
         let options = std::ffi::CString::new(format!("size={bytes},mode=0711"));
         let mounted = fs::create_dir_all(&path).and_then(|()| {
             let flags = MountFlags::NODEV | MountFlags::NOSUID;
             Ok(mount("kab", &path, "tmpfs", flags, options?.as_c_str())?)
         });
-        mounted.map_err(failed)?;
-        Ok(Self(path))
+        match mounted {
+            Ok(()) => Ok(Self(path)),
+            Err(_) if !crate::is_privileged() => Err(DiskError::NotPermitted),
+            Err(source) => Err(DiskError::Mount { path, source }),
+        }
     }
 
     /// Returns the disk `name` below `folder`, if it exists.
@@ -130,7 +171,8 @@ fn mount_image(image: &Path, bytes: u64, path: &Path) -> io::Result<()> {
     fs::create_dir(path)?;
     // A kernel thread would write the journal, outside the database's cgroup.
     let options = ["-q", "-b", "4096", "-m", "0", "-O", "^has_journal", "-E", "lazy_itable_init=0"];
-    run(Command::new("mkfs.ext4").args(options).arg(image))?;
+    let mkfs = find_mkfs().unwrap_or_else(|| MKFS.into());
+    run(Command::new(mkfs).args(options).arg(image))?;
     run(Command::new("mount").args(["-o", "loop,nodev,nosuid"]).args([image, path]))?;
     // kubeadm needs an empty folder for etcd.
     fs::remove_dir(path.join("lost+found"))

@@ -42,6 +42,11 @@ pub fn is_privileged() -> bool {
     sets.is_ok_and(|sets| sets.effective.contains(rustix::thread::CapabilitySet::SYS_ADMIN))
 }
 
+/// In a container, root is usually not [privileged](is_privileged).
+pub fn is_root() -> bool {
+    rustix::process::geteuid().is_root()
+}
+
 /// Returns the CPU model, or the part number on ARM, which reports no model name.
 fn model(cpus: &CpuInfo) -> Option<String> {
     let model = cpus.model_name(0).or_else(|| cpus.get_field(0, "CPU part"))?;

@@ -76,7 +76,7 @@ impl Throttle {
     }
 }
 
-fn has_controller(group: &Path) -> bool {
+pub(super) fn has_controller(group: &Path) -> bool {
     [V1_FILES[0], V2_FILE].iter().any(|file| group.join(file).exists())
 }
 

@@ -1,4 +1,4 @@
-//! Works out whether a plan needs root, a container engine, Go or much memory, and whether this machine has them.
+//! Works out whether a plan needs root, a container engine, Go, a disk or much memory, and whether this machine has them.
 //!
 //! It downloads nothing and starts no server, so `--dry-run` can show the result.
 
@@ -6,6 +6,7 @@ use std::cell::OnceCell;
 
 use kab_lab::assets::{AssetError, Finder, GoProgram, ServerFinder};
 use kab_lab::cgroup;
+use kab_lab::disk::{self, ThrottleSupport};
 use kab_lab::engine::Engine;
 use kab_scenario::Plan;
 use kab_scenario::model::{Fault, NodeState, Provider, Verb};
@@ -20,6 +21,16 @@ pub struct Requirement {
     pub text: String,
     /// False if the run cannot start. `text` then says what to do.
     pub is_met: bool,
+    /// How to start kab so that it is met, if that is enough.
+    pub met_by: Option<Launcher>,
+}
+
+/// A program that starts kab with something that kab cannot give itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Launcher {
+    Sudo,
+    /// `systemd-run`, for a cgroup with the controller for IO.
+    SystemdScope,
 }
 
 impl Requirement {
@@ -28,7 +39,11 @@ impl Requirement {
             Some(obstacle) => format!("needs {need}, but {obstacle}"),
             None => format!("needs {need} (available)"),
         };
-        Self { text, is_met: obstacle.is_none() }
+        Self { text, is_met: obstacle.is_none(), met_by: None }
+    }
+
+    fn met_by(self, launcher: Launcher) -> Self {
+        Self { met_by: Some(launcher), ..self }
     }
 }
 
@@ -38,6 +53,9 @@ pub struct Machine {
     control_plane: Finder,
     others: ServerFinder,
     is_privileged: bool,
+    is_root: bool,
+    throttle: ThrottleSupport,
+    available_memory: Option<u64>,
     /// Set on first use, because an engine can take seconds to respond.
     engine_error: OnceCell<Option<String>>,
 }
@@ -48,28 +66,70 @@ impl Machine {
             control_plane,
             others: ServerFinder::from_env()?,
             is_privileged: kab_lab::is_privileged(),
+            is_root: kab_lab::is_root(),
+            throttle: ThrottleSupport::of_this_process(),
+            available_memory: cgroup::memory().map(|memory| memory.available),
             engine_error: OnceCell::new(),
         })
     }
 
-    /// Returns those of root, a container engine and Go that `plan` needs, whether met or not, and memory if it
-    /// is missing.
+    /// Returns what `plan` needs. The memory for a limit and the means to throttle a disk are listed only if missing.
     pub fn requirements(&self, plan: &Plan) -> Vec<Requirement> {
         let cells: Vec<_> = plan.cells.iter().collect();
-        let memory = cgroup::memory().and_then(|memory| missing_memory(&cells, memory.available));
-        [self.root(&cells), self.engine(&cells), self.go(&cells), memory]
+        let memory = self.available_memory.and_then(|available| missing_memory(&cells, available));
+        let disk = self.available_memory.and_then(|available| memory_for_disk(&cells, available));
+        [self.root(&cells), self.engine(&cells), self.go(&cells), memory, disk]
             .into_iter()
             .flatten()
+            .chain(self.missing_for_throttle(&cells))
             .collect()
     }
 
     fn root(&self, cells: &[&Cell]) -> Option<Requirement> {
-        let purpose = cells.iter().copied().find_map(root_purpose)?;
-        let obstacle = "kab has no root privileges; run it as root, outside a container";
-        Some(Requirement::new(
-            &format!("root {purpose}"),
-            (!self.is_privileged).then_some(obstacle),
-        ))
+        let need = format!("root {}", cells.iter().copied().find_map(root_purpose)?);
+        Some(if self.is_privileged {
+            Requirement::new(&need, None)
+        } else if self.is_root {
+            let obstacle = "root lacks CAP_SYS_ADMIN here; run kab outside the container, or start that with `--privileged`";
+            Requirement::new(&need, Some(obstacle))
+        } else {
+            Requirement::new(&need, Some("kab has no root privileges")).met_by(Launcher::Sudo)
+        })
+    }
+
+    fn missing_for_throttle(&self, cells: &[&Cell]) -> Vec<Requirement> {
+        let throttled: Vec<_> =
+            cells.iter().filter(|cell| cell.spec.cluster.disk_limit.is_some()).collect();
+        let mut missing = Vec::new();
+        if throttled.is_empty() {
+            return missing;
+        }
+        if !self.throttle.has_mkfs {
+            let obstacle =
+                "it is not installed; on Debian or Ubuntu, run `sudo apt-get install e2fsprogs`";
+            missing.push(Requirement::new("`mkfs.ext4` for `cluster.diskLimit`", Some(obstacle)));
+        }
+        if !self.throttle.has_loop_devices {
+            let obstacle = "this machine has none; run `sudo modprobe loop`, outside a container";
+            missing.push(Requirement::new("a loop device for `cluster.diskLimit`", Some(obstacle)));
+        }
+        // On kind, etcd has the cgroup of its container.
+        let inherits_cgroup = throttled
+            .iter()
+            .any(|cell| cell.spec.cluster.provider.is_local() || uses_servers(cell));
+        if inherits_cgroup && !self.throttle.has_controller {
+            let need = "the cgroup controller for IO to slow down its disk";
+            missing.push(if self.throttle.has_systemd {
+                Requirement::new(need, Some("systemd has not enabled it for kab"))
+                    .met_by(Launcher::SystemdScope)
+            } else {
+                Requirement::new(
+                    need,
+                    Some("kab's cgroup lacks it; start kab in a cgroup that has the file `io.max`"),
+                )
+            });
+        }
+        missing
     }
 
     fn engine(&self, cells: &[&Cell]) -> Option<Requirement> {
@@ -90,7 +150,7 @@ impl Machine {
         };
         let Some(to_build) = names(false) else {
             let text = format!("needs Go only if kab cannot download {}", names(true)?);
-            return Some(Requirement { text, is_met: true });
+            return Some(Requirement { text, is_met: true, met_by: None });
         };
         let obstacle = "Go is not on PATH; install Go 1.26 or later, put the binaries on PATH, or \
                         enable their downloads with KAB_MIRROR_*";
@@ -118,7 +178,6 @@ fn missing_memory(cells: &[&Cell], available: u64) -> Option<Requirement> {
         )
     });
     let needed = needed.max().filter(|needed| *needed > available)?;
-    let gib = |bytes: u64| format!("{:.1} GiB", bytes as f64 / f64::from(1 << 30));
     Some(Requirement::new(
         &format!("{} of memory for its limit and the other processes", gib(needed)),
         Some(&format!(
@@ -126,6 +185,23 @@ fn missing_memory(cells: &[&Cell], available: u64) -> Option<Requirement> {
             gib(available)
         )),
     ))
+}
+
+fn memory_for_disk(cells: &[&Cell], available: u64) -> Option<Requirement> {
+    let size = cells.iter().filter_map(|cell| Some(cell.spec.cluster.disk?.get())).max()?;
+    let needed = size.saturating_mul(disk::MEMORY_FACTOR);
+    // With a margin, because the available memory varies.
+    let fitting_mib = (available / disk::MEMORY_FACTOR / 10 * 9) >> 20;
+    let obstacle = format!(
+        "only {} are available; free some, or if the data fits into a smaller disk, add `--set cluster.disk={fitting_mib}MiB`",
+        gib(available)
+    );
+    let need = format!("{} of free memory for its disk", gib(needed));
+    Some(Requirement::new(&need, (needed > available).then_some(&*obstacle)))
+}
+
+fn gib(bytes: u64) -> String {
+    format!("{:.1} GiB", bytes as f64 / f64::from(1 << 30))
 }
 
 fn root_purpose(cell: &Cell) -> Option<&'static str> {
@@ -219,5 +295,55 @@ mod tests {
             let expected = format!("needs Go to build {binaries}, but");
             assert!(!go.is_met && go.text.starts_with(&expected), "{go:?}");
         }
+    }
+
+    #[test]
+    fn each_thing_that_a_slow_disk_lacks_has_its_own_advice() {
+        let slow = plan("slow-disk-lease", "");
+        let unmet = |plan: &Plan, change: fn(&mut Machine)| {
+            let throttle = ThrottleSupport {
+                has_mkfs: true,
+                has_loop_devices: true,
+                has_controller: true,
+                has_systemd: true,
+            };
+            let mut machine = Machine {
+                throttle,
+                is_root: false,
+                available_memory: Some(8 << 30),
+                ..machine(true)
+            };
+            change(&mut machine);
+            let mut needs = machine.requirements(plan);
+            needs.retain(|need| !need.is_met && !need.text.starts_with("needs Go"));
+            needs
+        };
+        let assert_advice = |change: fn(&mut Machine), text: &str, launcher| {
+            let needs = unmet(&slow, change);
+            assert!(
+                needs.len() == 1 && needs[0].text.contains(text) && needs[0].met_by == launcher,
+                "{needs:?}"
+            );
+        };
+        assert_eq!(unmet(&slow, |_| ()), []);
+        assert_advice(|machine| machine.is_privileged = false, "no root", Some(Launcher::Sudo));
+        assert_advice(
+            |machine| {
+                machine.is_privileged = false;
+                machine.is_root = true;
+            },
+            "--privileged",
+            None,
+        );
+        assert_advice(|machine| machine.throttle.has_mkfs = false, "e2fsprogs", None);
+        assert_advice(|machine| machine.throttle.has_loop_devices = false, "modprobe", None);
+
+        let no_controller: fn(&mut Machine) = |machine| machine.throttle.has_controller = false;
+        assert_advice(no_controller, "controller for IO", Some(Launcher::SystemdScope));
+        assert_eq!(unmet(&plan("full-disk", ""), no_controller), []);
+
+        let small: fn(&mut Machine) = |machine| machine.available_memory = Some(7 << 30);
+        assert_advice(small, "`--set cluster.disk=3225MiB`", None);
+        assert_eq!(unmet(&plan("slow-disk-lease", "cluster.disk=3225MiB"), small), []);
     }
 }

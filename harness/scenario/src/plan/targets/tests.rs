@@ -148,7 +148,7 @@ fn the_target_must_exist_for_every_axis_value() {
 
 #[test]
 fn bare_has_a_webhook_only_for_a_write_budget() {
-    let bare = crate::testing::entity("", "");
+    let bare = crate::testing::entity("", "").replace("names:", "scope: Namespaced, names:");
     let budget = format!("{bare}, writeBudget: {{ perSecond: 1kB, burst: 5kB }}");
     assert_accepted(&budget, &["{ kill: webhook }", "{ pause: webhook }"]);
     assert_rejected(&budget, &[("{ kill: gateway }", "no process is named `gateway`")]);

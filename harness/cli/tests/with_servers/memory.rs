@@ -110,6 +110,8 @@ fn an_invalid_request_counts_even_during_an_outage() {
     let sets = [
         "cluster.apiserver.replicas=2",
         "cluster.memory.maxBackoff=5m",
+        // Until its cache is filled, the second server rejects each LIST.
+        "steps.others={name: others, request: {via: apiserver, server: 1, path: '/apis/k8sasbackend.com/v1/namespaces/{namespace}/todos', deadline: 5m, until: {status: 200, atMost: 5m}}}",
         "steps.hit.request.server=1",
         "steps.crash={name: crash, apply: {manifests: [{apiVersion: v1, kind: ConfigMap, metadata: {name: No_Name}}]}}",
     ];
